@@ -365,6 +365,31 @@ describe('csv', () => {
     await expect(read(content)).rejects.toThrow(message)
   })
 
+  const numberNotes = async (fields: readonly string[], options?: CsvOptions): Promise<string[]> => {
+    const { assumed = [] } = await read(`a;y\n${fields.map((field, i) => `${field};${i}\n`).join('')}`, options)
+    return assumed.filter(({ kind }) => kind === 'numbers').map(({ text }) => text)
+  }
+
+  it.each([
+    [['12 EUR', '1.300,50 EUR', ''], "remove 'EUR'"],
+    [['USD 12', 'USD 7'], "remove 'USD'"],
+    [['12kg', '7.5kg', 'unknown'], "remove 'kg'"],
+    [['-3 °C', '20 °C'], "remove '°C'"],
+    [['50 km/h', '80 km/h'], "remove 'km/h'"],
+    [['12kg', '500g'], 'convert kg and g to one unit, and remove it'],
+  ])('gives advice for numbers with a unit: %j', async (fields, fix) => {
+    const note = (readAs: string): string =>
+      `column 0 (a) has numbers with a unit, such as '${fields[0]}', which are read as ${readAs}. To have them read as numbers, ${fix} from the fields`
+    expect(await numberNotes(fields)).toEqual([note('categories')])
+    expect(await numberNotes(fields, { label: 'a', unlabelled: 'drop' })).toEqual([note('classes')])
+    expect(await numberNotes(fields, { categorical: ['a'] })).toEqual([])
+    await expect(numberNotes(fields, { numeric: ['a'] })).rejects.toThrow(/line 2: .*\(write the number without '/)
+  })
+
+  it.each(['1st,2nd,3rd', '12A,14C', 'SKU 12,SKU 13', '1 Elm,2 Oak,3 Main,4 High'])('finds no unit in %s', async (fields) => {
+    expect(await numberNotes(fields.split(','))).toEqual([])
+  })
+
   it('decides by all sampled rows where the first can be read in two ways', async () => {
     const { features } = await read(`a;y\n${'77.516;x\n'.repeat(400)}1.033.222;z\n`)
     expect([features.values[0], features.values[400]]).toEqual([77_516, 1_033_222])

@@ -7,6 +7,7 @@ import { type DateOrder, daysInColumn } from '../date-text.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { TableOptions } from './table-options.ts'
+import { unitNote } from './units.ts'
 
 /** What a column is read as. */
 export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
@@ -152,6 +153,10 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
       ...percentFault(sample, column, columns[column]![row]!, examples[0]!, otherwise),
     })
   }
+  const noteUnits = (column: number, present: readonly string[]): void => {
+    const note = unitNote(present, column === label ? 'classes' : 'categories')
+    if (note) assumed.push({ kind: 'numbers', column, text: `${nameOf(column)} ${note}` })
+  }
   const dates = new Map<number, DateOrder>()
   const perhapsDates = new Set<number>()
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
@@ -172,6 +177,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
       if (!isSettled) requirePercents(column, present, otherwise)
       const fault = isSettled ? undefined : doubt(texts, point, named(names, column), otherwise)
       if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be meant as values or as classes`, ...fault })
+      if (!isClass) noteUnits(column, present)
       return 'label'
     }
     if (ignored.has(column) || dropped.has(column)) return 'ignored'
@@ -209,6 +215,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
     requirePercents(column, present, otherwise)
     const fault = doubt(present, point, named(names, column), otherwise)
     if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be read as numbers or as words`, ...fault })
+    noteUnits(column, present)
     return 'categorical'
   })
   return { area, path, names, point, roles, amounts: new Set([...numeric, ...percents]), percents, dates, perhapsDates, assumed }

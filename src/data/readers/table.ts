@@ -24,6 +24,7 @@ import {
   valueIn,
 } from './table-columns.ts'
 import type { TableOptions } from './table-options.ts'
+import { unitOf } from './units.ts'
 
 /** A column that becomes a feature. */
 interface Feature {
@@ -283,8 +284,9 @@ export class Table {
     const { area, point } = this.#columns
     const other = point === '.' ? ',' : '.'
     const value = order || area !== 'csv' ? Number.NaN : numberOf(text, other)
+    const unit = order ? undefined : unitOf(text)
     const mend = Number.isNaN(value)
-      ? `mend the field, or list it in missingValues, or ${this.#asWords(column)}`
+      ? `${unit ? `write the number without '${unit}'` : 'mend the field'}, or list it in missingValues, or ${this.#asWords(column)}`
       : `decimal: '${other}' reads it as ${value}, or ${this.#asWords(column)}`
     return this.#fault(line, `${this.#nameOf(column)} ${what}`, expected, excerpt(text), mend)
   }
