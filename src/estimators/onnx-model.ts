@@ -7,6 +7,7 @@ import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metada
 import { type ColumnInfo, matchColumns, type TableRows, tableOf } from '../preparation/table.ts'
 import type { messages } from '../runtime/onnx-proto.ts'
 import { blocksOf, type Rows, rowsAsDataset } from './matrix.ts'
+import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
 import { classesOf, givesPositions } from './onnx-classes.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
 
@@ -14,6 +15,7 @@ import { type OnnxFile, readOnnx } from './onnx-file.ts'
 const library: string = 'onnxruntime-node'
 
 type Values = Float32Array | Float64Array | Int32Array | BigInt64Array | readonly string[]
+type Feeds = Record<string, { type: Tensor.Type; values: Values; shape: readonly number[] }>
 
 /** How each element kind of an input is made of numbers. */
 const kinds: Readonly<Record<number, readonly [Tensor.Type, (values: Float64Array) => Values]>> = {
@@ -55,6 +57,8 @@ export class OnnxModel {
   readonly #names: readonly string[]
   readonly #elements: readonly number[]
   readonly #givesPositions: boolean
+  readonly #outputs: readonly string[]
+  readonly #checks: readonly OnnxCheck[]
   #session: Promise<InferenceSession> | undefined
 
   private constructor(name: string, { model, toBytes }: OnnxFile) {
@@ -84,6 +88,9 @@ export class OnnxModel {
     const [first, second] = graph.output ?? []
     this.dtype = first?.type?.tensorType?.elemType === floatKind ? 'float32' : 'float64'
     this.hasProbabilities = this.classes_.length > 0 && second !== undefined && !/^scores_*$/.test(second.name!)
+    this.#outputs = (graph.output ?? []).map((output) => output.name!)
+    this.#checks = checksOf(model)
+    for (const { tensor } of this.#checks) if (!this.#names.includes(tensor)) graph.output!.push({ name: tensor })
     this.#bytes = toBytes()
   }
 
@@ -151,17 +158,28 @@ export class OnnxModel {
     const session = await this.#session.catch((cause: Error) => {
       throw new DataError(`onnx: ${this.name} cannot be run — expected operators of ONNX, got ${cause.message.split('\n')[0]}`, {}, cause)
     })
-    const feeds = Object.entries(this.#feeds(rows)).map(([name, { type, values, shape }]) => [
-      name,
-      new Tensor(type, values as never, shape),
-    ])
+    const given = this.#feeds(rows)
+    const feeds = Object.entries(given).map(([name, { type, values, shape }]) => [name, new Tensor(type, values as never, shape)])
     const found = await session.run(Object.fromEntries(feeds) as Record<string, Tensor>).catch((cause: Error) => {
       throw new BackendError(`onnxruntime: ${this.name} failed — ${cause.message.replace(/\s+/g, ' ').trim()}`, {}, cause)
     })
-    return session.outputNames.map((name) => found[name]!)
+    for (const check of this.#checks) {
+      const values = (given[check.tensor]?.values ?? found[check.tensor]!.data) as Float32Array | Float64Array
+      requireAccepted(this.name, check, { values, rows: given[this.#names[0]!]!.shape[0]! }, (row) => this.#notFinite(given, row))
+    }
+    return this.#outputs.map((name) => found[name]!)
   }
 
-  #feeds(given: Rows | TableRows): Record<string, { type: Tensor.Type; values: Values; shape: readonly number[] }> {
+  /** Names or numbers of the columns that are NaN or infinite in a row. */
+  #notFinite(feeds: Feeds, row: number): string[] {
+    return this.inputs.flatMap(({ name, width, holdsWords }, at) => {
+      if (holdsWords) return []
+      const values = [...feeds[this.#names[at]!]!.values.slice(row * width, (row + 1) * width)]
+      return values.flatMap((value, column) => (Number.isFinite(Number(value)) ? [] : [this.takesColumns ? name : String(column)]))
+    })
+  }
+
+  #feeds(given: Rows | TableRows): Feeds {
     const [only] = this.inputs
     if (!this.takesColumns) {
       const data = rowsAsDataset(given as Rows)

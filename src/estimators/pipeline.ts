@@ -17,6 +17,7 @@ import { decodeSafetensors, encodeSafetensors, type NamedTensor } from '../train
 import { afterRows, Estimator, type FitOptions } from './estimator.ts'
 import { type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type AnyEstimator, estimatorFrom } from './table.ts'
+import { describeCheck } from './onnx-checks.ts'
 
 /** Rows as an estimator takes them, or as they stand in a table: `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
@@ -261,6 +262,7 @@ function loweredFirst(step: Preparing, onnx: OnnxBuilder, to: ElementKind): stri
 
 function lowered(step: Preparing, onnx: OnnxBuilder, x: string, to: ElementKind): string {
   if (step instanceof Transformer) return lowerNext(step.fitted, onnx, x, to)
+  describeCheck(onnx, x, step.takes)
   const found = step.lower(onnx, x)
   if ('values' in found) return step.exportsAs === to ? found.values : onnx.node('Cast', [found.values], { to: elementKinds[to] }, 1)[0]!
   throw new ConfigError(
