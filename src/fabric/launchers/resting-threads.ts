@@ -4,7 +4,6 @@ import { givenEnvironment } from '../../memory/native-environment.ts'
 import { processState } from '../../memory/once-a-process.ts'
 import type { Segment } from '../../memory/segment.ts'
 import type { ToThread } from './messages.ts'
-import { withOwnCompiler } from './own-compiler.ts'
 
 /** How long a thread rests before it ends, in ms. */
 const restMs = 5000
@@ -16,11 +15,8 @@ const resting = new Map<Worker, NodeJS.Timeout>()
 /** The settings with which each was started: it keeps a copy. */
 const settings = new WeakMap<Worker, string>()
 
-/**
- * A worker thread of the fabric: one that rests, if there is one, else a new one.
- * @param numThreads - Number of threads that the run has in this process
- */
-export function startThread(numThreads = 1): Worker {
+/** A worker thread of the fabric: one that rests, if there is one, else a new one. */
+export function startThread(): Worker {
   // Threads that are started from now on know of each other.
   processState()
   const wanted = JSON.stringify(givenEnvironment())
@@ -30,8 +26,7 @@ export function startThread(numThreads = 1): Worker {
     return worker
   }
   // Without the flags of this process: loaders of a development tool have no business in a rank.
-  const start = (): Worker => new Worker(new URL('./rank-thread.js', import.meta.url), { execArgv: [] })
-  const worker = numThreads > 1 && numThreads === availableParallelism() ? withOwnCompiler(start) : start()
+  const worker = new Worker(new URL('./rank-thread.js', import.meta.url), { execArgv: [] })
   settings.set(worker, wanted)
   return worker
 }
