@@ -1,4 +1,6 @@
 import type { Dataset } from '../data/dataset.ts'
+import { tensorBlocks } from '../data/disk/blocks.ts'
+import { rowLength } from '../data/disk/lazy-tensor.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { elementsPerSample, outputNamed } from '../graph/graph.ts'
 import { targetType } from '../nn/losses.ts'
@@ -23,28 +25,31 @@ export function checkRows(model: Model, data: Dataset, loss: LossName): void {
   const classes = outputNamed(model.graph, 'output').shape[1]
   const key = JSON.stringify([ranges, loss, classes])
   if (known.get(data) === key) return
-  if (isTokens) requireTokens(data.features.values, ranges, `data: ${data.name} cannot be read by ${model.name}`)
+  for (const { first, block } of isTokens ? tensorBlocks(data.features) : [])
+    requireTokens(block.values, ranges, `data: ${data.name} cannot be read by ${model.name}`, first)
   if (loss === 'cross-entropy' && typeof classes === 'number')
     checkTargets(model, data, -1, classes - 1, `0 to ${classes - 1}, or −1 for what does not count`)
   if (loss === 'binary-cross-entropy') checkTargets(model, data, 0, 1, '0 to 1')
   known.set(data, key)
 }
 
-function checkTargets({ name }: Model, { name: set, target, rows }: Dataset, least: number, most: number, expected: string): void {
-  const values = target?.values ?? []
-  const wrong = values.findIndex((value) => !(value >= least && value <= most))
-  if (wrong < 0) return
-  const row = Math.floor(wrong / (values.length / rows))
-  throw new DataError(`data: ${set} has a target that ${name} cannot give — expected ${expected}, got ${values[wrong]} in row ${row}`, {
-    row,
-  })
+function checkTargets({ name }: Model, { name: set, target }: Dataset, least: number, most: number, expected: string): void {
+  for (const { first, block } of target ? tensorBlocks(target) : []) {
+    const { values } = block
+    const wrong = values.findIndex((value) => !(value >= least && value <= most))
+    if (wrong < 0) continue
+    const row = first + Math.floor(wrong / rowLength(block))
+    throw new DataError(`data: ${set} has a target that ${name} cannot give — expected ${expected}, got ${values[wrong]} in row ${row}`, {
+      row,
+    })
+  }
 }
 
 function checkShapes(model: Model, data: Dataset, loss: LossName): void {
   const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
   const { shape, dtype } = inputType(input)
   const expected = shape.reduce((product, extent) => product * extent, 1)
-  const got = data.features.values.length / data.rows
+  const got = rowLength(data.features)
   if (expected !== got) {
     throw new ConfigError(
       `${model.name}: input ${name} takes [${shape.join(', ')}] = ${expected} elements a row — ${data.name} has [${data.features.shape.slice(1).join(', ')}] = ${got}`,
@@ -60,7 +65,7 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
   }
   const output = outputNamed(model.graph, 'output').shape
   const target = elementsPerSample(targetType(model.name, loss, output).shape)
-  const given = (data.target?.values.length ?? 0) / data.rows
+  const given = data.target ? rowLength(data.target) : 0
   if (target !== given) {
     const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' makes classes of its numbers)` : ''
     throw new ConfigError(`${model.name}: ${loss} compares with ${target} values a row — ${data.name} has ${given}${hint}`)

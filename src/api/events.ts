@@ -1,4 +1,5 @@
 import type { ErrorJSON } from '../errors.ts'
+import { formatBytes } from '../memory/machine.ts'
 import type { Preflight } from '../records/record.ts'
 import type { UnsavedEvent } from '../train/checkpoint-writes.ts'
 
@@ -36,4 +37,10 @@ export type RunEvent =
 /** An {@link UnsavedEvent} in one line. */
 export function unsavedText({ what, step, error }: UnsavedEvent): string {
   return `the ${what}${what === 'checkpoint' ? ` of step ${step}` : ''} was not saved: ${error.message}`
+}
+
+/** Says that a run trains in passes; undefined if its rows fit into memory. */
+export function passesText({ inMemoryBytes }: Preflight): string | undefined {
+  if (inMemoryBytes === undefined) return undefined
+  return `training in passes: the rows do not fit into memory (${formatBytes(inMemoryBytes)} needed), so they are read from the disk in blocks`
 }

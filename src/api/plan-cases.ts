@@ -1,4 +1,5 @@
 import type { Dataset } from '../data/dataset.ts'
+import { denseBytes } from '../data/disk/lazy-tensor.ts'
 import { ConfigError } from '../errors.ts'
 import type { FabricName } from '../fabric/launch.ts'
 import { mpirunVersion } from '../fabric/requirements.ts'
@@ -144,7 +145,7 @@ function whyNot(
 ): string | undefined {
   if (workers > 1 && !system.fabrics.includes(fabric)) return `${system.id} does not run on ${fabric}`
   const processes = fabric === 'mpi' ? workers : fabric === 'hybrid' ? workers / (threadsPerProcess ?? workers) : 1
-  const bytes = data.features.values.byteLength * processes
+  const bytes = denseBytes(data.features) * processes
   if (memoryLimitBytes !== undefined && bytes > memoryLimitBytes) {
     return `its rows take ${formatBytes(bytes)} in ${processes} process${processes > 1 ? 'es' : ''}, the limit is ${formatBytes(memoryLimitBytes)}`
   }

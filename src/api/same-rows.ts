@@ -1,12 +1,14 @@
 import type { Dataset } from '../data/dataset.ts'
+import { fingerprintOf } from '../data/hash.ts'
 import { CheckpointError } from '../errors.ts'
 import type { RunConfig } from '../records/record.ts'
 import { readConfig } from '../records/run-folder.ts'
+import type { PartitionSpec } from '../train/job.ts'
 
 /** The fingerprint of training and test rows before preprocessing, for the configuration of a run. */
 export function givenHashOf(data: Dataset | undefined): Pick<RunConfig, 'givenHash'> {
   if (data === undefined) return {}
-  return { givenHash: data.test ? `${data.hash} ${data.test.hash}` : data.hash }
+  return { givenHash: data.test ? `${fingerprintOf(data)} ${fingerprintOf(data.test)}` : fingerprintOf(data) }
 }
 
 /**
@@ -23,4 +25,9 @@ export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfi
     `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run)`,
     { expected: first.givenHash, got: givenHash },
   )
+}
+
+/** How the first part of a resumed run visited its rows. The second part must do the same to continue an epoch. */
+export function rowOrderOf(resume: string | undefined): { readonly inPasses?: boolean; readonly partition?: PartitionSpec } {
+  return (resume === undefined ? undefined : readConfig(resume)?.options) ?? {}
 }

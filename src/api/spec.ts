@@ -29,6 +29,11 @@ export interface SpreadOptions {
   readonly hosts?: readonly string[]
   /** Further arguments for mpirun. */
   readonly mpirunArgs?: readonly string[]
+  /**
+   * Most memory that all processes of the run may use on one host, in bytes or as a text such as `'2GB'`. Rows that do not fit are read from
+   * the disk in passes (default: the free memory).
+   */
+  readonly memory?: number | string
   /** Same bits for the same ranks, seed and plan (default false): our own collectives in a fixed order. */
   readonly reproducible?: boolean
   /** Longest wait for another rank (default 60,000). */

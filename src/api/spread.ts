@@ -1,7 +1,9 @@
 import { ConfigError } from '../errors.ts'
 import { fabricNames, type FabricName } from '../fabric/launch.ts'
 import { checkLaunch } from '../fabric/launchers/index.ts'
-import { numberOfHosts } from '../fabric/mpi/host-list.ts'
+import { leavesThisHost, numberOfHosts } from '../fabric/mpi/host-list.ts'
+import { namedHosts } from '../fabric/mpi/named-hosts.ts'
+import { bytesInText } from '../memory/bytes-in-text.ts'
 import { nearestName } from '../nearest-name.ts'
 import { requireOptions, shown } from '../option-checks.ts'
 import type { RunConfig } from '../records/record.ts'
@@ -15,6 +17,12 @@ export interface Spread {
   readonly processes: number
   readonly threadsPerProcess: number
   readonly hosts: readonly string[]
+  /** Whether all workers run on the driver's host. */
+  readonly isLocal: boolean
+  /** Processes on one host, if all hosts have equally many. */
+  readonly processesOnHost: number
+  /** The option `memory`, in bytes. */
+  readonly memory: number | undefined
   readonly paradigm: RunConfig['paradigm']
 }
 
@@ -77,5 +85,16 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
           : fabric === 'mpi'
             ? 'distributed'
             : 'hybrid'
-  return { fabric, workers, processes, threadsPerProcess, hosts, paradigm }
+  // In a world that mpirun has started, only mpirun knows the hosts.
+  const { OMPI_COMM_WORLD_LOCAL_SIZE: here, OMPI_COMM_WORLD_SIZE: all } = process.env
+  const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))
+  const numHosts = isLocal ? 1 : namedHosts(options.hosts, options.mpirunArgs ?? []).length || numberOfHosts(hosts)
+  const processesOnHost = Math.min(processes, Number(here ?? Math.ceil(processes / numHosts)))
+  return { fabric, workers, processes, threadsPerProcess, hosts, isLocal, processesOnHost, memory: memoryOf(options), paradigm }
+}
+
+function memoryOf({ memory }: SpreadOptions): number | undefined {
+  const bytes = typeof memory === 'string' ? bytesInText(memory) : memory
+  if (memory === undefined || (typeof bytes === 'number' && bytes > 0)) return bytes
+  throw new ConfigError(`memory: expected bytes above 0, or a size such as '2GB', got ${shown(memory)}`, { option: 'memory' })
 }

@@ -14,12 +14,13 @@ import { countBytes } from '../train/buffers.ts'
 import { keepRows } from '../train/data-reference.ts'
 import type { RoleJob } from '../train/job.ts'
 import type { LearningSpec } from '../train/local-training.ts'
-import { shapeOf } from '../train/role-rank.ts'
+import { roleNeeds, shapeOf } from '../train/role-rank.ts'
 import { rolesHash } from '../train/role-saver.ts'
-import { planRows } from '../train/row-plan.ts'
 import { checkTrainSpec } from './check-train-spec.ts'
 import { finalScore } from './final-score.ts'
+import { jobRows } from './job-rows.ts'
 import { learnerReference } from './learner-reference.ts'
+import { planMemory } from './plan-memory.ts'
 import { automatic } from './plan/automatic.ts'
 import { type Described, runJob } from './run-job.ts'
 import type { RunOptions, TrainSpec } from './spec.ts'
@@ -60,7 +61,7 @@ export async function describeTrainingByRoles(
     ...learned,
     system: 'solo',
     workers: 1,
-    fabric: spread.fabric === 'threads' ? 'threads' : 'mpi',
+    fabric: spread.fabric === 'threads' || spread.fabric === 'virtual' ? 'threads' : 'mpi',
   })
   const { job, model, data } = plan
   const systemOptions = resolveOptions(system, given)
@@ -82,37 +83,43 @@ export async function describeTrainingByRoles(
   const { better } = metricOf(metric)
   const judged = job.validation ?? job.test
   const hasAll = code.rows === 'all'
-  const rows = planRows(data, {
-    workers: spread.workers,
+  const { rows } = jobRows(data, spread, {
     // Roles that have all rows deal them out themselves.
     partition: hasAll ? undefined : partition.kind === 'shared' ? code.partition : partition,
     positions: positionsPerSample(loss, outputNamed(model.graph, 'output').shape),
     seed,
-    isReadAgain: spread.fabric === 'mpi' || spread.fabric === 'hybrid',
   })
   const work = { rows, maxSteps, options: roleOptions }
   // What roles cannot learn is said here, by what they lay out; then what they would ignore.
-  const ownBytes = countBytes((allocate) => code.layOut?.(shapeOf(work, spread.workers), allocate))
+  countBytes((allocate) => code.layOut?.(shapeOf(work, spread.workers), allocate))
   const foreign = ofPrograms.filter((name) => spec[name] !== undefined)
   if (foreign.length > 0)
     throw new ConfigError(`${id}: has no ${foreign.join(', ')} — expected what its roles do (leave it out, or take another system)`)
+  const planned: RoleJob = {
+    kind: 'roles',
+    version,
+    seed,
+    data: job.data,
+    ...work,
+    ...(judged ? { judged: { ...judged, split: job.validation ? 'validation' : 'test' } } : {}),
+    ...(job.stopAt ? { stopAt: { ...job.stopAt, better } } : {}),
+    programHash: rolesHash(id, { ...systemOptions, learning }, rows),
+    virtualSecondsPerRow: job.virtualSecondsPerRow,
+    learner: await learnerReference(system),
+    mayLose: code.mayLose === true,
+    reproducible: spec.reproducible === true,
+    ...(job.checkpoint ? { checkpoint: job.checkpoint } : {}),
+  }
+  const { job: _, ...memory } = planMemory({
+    job: planned,
+    system: id,
+    spread,
+    takesPasses: undefined,
+    needsOf: (each, process) => roleNeeds(each, process, code),
+  })
   return {
     plan,
-    job: {
-      kind: 'roles',
-      version,
-      seed,
-      data: job.data,
-      ...work,
-      ...(judged ? { judged: { ...judged, split: job.validation ? 'validation' : 'test' } } : {}),
-      ...(job.stopAt ? { stopAt: { ...job.stopAt, better } } : {}),
-      programHash: rolesHash(id, { ...systemOptions, learning }, rows),
-      virtualSecondsPerRow: job.virtualSecondsPerRow,
-      learner: await learnerReference(system),
-      mayLose: code.mayLose === true,
-      reproducible: spec.reproducible === true,
-      ...(job.checkpoint ? { checkpoint: job.checkpoint } : {}),
-    },
+    job: planned,
     described: {
       system: id,
       workload: options.workload ?? `${model.name}/${data.name}`,
@@ -124,7 +131,7 @@ export async function describeTrainingByRoles(
       metric: { name: metric, better },
       steps: maxSteps,
       bytesPerStep: 0,
-      memoryBytes: data.features.values.byteLength * (hasAll ? spread.processes : 1) + ownBytes * spread.workers,
+      ...memory,
       options: { optimizer, schedule, loss, partition, until: spec.until, ...(network && { network }), ...(faults && { faults }) },
     },
   }

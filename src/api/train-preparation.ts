@@ -1,5 +1,6 @@
 import { alignClasses } from '../data/align-classes.ts'
 import type { Dataset } from '../data/dataset.ts'
+import { rowLength } from '../data/disk/lazy-tensor.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { findSpelling } from '../data/spellings.ts'
 import { split } from '../data/split.ts'
@@ -110,7 +111,7 @@ function modelFor(
   // What is known of raw rows is no longer needed: these are as the model takes them.
   if (given instanceof TrainedModel) return new TrainedModel(joinInputs(given.model), given.values)
   if (typeof given !== 'function') return joinInputs(given)
-  const values = (data.target?.values.length ?? 0) / data.rows
+  const values = data.target ? rowLength(data.target) : 0
   const outputs = data.classes && loss !== 'binary-cross-entropy' ? data.classes.length : values
   const made: unknown = given(widthOf(data), outputs, parts)
   if (!(made instanceof Model)) {
@@ -121,10 +122,9 @@ function modelFor(
 }
 
 /** A model of values that begins with answers in the units of the target: prices of 200,000 are as near as 0.2. */
-function inUnitsOf(model: Model, { target, rows, classes }: Dataset): Model {
+function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
   if (!target || classes || target.dtype === 'int32') return model
-  const features = { ...target, shape: [rows, target.values.length / rows] } as Dataset['features']
-  const { mean, std } = columnMoments({ features, normalize: { scale: 1, shift: 0 } })
+  const { mean, std } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })
   const builder = GraphBuilder.from(model.graph)
   const output = builder.value(outputNamed(model.graph, 'output').value)
   const width = output.shape.slice(1).map(Number)

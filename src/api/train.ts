@@ -1,9 +1,10 @@
 import { availableParallelism } from 'node:os'
-import { countBytes, evaluationBatchSize, frameRows, rankBatchSize } from '../train/buffers.ts'
+import { countBytes, frameRows } from '../train/buffers.ts'
 import { putTogether } from '../train/held.ts'
 import { layOutFlat, layOutShared } from '../train/rank-memory.ts'
 import type { RankResult } from '../train/rank-result.ts'
 import { letterMemory } from '../train/replay-buffer.ts'
+import { largestBlock } from '../train/row-plan.ts'
 import { expectedBytesPerStep } from '../train/step-bytes.ts'
 import { isBetter, metricOf } from '../nn/metrics.ts'
 import { readBest } from '../train/checkpoint.ts'
@@ -13,12 +14,15 @@ import type { RunRecord } from '../records/record.ts'
 import { MemoryError, TuttiError } from '../errors.ts'
 import { formatBytes } from '../memory/machine.ts'
 import { maximumSegmentBytes } from '../memory/segment.ts'
+import { trainingNeeds } from '../train/train-rank.ts'
 import { expectedSeconds } from './expected-time.ts'
 import { checkTrainSpec } from './check-train-spec.ts'
 import { type FinalScore, finalScore } from './final-score.ts'
+import { planMemory } from './plan-memory.ts'
 import { automatic } from './plan/automatic.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import { type Described, type ModelsOf, runJob } from './run-job.ts'
+import { rowOrderOf } from './same-rows.ts'
 import type { RunOptions, TrainSpec } from './spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
@@ -110,11 +114,20 @@ export async function describeTraining(
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
   checkTrainSpec(spec)
   const plan = planTraining(spec)
-  const { job, model, spread, data } = plan
+  const { model, spread, data } = plan
   // Before the simulation, which takes memory of the size of the model.
-  const neededBytes = memoryBytes(plan)
+  requireModelFits(plan)
+  const { job, ...memory } = planMemory({
+    job: plan.job,
+    system: model.name,
+    spread,
+    takesPasses: 'shuffled',
+    prefersPasses: rowOrderOf(spec.resume).inPasses === true,
+    needsOf: trainingNeeds,
+    heapBytes: orderBytes,
+  })
   return {
-    plan,
+    plan: { ...plan, job },
     described: {
       system: plan.system.id,
       workload: options.workload ?? `${model.name}/${data.name}`,
@@ -127,20 +140,19 @@ export async function describeTraining(
       steps: job.steps,
       expectedSeconds: expectedSeconds(job.steps, 3 * model.flopsPerSample * job.globalBatchSize, spread, availableParallelism()),
       bytesPerStep: await expectedBytesPerStep(job, spread.workers),
-      memoryBytes: neededBytes,
+      ...memory,
       options: recordedOptions(spec, job),
     },
   }
 }
 
-/**
- * Bytes of rows, staging and flat buffers on this machine; the native runtime's own memory comes on top.
- * @throws {MemoryError} when the buffers of a process's ranks are more than one segment holds
- */
-function memoryBytes({ job, spread, data, model }: TrainPlan): number {
-  const rows = data.features.values.byteLength + (data.test?.features.values.byteLength ?? 0)
-  const width = data.features.values.length / data.rows
-  const staged = 2 * rankBatchSize(job.globalBatchSize, spread.workers, 0) + evaluationBatchSize(job, data.test?.rows ?? 2, spread.workers)
+/** A worker sorts its rows for every epoch, with four int32 for each row. */
+function orderBytes({ rows: plan, partition }: TrainJob): number {
+  return plan.windowRows === undefined ? 16 * (partition.kind === 'shared' ? plan.rows : largestBlock(plan)) : 0
+}
+
+/** @throws {MemoryError} when the buffers of a process's ranks are more than one segment holds */
+function requireModelFits({ job, spread, model }: TrainPlan): void {
   const own = Array.from({ length: spread.workers }, (_, rank) =>
     countBytes((allocate) => {
       layOutFlat(job, rank, spread.workers, allocate)
@@ -156,9 +168,6 @@ function memoryBytes({ job, spread, data, model }: TrainPlan): number {
       { askedBytes: perProcess, freeBytes: maximumSegmentBytes },
     )
   }
-  // Rows that are dealt out are in one process each.
-  const copies = job.partition.kind === 'shared' ? spread.processes : 1
-  return rows * copies + spread.workers * 4 * staged * width + own.reduce((sum, bytes) => sum + bytes, shared)
 }
 
 /** What a record keeps beside the system's own options: what was asked for, with the defaults that took its place. */

@@ -5,6 +5,7 @@
  */
 import { InvalidArgumentError } from 'commander'
 import { ConfigError, TuttiError } from '../errors.ts'
+import { bytesInText } from '../memory/bytes-in-text.ts'
 
 /** Limits of a number; `min` and `max` are included, `above` and `below` are not. */
 export interface NumberLimits {
@@ -66,25 +67,9 @@ export function parseSize(text: string): number {
   return value
 }
 
-const byteFactors: Readonly<Record<string, number>> = {
-  '': 1,
-  b: 1,
-  kb: 1e3,
-  mb: 1e6,
-  gb: 1e9,
-  tb: 1e12,
-  kib: 2 ** 10,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tib: 2 ** 40,
-}
-
 /** Bytes with an optional unit, decimal (`512mb`) or binary (`512MiB`). */
 export function parseBytes(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)\s*([a-z]*)$/i.exec(text.trim())
-  const factor = match === null ? undefined : byteFactors[match[2]!.toLowerCase()]
-  if (match === null || factor === undefined) return fail('bytes such as 4096, 512mb or 2GiB', text)
-  return Math.round(Number(match[1]) * factor)
+  return bytesInText(text) ?? fail('bytes such as 4096, 512mb or 2GiB', text)
 }
 
 /** `metric=value`, such as `accuracy=0.98`. */

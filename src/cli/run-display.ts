@@ -1,4 +1,4 @@
-import { type RunEvent, unsavedText } from '../api/events.ts'
+import { passesText, type RunEvent, unsavedText } from '../api/events.ts'
 import { anySteps, type Preflight } from '../records/record.ts'
 import { formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from './format.ts'
 import type { Output } from './output.ts'
@@ -56,6 +56,8 @@ export class RunDisplay implements Disposable {
           const { announcement, cores, stepsDone = 0 } = this.#options
           const left = whatIsLeft(event.preflight, stepsDone)
           this.#output.note(announcement ?? preflightLine(left, stepsDone > 0))
+          const passes = passesText(left)
+          if (passes !== undefined) this.#output.note(passes)
           if (cores !== undefined && left.ranks > cores) this.#output.note(crowdedLine(left, cores))
         }
         this.#totalSteps = event.preflight.steps

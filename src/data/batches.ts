@@ -16,12 +16,13 @@ import { ConfigError } from '../errors.ts'
 import { blockRange } from './block-range.ts'
 import type { RowOrder } from './dataset.ts'
 import { faultText } from './fault-text.ts'
+import { countOf, numberAt, type RowNumbers } from './row-numbers.ts'
 import { type VisitOptions, visitOrder } from './visit-order.ts'
 
 /** How batches are cut. */
 export interface BatchOptions {
   /** Rows of the data set (shared order), or the rows of every rank (`Partition.rows`: each rank draws from its own). */
-  readonly rows: number | readonly Int32Array[]
+  readonly rows: number | readonly RowNumbers[]
   readonly globalBatchSize: number
   /** Default 1. */
   readonly worldSize?: number
@@ -66,11 +67,11 @@ export class Batches {
   readonly #globalBatchSize: number
   readonly #visit: Omit<VisitOptions, 'batchSize'>
   /** Rows of each rank; of a shared order how many there are. */
-  readonly #dealt: number | readonly Int32Array[]
+  readonly #dealt: number | readonly RowNumbers[]
   /** Rows of each rank's own order; of the shared order in one element. */
   readonly #counts: readonly number[]
   /** Of the epoch, by rank; the shared order in element 0. Only those that were asked for. */
-  readonly #orders: { readonly rows: Int32Array; epoch: number }[]
+  readonly #orders: { rows?: Int32Array; epoch: number }[]
   /** Of this rank in a shared batch. */
   readonly #offset: number
   #epoch = 0
@@ -91,8 +92,8 @@ export class Batches {
     this.#globalBatchSize = globalBatchSize
     this.#dealt = rows
     this.#offset = typeof rows === 'number' ? block.start : 0
-    this.#counts = typeof rows === 'number' ? [rows] : rows.map((own) => own.length)
-    this.#orders = like ? like.#orders : this.#counts.map((count) => ({ rows: new Int32Array(count), epoch: -1 }))
+    this.#counts = typeof rows === 'number' ? [rows] : rows.map(countOf)
+    this.#orders = like ? like.#orders : this.#counts.map(() => ({ epoch: -1 }))
     this.#visit = { seed, order, units }
     this.batchesPerEpoch = batchesPerEpoch(this.#counts, globalBatchSize, lastBatch)
     this.#rows = new Int32Array(this.batchSize)
@@ -144,20 +145,26 @@ export class Batches {
     const isShared = typeof this.#dealt === 'number'
     const order = this.#order(isShared ? 0 : this.#rank, epoch)
     const start = batch * (isShared ? this.#globalBatchSize : this.batchSize) + this.#offset
-    const count = Math.max(0, Math.min(this.batchSize, order.length - start))
-    const padding = order[0] ?? 0
-    for (let i = 0; i < this.batchSize; i++) into[i] = i < count ? order[start + i]! : padding
+    const count = Math.max(0, Math.min(this.batchSize, countOf(order) - start))
+    for (let i = 0; i < this.batchSize; i++) {
+      const at = i < count ? start + i : 0
+      into[i] = order instanceof Int32Array ? (order[at] ?? 0) : order.start + at
+    }
     const globalCount = this.#globalCount(batch)
     const { units } = this.#visit
     const globalUnits = typeof units === 'number' ? units * globalCount : this.#globalUnits(epoch, batch, units)
     return { epoch, batch, rows: into, count, globalCount, globalUnits }
   }
 
-  #order(owner: number, epoch: number): Int32Array {
+  #order(owner: number, epoch: number): RowNumbers {
+    const own = typeof this.#dealt === 'number' ? { start: 0, end: this.#dealt } : this.#dealt[owner]!
+    if (this.#visit.order?.kind === 'sequential') return own
     const kept = this.#orders[owner]!
+    kept.rows ??= new Int32Array(countOf(own))
     if (kept.epoch !== epoch) {
-      const batchSize = this.#ownBatchSize(owner)
-      visitOrder({ ...this.#visit, batchSize }, epoch, typeof this.#dealt === 'number' ? this.#dealt : this.#dealt[owner]!, kept.rows)
+      const numberOf = numberAt(own)
+      for (let i = 0; i < kept.rows.length; i++) kept.rows[i] = numberOf(i)
+      visitOrder({ ...this.#visit, batchSize: this.#ownBatchSize(owner) }, epoch, kept.rows, kept.rows)
       kept.epoch = epoch
     }
     return kept.rows
@@ -181,7 +188,8 @@ export class Batches {
     let sum = 0
     for (let owner = 0; owner < this.#counts.length; owner++) {
       const size = this.#ownBatchSize(owner)
-      for (const row of this.#order(owner, epoch).subarray(batch * size, (batch + 1) * size)) sum += units[row]!
+      const numberOf = numberAt(this.#order(owner, epoch))
+      for (let at = batch * size; at < Math.min(this.#counts[owner]!, (batch + 1) * size); at++) sum += units[numberOf(at)]!
     }
     return sum
   }

@@ -25,10 +25,10 @@ export function makeDataset(parts: DatasetParts, knownHash?: string): Dataset {
 }
 
 /** The same data set with some parts replaced (`undefined` leaves one out). Does not compute the old one's hash, as a spread would. */
-export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>): Dataset {
+export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, knownHash?: string): Dataset {
   const { name, features, target, classes, featureNames, vocabulary, table, edges, order, categories, missingValues, normalize } = dataset
   const { source, test, assumed, scaled, targetName, dates, amounts, missingTexts, decimal, columnNumbers } = dataset
   const names = { name, targetName, classes, featureNames, columnNumbers, vocabulary, categories, dates, amounts, missingTexts, assumed }
   const own = { ...names, decimal, features, target, table, edges, order, missingValues, normalize, scaled, source, test }
-  return makeDataset({ ...own, ...changes })
+  return makeDataset({ ...own, ...changes }, knownHash)
 }

@@ -1,5 +1,6 @@
 import type { Dataset } from './dataset.ts'
-import { sparseOf, widthOf } from './sparse.ts'
+import { storedValues } from './disk/blocks.ts'
+import { isSparse, widthOf } from './sparse.ts'
 
 /** From here on float32 does not hold every whole number: time stamps and keys would become equal. */
 const firstBlurred = 2 ** 24
@@ -10,11 +11,9 @@ const tolerated = 2 ** -16
 /** Whether float32 would change what the rows say: time stamps, large keys, numbers that it cannot hold, or small differences between large numbers. */
 export function rowsNeedFloat64({ features, normalize: { scale, shift } }: Pick<Dataset, 'features' | 'normalize'>): boolean {
   if (features.dtype === 'float32' || features.dtype === 'uint8') return false
-  const sparse = sparseOf(features)
+  for (const values of storedValues(features)) if (hasBlurred(values, scale, shift)) return true
   // Sparse columns start from 0, so their rounding errors are small beside their range.
-  if (sparse) return hasBlurred(sparse.values, scale, shift)
-  const { values } = features
-  return hasBlurred(values, scale, shift) || losesRange(values, widthOf({ features }), tolerated, scale, shift)
+  return !isSparse(features) && losesRange(storedValues(features), widthOf({ features }), tolerated, scale, shift)
 }
 
 /** Whether float32 changes a number that is too large for it to hold every whole number. */
@@ -28,18 +27,25 @@ export function hasBlurred(values: ArrayLike<number>, scale = 1, shift = 0): boo
 
 /**
  * Whether float32 rounds a value by more than a share `most` of the range of its column. A constant column loses nothing.
- * @param values - Row after row, `[rows, width]`
+ * @param rows - Row after row, `[rows, width]`, or blocks of such rows
  */
-export function losesRange(values: ArrayLike<number>, width = 1, most = tolerated, scale = 1, shift = 0): boolean {
+export function losesRange(
+  rows: ArrayLike<number> | Generator<ArrayLike<number>>,
+  width = 1,
+  most = tolerated,
+  scale = 1,
+  shift = 0,
+): boolean {
   const lowest = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
   const highest = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
   const errors = new Float64Array(width)
-  for (let at = 0, column = 0; at < values.length; at++, column = column + 1 === width ? 0 : column + 1) {
-    const value = values[at]! * scale + shift
-    const error = Math.abs(value - Math.fround(value))
-    if (value < lowest[column]!) lowest[column] = value
-    if (value > highest[column]!) highest[column] = value
-    if (error > errors[column]!) errors[column] = error
-  }
+  for (const values of 'length' in rows ? [rows] : rows)
+    for (let at = 0, column = 0; at < values.length; at++, column = column + 1 === width ? 0 : column + 1) {
+      const value = values[at]! * scale + shift
+      const error = Math.abs(value - Math.fround(value))
+      if (value < lowest[column]!) lowest[column] = value
+      if (value > highest[column]!) highest[column] = value
+      if (error > errors[column]!) errors[column] = error
+    }
   return errors.some((error, column) => highest[column]! > lowest[column]! && error > most * (highest[column]! - lowest[column]!))
 }

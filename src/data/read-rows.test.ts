@@ -6,9 +6,9 @@ import type { NumericArray } from '../memory/dtype.ts'
 import { rng } from '../rng.ts'
 import type { Dataset } from './dataset.ts'
 import { load } from './load.ts'
-import { readRows } from './read-rows.ts'
+import { readAround } from './read-rows.ts'
 import { readFile } from './readers/read-file.ts'
-import { checksumOf, checksumOfRows } from './row-checksum.ts'
+import { checksumOfRows } from './row-checksum.ts'
 import { copyRows } from './copy-rows.ts'
 import { countOf, type RowArrays, type RowNumbers } from './row-numbers.ts'
 import { split } from './split.ts'
@@ -40,9 +40,10 @@ async function expectSameParts(data: Dataset): Promise<void> {
     const numbers = part < 6 ? { start: Math.min(a, b), end: Math.max(a, b) + 1 } : Int32Array.from({ length: 1 + (a % 9) }, draw)
     const [expected, got] = [emptyRows(data, numbers), emptyRows(data, numbers)]
     copyRows(data, numbers, expected)
-    await readRows(data.source!, known, numbers, got)
+    const { dataset, first } = await readAround(data.source!, known, numbers)
+    copyRows(dataset, numbers, got, first)
     expect(got).toEqual(expected)
-    expect(checksumOf(got)).toBe(checksumOfRows(data, numbers))
+    expect(checksumOfRows(dataset, numbers, false, first)).toBe(checksumOfRows(data, numbers))
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Sources by ranges: a process that needs some rows of a data set reads or makes no others, as far as its source allows.
  *
- *     generated        row i from (seed, i): exactly the rows asked for
+ *     generated        row i from (seed, i): those between the first and the last of them
  *     idx, cifar       the records between the first and the last of them
  *     csv, libsvm      one pass that keeps those between the first and the last
  *     everything else  the whole, of which they are taken
@@ -15,8 +15,7 @@ import { fileSourceOf } from './load.ts'
 import type { ReadContext } from './read-context.ts'
 import { readFile, type ReadFileOptions } from './readers/read-file.ts'
 import { resolveSource } from './resolve-source.ts'
-import { copyRows } from './copy-rows.ts'
-import { type RowArrays, type RowNumbers, type RowRange, spanOf } from './row-numbers.ts'
+import { type RowNumbers, type RowRange, spanOf } from './row-numbers.ts'
 
 /** What is known of a data set before its rows are read: they are read alike in parts. */
 export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dates'> {
@@ -26,33 +25,27 @@ export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dat
   readonly targetDtype?: string | undefined
 }
 
-/**
- * Writes some rows of a source into arrays.
- * @throws {DataError} when a file is not there, or has fewer rows than the data set that is meant.
- */
-export async function readRows(
-  source: DatasetSource,
-  known: KnownRows,
-  numbers: RowNumbers,
-  into: RowArrays,
-  context: ReadContext = {},
-): Promise<void> {
-  if (source.kind === 'registry' && Object.hasOwn(generators, source.id))
-    return generateRows(source.id as GeneratorId, source.options as GenerateOptions, numbers, into, context)
-  if (source.kind === 'derived' && source.operation === 'take') return readRows(source.of, known, numbers, into, context)
-  const { dataset, first } = await readAround(source, known, numbers, context)
-  copyRows(dataset, numbers, into, first)
+/** Consecutive rows of a dataset. */
+export interface SomeRows {
+  readonly dataset: Pick<Dataset, 'features' | 'target'>
+  /** Number of the first one in the whole dataset. */
+  readonly first: number
 }
 
-/** A data set that has these rows, sparse where they are, and the number of its first: the least that the source allows. */
+/**
+ * Reads or generates these rows, and as few others as the source allows.
+ * @throws {DataError} if a file is missing
+ */
 export async function readAround(
   source: DatasetSource,
   known: KnownRows,
   numbers: RowNumbers,
   context: ReadContext = {},
-): Promise<{ readonly dataset: Dataset; readonly first: number }> {
+): Promise<SomeRows> {
   if (source.kind === 'derived' && source.operation === 'take') return readAround(source.of, known, numbers, context)
   const span = spanOf(numbers)
+  if (source.kind === 'registry' && Object.hasOwn(generators, source.id))
+    return { dataset: await generateRows(source.id as GeneratorId, source.options as GenerateOptions, span, context), first: span.start }
   const file = source.kind === 'registry' ? await fileSourceOf(source, context) : source
   const part = file?.kind === 'file' ? partOptions(file, known, span) : undefined
   if (file?.kind === 'file' && part) return { dataset: await readFile(file.path, part, context), first: span.start }

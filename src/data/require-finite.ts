@@ -1,5 +1,7 @@
 import { DataError } from '../errors.ts'
 import type { Dataset } from './dataset.ts'
+import { tensorBlocks } from './disk/blocks.ts'
+import { rowLength } from './disk/lazy-tensor.ts'
 import { faultText } from './fault-text.ts'
 import { sparseOf } from './sparse.ts'
 
@@ -13,32 +15,38 @@ const known = new WeakSet<Dataset>()
  */
 export function requireFinite(dataset: Dataset, { missing = false }: { readonly missing?: boolean } = {}): void {
   if (known.has(dataset)) return
-  const { features, target, name, rows, featureNames } = dataset
-  const sparse = sparseOf(features)
-  // Zeros that are not there are finite: the dense copy is made only to say where another value stands.
-  const at = sparse && firstNotFinite(sparse.values, missing) < 0 ? -1 : firstNotFinite(features.values, missing)
-  if (at >= 0) {
-    const width = features.values.length / rows
-    const column = at % width
+  const { features, target, name, featureNames } = dataset
+  const found = findNotFinite(features, missing)
+  if (found) {
+    const { row, column, value } = found
     const label = featureNames?.[column]
-    const where = `row ${Math.floor(at / width)}, column ${column}${label === undefined ? '' : ` (${label})`}`
-    throw new DataError(
-      faultText(
-        `data: ${name} cannot be learned from`,
-        'finite numbers',
-        `${features.values[at]} in ${where}`,
-        'data.imputeMean fills gaps',
-      ),
-      { row: Math.floor(at / width), column },
-    )
+    const got = `${value} in row ${row}, column ${column}${label === undefined ? '' : ` (${label})`}`
+    throw new DataError(faultText(`data: ${name} cannot be learned from`, 'finite numbers', got, 'data.imputeMean fills gaps'), {
+      row,
+      column,
+    })
   }
-  const wrong = target === undefined ? -1 : firstNotFinite(target.values)
-  if (target !== undefined && wrong >= 0) {
-    const row = Math.floor(wrong / (target.values.length / rows))
-    const got = `${target.values[wrong]} in row ${row}`
+  const wrong = target && findNotFinite(target, false)
+  if (wrong) {
+    const { row, value } = wrong
+    const got = `${value} in row ${row}`
     throw new DataError(faultText(`data: the target of ${name} cannot be learned`, 'finite numbers', got, 'leave such rows out'), { row })
   }
   if (!missing) known.add(dataset)
+}
+
+function findNotFinite(tensor: Dataset['features'], missing: boolean): Readonly<Record<'row' | 'column' | 'value', number>> | undefined {
+  if (tensor.dtype !== 'float32' && tensor.dtype !== 'float64') return undefined
+  const width = rowLength(tensor)
+  for (const { first, block } of tensorBlocks(tensor)) {
+    const sparse = sparseOf(block)
+    const { values } = sparse ?? block
+    const at = firstNotFinite(values, missing)
+    if (at < 0) continue
+    const row = sparse ? sparse.starts.findIndex((start) => start > at) - 1 : Math.floor(at / width)
+    return { row: first + row, column: sparse ? sparse.columns[at]! : at % width, value: values[at]! }
+  }
+  return undefined
 }
 
 /** Bits of the exponent tell: reading words instead of numbers takes a third of the time. */

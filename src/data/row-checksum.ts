@@ -1,70 +1,46 @@
 import { crc32 } from 'node:zlib'
-import { bytesPerElement, type NumericArray } from '../memory/dtype.ts'
-import { copyRows } from './copy-rows.ts'
-import type { Dataset } from './dataset.ts'
-import { countOf, type RowArrays, type RowNumbers } from './row-numbers.ts'
-import { type SparseRows, sparseOf, takeSparse, widthOf } from './sparse.ts'
+import type { Dataset, Tensor } from './dataset.ts'
+import { copyTensor, sparseBlocks } from './disk/blocks.ts'
+import { blockRowsOf, cutRange, emptyArray, rowLength } from './disk/lazy-tensor.ts'
+import { countOf, partOf, type RowNumbers } from './row-numbers.ts'
 
-const largestUpdate = 1 << 28
-const gatheredBytes = 1 << 20
-
-/** CRC-32 of rows: what a rank compares that holds a part of a data set only, for whose whole there is {@link Dataset.hash}. */
-export function checksumOf({ features, target }: RowArrays): number {
-  const ofFeatures = updated(0, features)
-  return target ? updated(ofFeatures, target) : ofFeatures
+/**
+ * CRC-32 of some rows. A worker that reads its rows itself compares it with that of the driver.
+ * @param asSparse - Leaves out zeros, which is much faster for sparse rows
+ * @param first - Number of the dataset's first row
+ */
+export function checksumOfRows(
+  { features, target }: Pick<Dataset, 'features' | 'target'>,
+  numbers: RowNumbers,
+  asSparse = false,
+  first = 0,
+): number {
+  const ofFeatures = asSparse ? sparseChecksum(features, numbers, first) : denseChecksum(features, numbers, first, 0)
+  return target ? denseChecksum(target, numbers, first, ofFeatures) : ofFeatures
 }
 
-/** The same of rows that stay sparse. */
-export function sparseChecksum({ starts, columns, values }: SparseRows, target?: NumericArray): number {
-  // Lengths, not places: rows may stand anywhere in a larger whole.
-  const lengths = Int32Array.from({ length: starts.length - 1 }, (_, row) => starts[row + 1]! - starts[row]!)
-  return [lengths, columns, values, ...(target ? [target] : [])].reduce((sum: number, part) => updated(sum, part as NumericArray), 0)
-}
-
-/** The checksum that these rows of a data set have, one after another. @param isSparse - As {@link sparseChecksum} has it. */
-export function checksumOfRows(dataset: Pick<Dataset, 'rows' | 'features' | 'target'>, numbers: RowNumbers, isSparse = false): number {
-  const { rows, features, target } = dataset
-  const sparse = sparseOf(features)
-  const targetOf = (some: RowNumbers): NumericArray | undefined => target && gathered(target.values, rows, some)
-  if (isSparse && sparse) return sparseChecksum(takeSparse(sparse, numbers), targetOf(numbers))
-  let checksum = 0
-  if (sparse === undefined && !(numbers instanceof Int32Array)) checksum = updated(0, gathered(features.values, rows, numbers))
-  else {
-    const width = widthOf(dataset)
-    const step = Math.max(1, Math.floor(gatheredBytes / (width * bytesPerElement(features.dtype))))
-    const block = emptyLike((sparse ?? features).values as NumericArray, Math.min(step, countOf(numbers)) * width)
-    for (let start = 0; start < countOf(numbers); start += step) {
-      const some = partOf(numbers, start, Math.min(countOf(numbers), start + step))
-      const into = block.subarray(0, countOf(some) * width)
-      copyRows({ rows, features }, some, { features: into })
-      checksum = updated(checksum, into)
-    }
+function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, before: number): number {
+  const [width, blockRows] = [rowLength(tensor), blockRowsOf(tensor)]
+  const block = emptyArray(tensor.dtype, blockRows * width)
+  let checksum = before
+  for (const range of cutRange({ start: 0, end: countOf(numbers) }, blockRows)) {
+    const into = block.subarray(0, countOf(range) * width)
+    copyTensor(tensor, partOf(numbers, range), into, first)
+    checksum = updated(checksum, into)
   }
-  return target ? updated(checksum, targetOf(numbers)!) : checksum
+  return checksum
 }
 
-function partOf(numbers: RowNumbers, start: number, end: number): RowNumbers {
-  return numbers instanceof Int32Array ? numbers.subarray(start, end) : { start: numbers.start + start, end: numbers.start + end }
-}
-
-function emptyLike(values: NumericArray, length: number): NumericArray {
-  return new (values.constructor as Float32ArrayConstructor)(length)
-}
-
-function gathered(values: NumericArray, rows: number, numbers: RowNumbers): NumericArray {
-  const width = values.length / rows
-  if (!(numbers instanceof Int32Array)) return values.subarray(numbers.start * width, numbers.end * width)
-  const into = emptyLike(values, numbers.length * width)
-  for (let i = 0; i < numbers.length; i++) {
-    for (let j = 0; j < width; j++) into[i * width + j] = values[numbers[i]! * width + j]!
+/** Each array has a checksum of its own, so the size of the blocks does not matter. */
+function sparseChecksum(features: Dataset['features'], numbers: RowNumbers, first: number): number {
+  const checksums = new Uint32Array(3)
+  for (const { starts, columns, values } of sparseBlocks(features, numbers, first)) {
+    const lengths = starts.subarray(1).map((end, row) => end - starts[row]!)
+    for (const [at, array] of [lengths, columns, values].entries()) checksums[at] = updated(checksums[at]!, array)
   }
-  return into
+  return updated(0, checksums)
 }
 
-function updated(checksum: number, { buffer, byteOffset, byteLength }: NumericArray): number {
-  let sum = checksum
-  for (let start = 0; start < byteLength; start += largestUpdate) {
-    sum = crc32(new Uint8Array(buffer, byteOffset + start, Math.min(largestUpdate, byteLength - start)), sum)
-  }
-  return sum
+function updated(checksum: number, { buffer, byteOffset, byteLength }: ArrayBufferView): number {
+  return byteLength === 0 ? checksum : crc32(new Uint8Array(buffer, byteOffset, byteLength), checksum)
 }

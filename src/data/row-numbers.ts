@@ -28,6 +28,11 @@ export function numberAt(numbers: RowNumbers): (i: number) => number {
   return (i) => start + i
 }
 
+/** Those at the places `[start, end)`. */
+export function partOf(numbers: RowNumbers, { start, end }: RowRange): RowNumbers {
+  return numbers instanceof Int32Array ? numbers.subarray(start, end) : { start: numbers.start + start, end: numbers.start + end }
+}
+
 /** The shortest range that has them all. */
 export function spanOf(numbers: RowNumbers): RowRange {
   if (!(numbers instanceof Int32Array)) return numbers

@@ -13,6 +13,7 @@ import { MemoryError } from '../errors.ts'
 import { arrayConstructor, bytesPerElement, type NumericArray } from '../memory/dtype.ts'
 import { formatBytes, memoryFor } from '../memory/machine.ts'
 import type { Dataset, Tensor } from './dataset.ts'
+import { GrowableArray } from './growable-array.ts'
 import { countOf, numberAt, type RowNumbers } from './row-numbers.ts'
 
 /** Values that are not 0 (−0 is one), row after row, by rising columns. */
@@ -76,9 +77,26 @@ export function sparseFeatures(sparse: SparseRows, width: number, name: string):
   return new SparseTensor(sparse, width, name)
 }
 
-/** The rows of features that are sparse, undefined for others. Costs nothing. */
+/** The rows of sparse features, undefined for others. Costs nothing, unless the rows have to be loaded from the disk. */
 export function sparseOf(features: Dataset['features']): SparseRows | undefined {
-  return features instanceof SparseTensor ? features.sparse : undefined
+  return (features as Partial<SparseTensor>).sparse
+}
+
+/** Whether features are sparse. Never loads them. */
+export function isSparse(features: Dataset['features']): boolean {
+  return 'sparse' in features
+}
+
+/** Puts blocks of sparse rows one after another. */
+export function joinSparse(blocks: Iterable<SparseRows>, dtype: SparseDType): SparseRows {
+  const [starts, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32'), new GrowableArray(dtype)]
+  starts.push(0)
+  for (const block of blocks) {
+    for (let row = 1; row < block.starts.length; row++) starts.push(columns.length + block.starts[row]!)
+    columns.append(block.columns)
+    values.append(block.values)
+  }
+  return { starts: starts.toArray(), columns: columns.toArray(), values: values.toArray() }
 }
 
 /** Elements of one row. Asks for no dense copy, as `values.length / rows` would. */

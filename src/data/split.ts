@@ -1,9 +1,11 @@
 import { ConfigError } from '../errors.ts'
 import { kinds, requireOptions } from '../option-checks.ts'
+import { word } from '../rng.ts'
 import type { Dataset } from './dataset.ts'
+import { storedValues } from './disk/blocks.ts'
+import { drawRows, type Groups } from './draw-rows.ts'
 import { changeDataset } from './make-dataset.ts'
-import { drawnOrder } from './order.ts'
-import { derived, take } from './take.ts'
+import { derived, takeSet } from './take.ts'
 import { faultText } from './fault-text.ts'
 
 const splitStream = 10
@@ -33,17 +35,15 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
       faultText(`split: ${dataset.name} cannot be cut so`, `a share that leaves rows on both sides of ${n}`, `test ${size}`, 'change test'),
     )
   }
-  const order = drawnOrder(seed, splitStream, 0, n)
-  const chosen = new Uint8Array(n)
-  for (const row of stratify ? stratified(dataset, order, testRows) : order.subarray(0, testRows)) chosen[row] = 1
-  const rowsOf = (part: number): Int32Array => Int32Array.from({ length: n }, (_, row) => row).filter((row) => chosen[row] === part)
+  const groups = stratify ? classesOf(dataset, testRows) : { counts: [testRows] }
+  const chosen = drawRows(n, groups, (row) => word(seed, splitStream, row, 0))
   const plain = { test: size, stratify, seed }
-  const test = changeDataset(take(dataset, rowsOf(1)), {
+  const test = changeDataset(takeSet(dataset, chosen), {
     name: `${dataset.name} test`,
     source: derived(dataset.source, 'split', { ...plain, part: 'test' }),
     test: undefined,
   })
-  const train = changeDataset(take(dataset, rowsOf(0)), {
+  const train = changeDataset(takeSet(dataset, chosen.complement(n)), {
     source: derived(dataset.source, 'split', { ...plain, part: 'train' }),
     test: dataset.test ?? test,
   })
@@ -51,18 +51,18 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
 }
 
 /** Of each class its share, largest remainders first, so that the parts have exactly the sizes asked for. */
-function stratified({ name, target, classes, rows }: Dataset, order: Int32Array, testRows: number): number[] {
+function classesOf({ name, target, classes, rows }: Dataset, testRows: number): Groups {
   if (!classes || target?.dtype !== 'int32' || target.shape.length !== 1) {
     throw new ConfigError(
       faultText(`split: ${name} has no classes`, 'class labels for stratify', `${target?.dtype ?? 'no'} targets`, 'leave stratify out'),
     )
   }
-  const byClass: number[][] = classes.map(() => [])
-  for (const row of order) byClass[target.values[row]!]!.push(row)
-  const exact = byClass.map((own) => (own.length * testRows) / rows)
+  const sizes = classes.map(() => 0)
+  for (const labels of storedValues(target)) for (let at = 0; at < labels.length; at++) sizes[labels[at]!]!++
+  const exact = sizes.map((size) => (size * testRows) / rows)
   const counts = exact.map(Math.floor)
   const open = testRows - counts.reduce((a, b) => a + b, 0)
   const byRemainder = exact.map((_, label) => label).sort((a, b) => exact[b]! - counts[b]! - (exact[a]! - counts[a]!) || a - b)
   for (const label of byRemainder.slice(0, open)) counts[label]!++
-  return byClass.flatMap((own, label) => own.slice(0, counts[label]))
+  return { labels: target, counts }
 }

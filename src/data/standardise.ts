@@ -1,5 +1,7 @@
 import { DataError, DTypeError, ShapeError } from '../errors.ts'
 import type { Dataset } from './dataset.ts'
+import { denseValues } from './disk/blocks.ts'
+import { rowLength } from './disk/lazy-tensor.ts'
 import { changeDataset } from './make-dataset.ts'
 import { derived } from './take.ts'
 import { faultText } from './fault-text.ts'
@@ -16,23 +18,25 @@ export interface ColumnMoments {
  * values do not count.
  */
 export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>): ColumnMoments {
-  const { values, shape } = dataset.features
+  const { features } = dataset
   const { scale, shift } = dataset.normalize
-  const width = shape.slice(1).reduce((a, b) => a * b, 1)
+  const width = rowLength(features)
   const counts = new Float64Array(width)
   const mean = new Float64Array(width)
   const std = new Float64Array(width)
-  for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-    const value = values[i]!
-    if (Number.isNaN(value)) continue
-    mean[column]! += value
-    counts[column]!++
-  }
+  for (const values of denseValues(features))
+    for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
+      const value = values[i]!
+      if (Number.isNaN(value)) continue
+      mean[column]! += value
+      counts[column]!++
+    }
   for (let column = 0; column < width; column++) mean[column] = counts[column] ? mean[column]! / counts[column]! : 0
-  for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-    const difference = values[i]! - mean[column]!
-    if (!Number.isNaN(difference)) std[column]! += difference * difference
-  }
+  for (const values of denseValues(features))
+    for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
+      const difference = values[i]! - mean[column]!
+      if (!Number.isNaN(difference)) std[column]! += difference * difference
+    }
   for (let column = 0; column < width; column++) {
     const count = counts[column]!
     const deviation = count ? Math.sqrt(std[column]! / count) : 0

@@ -1,6 +1,8 @@
 import { ConfigError } from '../errors.ts'
-import { arrayConstructor } from '../memory/dtype.ts'
 import type { Dataset, DatasetSource, Tensor } from './dataset.ts'
+import { copiedRows, storedValues } from './disk/blocks.ts'
+import { lazyOf, lazyTensor } from './disk/lazy-tensor.ts'
+import type { RowSet } from './disk/row-set.ts'
 import { changeDataset } from './make-dataset.ts'
 import { faultText } from './fault-text.ts'
 import { sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
@@ -23,11 +25,24 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
   check(rows.length > 0, dataset, 'at least one row', 'none')
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!
-    check(Number.isInteger(row) && row >= 0 && row < dataset.rows, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
+    if (!(Number.isInteger(row) && row >= 0 && row < dataset.rows))
+      check(false, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
   }
+  return withRows(dataset, (tensor) => takeOf(tensor, rows))
+}
+
+/** {@link take} for a set of rows. Rows on the disk stay there. */
+export function takeSet(dataset: Dataset, rows: RowSet): Dataset {
+  return withRows(dataset, (tensor) => {
+    const lazy = lazyOf(tensor)
+    return lazy && !lazy.isSparse ? lazyTensor<typeof tensor>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
+  })
+}
+
+function withRows(dataset: Dataset, pick: <T extends Tensor>(tensor: T) => T): Dataset {
   const some = changeDataset(dataset, {
-    features: takeOf(dataset.features, rows),
-    target: dataset.target && takeOf(dataset.target, rows),
+    features: pick(dataset.features),
+    target: dataset.target && pick(dataset.target),
     // Picked rows no longer continue each other.
     order: dataset.order?.kind === 'sequential' ? undefined : dataset.order,
     source: undefined,
@@ -45,30 +60,25 @@ export function derived(
 }
 
 function firstRows<T extends Tensor>(tensor: T, rows: number): T {
+  const lazy = lazyOf(tensor)
+  const type = { dtype: tensor.dtype, shape: [rows, ...tensor.shape.slice(1)] }
+  if (lazy) return lazyTensor<T>({ ...lazy, ...type, recipe: lazy.recipe && { ...type, kind: 'first', of: lazy.recipe } })
   const sparse = sparseOf(tensor as Dataset['features'])
   if (sparse) return sparseFeatures(takeSparse(sparse, { start: 0, end: rows }), tensor.shape[1]!, 'these rows') as unknown as T
-  const width = tensor.values.length / tensor.shape[0]!
-  return { ...tensor, shape: [rows, ...tensor.shape.slice(1)], values: tensor.values.slice(0, rows * width) }
+  return copiedRows(tensor, { start: 0, end: rows })
 }
 
 /** Some rows of a tensor, copied; sparse ones stay sparse. */
 export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T {
   const sparse = sparseOf(tensor as Dataset['features'])
   if (sparse) return sparseFeatures(takeSparse(sparse, Int32Array.from(rows)), tensor.shape[1]!, 'these rows') as unknown as T
-  const width = tensor.values.length / tensor.shape[0]!
-  const values = new (arrayConstructor(tensor.dtype))(rows.length * width)
-  for (let i = 0; i < rows.length; i++) {
-    const row = rows[i]!
-    if (width === 1) values[i] = tensor.values[row]!
-    else values.set(tensor.values.subarray(row * width, (row + 1) * width), i * width)
-  }
-  return { ...tensor, shape: [rows.length, ...tensor.shape.slice(1)], values }
+  return copiedRows(tensor, rows instanceof Int32Array ? rows : Int32Array.from(rows))
 }
 
 function countMissing(dataset: Dataset): number | undefined {
   if (!dataset.missingValues) return undefined
   let missing = 0
-  for (const value of dataset.features.values) if (Number.isNaN(value)) missing++
+  for (const values of storedValues(dataset.features)) for (let at = 0; at < values.length; at++) if (Number.isNaN(values[at])) missing++
   return missing || undefined
 }
 

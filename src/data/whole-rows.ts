@@ -1,6 +1,8 @@
 import type { Dataset } from './dataset.ts'
-import { fromArrays } from './from-arrays.ts'
-import { changeDataset } from './make-dataset.ts'
+import { datasetBlocks } from './disk/blocks.ts'
+import { rowLength } from './disk/lazy-tensor.ts'
+import { RowWriter } from './disk/row-writer.ts'
+import { makeDataset } from './make-dataset.ts'
 
 /**
  * The rows with their target as the last column, where nobody named one and the reader took it for one: for what learns from all columns. A target of words stays
@@ -11,19 +13,22 @@ export function wholeRows(dataset: Dataset): Dataset {
   const label = assumed?.find(({ kind }) => kind === 'label')
   const numbers = classes?.map(Number)
   if (label === undefined || target === undefined || numbers?.some(Number.isNaN) === true) return dataset
-  const width = features.values.length / rows
-  const values = new (features.dtype === 'float64' ? Float64Array : Float32Array)(rows * (width + 1))
-  for (let row = 0; row < rows; row++) {
-    for (let column = 0; column < width; column++)
-      values[row * (width + 1) + column] = features.values[row * width + column]! * normalize.scale + normalize.shift
-    const last = target.values[row]!
-    values[row * (width + 1) + width] = numbers?.[last] ?? last
+  const width = rowLength(features)
+  const whole = new RowWriter(features.dtype === 'float64' ? 'float64' : 'float32', rows * (width + 1))
+  for (const { block } of datasetBlocks(dataset)) {
+    const [values, targets] = [block.features.values, block.target!.values]
+    for (let row = 0; row < block.rows; row++) {
+      for (let at = row * width; at < (row + 1) * width; at++) whole.push(values[at]! * normalize.scale + normalize.shift)
+      whole.push(numbers?.[targets[row]!] ?? targets[row]!)
+    }
   }
-  const whole = fromArrays({
+  return makeDataset({
     name,
-    features: values,
-    shape: [rows, width + 1],
-    ...(featureNames ? { featureNames: [...featureNames, targetName] } : {}),
+    features: whole.finish([width + 1]),
+    featureNames: featureNames && [...featureNames, targetName],
+    categories: categories && [...categories, null],
+    missingValues: dataset.missingValues,
+    normalize: { scale: 1, shift: 0 },
+    assumed: assumed?.filter((each) => each !== label),
   })
-  return changeDataset(whole, { categories: categories && [...categories, null], assumed: assumed?.filter((each) => each !== label) })
 }

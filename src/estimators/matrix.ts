@@ -1,9 +1,11 @@
 import type { Dataset } from '../data/dataset.ts'
+import { denseValues } from '../data/disk/blocks.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { flatten, isListOfRows, type Numbers, storedNumbers } from '../data/numbers.ts'
-import { denseBlocks, sparseOf, widthOf } from '../data/sparse.ts'
+import { widthOf } from '../data/sparse.ts'
 import { DataError, ShapeError } from '../errors.ts'
+import type { NumericArray } from '../memory/dtype.ts'
 import { shown } from '../option-checks.ts'
 
 /** Rows as one typed array, row by row. */
@@ -55,9 +57,8 @@ export function* blocksOf({ features, rows, normalize }: Dataset): Generator<{ r
   const step = Math.max(1, Math.floor(blockValues / width))
   const { scale, shift } = normalize
   const into = new Float64Array(Math.min(rows, step) * width)
-  const sparse = sparseOf(features)
   let first = 0
-  for (const stored of sparse ? denseBlocks(sparse, width) : partsOf(features.values, step * width)) {
+  for (const stored of partsOf(features, step * width)) {
     const values = into.subarray(0, stored.length)
     if (scale === 1 && shift === 0) values.set(stored)
     else for (let i = 0; i < stored.length; i++) values[i] = stored[i]! * scale + shift
@@ -66,8 +67,8 @@ export function* blocksOf({ features, rows, normalize }: Dataset): Generator<{ r
   }
 }
 
-function* partsOf(values: Dataset['features']['values'], length: number): Generator<typeof values> {
-  for (let at = 0; at < values.length; at += length) yield values.subarray(at, at + length)
+function* partsOf(features: Dataset['features'], length: number): Generator<NumericArray> {
+  for (const values of denseValues(features)) for (let at = 0; at < values.length; at += length) yield values.subarray(at, at + length)
 }
 
 /**

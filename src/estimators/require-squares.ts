@@ -1,5 +1,5 @@
 import type { Dataset } from '../data/dataset.ts'
-import { sparseOf } from '../data/sparse.ts'
+import { storedValues } from '../data/disk/blocks.ts'
 import { DataError } from '../errors.ts'
 
 /** The square of a larger value, summed over rows, can exceed the range of float64. */
@@ -8,10 +8,10 @@ const largest = 1e150
 /** For estimators that learn from squares and products of columns. @throws {DataError} for a value that is too large for this */
 export function requireSquares(who: string, { features }: Dataset): void {
   if (features.dtype !== 'float64') return
-  const values = sparseOf(features)?.values ?? features.values
-  for (let at = 0; at < values.length; at++)
-    if (Math.abs(values[at]!) > largest)
-      throw new DataError(
-        `${who}: a value is too large to be squared — expected at most ${largest}, got ${values[at]} (rescale its column)`,
-      )
+  for (const values of storedValues(features))
+    for (let at = 0; at < values.length; at++)
+      if (Math.abs(values[at]!) > largest)
+        throw new DataError(
+          `${who}: a value is too large to be squared — expected at most ${largest}, got ${values[at]} (rescale its column)`,
+        )
 }

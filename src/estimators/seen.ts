@@ -1,4 +1,5 @@
 import type { Dataset } from '../data/dataset.ts'
+import { storedValues } from '../data/disk/blocks.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { losesRange, rowsNeedFloat64 } from '../data/needs-float64.ts'
@@ -21,7 +22,7 @@ export interface Seen {
 
 export function seenOf({ data, labels }: Labelled, task: Task): Seen {
   const { target, classes } = data
-  const isExact = rowsNeedFloat64(data) || (task === 'values' && target?.dtype === 'float64' && losesRange(target.values))
+  const isExact = rowsNeedFloat64(data) || (task === 'values' && target?.dtype === 'float64' && losesRange(storedValues(target)))
   return {
     width: widthOf(data),
     classes: labels ?? classes ?? [],

@@ -1,4 +1,6 @@
 import type { Dataset } from '../data/dataset.ts'
+import { tensorBlocks } from '../data/disk/blocks.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { sparseOf, widthOf } from '../data/sparse.ts'
 import { padded, powerBytes, productKernels } from '../kernels/products.ts'
 import { workbench } from './workbench.ts'
@@ -23,6 +25,11 @@ export function multiplyRows(
   const { features, rows, normalize } = data
   const width = widthOf(data)
   const k = offsets.length
+  if (lazyOf(features)) {
+    for (const { first, block } of tensorBlocks(features))
+      multiplyRows({ features: block, rows: block.shape[0]!, normalize }, weights, offsets, origin, answers.subarray(first * k))
+    return answers
+  }
   const sparse = sparseOf(features)
   const stored = sparse ? sparse.values : features.values
   const perRow = sparse ? (stored.length / rows) * (stored.BYTES_PER_ELEMENT + 4) + 4 : width * stored.BYTES_PER_ELEMENT

@@ -1,4 +1,4 @@
-import { copyValues } from '../data/copy-rows.ts'
+import { copyDense } from '../data/disk/blocks.ts'
 import { countOf, numberAt, type RowNumbers } from '../data/row-numbers.ts'
 import { copySparse } from '../data/sparse.ts'
 import type { PlacedRows } from '../train/batch-source.ts'
@@ -21,7 +21,7 @@ export function nearRows(
   const isPlain = scale === 1 && origin.every((value) => value === 0)
   const at = numberAt(numbers)
   if (isPlain && sparse) copySparse(sparse, d, numbers, rows)
-  else if (isPlain && features instanceof Float32Array) copyValues(features, features.length / d, numbers, rows)
+  else if (isPlain && features instanceof Float32Array) copyDense(features, d, numbers, rows)
   else if (sparse) {
     const { starts, columns, values } = sparse
     for (let i = 0, to = 0; i < count; i++, to += d) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { MemoryError } from '../errors.ts'
-import { formatBytes, machineMemory, requireMemory, requireRoomForRows } from './machine.ts'
+import type { MemoryError } from '../errors.ts'
+import { formatBytes, machineMemory, requireMemory } from './machine.ts'
 
 const gib = 2 ** 30
 
@@ -50,25 +50,6 @@ test('what cannot fit is refused in one line with figures', () => {
   } catch (error) {
     expect((error as MemoryError).details).toMatchObject({ askedBytes: 3 * gib, freeBytes: 2 * gib, usedBytes: 6 * gib })
   }
-})
-
-test('rows that need more than a container has are refused, and it says how many fit', () => {
-  const container = machineMemory(
-    files({
-      '/proc/self/cgroup': '4:memory:/docker/abc\n',
-      '/sys/fs/cgroup/memory/memory.limit_in_bytes': `${gib / 2}\n`,
-      '/sys/fs/cgroup/memory/memory.usage_in_bytes': `${gib / 8}\n`,
-    }),
-  )
-  const ask = (rows: number, memory = container) => {
-    requireRoomForRows({ what: 'linear', rows, otherRows: 0, rowBytes: 51 * 4, copies: 2, mostBytes: 4 * gib }, memory)
-  }
-  expect(() => ask(20e6)).toThrow(/expected at most 384 MiB \(free of 512 MiB\), got a need of 7\.60 GiB \(ask for at most 986k rows\)/)
-  ask(986e3)
-  expect(() => ask(987e3)).toThrow(MemoryError)
-  // More memory than one array may have.
-  const large = { totalBytes: 900 * gib, freeBytes: 800 * gib }
-  expect(() => ask(1e9, large)).toThrow(/expected at most 4\.00 GiB in one data set, got 190 GiB \(ask for at most 21M rows\)/)
 })
 
 test('sizes read as people write them', () => {

@@ -95,37 +95,8 @@ export function requireRowMemory(needBytes: number, what: string, slack = 1): vo
   if (needBytes > slack * memory.freeBytes) requireMemory(needBytes, what, memory, 'ask for fewer rows with the option rows')
 }
 
-/** Rows that are about to be made, whose size is known. */
-export interface PlannedRows {
-  /** `linear, 20,000,000 rows × 50` */
-  readonly what: string
-  readonly rows: number
-  /** Rows of the same size that come with them whatever is asked for. */
-  readonly otherRows: number
-  readonly rowBytes: number
-  /** How often all of them will lie in memory. */
-  readonly copies: number
-  /** Most bytes of one copy, whatever the machine has. */
-  readonly mostBytes: number
-}
-
-/** {@link requireMemory} for such rows. @throws {MemoryError} that says how many would fit. */
-export function requireRoomForRows({ what, rows, otherRows, rowBytes, copies, mostBytes }: PlannedRows, given?: MachineMemory): void {
-  const oneBytes = (rows + otherRows) * rowBytes
-  if (!(oneBytes * copies > smallBytes)) return
-  const memory = given ?? memoryFor(oneBytes * copies)
-  const fitting = Math.floor(Math.min(mostBytes, memory.freeBytes / copies) / rowBytes) - otherRows
-  if (rows <= fitting) return
-  const mend = fitting < 1 ? 'ask for fewer rows, also of evaluation' : `ask for at most ${shortCount(fitting)} rows`
-  requireMemory(oneBytes * copies, what, memory, mend)
-  throw new MemoryError(
-    `memory: ${what} does not fit — expected at most ${formatBytes(mostBytes)} in one data set, got ${formatBytes(oneBytes)} (${mend})`,
-    { what, askedBytes: oneBytes, freeBytes: mostBytes },
-  )
-}
-
 /** As the command line takes it, rounded down to two digits or three: `5.2M`, `740k`, `12`. */
-function shortCount(count: number): string {
+export function shortCount(count: number): string {
   const [size, unit] = count >= 1e6 ? [1e6, 'M'] : count >= 1e3 ? [1e3, 'k'] : [1, '']
   return `${count < 10 * size && size > 1 ? Math.floor((10 * count) / size) / 10 : Math.floor(count / size)}${unit}`
 }

@@ -11,6 +11,8 @@ const restMs = 5000
 /** Pages of 64 KiB: smaller memory is not worth keeping, and no more than the second number is kept in all. */
 const [fewestPages, mostPages] = [2 ** 4, 2 ** 14]
 
+const largePages = 2 ** 9
+
 /** The oldest first. */
 const resting = new Map<WebAssembly.Memory, NodeJS.Timeout>()
 
@@ -36,6 +38,8 @@ export function restMemory(memory: WebAssembly.Memory): void {
 export function takeMemory(pages: number): WebAssembly.Memory | undefined {
   const memory = [...resting.keys()].find((each) => pagesOf(each) >= pages && pagesOf(each) <= 1.25 * pages)
   if (memory) wake(memory)
+  // The rows of the last run must not lie beside those of a large new one.
+  else if (pages > largePages) giveBackAll()
   return memory
 }
 

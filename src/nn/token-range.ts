@@ -44,12 +44,12 @@ export function tokenRanges(graph: Graph, input: string): TokenRanges {
  * @param what - Beginning of the message, such as `predict: tokens cannot be used`
  * @throws {DataError} DATA naming row, column, number and range of the first that is none of its table's
  */
-export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, what: string): void {
+export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, what: string, firstRow = 0): void {
   for (let i = 0; i < values.length; i++) {
     const value = values[i] as number
     const range = ranges[i % ranges.length]
     if (Number.isInteger(value) && (range === undefined || (value >= 0 && value < range.rows))) continue
-    const [row, column] = [Math.floor(i / ranges.length), i % ranges.length]
+    const [row, column] = [firstRow + Math.floor(i / ranges.length), i % ranges.length]
     const expected = range === undefined ? 'whole numbers' : `whole numbers from 0 to ${range.rows - 1} (rows of ${range.table})`
     throw new DataError(`${what} — expected ${expected}, got ${value} in row ${row}, column ${column}`, { row, column, value })
   }

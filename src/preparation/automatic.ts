@@ -36,7 +36,12 @@ export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled'): 
 /** Columns that number or name the rows instead of describing them. */
 export function idColumns({ rows, columns, read }: Table): string[] {
   return columns.flatMap((column, at) => {
-    const values = read(at, 0, rows)
-    return isRowId(column, rows, (row) => values[row]!) ? [column.name] : []
+    // Most columns are ruled out by their first rows, so rows are read only when they are needed.
+    let values: Float64Array = new Float64Array(0)
+    const valueAt = (row: number): number => {
+      if (row >= values.length) values = read(at, 0, Math.min(rows, 8 * row + 64))
+      return values[row]!
+    }
+    return isRowId(column, rows, valueAt) ? [column.name] : []
   })
 }

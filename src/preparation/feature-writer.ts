@@ -1,6 +1,7 @@
 import type { Dataset } from '../data/dataset.ts'
 import { GrowableArray } from '../data/growable-array.ts'
 import { type SparseRows, sparseFeatures } from '../data/sparse.ts'
+import type { NumericArray } from '../memory/dtype.ts'
 import { requireRowMemory } from '../memory/machine.ts'
 import type { Table } from './table.ts'
 
@@ -35,24 +36,27 @@ export function denseWriter({ rows, dtype, name }: Table, width: number): Featur
   requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, prepared, ${rows.toLocaleString('en')} rows × ${width}`)
   const values = dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width)
   return {
-    add(pieces, start) {
-      let to = start * width
-      for (const piece of pieces) {
-        if ('places' in piece) {
-          const { places } = piece
-          for (let i = 0, row = to; i < places.length; i++, row += width) if (places[i]! >= 0) values[row + places[i]!] = 1
-        } else if (piece.starts) {
-          const { starts, columns, values: own } = piece
-          for (let i = 0, row = to; i + 1 < starts.length; i++, row += width)
-            for (let at = starts[i]!; at < starts[i + 1]!; at++) values[row + columns[at]!] = own[at]!
-        } else {
-          const own = piece.values
-          for (let i = 0, row = to; i < own.length; i++, row += width) values[row] = own[i]!
-        }
-        to += piece.width
-      }
-    },
+    add: (pieces, start) => writeDense(pieces, width, values.subarray(start * width)),
     finish: () => ({ dtype, shape: [rows, width], values }) as Dataset['features'],
+  }
+}
+
+/** Writes the rows of some pieces to the start of an array of zeros. */
+export function writeDense(pieces: readonly Piece[], width: number, values: NumericArray): void {
+  let to = 0
+  for (const piece of pieces) {
+    if ('places' in piece) {
+      const { places } = piece
+      for (let i = 0, row = to; i < places.length; i++, row += width) if (places[i]! >= 0) values[row + places[i]!] = 1
+    } else if (piece.starts) {
+      const { starts, columns, values: own } = piece
+      for (let i = 0, row = to; i + 1 < starts.length; i++, row += width)
+        for (let at = starts[i]!; at < starts[i + 1]!; at++) values[row + columns[at]!] = own[at]!
+    } else {
+      const own = piece.values
+      for (let i = 0, row = to; i < own.length; i++, row += width) values[row] = own[i]!
+    }
+    to += piece.width
   }
 }
 

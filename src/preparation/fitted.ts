@@ -7,9 +7,10 @@
  * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
+import { cutRange, denseRows, type LazyRows } from '../data/disk/lazy-tensor.ts'
 import { faultText } from '../data/fault-text.ts'
 import { DataError } from '../errors.ts'
-import { countFilled, denseWriter, type Piece, sparseWriter } from './feature-writer.ts'
+import { countFilled, denseWriter, type Piece, sparseWriter, writeDense } from './feature-writer.ts'
 import { remembered } from './remembered.ts'
 import type { Rule } from './rule.ts'
 import { type Column, type ColumnInfo, matchColumns, type Table } from './table.ts'
@@ -46,23 +47,49 @@ export function learn(table: Table, parts: readonly Part[]): Fitted {
 
 function learnPart(table: Table, { name, columns, steps }: Part): Part {
   const facts: unknown[][] = steps.map(() => [])
-  for (const at of columns) {
-    let current: readonly Column[] = [readColumn(table, at, 0, table.rows, steps)]
-    steps.forEach(({ rule, options }, step) => {
-      current = current.flatMap((column) => {
-        const fact = rule.learn(column, options, facts[step]!.length)
-        facts[step]!.push(fact)
-        return step + 1 === steps.length ? [] : rule.apply(column, fact, options)
-      })
-    })
+  const blockRows = table.blockRows ?? Math.min(table.rows, Math.max(256, Math.floor(cachedValues / table.columns.length)))
+  const scratch = new Float64Array(blockRows)
+  // For each raw column, the steps that have learned it so far.
+  const learned = columns.map((): Step[] => [])
+  const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
+    applySteps([readColumn(table, columns[i]!, start, end, steps, into)], learned[i]!)
+  for (const [at, step] of steps.entries()) {
+    let place = 0
+    const learners = columns.map((_, i) =>
+      read(i, 0, 0).map((column, j) => {
+        const learning = step.rule.learn({ ...column, rows: table.rows, whole: () => read(i, 0, table.rows)[j]! }, step.options, place++)
+        return { learning, state: learning.next() }
+      }),
+    )
+    // All columns share each pass, so that rows on the disk are read once for all of them.
+    while (learners.some((own) => own.some(({ state }) => !state.done))) {
+      for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
+        for (const [i, own] of learners.entries()) {
+          const made = read(i, start, end, scratch.subarray(0, end - start))
+          for (const [j, { state }] of own.entries()) if (!state.done) state.value(made[j]!.values)
+        }
+      }
+      for (const learner of learners.flat()) if (!learner.state.done) learner.state = learner.learning.next()
+    }
+    for (const [i, own] of learners.entries()) learned[i]!.push({ ...step, facts: own.map(({ state }) => state.value) })
+    facts[at] = learners.flat().map(({ state }) => state.value)
   }
   return { name, columns, steps: steps.map((step, at) => ({ ...step, facts: facts[at]! })) }
 }
 
+/** So many values of a table stay in the processor's cache. */
+const cachedValues = 2 ** 16
+
+function firstInfinite(values: Float64Array): number {
+  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]!) === Infinity) return i
+  return -1
+}
+
 /** @throws {DataError} for an infinite number that a step would compute with: a mean or a range of it says nothing of the others */
-function readColumn(table: Table, at: number, start: number, end: number, steps: readonly Step[]): Column {
-  const column = { ...table.columns[at]!, values: table.read(at, start, end) }
-  const wrong = steps.length === 0 ? -1 : column.values.findIndex((value) => value === Infinity || value === -Infinity)
+function readColumn(table: Table, at: number, start: number, end: number, steps: readonly Step[], into?: Float64Array): Column {
+  const values = table.read(at, start, end, into)
+  const column = { ...table.columns[at]!, values, isScratch: values === into }
+  const wrong = steps.length === 0 ? -1 : firstInfinite(values)
   if (wrong < 0) return column
   const got = `${column.values[wrong]} in row ${start + wrong}`
   throw new DataError(
@@ -102,33 +129,83 @@ function namesOfPart(fitted: Fitted, { columns, steps }: Part): string[] {
   return applySteps(empty, steps).map(({ name }) => name)
 }
 
-/** Values that are held as columns at once. */
-const blockValues = 2 ** 20
+/** So many raw values from the start of a table decide whether its features are sparse. */
+const judgedValues = 2 ** 20
 
-/**
- * Rows as learned, row after row; sparse where fewer than `sparseThreshold` of the values of the first rows are not 0.
- * @throws {DataError} for columns or categories that do not fit, {@link MemoryError} for more than the machine holds
- */
-export function transform(rows: Table, fitted: Fitted, sparseThreshold: number): Dataset['features'] {
-  const used = fitted.parts.flatMap(({ columns }) => columns)
-  const table = matchColumns(rows, fitted, new Set(used))
-  const width = outputNames(fitted).length
-  if (width === 0) throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
-  const blockRows = Math.max(1, Math.floor(blockValues / used.length))
-  const blockFrom = (start: number): readonly Piece[] => {
-    const end = Math.min(start + blockRows, table.rows)
-    return fitted.parts.flatMap(({ columns, steps }) =>
+/** Applies what was learned to the rows of a table, one block at a time. */
+export class Transformation {
+  readonly #table: Table
+  readonly #parts: readonly Part[]
+  readonly #width: number
+  readonly #numUsed: number
+  readonly #blockRows: number
+  /** Room for one block of every column that is used. */
+  readonly #scratch: Float64Array
+
+  /** @throws {DataError} for columns that do not fit */
+  constructor(rows: Table, fitted: Fitted) {
+    const used = fitted.parts.flatMap(({ columns }) => columns)
+    this.#table = matchColumns(rows, fitted, new Set(used))
+    this.#parts = fitted.parts
+    this.#width = outputNames(fitted).length
+    if (this.#width === 0)
+      throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
+    this.#numUsed = used.length
+    this.#blockRows = Math.min(rows.rows, rows.blockRows ?? this.#judgedRows)
+    this.#scratch = new Float64Array(this.#blockRows * used.length)
+  }
+
+  get #judgedRows(): number {
+    return Math.min(this.#table.rows, Math.max(1, Math.floor(judgedValues / this.#numUsed)))
+  }
+
+  /**
+   * All rows in memory. They are sparse if less than `sparseThreshold` of the values of the first rows are not 0.
+   * @throws {DataError} for categories that do not fit, {@link MemoryError} for more than the machine holds
+   */
+  all(sparseThreshold: number): Dataset['features'] {
+    const first = this.#pieces(0, this.#blockRows)
+    const isSparse = countFilled(first) < sparseThreshold * this.#width * this.#blockRows
+    const write = (isSparse ? sparseWriter : denseWriter)(this.#table, this.#width)
+    for (const { start, end } of cutRange({ start: 0, end: this.#table.rows }, this.#blockRows))
+      write.add(start === 0 ? first : this.#pieces(start, end), start)
+    return write.finish()
+  }
+
+  /** Whether {@link all} would give sparse rows if the table were in memory. */
+  isSparse(sparseThreshold: number): boolean {
+    let filled = 0
+    for (const { start, end } of cutRange({ start: 0, end: this.#judgedRows }, this.#blockRows))
+      filled += countFilled(this.#pieces(start, end))
+    return filled < sparseThreshold * this.#width * this.#judgedRows
+  }
+
+  /** Rows that are computed whenever they are read. */
+  lazy(isSparse: boolean): LazyRows {
+    const [table, width, blockRows] = [this.#table, this.#width, this.#blockRows]
+    const type = { dtype: table.dtype, shape: [table.rows, width] }
+    if (!isSparse) {
+      const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end), width, into.fill(0)))
+      return { ...rows, blockRows: Math.min(rows.blockRows, blockRows) }
+    }
+    const read = (start: number, end: number): Dataset['features'] => {
+      const write = sparseWriter({ ...table, rows: end - start }, width)
+      write.add(this.#pieces(start, end), 0)
+      return write.finish()
+    }
+    return { ...type, blockRows, isSparse, read }
+  }
+
+  #pieces(start: number, end: number): readonly Piece[] {
+    let used = 0
+    const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
+    return this.#parts.flatMap(({ columns, steps }) =>
       piecesOf(
-        columns.map((at) => readColumn(table, at, start, end, steps)),
+        columns.map((at) => readColumn(this.#table, at, start, end, steps, room())),
         steps,
       ),
     )
   }
-  const first = blockFrom(0)
-  const isSparse = countFilled(first) < sparseThreshold * width * Math.min(blockRows, table.rows)
-  const write = isSparse ? sparseWriter(table, width) : denseWriter(table, width)
-  for (let start = 0; start < table.rows; start += blockRows) write.add(start === 0 ? first : blockFrom(start), start)
-  return write.finish()
 }
 
 /** A last step may say where its ones are, or what is not 0, instead of making columns. */

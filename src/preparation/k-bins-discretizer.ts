@@ -1,6 +1,6 @@
 import { ConfigError } from '../errors.ts'
 import { kinds, oneOf } from '../option-checks.ts'
-import { requireNumbers, type Rule } from './rule.ts'
+import { atOnce, requireNumbers, type Rule } from './rule.ts'
 import { elementKinds } from './rule.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -23,7 +23,7 @@ type Edges = readonly number[]
 const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   kind: 'KBinsDiscretizer',
 
-  learn(column, { nBins = 5, strategy = 'quantile' }) {
+  learn: atOnce((column, { nBins = 5, strategy = 'quantile' }) => {
     const values = requireNumbers('KBinsDiscretizer', column)
       .values.filter((value) => !Number.isNaN(value))
       .sort()
@@ -37,7 +37,7 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
     // Many rows of one value would make bins that hold nothing. As in scikit-learn, but that columns of tiny numbers keep their bins.
     const least = 1e-8 * Math.min(1, last - first)
     return strategy === 'uniform' ? edges : edges.filter((edge, i) => i === 0 || edge - edges[i - 1]! > least)
-  },
+  }),
 
   apply(column, edges, options) {
     if (options.encode === 'ordinal') return [{ name: column.name, values: binsOf(column, edges) }]

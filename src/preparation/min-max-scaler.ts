@@ -1,5 +1,5 @@
 import { type Kind, kinds } from '../option-checks.ts'
-import { numberOf, requireNumbers, type Rule } from './rule.ts'
+import { numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link MinMaxScaler}. */
@@ -25,20 +25,28 @@ function rangeOf({ min, max }: Range): number {
 const fitting: Rule<MinMaxScalerOptions, Range> = {
   kind: 'MinMaxScaler',
 
-  learn(column) {
+  *learn(column) {
     let [min, max] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
-    for (const value of requireNumbers('MinMaxScaler', column).values) {
-      if (value < min) min = value
-      if (value > max) max = value
+    requireNumbers('MinMaxScaler', column)
+    yield (values) => {
+      for (let i = 0; i < values.length; i++) {
+        if (values[i]! < min) min = values[i]!
+        if (values[i]! > max) max = values[i]!
+      }
     }
     // Nothing is known of a column without any value, so its later values are missing, too.
     return min > max ? { min: Number.NaN, max: Number.NaN } : { min, max }
   },
 
-  apply({ name, values }, { min, max }, { featureRange: [least, largest] = [0, 1], clip = false }) {
+  apply(column, { min, max }, { featureRange: [least, largest] = [0, 1], clip = false }) {
     const [from, factor] = [numberOf(min), (largest - least) / rangeOf({ min, max })]
-    const scaled = values.map((value) => (value - from) * factor + least)
-    return [{ name, values: clip ? scaled.map((value) => Math.min(largest, Math.max(least, value))) : scaled }]
+    const result = resultOf(column)
+    const [values, into] = [column.values, result.values]
+    for (let i = 0; i < values.length; i++) {
+      const scaled = (values[i]! - from) * factor + least
+      into[i] = clip ? Math.min(largest, Math.max(least, scaled)) : scaled
+    }
+    return [result]
   },
 
   lower(x, { onnx, dtype, facts, options: { featureRange: [least, largest] = [0, 1], clip = false } }) {

@@ -2,8 +2,8 @@ import { faultText, listed } from '../data/fault-text.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { kinds, oneOf } from '../option-checks.ts'
 import { remembered } from './remembered.ts'
-import { elementKinds, type Lowered, type Rule } from './rule.ts'
-import type { Column, ColumnInfo } from './table.ts'
+import { elementKinds, type Learning, type Lowered, type Rule } from './rule.ts'
+import type { ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 import { upTo } from '../up-to.ts'
 
@@ -34,9 +34,9 @@ export interface Categories {
 export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   kind: 'OneHotEncoder',
 
-  learn(column, options, place) {
+  *learn(column, options, place) {
     const { categories = 'auto', minFrequency, maxCategories } = options
-    const counts = countCategories(column)
+    const counts = yield* countCategories(column)
     const given = categories === 'auto' ? undefined : categories[place]
     if (categories !== 'auto' && !given)
       throw new ConfigError(`OneHotEncoder: there are no categories for column ${column.name} — expected a list for each column`)
@@ -44,7 +44,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
     const unknown = given && [...counts.keys()].find((category) => !known.has(category))
     if (unknown !== undefined && options.handleUnknown === 'error') throw unknownCategory(column.name, unknown, given!)
     const all = given ?? [...counts.keys()].sort(inOrder)
-    const least = (minFrequency ?? 0) < 1 ? (minFrequency ?? 0) * column.values.length : minFrequency!
+    const least = (minFrequency ?? 0) < 1 ? (minFrequency ?? 0) * column.rows : minFrequency!
     const rare = new Set(all.filter((category) => (counts.get(category) ?? 0) < least))
     // As scikit-learn counts: a column for the rare ones is always among them.
     if (maxCategories !== undefined && maxCategories < all.length - rare.size + 1) {
@@ -175,14 +175,17 @@ function namesOf(name: string, { own, infrequent }: Categories): string[] {
   return [...own.map((category) => `${name}_${category ?? 'nan'}`), ...(infrequent.length > 0 ? [`${name}_infrequent`] : [])]
 }
 
-function countCategories({ values, words }: Column): Map<Category, number> {
+function* countCategories({ words }: ColumnInfo): Learning<Map<Category, number>> {
   const counts = new Map<Category, number>()
   const ofWords = new Uint32Array(words?.length ?? 0)
   let missing = 0
-  for (const value of values) {
-    if (Number.isNaN(value)) missing++
-    else if (words) ofWords[value]!++
-    else counts.set(value, (counts.get(value) ?? 0) + 1)
+  yield (values) => {
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i]!
+      if (Number.isNaN(value)) missing++
+      else if (words) ofWords[value]!++
+      else counts.set(value, (counts.get(value) ?? 0) + 1)
+    }
   }
   for (const [code, count] of ofWords.entries()) if (count > 0) counts.set(words![code]!, count)
   return missing > 0 ? counts.set(null, missing) : counts

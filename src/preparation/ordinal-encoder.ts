@@ -1,6 +1,6 @@
 import { type Kind, kinds } from '../option-checks.ts'
 import { type Categories, type Category, encoding, lowerPlaces } from './one-hot-encoder.ts'
-import { elementKinds, type Rule } from './rule.ts'
+import { elementKinds, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link OrdinalEncoder}. */
@@ -23,7 +23,9 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
     const { unknown, missing } = codesOf(options)
     const placeOfMissing = fact.own.indexOf(null)
     const codeOf = (place: number): number => (place < 0 ? unknown : place === placeOfMissing ? missing : place)
-    return [{ name: column.name, values: Float64Array.from(places, codeOf) }]
+    const result = resultOf(column)
+    for (let i = 0; i < places.length; i++) result.values[i] = codeOf(places[i]!)
+    return [result]
   },
 
   lower(x, { options, ...step }) {

@@ -3,6 +3,29 @@ import type { OnnxBuilder } from '../runtime/onnx.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import type { Column, ColumnInfo } from './table.ts'
 
+/** A column that a step learns from. */
+export interface LearnedColumn extends ColumnInfo {
+  readonly rows: number
+  /** Loads all values. Use passes instead where possible, because they need no memory. */
+  whole(): Column
+}
+
+/** Learns from a column in passes. It yields one function for each pass, which is then called with all values, block by block. */
+export type Learning<Fact> = Generator<(values: Float64Array) => void, Fact, void>
+
+/** `learn` for a step that needs all values at once. */
+export function atOnce<Options, Fact>(learn: (column: Column, options: Options, place: number) => Fact): Rule<Options, Fact>['learn'] {
+  return function* (column, options, place) {
+    yield* []
+    return learn(column.whole(), options, place)
+  }
+}
+
+/** The column into which a step writes one number for each value of `column`. */
+export function resultOf({ name, values, isScratch }: Column): Column {
+  return { name, values: isScratch ? values : new Float64Array(values.length), isScratch: true }
+}
+
 /** What one kind of step learns of a column, does with it, and how a graph says the same. Options and what is learned are plain data. */
 export interface Rule<Options = object, Fact = unknown> {
   /** Name of its estimator, by which files know it. */
@@ -10,7 +33,7 @@ export interface Rule<Options = object, Fact = unknown> {
   /** Whether it reads the texts of a column, not which of its words they are. */
   readonly takesTexts?: true
   /** @param place - Of the column among those of the step */
-  learn(column: Column, options: Options, place: number): Fact
+  learn(column: LearnedColumn, options: Options, place: number): Learning<Fact>
   /** The columns that become of one. Of no rows: their names. */
   apply(column: Column, fact: Fact, options: Options): readonly Column[]
   /** Where at most one of the columns that come out is not 0, but 1: how many there are, and which it is in each row, −1 for none. Far less than the columns. */
@@ -34,7 +57,7 @@ export interface Lowered<Options, Fact> {
 }
 
 /** @throws {DataError} for a column of words */
-export function requireNumbers(who: string, column: Column): Column {
+export function requireNumbers<Given extends ColumnInfo>(who: string, column: Given): Given {
   if (!column.words) return column
   throw new DataError(`${who}: column ${column.name} holds words — expected numbers, got '${column.words[0]}' (OneHotEncoder takes words)`)
 }
@@ -42,13 +65,17 @@ export function requireNumbers(who: string, column: Column): Column {
 /** A number that was learned: files have null for NaN. */
 export const numberOf = (learned: number | null): number => learned ?? Number.NaN
 
-/** Mean of the values that are there; null where none is. */
-export function meanOf(values: Float64Array): number | null {
-  let [sum, count] = [0, 0]
-  for (const value of values) {
-    if (Number.isNaN(value)) continue
-    sum += value
-    count++
+/** Mean of the values that are not missing; null if all are. */
+export function* learnMean(): Learning<number | null> {
+  const totals = { sum: 0, count: 0 }
+  yield (values) => {
+    let { sum, count } = totals
+    for (let i = 0; i < values.length; i++) {
+      if (Number.isNaN(values[i])) continue
+      sum += values[i]!
+      count++
+    }
+    Object.assign(totals, { sum, count })
   }
-  return count === 0 ? null : sum / count
+  return totals.count === 0 ? null : totals.sum / totals.count
 }

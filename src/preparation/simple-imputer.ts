@@ -1,7 +1,7 @@
 import { ConfigError } from '../errors.ts'
 import { type Kind, kinds, oneOf } from '../option-checks.ts'
-import { meanOf, requireNumbers, type Rule } from './rule.ts'
-import type { Column } from './table.ts'
+import { learnMean, requireNumbers, resultOf, type Rule } from './rule.ts'
+import type { ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link SimpleImputer}. */
@@ -18,12 +18,13 @@ type Filler = number | string | null
 const imputing: Rule<SimpleImputerOptions, Filler> = {
   kind: 'SimpleImputer',
 
-  learn(column, { strategy = 'mean', fillValue }) {
-    if (column.values.every(Number.isNaN)) return null
+  *learn(column, { strategy = 'mean', fillValue }) {
+    const mean = yield* learnMean()
+    if (mean === null) return null
     if (strategy === 'constant') return constantFor(column, fillValue)
     if (strategy !== 'most_frequent') requireNumbers(`SimpleImputer: ${strategy}`, column)
-    if (strategy === 'mean') return meanOf(column.values)
-    const values = column.values.filter((value) => !Number.isNaN(value))
+    if (strategy === 'mean') return mean
+    const values = column.whole().values.filter((value) => !Number.isNaN(value))
     values.sort()
     if (strategy === 'median') return (values[(values.length - 1) >> 1]! + values[values.length >> 1]!) / 2
     return mostFrequent(values, column.words)
@@ -34,8 +35,10 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
     const { words } = column
     const known = words && typeof filler === 'string' && !words.includes(filler) ? [...words, filler] : words
     const value = typeof filler === 'string' ? known!.indexOf(filler) : filler
-    const values = column.values.map((each) => (Number.isNaN(each) ? value : each))
-    return [known ? { name: column.name, words: known, values } : { name: column.name, values }]
+    const result = resultOf(column)
+    const [from, into] = [column.values, result.values]
+    for (let i = 0; i < from.length; i++) into[i] = Number.isNaN(from[i]) ? value : from[i]!
+    return [known ? { ...result, words: known } : result]
   },
 
   lower(x, { onnx, dtype, columns, facts }) {
@@ -72,7 +75,7 @@ export class SimpleImputer extends Transformer {
 
 const filler: Kind = { expected: 'a number or a word', fits: (value) => kinds.number.fits(value) || kinds.text.fits(value) }
 
-function constantFor({ name, words }: Column, fillValue: SimpleImputerOptions['fillValue']): Filler {
+function constantFor({ name, words }: ColumnInfo, fillValue: SimpleImputerOptions['fillValue']): Filler {
   const value = fillValue ?? (words ? 'missing_value' : 0)
   if ((typeof value === 'string') === (words !== undefined)) return value
   const [expected, got] = words ? ['a word', value] : ['a number', `'${value}'`]

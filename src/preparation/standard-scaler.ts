@@ -1,5 +1,5 @@
 import { kinds } from '../option-checks.ts'
-import { meanOf, numberOf, requireNumbers, type Rule } from './rule.ts'
+import { learnMean, numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link StandardScaler}. */
@@ -20,27 +20,36 @@ interface Moments {
 const scaling: Rule<StandardScalerOptions, Moments> = {
   kind: 'StandardScaler',
 
-  learn(column) {
-    const { values } = requireNumbers('StandardScaler', column)
-    const mean = meanOf(values)
+  *learn(column) {
+    requireNumbers('StandardScaler', column)
+    const mean = yield* learnMean()
     // Nothing is known of a column without any value, so its later values are missing, too.
     if (mean === null) return { mean: Number.NaN, variance: Number.NaN, scale: Number.NaN }
-    let [count, squares, rest] = [0, 0, 0]
-    for (const value of values) {
-      if (Number.isNaN(value)) continue
-      count++
-      squares += (value - mean) ** 2
-      rest += value - mean
+    const totals = { count: 0, squares: 0, rest: 0 }
+    yield (values) => {
+      let { count, squares, rest } = totals
+      for (let i = 0; i < values.length; i++) {
+        const distance = values[i]! - mean
+        if (Number.isNaN(values[i])) continue
+        count++
+        squares += distance * distance
+        rest += distance
+      }
+      Object.assign(totals, { count, squares, rest })
     }
+    const { count, squares, rest } = totals
     const variance = (squares - rest ** 2 / count) / count
     // What rounding leaves in a constant column is no deviation.
     const isConstant = variance <= count * Number.EPSILON * variance + (count * mean * Number.EPSILON) ** 2
     return { mean, variance, scale: isConstant ? 1 : Math.sqrt(variance) }
   },
 
-  apply({ name, values }, { mean, scale }, { withMean = true, withStd = true }) {
+  apply(column, { mean, scale }, { withMean = true, withStd = true }) {
     const [shift, factor] = [withMean ? numberOf(mean) : 0, withStd ? numberOf(scale) : 1]
-    return [{ name, values: values.map((value) => (value - shift) / factor) }]
+    const result = resultOf(column)
+    const [from, into] = [column.values, result.values]
+    for (let i = 0; i < from.length; i++) into[i] = (from[i]! - shift) / factor
+    return [result]
   },
 
   lower(x, { onnx, dtype, facts, options: { withMean = true, withStd = true } }) {

@@ -4,6 +4,7 @@
  */
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../data/date-text.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { amountOf, numberOf } from '../data/readers/number-text.ts'
 import { missingWords } from '../data/readers/table-columns.ts'
 import { findSpelling, truthOf } from '../data/spellings.ts'
@@ -32,6 +33,8 @@ export interface ColumnInfo {
 /** A column with the values of some rows. A missing value is NaN. */
 export interface Column extends ColumnInfo {
   readonly values: Float64Array
+  /** Whether a step may overwrite `values` with its result (default: false). */
+  readonly isScratch?: boolean
 }
 
 /** Rows by columns. */
@@ -43,7 +46,10 @@ export interface Table {
   readonly isNamed: boolean
   /** Kind of the numbers. */
   readonly dtype: 'float32' | 'float64'
-  read(column: number, start: number, end: number): Float64Array
+  /** Present if the rows are on the disk. Then it is fastest to read all columns of so many rows before the next ones. */
+  readonly blockRows?: number | undefined
+  /** @param into - An array of `end − start` elements that may be used for the result */
+  read(column: number, start: number, end: number, into?: Float64Array): Float64Array
 }
 
 /** A value of a plain row; nothing, an empty text and NaN are missing. A date is the number of days since 1970-01-01. */
@@ -69,6 +75,7 @@ function tableOfDataset(dataset: Dataset): Table {
   const { name, rows, features, featureNames, categories, dates, amounts, missingTexts: missing, decimal, normalize } = dataset
   const width = widthOf({ features })
   const { scale, shift } = normalize
+  const lazy = lazyOf(features)
   const columns = uniqueNames(featureNames ?? placeNames(width)).map((column, at): ColumnInfo => {
     const [words, date, isAmount] = [categories?.[at], dates?.[at], amounts?.[at]]
     const ofNumbers = { ...(isAmount && { isAmount }), ...(decimal && !words && !date && { decimal }) }
@@ -80,16 +87,22 @@ function tableOfDataset(dataset: Dataset): Table {
     columns,
     isNamed: featureNames !== undefined,
     dtype: features.dtype === 'float64' ? 'float64' : 'float32',
-    read(column, start, end) {
-      const { values } = features
-      const isPlain = categories?.[column] != null || (scale === 1 && shift === 0)
-      const some = new Float64Array(end - start)
-      for (let i = 0, from = start * width + column; i < some.length; i++, from += width) {
-        some[i] = isPlain ? values[from]! : values[from]! * scale + shift
+    blockRows: lazy?.blockRows,
+    read(column, start, end, into = new Float64Array(end - start)) {
+      if (!lazy) copyColumn(features.values, start * width + column, width, into, 0, end - start)
+      for (let at = start; lazy && at < end; at += lazy.blockRows) {
+        const next = Math.min(end, at + lazy.blockRows)
+        copyColumn(lazy.read(at, next).values, column, width, into, at - start, next - start)
       }
-      return some
+      const isPlain = categories?.[column] != null || (scale === 1 && shift === 0)
+      if (!isPlain) for (let i = 0; i < into.length; i++) into[i] = into[i]! * scale + shift
+      return into
     },
   }
+}
+
+function copyColumn(values: ArrayLike<number>, first: number, width: number, into: Float64Array, start: number, end: number): void {
+  for (let i = start, from = first; i < end; i++, from += width) into[i] = values[from]!
 }
 
 function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly Cell[])[]): Table {
@@ -187,8 +200,8 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     ...table,
     isNamed: like.isNamed,
     columns: readers.map(({ translate: _, ...info }) => info),
-    read(column, start, end) {
-      const values = table.read(places[column]!, start, end)
+    read(column, start, end, into) {
+      const values = table.read(places[column]!, start, end, into)
       const translate = readers[column]!.translate
       return translate ? values.map((value, i) => (Number.isNaN(value) ? value : translate(value, start + i))) : values
     },

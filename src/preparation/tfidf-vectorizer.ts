@@ -5,7 +5,7 @@ import { type Kind, kinds, oneOf } from '../option-checks.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import { spelledInCases } from './letter-cases.ts'
 import { remembered } from './remembered.ts'
-import type { Lowered, Rule } from './rule.ts'
+import { atOnce, type Lowered, type Rule } from './rule.ts'
 import { englishStopWords } from './stop-words.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
@@ -44,7 +44,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
   kind: 'TfidfVectorizer',
   takesTexts: true,
 
-  learn(column, options) {
+  learn: atOnce((column, options) => {
     const { minDf = 1, maxDf = 1, maxFeatures, useIdf = true, smoothIdf = true } = options
     const texts = textsOf(column)
     const [inTexts, inAll] = [new Map<string, number>(), new Map<string, number>()]
@@ -77,7 +77,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
       )
     const more = smoothIdf ? 1 : 0
     return { terms: often, idf: often.map((term) => (useIdf ? Math.log((rows + more) / (inTexts.get(term)! + more)) + 1 : 1)) }
-  },
+  }),
 
   apply(column, fact, options) {
     const { starts, columns, values } = this.sparse!(column, fact, options)

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { type Dataset, isDataset } from '../data/dataset.ts'
+import { lazyOf, lazyTensor } from '../data/disk/lazy-tensor.ts'
 import { changeDataset, makeDataset } from '../data/make-dataset.ts'
 import { CheckpointError, DataError, NotFittedError } from '../errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../option-checks.ts'
 import { replaceFile } from '../records/replace-file.ts'
-import { type Fitted, learn, outputNames, type Part, type Step, transform } from './fitted.ts'
+import { type Fitted, learn, outputNames, type Part, type Step, Transformation } from './fitted.ts'
 import type { Rule } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 
@@ -70,7 +71,7 @@ export abstract class Transformer {
    */
   transform(rows: TableRows): Dataset {
     const { fitted } = this
-    const features = transform(tableOf(rows), fitted, this.sparseThreshold)
+    const features = this.#features(rows)
     const made = { features, featureNames: outputNames(fitted), normalize: { scale: 1, shift: 0 } }
     if (!isDataset(rows)) return makeDataset({ name: 'rows', ...made } as Parameters<typeof makeDataset>[0])
     const test = rows.test && this.transform(rows.test)
@@ -83,6 +84,19 @@ export abstract class Transformer {
       missingValues: undefined,
     }
     return changeDataset(rows, { ...made, ...raw, scaled: undefined, test, source: undefined })
+  }
+
+  /** Rows on the disk are transformed when they are read. Their recipe lets each worker do that for its own rows. */
+  #features(rows: TableRows): Dataset['features'] {
+    const transformation = new Transformation(tableOf(rows), this.fitted)
+    const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
+    if (!raw) return transformation.all(this.sparseThreshold)
+    const isSparse = transformation.isSparse(this.sparseThreshold)
+    const lazy = transformation.lazy(isSparse)
+    const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
+    const table = { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize }
+    const made = { kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, table, preparation: this.toJSON(), isSparse } as const
+    return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, of: raw.recipe } })
   }
 
   /** Learns from rows and transforms them. */

@@ -50,7 +50,10 @@ export const anySteps = 1e9
 export interface Preflight {
   readonly ranks: number
   readonly threads: number
+  /** Expected peak memory of all processes on the driver's host. */
   readonly memoryBytes: number
+  /** Present if the run trains in passes because its rows do not fit: what it would need with all rows in memory. */
+  readonly inMemoryBytes?: number
   readonly freeBytes: number
   readonly bytesPerStep: number
   readonly steps: number

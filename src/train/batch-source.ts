@@ -1,12 +1,18 @@
 import type { Batches } from '../data/batches.ts'
-import type { SparseRows } from '../data/sparse.ts'
+import { copySparse, type SparseRows } from '../data/sparse.ts'
 import type { Kernels } from '../kernels/kernels.ts'
 import type { Augmentation } from './augmentation.ts'
 import type { BatchBuffers } from './buffers.ts'
+import { type RowWindow, visibleRows } from './rows/row-window.ts'
 
 /** Rows in the data segment, as the gather kernel and learners read them. */
 export interface PlacedRows {
+  /** Rows of all ranks. */
   readonly rows: number
+  /** A process may have only some of the rows. Place p in its arrays then holds row `firstRow + p` of all rows (absent: 0). */
+  readonly firstRow?: number
+  /** Present for training in passes. `features` and `targets` are then empty: read the rows with `partsOf` or `placeOf`. */
+  readonly window?: RowWindow
   /** Elements of one row. */
   readonly width: number
   readonly features: Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | Uint8Array<ArrayBuffer> | Int32Array<ArrayBuffer>
@@ -32,11 +38,15 @@ export function unitsOf({ units }: PlacedRows, rows: Int32Array, count: number):
 
 /** Gathers the rows that `batch.rows` names, as the model takes them, into the batch: ids as they are, others normalised. All arrays lie in the kernels' segment. */
 export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuffers): void {
-  if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
+  if (source.sparse) copySparse(source.sparse, source.width, batch.rows, batch.features)
+  else if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
   else kernels.gather(source.features, batch.rows, source.width, batch.features, source.scale, source.shift)
   if (batch.target instanceof Int32Array) kernels.gatherInt32(source.targets, batch.rows, batch.target)
   else kernels.gather(source.targets, batch.rows, source.targetWidth, batch.target, 1, 0)
 }
+
+/** Returns the place among the visible rows of a row that a batch names. */
+export type PlaceOf = (row: number, epoch: number) => number
 
 /** Fills this rank's batch of a step: rows, features, targets, weights (0 for padding). A function of the step, so a cursor is a step number. */
 export class BatchSource {
@@ -44,28 +54,27 @@ export class BatchSource {
   readonly #source: PlacedRows
   readonly #batches: Batches
   readonly #augmentation: Augmentation | undefined
-  readonly #places: Int32Array | undefined
+  readonly #placeOf: PlaceOf
 
-  /** @param places - Where in `source` the rows lie that batches name, where their numbers do not say it */
-  constructor(kernels: Kernels, source: PlacedRows, batches: Batches, augmentation?: Augmentation, places?: Int32Array) {
+  constructor(kernels: Kernels, source: PlacedRows, batches: Batches, placeOf: PlaceOf, augmentation?: Augmentation) {
     this.#kernels = kernels
-    this.#source = source
+    this.#source = visibleRows(source)
     this.#batches = batches
     this.#augmentation = augmentation
-    this.#places = places
+    this.#placeOf = placeOf
   }
 
   /** @param step - from 0. @returns how many positions of this rank's batch, and of the global batch, count. */
   fill(step: number, batch: BatchBuffers): { readonly units: number; readonly globalUnits: number } {
     const { batchesPerEpoch } = this.#batches
     const { rows, count, epoch, globalUnits } = this.#batches.at(Math.floor(step / batchesPerEpoch), step % batchesPerEpoch)
-    const places = this.#places
     for (let i = 0; i < batch.weight.length; i++) batch.weight[i] = i < count ? 1 : 0
-    for (let i = 0; i < rows.length; i++) batch.rows[i] = places ? places[rows[i]!]! : rows[i]!
+    // Padding has no weight, so any row in memory will do.
+    for (let i = 0; i < rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
     gatherRows(this.#kernels, this.#source, batch)
     const units = unitsOf(this.#source, batch.rows, count)
     // What is drawn for a row goes by its number.
-    if (places) batch.rows.set(rows)
+    batch.rows.set(rows)
     this.#augmentation?.apply(this.#kernels, batch, epoch, this.#source.shift)
     return { units, globalUnits }
   }

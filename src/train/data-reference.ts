@@ -1,6 +1,12 @@
 import { datasetArrays, datasetFromArrays } from '../data/dataset-arrays.ts'
 import type { Dataset, DatasetSource } from '../data/dataset.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
+import { mostBytesInMemory } from '../data/disk/row-writer.ts'
+import { freeScratchBytes } from '../data/disk/scratch-file.ts'
+import { type KeptRecipe, recipeOf } from '../data/disk/to-disk.ts'
+import { fingerprintOf } from '../data/hash.ts'
 import { resolveSource } from '../data/resolve-source.ts'
+import { sparseOf } from '../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../errors.ts'
 import type { DataReference } from './job.ts'
 
@@ -18,10 +24,32 @@ export function keepRows(rows: readonly Dataset[]): Disposable {
 
 /** How ranks get `dataset`: by reference where it has a source, by value where only this process has the rows or `fabric` is in this process. */
 export function referenceTo(dataset: Dataset, sameProcess: boolean): DataReference {
-  known.set(dataset.hash, new WeakRef(dataset))
-  if (dataset.source !== undefined) return { by: 'reference', source: dataset.source, hash: dataset.hash }
-  if (sameProcess) return { by: 'reference', source: memorySource, hash: dataset.hash }
-  return { by: 'value', dataset: datasetArrays(dataset), hash: dataset.hash }
+  const hash = fingerprintOf(dataset)
+  known.set(hash, new WeakRef(dataset))
+  if (dataset.source !== undefined) return { by: 'reference', source: dataset.source, hash }
+  if (sameProcess) return { by: 'reference', source: memorySource, hash }
+  return { by: 'value', dataset: datasetArrays(dataset), hash }
+}
+
+/** Every process makes several copies of rows that come with the job, so only a small part of what may stay in memory does. */
+const sentShare = 1 / 8
+
+/** The scratch files of a recipe stay open as long as its dataset exists. */
+const recipes = new WeakMap<Dataset, readonly [KeptRecipe, KeptRecipe | undefined]>()
+
+/** Like {@link referenceTo}, but a large dataset goes by recipe, so that no process loads more than its own rows. */
+export function referenceForWorkers(dataset: Dataset, sameProcess: boolean): DataReference {
+  const { features, target, source } = dataset
+  if (sameProcess) return referenceTo(dataset, true)
+  if (!lazyOf(features)) {
+    const { byteLength } = (sparseOf(features) ?? features).values
+    const isRegistered = source?.kind === 'registry'
+    if (isRegistered || byteLength <= sentShare * mostBytesInMemory() || 4 * byteLength > freeScratchBytes())
+      return referenceTo(dataset, false)
+  }
+  const made = recipes.get(dataset) ?? ([recipeOf(features), target && recipeOf(target)] as const)
+  recipes.set(dataset, made)
+  return { by: 'recipe', features: made[0].recipe, ...(made[1] && { target: made[1].recipe }), hash: referenceTo(dataset, true).hash }
 }
 
 /** Of rows that only the driver's process has: never read, `known` answers first. */
@@ -40,12 +68,13 @@ export async function dereference(reference: DataReference): Promise<Dataset> {
   const held = heldHere(reference)
   if (held) return held
   if (reference.by === 'value') return datasetFromArrays(reference.dataset)
-  if (reference.by === 'none') throw new ConfigError('data: there are no rows — expected a data set')
+  if (reference.by !== 'reference') throw new ConfigError('data: there are no rows — expected a data set')
   const dataset = await resolveSource(reference.source)
-  if (dataset.hash !== reference.hash) {
+  const hash = fingerprintOf(dataset)
+  if (hash !== reference.hash) {
     throw new ProtocolError(
-      `data: ${dataset.name} differs from the driver’s — expected SHA-256 ${reference.hash.slice(0, 12)}…, got ${dataset.hash.slice(0, 12)}… (copy the driver’s files to this host)`,
-      { expected: reference.hash, got: dataset.hash },
+      `data: ${dataset.name} differs from the driver’s — expected SHA-256 ${reference.hash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (copy the driver’s files to this host)`,
+      { expected: reference.hash, got: hash },
     )
   }
   return dataset

@@ -11,9 +11,10 @@ import { type Allocate, countBytes } from './buffers.ts'
 import { execute, wait } from './executor.ts'
 import type { CodeReference, FitJob } from './job.ts'
 import { programHash } from './program.ts'
-import { attachRows, type HeldRows, placeRows } from './rank-rows.ts'
+import { attachRows, type PlacedInfo, placedRange, placeRows } from './rank-rows.ts'
 import { copiedState, type RankResult } from './rank-result.ts'
 import { largestBlock, type RowBlock } from './row-plan.ts'
+import type { ProcessNeeds } from './rows/row-layout.ts'
 import type { LearnerShape, StatisticLearner } from './statistic.ts'
 import { StatisticMachine } from './statistic-machine.ts'
 import { StepClock } from './step-clock.ts'
@@ -21,43 +22,43 @@ import { StepClock } from './step-clock.ts'
 /** Wishes behind the statistic: stop and save. */
 const wishes = 2
 
-interface DataInfo {
-  readonly held: HeldRows
-  readonly staging: Readonly<Record<number, Handle>>
-}
-
 /** Finds the learner that a job names: in the package's table, or in a file that whoever started this process allowed. */
 export type FindLearner = (name: CodeReference) => Promise<StatisticLearner>
 
 /** Places rows and counts bytes; once per process. */
 export async function prepareFit(job: FitJob, process: ProcessInfo, findLearner: FindLearner): Promise<Prepared> {
-  const learner = await findLearner(job.learner)
+  return await placeRows(fitNeeds(job, process, await findLearner(job.learner)), process)
+}
+
+/** The memory that one process needs for a job. */
+export function fitNeeds(job: FitJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, learner: StatisticLearner): ProcessNeeds {
   const shape = shapeOf(job, process.worldSize)
   const stagingBytes = countBytes((allocate) => learner.layOut?.(shape, allocate))
   const bytesPerRank = countBytes((allocate) => layOutStatistic(learner, shape, allocate))
-  const { segment, held, staging } = await placeRows({ own: learner.rows === 'own' ? { ...job, ranks: process.ranks } : job }, process, {
+  return {
     what: job.rows.name,
+    sets: { own: learner.rows === 'own' ? { ...job, ranks: process.ranks } : job },
     stagingBytes: process.ranks.map(() => stagingBytes),
-    otherBytes: bytesPerRank * process.ranks.length,
-  })
-  const info: DataInfo = { held: held.own, staging }
-  return { sharedBytes: 0, bytesPerRank, segments: { data: segment.ref }, info }
+    sharedBytes: 0,
+    bytesPerRank,
+    keepsNumbers: learner.takesPasses === undefined,
+  }
 }
 
 /** One rank, from its rows to its result. */
 export function* runFit(rank: RankEnvironment<FitJob>, findLearner: FindLearner): RankTask<RankResult> {
   const { job, worldSize } = rank
-  const info = rank.info as DataInfo
+  const info = rank.info as PlacedInfo<{ own: unknown }>
   const learner = (yield findLearner(job.learner)) as StatisticLearner
   const segment = rank.segments.data as Segment
-  const data = attachRows(info.held, segment)
+  const data = attachRows(info.held.own, segment, rank.rank)
   const shape = shapeOf(job, worldSize)
   const stage = info.staging[rank.rank] as Handle
   const region = new Region(segment, stage.byteOffset, stage.length, `staging of rank ${rank.rank}`)
   const memory = learner.layOut?.(shape, (...of) => region.allocate(...of))
   const summed = layOutStatistic(learner, shape, (...of) => rank.allocate(...of))
   const { blocks } = job.rows
-  const range = blocks[rank.rank] as RowBlock
+  const range = placedRange(blocks[rank.rank] as RowBlock, data)
   const kernels = kernelsFor(segment)
   const statistic = summed.subarray(0, summed.length - wishes)
   const context = { ...shape, rank: rank.rank, seed: job.seed, data, range, blocks, kernels, memory, statistic }
@@ -86,7 +87,7 @@ export function* runFit(rank: RankEnvironment<FitJob>, findLearner: FindLearner)
 }
 
 function shapeOf({ rows: plan, options }: FitJob, worldSize: number): LearnerShape {
-  return { rows: plan.rows, width: plan.width, worldSize, options, ownRows: largestBlock(plan) }
+  return { rows: plan.rows, width: plan.width, worldSize, options, ownRows: largestBlock(plan), windowRows: plan.windowRows }
 }
 
 function layOutStatistic(learner: StatisticLearner, shape: LearnerShape, allocate: Allocate): Float64Array<ArrayBuffer> {

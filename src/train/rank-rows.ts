@@ -1,114 +1,110 @@
 /**
- * The rows of a job in the segment of a process: every rank finds row i of the plan's order at place i, whatever its process holds.
- * Rows that no rank here needs are address space only: memory is used as pages are touched.
+ * Loads the rows that the ranks of a process need: into its data segment, or into scratch files for training in passes.
  * @packageDocumentation
  */
-import { readAround, readRows } from '../data/read-rows.ts'
-import { checksumOf, sparseChecksum } from '../data/row-checksum.ts'
-import { copyRows, copyValues } from '../data/copy-rows.ts'
-import type { Dataset } from '../data/dataset.ts'
-import type { RowArrays, RowNumbers, RowRange } from '../data/row-numbers.ts'
-import { type SparseRows, sparseOf, takeSparse, withoutZeros } from '../data/sparse.ts'
-import { datasetFromArrays } from '../data/dataset-arrays.ts'
+import { setImmediate } from 'node:timers/promises'
+import type { Dataset, Tensor } from '../data/dataset.ts'
+import { copyTensor, sparseBlocks } from '../data/disk/blocks.ts'
+import { blockRowsOf, cutRange, emptyArray, lazyTensor, rowLength } from '../data/disk/lazy-tensor.ts'
+import { requireScratch, ScratchFile } from '../data/disk/scratch-file.ts'
+import { throwIfAborted } from '../data/read-context.ts'
+import { readAround, type SomeRows } from '../data/read-rows.ts'
+import { checksumOfRows } from '../data/row-checksum.ts'
+import { countOf, type RowRange, spanOf } from '../data/row-numbers.ts'
+import type { SparseRows } from '../data/sparse.ts'
 import { ProtocolError } from '../errors.ts'
-import type { ProcessInfo } from '../fabric/launch.ts'
+import type { Prepared, ProcessInfo } from '../fabric/launch.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import type { Handle } from '../memory/handle.ts'
 import { requireMemory } from '../memory/machine.ts'
 import { Segment } from '../memory/segment.ts'
 import type { PlacedRows } from './batch-source.ts'
-import { type Allocate, countBytes } from './buffers.ts'
 import { dereference, heldHere } from './data-reference.ts'
-import type { DataReference, JobRows } from './job.ts'
-import { numbersIn, rowBytesOf, type RowPlan } from './row-plan.ts'
+import { numbersIn, type RowBlock, rowBytesOf, type RowPlan } from './row-plan.ts'
+import { RecipeFollower } from './rows/follow-recipe.ts'
+import { layOutProcess, layOutRows, type PlacedSet, type ProcessNeeds } from './rows/row-layout.ts'
+import { type RowFiles, RowWindow } from './rows/row-window.ts'
 
-/** Rows by handles: plain data for the threads of the process. */
-export interface HeldRows extends Omit<PlacedRows, 'features' | 'targets' | 'weight' | 'sparse'> {
+interface HeldArrays {
   readonly features: Handle
   readonly targets: Handle
   readonly weight?: Handle
+}
+
+/** Rows by handles: plain data for the threads of the process. */
+export interface HeldRows extends Omit<PlacedRows, keyof HeldArrays | 'sparse' | 'window'>, HeldArrays {
   readonly sparse?: { readonly starts: Handle; readonly columns: Handle; readonly values: Handle }
+  /** For training in passes. The windows are listed by world rank. */
+  readonly disk?: { readonly files: RowFiles; readonly windowRows: number; readonly windows: Readonly<Record<number, HeldArrays>> }
 }
 
-/** Rows to place, and the ranks whose blocks of them this process needs (absent: all). */
-export interface NeededRows extends JobRows {
-  readonly ranks?: readonly number[]
+/** What {@link placeRows} tells the ranks of its process. */
+export interface PlacedInfo<Sets extends object> {
+  readonly held: { readonly [Name in keyof Sets]: HeldRows }
+  /** By world rank. */
+  readonly staging: Readonly<Record<number, Handle>>
 }
 
-/** What is placed beside the rows, and what the whole is for. */
-export interface PlaceRowsOptions {
-  /** For the error when it does not fit: `mlp on linear`. */
-  readonly what: string
-  /** Bytes in the same segment, of each rank of the process, in order. */
-  readonly stagingBytes: readonly number[]
-  /** Bytes elsewhere, of the whole process. */
-  readonly otherBytes: number
-}
+/** A process on another host may have to parse the whole file. Its peers allow for this speed, in bytes of rows per ms. */
+const slowestLoading = 5000
 
 /**
- * Makes the data segment of a process and fills in the rows that its ranks need, by name.
+ * Makes the data segment of a process and loads the rows that its ranks need.
  * @throws {MemoryError} before anything is read, when it cannot fit
  * @throws {ProtocolError} when this host reads other rows than the driver did
  */
 export async function placeRows<Sets extends object>(
-  needed: { readonly [Name in keyof Sets]: NeededRows },
+  needs: ProcessNeeds<Sets>,
   process: ProcessInfo,
-  { what, stagingBytes, otherBytes }: PlaceRowsOptions,
-): Promise<{
-  readonly segment: Segment
-  readonly held: { readonly [Name in keyof Sets]: HeldRows }
-  readonly staging: Readonly<Record<number, Handle>>
-}> {
-  const sets = Object.entries<NeededRows>(needed).map(([name, { data, rows, ranks }]) => {
-    return { name, data, rows, ranks: ranks ?? [...rows.blocks.keys()] }
-  })
-  const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
-  const staged = sum(stagingBytes)
-  const here = process.ranksOnHost / process.ranks.length
-  const rowBytes = sets.map(({ rows, ranks }) => rowBytesOf(rows) * sum(rangesOf(rows, ranks).map(({ start, end }) => end - start)))
-  requireMemory((sum(rowBytes) + staged + otherBytes) * here, `${process.ranksOnHost} ranks of ${what}`)
-  const placedBytes = sets.map(({ rows, ranks }) => countBytes((allocate) => layOutRows(rows, ranks, allocate)))
-  const segment = Segment.renew(sum(placedBytes) + staged + 64 * process.ranks.length, 'data')
-  const held: [string, HeldRows][] = []
-  for (const set of sets) held.push([set.name, await placeIn(segment, set)])
+): Promise<Prepared & { readonly info: PlacedInfo<Sets> }> {
+  const { stagingBytes, sharedBytes, bytesPerRank } = needs
+  const { sets, segmentBytes, usedBytes, diskBytes } = layOutProcess(needs)
+  const what = `${process.ranksOnHost} ranks of ${needs.what}`
+  // The other processes of this host may have loaded their rows already, so they count only while they are small.
+  requireMemory(Math.max(usedBytes, Math.min(usedBytes, 2 ** 28) * (process.ranksOnHost / process.ranks.length)), what)
+  if (diskBytes > 0) requireScratch(diskBytes, what)
+  const segment = Segment.renew(segmentBytes, 'data')
+  const held: Record<string, HeldRows> = {}
+  for (const set of sets) held[set.name] = await placeIn(segment, set, process)
   const staging = process.ranks.map((rank, index) => {
     const bytes = segment.allocate('uint8', stagingBytes[index]!, `staging of rank ${rank}`)
     return [rank, segment.handleOf(bytes)]
   })
-  return { segment, held: Object.fromEntries(held) as { [Name in keyof Sets]: HeldRows }, staging: Object.fromEntries(staging) }
+  const info = { held, staging: Object.fromEntries(staging) } as PlacedInfo<Sets>
+  const loadingMs = sets.reduce((sum, { rows }) => sum + Math.floor((rows.rows * rowBytesOf(rows)) / slowestLoading), 0)
+  return { sharedBytes, bytesPerRank, segments: { data: segment.ref }, info, loadingMs }
 }
 
-async function placeIn(segment: Segment, { data, rows: plan, ranks }: Required<NeededRows>): Promise<HeldRows> {
-  const { rows, width, targetWidth, weight, units = 1 } = plan
-  const { features, targets, weights, sparse } = layOutRows(plan, ranks, (dtype, length, label) =>
+async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): Promise<HeldRows> {
+  const { rows: plan, span } = set
+  const { rows, width, targetWidth, units = 1, windowRows = 0 } = plan
+  const { sparse, windows, ...arrays } = layOutRows(set, process.ranks.length, (dtype, length, label) =>
     segment.allocate(dtype, length, label, label !== 'features'),
   )
-  const targetIn = ({ start, end }: RowRange) => (targetWidth > 0 ? targets.subarray(start * targetWidth, end * targetWidth) : undefined)
-  const inRange = (range: RowRange): RowArrays => ({
-    features: features.subarray(range.start * width, range.end * width),
-    target: targetIn(range),
-  })
-  let filled = 0
-  for (const range of rangesOf(plan, ranks)) {
-    if (sparse) filled = await fillSparse(data, plan, range, sparse, targetIn(range), filled)
-    else await fill(data, plan, range, inRange(range))
-    weights?.set(weight!.subarray(range.start, range.end), range.start)
+  const files = windows && { features: fileOfRun(process), targets: fileOfRun(process) }
+  const into = files ?? arrays
+  let entries = 0
+  for (const range of set.ranges) {
+    const { dataset, first } = await openRange(set, range, process)
+    const copy = { plan, range, first, place: range.start - span.start, pause: pauses(process) }
+    if (sparse) entries = await fillSparse(dataset.features, sparse, entries, copy)
+    else await fill(dataset.features, into.features, copy)
+    if (dataset.target) await fill(dataset.target, into.targets, copy)
+    arrays.weight?.set(plan.weight!.subarray(range.start, range.end), copy.place)
   }
-  if (data.by === 'reference' && heldHere(data) === undefined) {
-    for (const rank of ranks) {
-      const block = plan.blocks[rank]!
-      requireChecksum(plan, rank, sparse ? sparseChecksum(sparseBlock(sparse, block), targetIn(block)) : checksumOf(inRange(block)))
-    }
-  }
-  return {
-    rows,
-    width,
-    targetWidth,
-    units,
-    ...plan.normalize,
+  const handles = ({ features, targets, weight }: typeof arrays): HeldArrays => ({
     features: segment.handleOf(features),
     targets: segment.handleOf(targets),
-    ...(weights && { weight: segment.handleOf(weights) }),
+    ...(weight && { weight: segment.handleOf(weight) }),
+  })
+  return {
+    rows,
+    firstRow: span.start,
+    width,
+    targetWidth,
+    units: typeof units === 'number' ? units : units.subarray(span.start, span.end),
+    ...plan.normalize,
+    ...handles(arrays),
     ...(sparse && {
       sparse: {
         starts: segment.handleOf(sparse.starts),
@@ -116,35 +112,34 @@ async function placeIn(segment: Segment, { data, rows: plan, ranks }: Required<N
         values: segment.handleOf(sparse.values as NumericArray),
       },
     }),
+    ...(files && {
+      disk: {
+        files: { features: files.features.ref, targets: files.targets.ref, rows: countOf(span) },
+        windowRows,
+        windows: Object.fromEntries(process.ranks.map((rank, index) => [rank, handles(windows[index]!)])),
+      },
+    }),
   }
 }
 
-/** Sparse rows take their entries alone, dense ones a place for every row of the plan. */
-function layOutRows(plan: RowPlan, ranks: readonly number[], allocate: Allocate) {
-  const { rows, width, targetWidth, featureDtype, targetDtype = 'int32', weight } = plan
-  const entries = plan.entries && ranks.reduce((sum, rank) => sum + plan.entries![rank]!, 0)
-  return {
-    features: allocate(featureDtype, entries === undefined ? rows * width : 0, 'features') as NumericArray,
-    targets: allocate(targetDtype, rows * targetWidth, 'target') as NumericArray,
-    weights: weight && allocate('float64', rows, 'weights'),
-    sparse:
-      entries === undefined
-        ? undefined
-        : {
-            starts: allocate('int32', rows + 1, 'starts of rows'),
-            columns: allocate('int32', entries, 'columns'),
-            values: allocate(featureDtype, entries, 'values') as SparseRows['values'],
-          },
-  }
+function fileOfRun({ closed }: ProcessInfo): ScratchFile {
+  const file = ScratchFile.create()
+  closed.addEventListener('abort', () => file.close())
+  return file
 }
 
-/** The rows as learners see them, in another thread. */
-export function attachRows({ features, targets, weight, sparse, ...rest }: HeldRows, segment: Segment): PlacedRows {
-  return {
+/** The rows as the learner of one rank sees them, in its own thread. */
+export function attachRows({ features, targets, weight, sparse, disk, ...rest }: HeldRows, segment: Segment, rank: number): PlacedRows {
+  const viewed = (held: HeldArrays): PlacedRows => ({
     ...rest,
-    features: segment.view(features) as PlacedRows['features'],
-    targets: segment.view(targets) as PlacedRows['targets'],
-    ...(weight && { weight: segment.view(weight) as Float64Array<ArrayBuffer> }),
+    features: segment.view(held.features) as PlacedRows['features'],
+    targets: segment.view(held.targets) as PlacedRows['targets'],
+    ...(held.weight && { weight: segment.view(held.weight) as Float64Array<ArrayBuffer> }),
+  })
+  const all = viewed({ features, targets, ...(weight && { weight }) })
+  return {
+    ...all,
+    ...(disk && { window: new RowWindow({ ...viewed(disk.windows[rank]!), rows: disk.windowRows }, disk.files, all.weight) }),
     ...(sparse && {
       sparse: {
         starts: segment.view(sparse.starts) as Int32Array,
@@ -155,68 +150,94 @@ export function attachRows({ features, targets, weight, sparse, ...rest }: HeldR
   }
 }
 
-/** Blocks of these ranks; neighbours are read as one. */
-function rangesOf({ blocks }: RowPlan, ranks: readonly number[]): RowRange[] {
-  const ranges: { start: number; end: number }[] = []
-  for (const rank of [...ranks].sort((a, b) => a - b)) {
-    const { start, end } = blocks[rank]!
-    if (start === end) continue
-    const last = ranges.at(-1)
-    if (last?.end === start) last.end = end
-    else ranges.push({ start, end })
+/** Where a rank finds its block among the rows of its process. */
+export function placedRange({ start, end, weight }: RowBlock, { firstRow = 0 }: PlacedRows): RowBlock {
+  return { start: start - firstRow, end: end - firstRow, weight }
+}
+
+/** Gets a range of the plan's rows, and checks them if this process has read them itself. */
+async function openRange(set: PlacedSet, range: RowRange, process: ProcessInfo): Promise<SomeRows> {
+  const { data, rows: plan } = set
+  if (heldHere(data) || data.by === 'value' || data.by === 'none') return { dataset: await dereference(data), first: 0 }
+  const span = spanOf(numbersIn(plan, range))
+  if (data.by === 'reference') return checked(await readAround(data.source, plan, span), set, range)
+  const follower = new RecipeFollower(process)
+  const features = lazyTensor(await follower.follow(data.features, span))
+  const target = data.target && lazyTensor<NonNullable<Dataset['target']>>(await follower.follow(data.target, span))
+  const found = { dataset: { features, ...(target && { target }) }, first: 0 }
+  return follower.hasReadSource ? checked(found, set, range) : found
+}
+
+function checked(found: SomeRows, { rows: plan, ranks }: PlacedSet, range: RowRange): SomeRows {
+  for (const rank of plan.checksums ? ranks : []) {
+    const { start, end } = plan.blocks[rank]!
+    if (start < range.start || end > range.end) continue
+    const expected = plan.checksums![rank]!
+    const numbers = numbersIn(plan, { start, end })
+    const isComplete = spanOf(numbers).end <= found.first + found.dataset.features.shape[0]!
+    const got = isComplete ? checksumOfRows(found.dataset, numbers, plan.isSparse, found.first) : 0
+    if (expected === got) continue
+    const hex = (sum: number): string => sum.toString(16).padStart(8, '0')
+    throw new ProtocolError(
+      `data: ${plan.name} differs from the driver’s — expected CRC-32 ${hex(expected)} of rows ${start} to ${end - 1}, got ${hex(got)} (copy the driver’s files to this host)`,
+      { expected, got, rank },
+    )
   }
-  return ranges
+  return found
 }
 
-async function fill(data: DataReference, plan: RowPlan, range: RowRange, into: RowArrays): Promise<void> {
-  const numbers = numbersIn(plan, range)
-  const held = heldHere(data)
-  if (held) copyRows(held, numbers, into)
-  else if (data.by === 'value') copyRows(datasetFromArrays(data.dataset), numbers, into)
-  else if (data.by === 'reference') await readRows(data.source, plan, numbers, into)
+/** A range of the plan's rows that is copied from a tensor. */
+interface Copy {
+  readonly plan: RowPlan
+  readonly range: RowRange
+  /** Number of the tensor's first row. */
+  readonly first: number
+  /** Where the first row of the range goes. */
+  readonly place: number
+  readonly pause: () => Promise<void>
 }
 
-/** Puts the entries of a range behind those `filled` already; returns how many there are then. */
+/** Longest time without a look at signals and messages, in ms. */
+const busyMs = 50
+
+function pauses({ closed }: ProcessInfo): Copy['pause'] {
+  let last = performance.now()
+  return async () => {
+    if (performance.now() - last > busyMs) {
+      await setImmediate()
+      last = performance.now()
+    }
+    throwIfAborted(closed, 'loading the rows')
+  }
+}
+
+async function fill(tensor: Tensor, into: NumericArray | ScratchFile, { plan, range, first, place, pause }: Copy): Promise<void> {
+  const [width, blockRows] = [rowLength(tensor), 4 * blockRowsOf(tensor)]
+  const array = into instanceof ScratchFile ? emptyArray(tensor.dtype, blockRows * width) : into
+  for (const some of cutRange(range, blockRows)) {
+    await pause()
+    const at = (place + some.start - range.start) * width
+    const block = array.subarray(array === into ? at : 0).subarray(0, countOf(some) * width)
+    copyTensor(tensor, numbersIn(plan, some), block, first)
+    if (into instanceof ScratchFile) into.write(block, at * block.BYTES_PER_ELEMENT)
+  }
+}
+
+/** Puts the entries of a range behind the `before` earlier ones. Returns how many there are then. */
 async function fillSparse(
-  data: DataReference,
-  plan: RowPlan,
-  range: RowRange,
+  features: Dataset['features'],
   into: SparseRows,
-  target: NumericArray | undefined,
-  filled: number,
+  before: number,
+  { plan, range, first, place, pause }: Copy,
 ): Promise<number> {
-  const numbers = numbersIn(plan, range)
-  const { dataset, first } = await around(data, plan, numbers)
-  const all = sparseOf(dataset.features) ?? withoutZeros(dataset.features)
-  const some =
-    numbers instanceof Int32Array
-      ? takeSparse(all, numbers, first)
-      : sparseBlock(all, { start: numbers.start - first, end: numbers.end - first })
-  const shift = filled - some.starts[0]!
-  for (let i = 0; i < some.starts.length; i++) into.starts[range.start + i] = some.starts[i]! + shift
-  into.columns.set(some.columns, filled)
-  into.values.set(some.values, filled)
-  if (target && dataset.target) copyValues(dataset.target.values, dataset.rows, numbers, target, first)
-  return filled + some.columns.length
-}
-
-async function around(data: DataReference, plan: RowPlan, numbers: RowNumbers): Promise<{ dataset: Dataset; first: number }> {
-  if (data.by === 'reference' && heldHere(data) === undefined) return readAround(data.source, plan, numbers)
-  return { dataset: await dereference(data), first: 0 }
-}
-
-function sparseBlock({ starts, columns, values }: SparseRows, { start, end }: RowRange): SparseRows {
-  const [from, to] = [starts[start], starts[end]]
-  return { starts: starts.subarray(start, end + 1), columns: columns.subarray(from, to), values: values.subarray(from, to) }
-}
-
-function requireChecksum({ name, checksums, blocks }: RowPlan, rank: number, got: number): void {
-  const expected = checksums?.[rank]
-  if (expected === undefined || expected === got) return
-  const { start, end } = blocks[rank]!
-  const hex = (sum: number): string => sum.toString(16).padStart(8, '0')
-  throw new ProtocolError(
-    `data: ${name} differs from the driver’s — expected CRC-32 ${hex(expected)} of rows ${start} to ${end - 1}, got ${hex(got)} (copy the driver’s files to this host)`,
-    { expected, got, rank },
-  )
+  let [row, filled] = [place, before]
+  for (const { starts, columns, values } of sparseBlocks(features, numbersIn(plan, range), first)) {
+    for (let i = 0; i < starts.length; i++) into.starts[row + i] = filled + starts[i]!
+    into.columns.set(columns, filled)
+    into.values.set(values, filled)
+    row += starts.length - 1
+    filled += columns.length
+    await pause()
+  }
+  return filled
 }

@@ -8,17 +8,25 @@
  * @packageDocumentation
  */
 import type { Dataset, FeatureDType, RowOrder, TargetDType } from '../data/dataset.ts'
+import { sparseBlocks } from '../data/disk/blocks.ts'
+import { lazyOf, rowLength } from '../data/disk/lazy-tensor.ts'
 import { partition } from '../data/partition.ts'
 import type { KnownRows } from '../data/read-rows.ts'
 import { checksumOfRows } from '../data/row-checksum.ts'
 import { joined, type RowNumbers, type RowRange } from '../data/row-numbers.ts'
-import { countEntries, sparseOf, widthOf } from '../data/sparse.ts'
+import { countEntries, isSparse, sparseOf, widthOf } from '../data/sparse.ts'
 import { blockRange } from '../fabric/communicator.ts'
 import { bytesPerElement } from '../memory/dtype.ts'
 import type { PartitionSpec } from './job.ts'
 
 /** Which rows a system needs on a rank: its own block, all of them, or no data set at all. */
 export type RowsNeeded = 'own' | 'all' | 'none'
+
+/**
+ * How a learner reads rows that stay on the disk: in their `ordered` sequence, `shuffled` in every epoch, or only `once` to make a smaller
+ * copy of its own. In the last case, large datasets are never loaded.
+ */
+export type TakesPasses = 'ordered' | 'shuffled' | 'once'
 
 /** Rows of one rank, and what they weigh together (without weights: their number). */
 export interface RowBlock extends RowRange {
@@ -47,6 +55,10 @@ export interface RowPlan extends KnownRows {
   readonly entries?: readonly number[]
   /** Of every block, where processes read the rows for themselves. */
   readonly checksums?: readonly number[]
+  /** Whether the dataset is sparse, so that its checksums leave out zeros. */
+  readonly isSparse?: boolean
+  /** For training in passes: how many rows each rank has in memory. */
+  readonly windowRows?: number
 }
 
 /** How {@link planRows} deals rows out. */
@@ -68,10 +80,13 @@ export interface RowPlanOptions {
 export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, takesSparse = false } = options
   const { name, rows, features, target, classes, categories, dates, normalize } = data
-  const parts = spec === undefined || spec.kind === 'shared' ? undefined : partition(data, workers, { ...spec, seed }).rows
-  const order = parts && parts.length > 1 && spec?.kind !== 'contiguous' ? joined(parts) : undefined
+  const parts =
+    spec === undefined || spec.kind === 'shared' || spec.kind === 'contiguous'
+      ? undefined
+      : partition(data, workers, { ...spec, seed }).rows
+  const order = parts && parts.length > 1 ? joined(parts) : undefined
   const weight = sampleWeight && Float64Array.from({ length: rows }, (_, i) => sampleWeight[order ? order[i]! : i]!)
-  const sparse = takesSparse ? sparseOf(features) : undefined
+  const sparse = isSparse(features)
   let start = 0
   const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
     const end = order ? start + parts![rank]!.length : blockRange(rows, workers, rank).end
@@ -86,7 +101,7 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     width: widthOf(data),
     featureDtype: features.dtype,
     ...(target && { targetDtype: target.dtype }),
-    targetWidth: target ? target.values.length / rows : 0,
+    targetWidth: target ? rowLength(target) : 0,
     ...(classes && { classes }),
     ...(categories && { categories }),
     ...(dates && { dates }),
@@ -96,9 +111,17 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(weight && { weight }),
     ...(positions > 1 && { units: countedPositions(data, positions, order) }),
     ...(data.order && { visits: data.order }),
-    ...(sparse && { entries: blocks.map((block) => countEntries(sparse, numbersOf(block))) }),
-    ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), takesSparse)) }),
+    ...(sparse && { isSparse: true }),
+    ...(sparse && takesSparse && { entries: blocks.map((block) => entriesOf(features, numbersOf(block))) }),
+    ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), sparse)) }),
   }
+}
+
+function entriesOf(features: Dataset['features'], numbers: RowNumbers): number {
+  if (!lazyOf(features)) return countEntries(sparseOf(features)!, numbers)
+  let entries = 0
+  for (const { columns } of sparseBlocks(features, numbers)) entries += columns.length
+  return entries
 }
 
 /** The plan of a system that learns from no rows. */
@@ -120,8 +143,8 @@ export function numbersIn({ order }: { readonly order?: Int32Array | undefined }
 }
 
 /** Numbers in the data set of the rows of every rank. */
-export function numbersByRank({ rows, order = upTo(rows), blocks }: RowPlan): Int32Array[] {
-  return blocks.map(({ start, end }) => order.subarray(start, end))
+export function numbersByRank(plan: RowPlan): RowNumbers[] {
+  return plan.blocks.map((block) => numbersIn(plan, block))
 }
 
 /** By number in the data set: the place of each row in a plan's order. Undefined where they are the same. */

@@ -7,7 +7,7 @@ import type { Kernels } from '../kernels/kernels.ts'
 import type { Allocate } from './buffers.ts'
 import type { NamedTensor } from './safetensors.ts'
 import type { PlacedRows } from './batch-source.ts'
-import type { RowBlock } from './row-plan.ts'
+import type { RowBlock, TakesPasses } from './row-plan.ts'
 
 /** Values of a system's options, and what its caller passes beside them (`extra`). */
 type Options = Readonly<Record<string, unknown>>
@@ -20,6 +20,8 @@ export interface LearnerShape<O extends Options = Options> {
   readonly options: O
   /** Most rows that a rank has of its own: what arrays with one element for each of them need. */
   readonly ownRows: number
+  /** For training in passes: the most rows that are in memory at a time. */
+  readonly windowRows?: number | undefined
 }
 
 /** What a learner works on. */
@@ -27,7 +29,7 @@ export interface LearnerContext<Memory, O extends Options = Options> extends Lea
   readonly rank: number
   readonly seed: number
   readonly data: PlacedRows
-  /** This rank's rows, `[start, end)`. */
+  /** The places of this rank's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
   readonly range: { readonly start: number; readonly end: number }
   /** The rows of every rank, and what they weigh together. */
   readonly blocks: readonly RowBlock[]
@@ -72,6 +74,8 @@ export interface StatisticLearner<Memory = unknown, O extends Options = Options>
   readonly takesWeights?: boolean
   /** Works on `data.sparse` where rows are mostly zeros (default false: its own rows are made dense for it). */
   readonly takesSparse?: boolean
+  /** Set it if the learner reads its rows with `partsOf` or `placeOf`, so that they can stay on the disk (default: they must fit into memory). */
+  readonly takesPasses?: TakesPasses
   /** Name of `score`, and which way is better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
 }

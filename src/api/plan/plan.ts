@@ -3,6 +3,7 @@
  * its parts take on this machine.
  * @packageDocumentation
  */
+import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, TuttiError } from '../../errors.ts'
 import type { LinkShape } from '../../fabric/launch.ts'
 import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
@@ -91,7 +92,7 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
   const { job, data } = plans.at(-1) as TrainPlan
   const { driverPlan } = await withChosenDriver(training as TrainSpec, job, workers)
   const jobs = plans.map((each): SpreadJob => ({ job: { ...each.job, driverPlan }, workers: each.spread.workers }))
-  const costs = await measureCosts(jobs, data.features.values.length / data.rows, { ...options, workers, network: spec.network })
+  const costs = await measureCosts(jobs, widthOf(data), { ...options, workers, network: spec.network })
   const rated: (Way & { readonly isSame: boolean })[] = []
   for (const [n, { system }] of plans.entries()) {
     const way = await wayOf(system.id, jobs[n] as SpreadJob, costs, options.signal)

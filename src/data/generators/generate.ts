@@ -1,13 +1,12 @@
 import { setImmediate } from 'node:timers/promises'
 import { ConfigError } from '../../errors.ts'
-import { arrayConstructor, bytesPerElement } from '../../memory/dtype.ts'
-import { requireRoomForRows } from '../../memory/machine.ts'
-import { maximumSegmentBytes } from '../../memory/segment.ts'
+import { bytesPerElement } from '../../memory/dtype.ts'
 import { oneOf, requireOptions } from '../../option-checks.ts'
-import type { Dataset, Tensor } from '../dataset.ts'
+import type { Dataset, DatasetSource } from '../dataset.ts'
+import { requireRoomToStore, RowWriter, withOrigin } from '../disk/row-writer.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
-import { countOf, numberAt, type RowArrays, type RowNumbers } from '../row-numbers.ts'
+import type { RowRange } from '../row-numbers.ts'
 import { type GeneratorId, generators } from './index.ts'
 import type { Generator, GeneratorParameters } from './generator.ts'
 import { faultText } from '../fault-text.ts'
@@ -61,13 +60,14 @@ export async function generate(id: GeneratorId, options: GenerateOptions = {}, c
   }
   requireOptions(`data: ${id}`, options, generateOptions)
   const generator: Generator = generators[id]
-  requireRoom(id, options)
   const parameters = settle(generator, options)
   const { rows, testRows } = rowsOf(generator, options)
   checkWhole(id, 'rows', rows, 1, firstTestRow)
   checkWhole(id, 'testRows', testRows, 0, firstTestRow)
   const dtype = options.dtype ?? 'float32'
-  const source = (part: 'train' | 'test'): Dataset['source'] => ({
+  const what = `${id}, ${(rows + testRows).toLocaleString('en')} rows × ${parameters.dims}`
+  requireRoomToStore(rows + testRows, rowBytes(generator, parameters, dtype), what)
+  const source = (part: 'train' | 'test'): DatasetSource => ({
     kind: 'registry',
     id,
     options: { ...options, ...(part === 'test' && { part }) },
@@ -89,21 +89,7 @@ export async function generate(id: GeneratorId, options: GenerateOptions = {}, c
     testRows > 0
       ? makeDataset({ ...(await make(`${id} test`, firstTestRow, testRows)), source: source('test'), test: undefined })
       : undefined
-  return makeDataset({ ...train, source: source('train'), test })
-}
-
-/**
- * Refuses what {@link generate} could not hold, before a row is made.
- * @param copies - How often the rows will lie in memory (default 1).
- * @throws {MemoryError} that says how many rows fit
- */
-export function requireRoom(id: GeneratorId, options: GenerateOptions, copies = 1): void {
-  const generator: Generator = generators[id]
-  const parameters = settle(generator, options)
-  const { rows, testRows } = rowsOf(generator, options)
-  const what = `${id}, ${(rows + testRows).toLocaleString('en')} rows × ${parameters.dims}`
-  const bytesPerRow = rowBytes(generator, parameters, options.dtype ?? 'float32')
-  requireRoomForRows({ what, rows, otherRows: testRows, rowBytes: bytesPerRow, copies, mostBytes: maximumSegmentBytes })
+  return withOrigin(makeDataset({ ...train, source: source('train'), test: test && withOrigin(test, source('test')) }), source('train'))
 }
 
 function rowsOf(generator: Generator, options: GenerateOptions): { rows: number; testRows: number } {
@@ -125,27 +111,8 @@ async function makeRows(
 ): Promise<Pick<Dataset, 'features'> & { target: NonNullable<Dataset['target']> }> {
   const { dims } = parameters
   const { targetWidth = 1, rowShape = [dims] } = generator
-  const features = emptyArray(generator.ids ? 'int32' : dtype, rows * dims)
-  const target = emptyArray(valueTasks.has(generator.task) ? dtype : 'int32', rows * targetWidth)
-  await writeRows(generator, parameters, rows, (i) => first + i, { features: features.values, target: target.values }, context)
-  return {
-    features: { ...features, shape: [rows, ...rowShape] } as Dataset['features'],
-    target: { ...target, shape: targetWidth === 1 ? [rows] : [rows, targetWidth] } as NonNullable<Dataset['target']>,
-  }
-}
-
-/** Row `numberOf(i)` goes to place i. */
-async function writeRows(
-  generator: Generator,
-  parameters: GeneratorParameters,
-  rows: number,
-  numberOf: (i: number) => number,
-  into: RowArrays,
-  context: ReadContext,
-): Promise<void> {
-  const { dims } = parameters
-  const { targetWidth = 1 } = generator
-  const { features, target } = into
+  const features = new RowWriter(generator.ids ? 'int32' : dtype, rows * dims)
+  const target = new RowWriter(valueTasks.has(generator.task) ? dtype : 'int32', rows * targetWidth, 'target')
   const row = new Float64Array(dims)
   const targets = new Float64Array(targetWidth)
   const makeRow = generator.prepare(parameters)
@@ -154,15 +121,16 @@ async function writeRows(
   for (let start = 0; start < rows; start += slice) {
     const end = Math.min(rows, start + slice)
     for (let i = start; i < end; i++) {
-      const label = makeRow(numberOf(i), row, targets)
-      if (targetWidth === 1) target![i] = label
-      else target!.set(targets, i * targetWidth)
-      features.set(row, i * dims)
+      const label = makeRow(first + i, row, targets)
+      if (targetWidth === 1) target.push(label)
+      else target.append(targets)
+      features.append(row)
     }
     throwIfAborted(context.signal, `generating ${generator.id}`)
     context.onProgress?.({ phase: 'generate', name: generator.id, done: end, total: rows, unit: 'rows' })
     if (end < rows) await setImmediate()
   }
+  return { features: features.finish(rowShape), target: target.finish(targetWidth === 1 ? [] : [targetWidth]) }
 }
 
 /**
@@ -172,18 +140,12 @@ async function writeRows(
 export async function generateRows(
   id: GeneratorId,
   options: GenerateOptions & { readonly part?: 'train' | 'test' },
-  numbers: RowNumbers,
-  into: RowArrays,
+  { start, end }: RowRange,
   context: ReadContext = {},
-): Promise<void> {
+): Promise<Pick<Dataset, 'features' | 'target'>> {
   const generator: Generator = generators[id]
   const first = options.part === 'test' ? firstTestRow : 0
-  const numberOf = numberAt(numbers)
-  await writeRows(generator, settle(generator, options), countOf(numbers), (i) => first + numberOf(i), into, context)
-}
-
-function emptyArray(dtype: 'float32' | 'float64' | 'int32', length: number): Omit<Tensor<typeof dtype>, 'shape'> {
-  return { dtype, values: new (arrayConstructor(dtype))(length) as Tensor<typeof dtype>['values'] }
+  return await makeRows(generator, settle(generator, options), options.dtype ?? 'float32', first + start, end - start, context)
 }
 
 function settle(generator: Generator, options: GenerateOptions): GeneratorParameters {

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { requireRowMemory } from '../../memory/machine.ts'
 import { kinds, type KnownOptions, oneOf } from '../../option-checks.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
+import { requireRoomToStore } from '../disk/row-writer.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { isUtf16 } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -122,8 +122,9 @@ function expectedRows(path: string, { sample }: CsvLayout, options: CsvOptions):
 }
 
 function requireRows(path: string, rows: number, width: number, { dtype }: CsvOptions, slack: number): void {
-  requireRowMemory(
-    rows * width * (dtype === 'float64' ? 8 : 4),
+  requireRoomToStore(
+    rows,
+    width * (dtype === 'float64' ? 8 : 4),
     `${basename(path)}, some ${rows.toLocaleString('en')} rows × ${width}`,
     slack,
   )

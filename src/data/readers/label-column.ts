@@ -1,6 +1,7 @@
 import type { Tensor, TargetDType } from '../dataset.ts'
+import { storedValues } from '../disk/blocks.ts'
+import { RowWriter } from '../disk/row-writer.ts'
 import { listed } from '../fault-text.ts'
-import { GrowableArray } from '../growable-array.ts'
 import { spellingsOf } from '../spellings.ts'
 import { numberOf } from './number-text.ts'
 import type { ReadOptions } from './reader.ts'
@@ -22,13 +23,13 @@ export class LabelColumn {
   readonly #read: (text: string) => number
   /** By label as it is written, in order of appearance; undefined when they can only be values. */
   #codes: Map<string, number> | undefined = new Map()
-  #rowCodes: GrowableArray<'int32'> | undefined = new GrowableArray('int32')
+  #rowCodes: RowWriter<'int32'> | undefined = new RowWriter('int32', 1024, 'target')
   /** By code. */
   readonly #numbers: number[] = []
   /** Whether they can be values: all are numbers, and none is a code with zeros in front. */
   #areNumbers: boolean
   /** Once they can only be values. */
-  readonly #values: GrowableArray<'float64'>
+  readonly #values: RowWriter<'float64'>
   #rows = 0
 
   /**
@@ -36,7 +37,7 @@ export class LabelColumn {
    * @param expectedRows - Room is made for them; memory is used as they come.
    */
   constructor(options: Pick<ReadOptions, 'task' | 'classes'>, read: (text: string) => number = numberOf, expectedRows = 1024) {
-    this.#values = new GrowableArray('float64', Math.min(expectedRows, 2 ** 27))
+    this.#values = new RowWriter('float64', expectedRows, 'target')
     this.#classNames = options.classes
     this.#read = read
     this.#task = options.classes ? 'classification' : (options.task ?? 'auto')
@@ -105,7 +106,7 @@ export class LabelColumn {
   }
 
   #becomeValues(): void {
-    for (const code of this.#rowCodes!.view()) this.#values.push(this.#numbers[code]!)
+    for (const codes of storedValues(this.#rowCodes!.finish([]))) for (const code of codes) this.#values.push(this.#numbers[code]!)
     this.#codes = undefined
     this.#rowCodes = undefined
   }
@@ -115,13 +116,15 @@ export class LabelColumn {
    * @param areGrades - Whether numbers are values though they are few and whole.
    */
   finish(dtype: 'float32' | 'float64', areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[] } {
-    const shape = [this.#rows]
-    if (this.#fixed) return { target: { dtype: 'int32', shape, values: this.#rowCodes!.toArray() }, classes: this.#classNames! }
+    if (this.#fixed) return { target: this.#rowCodes!.finish([]), classes: this.#classNames! }
     const areFewAndWhole = !areGrades && this.#numbers.every(Number.isInteger) && new Set(this.#numbers).size <= autoClassLimit
     if (this.#codes && this.#areNumbers && !areFewAndWhole) this.#becomeValues()
     if (!this.#codes) {
-      const values = this.#values.toArray()
-      return { target: dtype === 'float64' ? { dtype, shape, values } : { dtype, shape, values: new Float32Array(values) } }
+      const exact = this.#values.finish([])
+      if (dtype === 'float64') return { target: exact }
+      const rounded = new RowWriter(dtype, this.#rows, 'target')
+      for (const values of storedValues(exact)) rounded.append(values)
+      return { target: rounded.finish([]) }
     }
     const found = [...this.#codes.keys()]
     const arePlain = found.every(isPlain)
@@ -131,8 +134,10 @@ export class LabelColumn {
     if (areNumbers) classes.sort((a, b) => this.#read(a) - this.#read(b))
     const rank = new Map(classes.map((name, position) => [name, position]))
     const position = Int32Array.from(names, (name) => rank.get(name)!)
-    const values = this.#rowCodes!.toArray().map((code) => position[code]!)
-    return { target: { dtype: 'int32', shape, values }, classes }
+    const target = this.#rowCodes!.finish([], (codes) => {
+      for (let row = 0; row < codes.length; row++) codes[row] = position[codes[row]!]!
+    })
+    return { target, classes }
   }
 }
 

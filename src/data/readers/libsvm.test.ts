@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { testReader } from '../../../tests/contracts/reader-contract.ts'
-import { readRows } from '../read-rows.ts'
+import { copyRows } from '../copy-rows.ts'
+import { readAround } from '../read-rows.ts'
 import { libsvm } from './libsvm.ts'
 import { readFile } from './read-file.ts'
 
@@ -61,7 +62,8 @@ describe('libsvm', () => {
     const dataset = await readFile(path, { reader: 'libsvm', task: 'regression' })
     expect([...dataset.features.values]).toEqual([0, 3, 1, 2])
     const part = { features: new Float32Array(2), target: new Float32Array(1) }
-    await readRows(dataset.source!, { width: 2, targetDtype: 'float32' }, { start: 0, end: 1 }, part)
+    const { dataset: some, first } = await readAround(dataset.source!, { width: 2, targetDtype: 'float32' }, { start: 0, end: 1 })
+    copyRows(some, { start: 0, end: 1 }, part, first)
     expect([...part.features]).toEqual([0, 3])
     await expect(libsvm.read(path, { indexBase: 1 })).rejects.toThrow(/got index 0 \(files that count from 0/)
   })

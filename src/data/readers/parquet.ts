@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { TuttiError } from '../../errors.ts'
-import { requireRowMemory } from '../../memory/machine.ts'
 import type { Dataset } from '../dataset.ts'
+import { requireRoomToStore } from '../disk/row-writer.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
@@ -29,8 +29,8 @@ async function readParquet(path: string, options: TableOptions = {}, context: Re
     const index = indexNames(table.note('pandas'), options)
     const names = table.names.filter((name) => !index.includes(name))
     const rows = Math.min(table.rows, options.rows ?? Number.POSITIVE_INFINITY)
-    const bytes = rows * names.length * (options.dtype === 'float64' ? 8 : 4)
-    requireRowMemory(bytes, `${basename(path)}, ${rows.toLocaleString('en')} rows × ${names.length}`)
+    const rowBytes = names.length * (options.dtype === 'float64' ? 8 : 4)
+    requireRoomToStore(rows, rowBytes, `${basename(path)}, ${rows.toLocaleString('en')} rows × ${names.length}`)
     const blocks = table.blocks(names, () => throwIfAborted(context.signal, `reading ${basename(path)}`))
     const source = { area: 'parquet', path, names: () => names, days: table.days(names), blocks, rows }
     return await readColumns({ ...source, assumed: indexNote(table.names, index) }, options)

@@ -3,6 +3,7 @@ import { basename, resolve } from 'node:path'
 import { ConfigError } from '../../errors.ts'
 import { requireOptions } from '../../option-checks.ts'
 import type { Dataset } from '../dataset.ts'
+import { withOrigin } from '../disk/row-writer.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { refuseKnownKind } from '../files/file-kinds.ts'
 import { fileFault, openFault } from '../files/file-fault.ts'
@@ -67,9 +68,11 @@ async function readWith<O extends ReadOptions>(reader: Reader<O>, path: string, 
   // The reader has seen all rows, so its assumptions hold for some of them.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
   // Absolute, because another process may have another working directory.
-  return changeDataset(dataset, {
-    source: { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled } },
-  })
+  const source = { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled } } as const
+  // If no row was dropped, workers can find their rows by counting lines.
+  const { unlabelled: _, ...strict } = source.options as TableOptions
+  const hasDropped = dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
+  return withOrigin(changeDataset(dataset, { source }), hasDropped ? source : { ...source, options: strict })
 }
 
 function checkOptions(area: string, { rows, skipRows }: ReadOptions): void {

@@ -1,11 +1,13 @@
 import { basename } from 'node:path'
 import type { CellBlock, RowPlan } from '../../kernels/cell-block.ts'
+import type { NumericArray } from '../../memory/dtype.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { dateExamples, type DateOrder } from '../date-text.ts'
+import { valueReader } from '../disk/blocks.ts'
+import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../fault-text.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
-import { GrowableArray } from '../growable-array.ts'
 import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
@@ -56,7 +58,7 @@ export class Table {
   readonly #options: TableOptions
   readonly #textAt: (number: number) => string
   readonly #features: readonly Feature[]
-  readonly #values: GrowableArray<'float32' | 'float64'>
+  readonly #values: RowWriter<'float32' | 'float64'>
   readonly #plan: RowPlan
   readonly #missing: ReadonlySet<string>
   readonly #missingLabels: ReadonlySet<string>
@@ -98,7 +100,7 @@ export class Table {
       })
     }
     const { dtype = 'float32' } = options
-    this.#values = new GrowableArray(dtype, Math.min(expectedRows * this.width, 2 ** 28))
+    this.#values = new RowWriter(dtype, expectedRows * this.width)
     this.#plan = { dtype, places: Int32Array.from(this.#features, ({ column }) => column), gaps: [...this.#missingNumbers] }
   }
 
@@ -144,14 +146,12 @@ export class Table {
     const { path, names, amounts, dates, point } = this.#columns
     const options = this.#options
     const dtype = options.dtype ?? 'float32'
-    const values = this.#values.toArray()
     const facts = this.#features.map((feature, i) => this.#factsOf(feature, i))
-    replaceCodes(
-      values,
-      facts.map(({ numbers }) => numbers),
-    )
+    const meanings = facts.map(({ numbers }) => numbers)
+    const features = this.#values.finish([this.width], meanings.some(Boolean) ? (values) => replaceCodes(values, meanings) : undefined)
+    const valueAt = valueReader(features)
     const ids = this.#features.filter(({ column }, i) =>
-      isRowId({ ...facts[i]!, name: names?.[column] }, this.rows, (row) => values[row * this.width + i]!),
+      isRowId({ ...facts[i]!, name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
     )
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
     const labelled = this.label.rows > 0 ? this.label.finish(dtype, areGrades) : undefined
@@ -165,7 +165,7 @@ export class Table {
     ]
     const dataset = makeDataset({
       name: options.name ?? basename(path),
-      features: { dtype, shape: [this.rows, this.width], values } as Dataset['features'],
+      features,
       target: labelled?.target,
       targetName: labelled && names?.[this.labelColumn],
       classes: labelled?.classes,
@@ -370,7 +370,7 @@ function sorted(names: readonly string[]): { readonly words: readonly string[]; 
 }
 
 /** @param numbers - By feature, what its codes become; nothing where they stay. */
-function replaceCodes(values: Float32Array | Float64Array, numbers: readonly (Float64Array | undefined)[]): void {
+function replaceCodes(values: NumericArray, numbers: readonly (Float64Array | undefined)[]): void {
   const features = numbers.flatMap((each, feature) => (each ? [feature] : []))
   const meanings = features.map((feature) => numbers[feature]!)
   if (features.length === 0) return

@@ -28,6 +28,7 @@ import type { JobFrame } from './job-frame.ts'
 import { removeLeftoversOfMpirun } from './leftovers.ts'
 
 const connectMs = 5000
+const longestTimerMs = 2 ** 31 - 1
 /**
  * Without a sign of life of the driver for this long it is gone, with its host or the way to it, in ms. Longer than a look into another window
  * with the command stopped (Ctrl-Z) takes. The driver sends such signs once this process has its data.
@@ -99,7 +100,8 @@ export async function controlRun(
     leader: {
       worker: leader,
       ranksPerProcess,
-      makeComms: async (service) => makeComms(leader, { ...comms, service, identity: identityOf(job, jobBytes) }, run.timeoutMs),
+      makeComms: async (service, extraMs) =>
+        makeComms(leader, { ...comms, service, identity: identityOf(job, jobBytes) }, Math.min(longestTimerMs, run.timeoutMs + extraMs)),
     },
     keepLeader: options.keepLeader,
   })

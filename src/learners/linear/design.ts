@@ -3,6 +3,7 @@ import { type DesignRows, type LinearKernels, type LossShape, linearKernels } fr
 import { Segment } from '../../memory/segment.ts'
 import type { Allocate } from '../../train/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/role.ts'
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { copyFloats, rowsInPlace } from '../float-rows.ts'
 import { type FarColumns, findFarColumns } from './far-columns.ts'
 
@@ -24,7 +25,7 @@ export function classWeightsOf(options: Readonly<Record<string, unknown>>): Arra
 
 /** What a rank keeps beside its rows to learn a linear model of them. */
 export interface DesignMemory {
-  /** Values or class numbers of own rows. */
+  /** Values or class numbers of a block. */
   readonly targets: F64
   readonly scores: F64
   readonly curvatures: F64
@@ -53,11 +54,11 @@ const blockRows = 256
 
 /** @param hasProducts - Products of columns will be asked for */
 export function layOutDesign(shape: RoleShape, allocate: Allocate, hasProducts: boolean): DesignMemory {
-  const { width: d, ownRows } = shape
+  const { width: d } = shape
   const { lanes } = outputsOf(shape)
   const size = hasProducts ? Math.min(d, mostProducts) + 1 : 0
   return {
-    targets: allocate('float64', ownRows, 'targets'),
+    targets: allocate('float64', blockRows, 'targets'),
     scores: allocate('float64', blockRows * lanes, 'scores'),
     curvatures: allocate('float64', blockRows * lanes, 'curvatures'),
     block: allocate('float64', shape.isSparse ? 0 : blockRows * d, 'block of rows'),
@@ -120,18 +121,19 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
   const { targets, scores, curvatures, offsets, sums, means, scratch } = memory
   const kernels = linearKernels(Segment.of(scores) as Segment)
   const weight = blocks.reduce((sum, block) => sum + block.weight, 0)
-  const { features, sparse, scale, shift } = data
+  const visible = visibleRows(data)
+  const { features, sparse, scale, shift } = visible
   const ofClasses = classWeightsOf(site.options)
   const classWeights = ofClasses && memory.classWeights
   classWeights?.set(ofClasses!)
-  for (let row = range.start; row < range.end; row++) targets[row - range.start] = data.targets[row]!
 
-  const inPlace = rowsInPlace(data)
+  const inPlace = rowsInPlace(visible)
   const copied: DesignRows = { values: memory.block, width: d }
   /** Rows that kernels can read, and where they begin. */
   const read = (start: number, end: number): readonly [DesignRows, number] => {
-    if (inPlace) return [inPlace, start]
-    copyFloats(features.subarray(start * d, end * d), scale, shift, memory.block)
+    const place = placeOf(data, start, end, range.end)
+    if (inPlace) return [inPlace, place]
+    copyFloats(features.subarray(place * d, (place + end - start) * d), scale, shift, memory.block)
     return [copied, 0]
   }
   const eachBlock = (visit: (rows: DesignRows, at: number, start: number, count: number) => void): void => {
@@ -151,14 +153,15 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
   }
   const slopesOf = (shape: LossShape, w: F64, rows: DesignRows, at: number, start: number, count: number, wanted?: F64): number => {
     kernels.scores(rows, at, at + count, w, lanes, scores)
-    const own = start - range.start
+    const place = placeOf(data, start, start + count)
+    targets.set(visible.targets.subarray(place, place + count))
     return kernels.slopes(
       shape,
       {
         scores,
         offsets,
         sums,
-        targets: targets.subarray(own, own + count),
+        targets,
         weights: data.weight?.subarray(start, start + count),
         classWeights,
         curvatures: wanted,
@@ -245,11 +248,12 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
       for (let start = range.start; start < range.end; start += blockRows) {
         const end = Math.min(range.end, start + blockRows)
         curvatureOf(start, end, weights)
+        const place = placeOf(data, start, end, range.end)
         let filled = 0
         for (let row = start; row < end; row++) {
           const root = Math.sqrt(weights[row - start]!)
           if (root === 0) continue
-          const first = row * d
+          const first = (place + row - start) * d
           // What is read lies behind what is written.
           for (let i = 0, at = filled * columns.length; i < columns.length; i++, at++) {
             const j = columns[i]!

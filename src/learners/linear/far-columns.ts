@@ -1,4 +1,5 @@
 import type { Site, Task } from '../../train/role.ts'
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 
 type F64 = Float64Array<ArrayBuffer>
 
@@ -33,7 +34,9 @@ export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasI
   const found = new Float64Array(2 * d)
   const count = data.sparse ? 0 : Math.min(looks, range.end - range.start)
   const cell = (look: number, column: number): number =>
-    data.features[(range.start + Math.floor((look * (range.end - range.start)) / count)) * d + column]! * data.scale + data.shift
+    visibleRows(data).features[placeOf(data, range.start + Math.floor((look * (range.end - range.start)) / count)) * d + column]! *
+      data.scale +
+    data.shift
   for (let j = 0; j < d && count > 0; j++) {
     const first = cell(0, j)
     for (let look = 1; look < count; look++) found[d + j] = Math.max(found[d + j]!, Math.abs(cell(look, j) - first))

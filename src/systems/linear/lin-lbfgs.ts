@@ -62,6 +62,7 @@ export const linLbfgs = defineRoleSystem({
     'Lower tol when the loss still falls at the end. Steps are few where rows are many for each column: more ranks help while a pass takes longer than a sum.',
   replicated: true,
   takesWeights: true,
+  takesPasses: 'ordered',
   takesSparse: true,
   options: {
     ...objectiveOptions,

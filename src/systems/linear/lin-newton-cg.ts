@@ -73,6 +73,7 @@ export const linNewtonCg = defineRoleSystem({
   tuning: 'For many columns and a loss that most rows have behind them, such as squaredHinge; lin-lbfgs is quicker for few columns.',
   replicated: true,
   takesWeights: true,
+  takesPasses: 'ordered',
   takesSparse: true,
   options: {
     ...objectiveOptions,

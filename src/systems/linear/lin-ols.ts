@@ -1,3 +1,4 @@
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { learnedDistance } from '../claim.ts'
 import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
 import type { RowBlock } from '../../train/row-plan.ts'
@@ -27,6 +28,7 @@ const learner: StatisticLearner<Memory> = {
   metric: { name: 'rmse', better: 'lower' },
   rows: 'own',
   takesWeights: true,
+  takesPasses: 'ordered',
   statisticLength: ({ width: d, worldSize }) => ((d + 1) * (d + 2)) / 2 + worldSize * (d + 2),
   layOut: ({ width: d }, allocate) => ({
     gram: allocate('float64', (d + 1) * (d + 1), 'gram'),
@@ -36,7 +38,8 @@ const learner: StatisticLearner<Memory> = {
     blockTargets: allocate('float64', blockRows, 'targets of a block'),
   }),
   open({ data, range, blocks, rank, kernels, memory, statistic, options, width: d }): Learner {
-    const { features, targets, targetWidth, scale, shift, weight: weights } = data
+    const { features, targets, targetWidth, scale, shift } = visibleRows(data)
+    const { weight: weights } = data
     if (targetWidth !== 1 || targets instanceof Int32Array) {
       const got = targetWidth === 0 ? 'none' : targetWidth > 1 ? `${targetWidth} values` : 'a class'
       throw new DataError(`lin-ols: the target cannot be learned — expected one value a row, got ${got} (use a regression data set)`)
@@ -61,12 +64,14 @@ const learner: StatisticLearner<Memory> = {
               weights.findIndex((w, row) => row >= range.start && w > 0),
             )
       const origin = new Float64Array(d + 1)
-      copyFloats(features.subarray(first * d, (first + 1) * d), scale, shift, origin)
-      origin[d] = targets[first] as number
+      const ofOrigin = placeOf(data, first)
+      copyFloats(features.subarray(ofOrigin * d, (ofOrigin + 1) * d), scale, shift, origin)
+      origin[d] = targets[ofOrigin] as number
       const sums = new Float64Array(d + 1)
       for (let start = range.start; start < range.end; start += blockRows) {
         const count = Math.min(blockRows, range.end - start)
-        copyFloats(features.subarray(start * d, (start + count) * d), scale, shift, block)
+        const place = placeOf(data, start, start + count, range.end)
+        copyFloats(features.subarray(place * d, (place + count) * d), scale, shift, block)
         for (let i = 0, at = 0; i < count; i++) {
           const weight = weights === undefined ? 1 : (weights[start + i] as number)
           const root = weights === undefined ? 1 : Math.sqrt(weight)
@@ -75,7 +80,7 @@ const learner: StatisticLearner<Memory> = {
             sums[j] = (sums[j] as number) + weight * value
             block[at] = root * value
           }
-          const target = (targets[start + i] as number) - (origin[d] as number)
+          const target = (targets[place + i] as number) - (origin[d] as number)
           sums[d] = (sums[d] as number) + weight * target
           blockTargets[i] = root * target
         }

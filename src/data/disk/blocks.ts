@@ -1,0 +1,145 @@
+/**
+ * Reads tensors and datasets in blocks of consecutive rows, whether they are lazy or in memory. A block is in memory, and the next
+ * block may overwrite it.
+ * @packageDocumentation
+ */
+import type { NumericArray } from '../../memory/dtype.ts'
+import type { Dataset, Tensor } from '../dataset.ts'
+import { changeDataset } from '../make-dataset.ts'
+import { sortByKey } from '../order.ts'
+import { countOf, partOf, type RowNumbers, type RowRange } from '../row-numbers.ts'
+import { copySparse, denseBlocks, sparseOf, type SparseRows, takeSparse, withoutZeros } from '../sparse.ts'
+import { cutRange, emptyArray, lazyOf, type LazyRows, requireLoadable, rowLength } from './lazy-tensor.ts'
+
+/** All rows of a tensor. A tensor in memory is one block. `first` is the number of the first row of a block. */
+export function* tensorBlocks<T extends Tensor>(tensor: T): Generator<{ readonly first: number; readonly block: T }> {
+  const lazy = lazyOf(tensor)
+  if (!lazy) return yield { first: 0, block: tensor }
+  for (const { start, end } of cutRange({ start: 0, end: tensor.shape[0]! }, lazy.blockRows))
+    yield { first: start, block: lazy.read(start, end) as T }
+}
+
+/** The stored values of a tensor in blocks of whole rows. Sparse rows leave out their zeros. */
+export function* storedValues(tensor: Tensor): Generator<NumericArray> {
+  for (const { block } of tensorBlocks(tensor)) yield (sparseOf(block as Dataset['features']) ?? block).values as NumericArray
+}
+
+/** All values of a tensor in blocks of whole rows, zeros included. */
+export function* denseValues(tensor: Tensor): Generator<NumericArray> {
+  for (const { block } of tensorBlocks(tensor)) {
+    const sparse = sparseOf(block as Dataset['features'])
+    yield* sparse ? (denseBlocks(sparse, rowLength(tensor)) as Generator<NumericArray>) : [block.values]
+  }
+}
+
+/** Copies rows of any tensor into an array, and makes sparse rows dense. @param first - Number of the tensor's first row */
+export function copyTensor(tensor: Tensor, numbers: RowNumbers, into: NumericArray, first = 0): void {
+  const lazy = lazyOf(tensor)
+  const sparse = lazy ? undefined : sparseOf(tensor as Dataset['features'])
+  if (lazy) copyLazy(lazy, numbers, into, first)
+  else if (sparse) copySparse(sparse, rowLength(tensor), numbers, into, first)
+  else copyDense(tensor.values, rowLength(tensor), numbers, into, first)
+}
+
+/** {@link copyTensor} for the rows behind a lazy tensor. Reads each block at most once, in whichever order the rows are listed. */
+export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray, first = 0): void {
+  const width = rowLength(lazy)
+  const { rising, places } = numbers instanceof Int32Array ? sorted(numbers) : { rising: numbers, places: undefined }
+  let from = 0
+  for (const { span, some } of piecesOf(rising, lazy.blockRows)) {
+    const count = countOf(some)
+    const part = into.subarray(from * width, (from + count) * width)
+    const rows = places ? part.slice() : part
+    copyTensor(lazy.read(span.start - first, span.end - first), some, rows, span.start)
+    for (let i = 0; places && i < count; i++) into.set(rows.subarray(i * width, (i + 1) * width), places[from + i]! * width)
+    from += count
+  }
+}
+
+/** Cuts rising row numbers into pieces that each lie within `blockRows` consecutive rows. */
+function* piecesOf(rising: RowNumbers, blockRows: number): Generator<{ readonly span: RowRange; readonly some: RowNumbers }> {
+  if (!(rising instanceof Int32Array)) {
+    for (const span of cutRange(rising, blockRows)) yield { span, some: span }
+    return
+  }
+  for (let from = 0, to = 0; from < rising.length; from = to) {
+    const start = rising[from]!
+    while (to < rising.length && rising[to]! < start + blockRows) to++
+    yield { span: { start, end: rising[to - 1]! + 1 }, some: rising.subarray(from, to) }
+  }
+}
+
+/** Row numbers in rising order. `places` says where each one was, unless they were in order already. */
+function sorted(numbers: Int32Array): { readonly rising: Int32Array; readonly places?: Int32Array } {
+  let at = 1
+  while (at < numbers.length && numbers[at - 1]! <= numbers[at]!) at++
+  if (at >= numbers.length) return { rising: numbers }
+  const places = numbers.map((_, i) => i)
+  sortByKey(new Uint32Array(numbers), places)
+  return { rising: places.map((place) => numbers[place]!), places }
+}
+
+/** A loop copies fewer elements than this faster than `set` does. */
+const shortRun = 32
+
+/** {@link copyTensor} for an array with `width` elements in each row. */
+export function copyDense(from: NumericArray, width: number, numbers: RowNumbers, into: NumericArray, first = 0): void {
+  if (!(numbers instanceof Int32Array)) {
+    into.set(from.subarray((numbers.start - first) * width, (numbers.end - first) * width))
+    return
+  }
+  for (let i = 0, next = 1; i < numbers.length; i = next++) {
+    while (next < numbers.length && numbers[next] === numbers[next - 1]! + 1) next++
+    const at = (numbers[i]! - first) * width
+    const length = (next - i) * width
+    if (length < shortRun) for (let j = 0, to = i * width; j < length; j++) into[to + j] = from[at + j]!
+    else into.set(from.subarray(at, at + length), i * width)
+  }
+}
+
+/** Reads single values of a dense tensor. Fast if the rows are visited in order. */
+export function valueReader(tensor: Tensor): (row: number, column: number) => number {
+  const [lazy, width] = [lazyOf(tensor), rowLength(tensor)]
+  if (!lazy) return (row, column) => tensor.values[row * width + column]!
+  return (row, column) => {
+    const start = row - (row % lazy.blockRows)
+    return lazy.read(start, Math.min(start + lazy.blockRows, tensor.shape[0]!)).values[(row - start) * width + column]!
+  }
+}
+
+/** Some rows of features without their zeros, in blocks. Lazy rows that are listed out of order are loaded first. */
+export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers, first = 0): Generator<SparseRows> {
+  const thin = (block: Dataset['features']): SparseRows => sparseOf(block) ?? withoutZeros(block)
+  const lazy = lazyOf(features)
+  if (lazy && !(numbers instanceof Int32Array && sorted(numbers).places)) {
+    for (const { span, some } of piecesOf(numbers, lazy.blockRows)) {
+      const block = thin(lazy.read(span.start - first, span.end - first) as Dataset['features'])
+      yield some === span ? block : takeSparse(block, some, span.start)
+    }
+    return
+  }
+  const all = thin(features)
+  for (const range of cutRange({ start: 0, end: countOf(numbers) }, sparseBlockRows)) yield takeSparse(all, partOf(numbers, range), first)
+}
+
+/** Rows of a block of sparse rows. */
+export const sparseBlockRows = 1024
+
+/** A dataset as consecutive datasets in memory, without its test rows. A dataset in memory is one block. */
+export function* datasetBlocks(dataset: Dataset): Generator<{ readonly first: number; readonly block: Dataset }> {
+  const { target } = dataset
+  if (!lazyOf(dataset.features)) return yield { first: 0, block: dataset }
+  for (const { first, block: features } of tensorBlocks(dataset.features)) {
+    const some = target && copiedRows(target, { start: first, end: first + features.shape[0]! })
+    yield { first, block: changeDataset(dataset, { features, target: some, source: undefined, test: undefined }) }
+  }
+}
+
+/** A dense copy of some rows. @throws {MemoryError} if it does not fit */
+export function copiedRows<T extends Tensor>(tensor: T, numbers: RowNumbers): T {
+  const type = { dtype: tensor.dtype, shape: [countOf(numbers), ...tensor.shape.slice(1)] }
+  requireLoadable(type)
+  const values = emptyArray(tensor.dtype, countOf(numbers) * rowLength(tensor))
+  copyTensor(tensor, numbers, values)
+  return { ...type, values } as unknown as T
+}

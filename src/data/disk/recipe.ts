@@ -1,0 +1,47 @@
+import type { DatasetSource, Tensor } from '../dataset.ts'
+import type { DatasetParts } from '../make-dataset.ts'
+import type { KnownRows } from '../read-rows.ts'
+import type { ScratchRef } from './scratch-file.ts'
+
+/** Describes how a lazy tensor gets its rows, so that a worker can get its own rows in the same way. Plain data. */
+export type Recipe = Pick<Tensor, 'dtype' | 'shape'> & (StoredRecipe | FirstRecipe | SubsetRecipe | PreparedRecipe | SparseRecipe)
+
+/** Rows in a scratch file of the driver. */
+export interface StoredRecipe {
+  readonly kind: 'stored'
+  readonly file: ScratchRef
+  /** Where the driver got the rows. Workers on other hosts read or generate their rows from there. */
+  readonly origin?: { readonly source: DatasetSource; readonly known: KnownRows; readonly part: 'features' | 'target' }
+}
+
+/** The first rows of another tensor. */
+interface FirstRecipe {
+  readonly kind: 'first'
+  readonly of: Recipe
+}
+
+/** The rows of another tensor whose bits are set. */
+interface SubsetRecipe {
+  readonly kind: 'subset'
+  readonly of: Recipe
+  readonly bits: Uint32Array
+}
+
+/** The rows of another tensor after fitted preprocessing. */
+export interface PreparedRecipe {
+  readonly kind: 'prepared'
+  readonly of: Recipe
+  /** Names, categories and other facts about the raw columns. */
+  readonly table: Omit<DatasetParts, 'features'>
+  /** The result of `Transformer.toJSON`. */
+  readonly preparation: object
+  readonly isSparse: boolean
+}
+
+/** The three arrays of sparse rows. */
+interface SparseRecipe {
+  readonly kind: 'sparse'
+  readonly starts: Recipe
+  readonly columns: Recipe
+  readonly values: Recipe
+}

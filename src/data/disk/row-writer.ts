@@ -1,0 +1,158 @@
+import { MemoryError } from '../../errors.ts'
+import { bytesPerElement, type DType, type NumericArray } from '../../memory/dtype.ts'
+import { memoryFor } from '../../memory/machine.ts'
+import type { Dataset, DatasetSource, Tensor } from '../dataset.ts'
+import { faultText } from '../fault-text.ts'
+import { GrowableArray } from '../growable-array.ts'
+import { changeDataset } from '../make-dataset.ts'
+import { largestDenseBytes } from '../sparse.ts'
+import { tensorBlocks } from './blocks.ts'
+import { denseRows, emptyArray, type LazyRows, lazyOf, lazyTensor, requireLoadable, rowLength, type TensorType } from './lazy-tensor.ts'
+import { freeScratchBytes, requireScratch, ScratchFile } from './scratch-file.ts'
+
+/** Row numbers are int32. */
+export const mostRows = 2 ** 31 - 1
+
+/** Bytes that are collected for one write. */
+const writeBytes = 2 ** 18
+
+/** Features of more bytes go to a scratch file: `TUTTI_SCRATCH_ABOVE` (default: 16 MiB). */
+export function mostBytesInMemory(): number {
+  const given = Number(process.env['TUTTI_SCRATCH_ABOVE'] || Number.NaN)
+  return given >= 0 ? given : 2 ** 24
+}
+
+/** Collects the values of a tensor: in memory while they are few, and in a scratch file after that. */
+export class RowWriter<D extends DType> {
+  readonly dtype: D
+  #pending: GrowableArray<D>
+  /** Length of `#pending` above which it is written. */
+  #limit: number
+  #file: ScratchFile | undefined
+  #written = 0
+
+  /**
+   * @param expected - Estimated number of values
+   * @param part - Targets are smaller than their features, so they go to the disk earlier
+   */
+  constructor(dtype: D, expected = 1024, part: 'features' | 'target' = 'features') {
+    this.dtype = dtype
+    const size = bytesPerElement(dtype)
+    const most = mostBytesInMemory() / (part === 'target' ? 8 : 1) / size
+    this.#limit = expected > 2 * most ? Math.min(most, writeBytes / size) : most
+    this.#pending = new GrowableArray(dtype, Math.ceil(Math.min(expected, this.#limit, 2 ** 28)))
+  }
+
+  get length(): number {
+    return this.#written + this.#pending.length
+  }
+
+  /** Appends one value. */
+  push(value: number): void {
+    if (this.#pending.length >= this.#limit) this.#write()
+    this.#pending.push(value)
+  }
+
+  /** Appends all elements of an array. */
+  append(values: ArrayLike<number>): void {
+    if (this.#pending.length + values.length > this.#limit) this.#write()
+    this.#pending.append(values)
+  }
+
+  /**
+   * Returns all values as a tensor, which is lazy if they are on the disk.
+   * @param rowShape - Shape of one row
+   * @param change - Changes whole rows in place first, one block at a time
+   */
+  finish(rowShape: readonly number[], change?: (values: NumericArray) => void): Tensor<D> {
+    const width = rowShape.reduce((a, b) => a * b, 1)
+    const type = { dtype: this.dtype, shape: [this.length / width, ...rowShape] }
+    requireRowCount(this.length / width, 'the data')
+    if (this.#file) this.#write()
+    const file = this.#file
+    const tensor = file ? lazyTensor<Tensor<D>>(storedRows(type, file)) : { ...type, values: this.#pending.toArray() }
+    for (const { first, block } of change ? tensorBlocks(tensor) : []) {
+      change?.(block.values)
+      file?.write(block.values, first * width * bytesPerElement(this.dtype))
+    }
+    return tensor
+  }
+
+  #write(): void {
+    try {
+      this.#file ??= ScratchFile.create()
+      this.#file.write(this.#pending.view())
+    } catch (error) {
+      this.#keepInMemory(error)
+      return
+    }
+    const isFirst = this.#written === 0
+    this.#written += this.#pending.length
+    this.#limit = writeBytes / bytesPerElement(this.dtype)
+    if (isFirst) this.#pending = new GrowableArray(this.dtype, this.#limit)
+    else this.#pending.truncate(0)
+  }
+
+  /** Without a usable disk, rows that fit into memory can still be read. */
+  #keepInMemory(error: unknown): void {
+    const size = bytesPerElement(this.dtype)
+    if (!fitsInMemory(2 * this.length * size)) throw error
+    const all = new GrowableArray(this.dtype, this.length)
+    const block = emptyArray(this.dtype, writeBytes / size)
+    for (let at = 0; at < this.#written; at += block.length) {
+      const some = block.subarray(0, this.#written - at)
+      this.#file?.read(some, at * size)
+      all.append(some)
+    }
+    all.append(this.#pending.view())
+    this.#file?.close()
+    this.#file = undefined
+    this.#pending = all
+    this.#written = 0
+    this.#limit = largestDenseBytes / size
+  }
+}
+
+/** The rows in a scratch file. @param first - Number of the first row in the file; earlier rows cannot be read */
+export function storedRows({ dtype, shape }: TensorType, file: ScratchFile, first = 0): LazyRows {
+  const rowBytes = rowLength({ shape }) * bytesPerElement(dtype)
+  const fill = (start: number, _: number, into: NumericArray): void => file.read(into, (start - first) * rowBytes)
+  return denseRows({ dtype, shape }, fill, { kind: 'stored', dtype, shape, file: file.ref })
+}
+
+/** Notes where the stored rows of a dataset came from, so that workers on other hosts can read their rows from there. */
+export function withOrigin(dataset: Dataset, source: DatasetSource): Dataset {
+  const { features, target, classes, categories, dates } = dataset
+  const names = { ...(classes && { classes }), ...(categories && { categories }), ...(dates && { dates }) }
+  const known = { ...names, width: rowLength(features), targetDtype: target?.dtype }
+  const noted = <T extends Tensor>(tensor: T, part: 'features' | 'target'): T => {
+    const lazy = lazyOf(tensor)
+    return lazy?.recipe?.kind === 'stored'
+      ? lazyTensor<T>({ ...lazy, recipe: { ...lazy.recipe, origin: { source, known, part } } })
+      : tensor
+  }
+  return changeDataset(dataset, { features: noted(features, 'features'), target: target && noted(target, 'target') })
+}
+
+/**
+ * Rejects rows that a {@link RowWriter} could not hold, before they are read.
+ * @param what - `sales.csv, 20,000,000 rows × 50`
+ * @param slack - Factor by which an estimate of `rows` may be too high
+ * @throws {MemoryError} if there are too many rows, or if they fit neither on the disk nor into memory
+ */
+export function requireRoomToStore(rows: number, rowBytes: number, what: string, slack = 1): void {
+  requireRowCount(rows / slack, what)
+  const bytes = (rows * rowBytes) / slack
+  if (bytes <= mostBytesInMemory()) requireLoadable({ dtype: 'uint8', shape: [Math.floor(rows / slack), rowBytes] })
+  else if (bytes > freeScratchBytes() && !fitsInMemory(bytes)) requireScratch(rows * rowBytes, what)
+}
+
+function fitsInMemory(bytes: number): boolean {
+  return bytes <= largestDenseBytes && bytes <= memoryFor(bytes).freeBytes
+}
+
+function requireRowCount(rows: number, what: string): void {
+  if (rows <= mostRows) return
+  const expected = `at most ${mostRows.toLocaleString('en')} rows`
+  throw new MemoryError(faultText(`memory: ${what} does not fit`, expected, 'more', 'ask for fewer rows with the option rows'), { what })
+}

@@ -1,0 +1,142 @@
+/**
+ * Temporary files for rows that are not kept in memory. A scratch file is unlinked as soon as it is open, so the system frees it
+ * when the process ends, even after `kill -9`.
+ * @packageDocumentation
+ */
+import { closeSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { MemoryError } from '../../errors.ts'
+import { formatBytes } from '../../memory/machine.ts'
+import { faultText } from '../fault-text.ts'
+
+/** Tells other threads and processes where a scratch file is. Plain data. */
+export interface ScratchRef {
+  readonly name: string
+  readonly pid: number
+  readonly fd: number
+}
+
+/** Node reads and writes less than 2 GiB in one call. */
+const mostBytesAtOnce = 2 ** 30
+
+const made = new Map<string, WeakRef<ScratchFile>>()
+const unused = new FinalizationRegistry<ScratchRef>(({ name, fd }) => {
+  made.delete(name)
+  closeSync(fd)
+})
+
+/** A temporary file. It is closed by {@link ScratchFile.close}, or when nothing refers to it any more. */
+export class ScratchFile {
+  readonly ref: ScratchRef
+  #sizeBytes = 0
+
+  private constructor(name: string, fd: number) {
+    this.ref = { name, pid: process.pid, fd }
+    made.set(name, new WeakRef(this))
+    unused.register(this, this.ref, this)
+  }
+
+  /** @throws {MemoryError} if the scratch folder is not writable */
+  static create(): ScratchFile {
+    const name = `tutti-rows-${globalThis.crypto.randomUUID()}`
+    const path = join(scratchFolder(), name)
+    try {
+      const file = new ScratchFile(name, openSync(path, 'wx+', 0o600))
+      unlinkSync(path)
+      return file
+    } catch (error) {
+      throw writeFault(error)
+    }
+  }
+
+  /** An open file of this thread. */
+  static named(name: string): ScratchFile | undefined {
+    return made.get(name)?.deref()
+  }
+
+  /** Opens the file of another process for reading. Undefined if that process is on another host, or if this is not Linux. */
+  static open({ name, pid, fd }: ScratchRef): ScratchFile | undefined {
+    const path = `/proc/${pid}/fd/${fd}`
+    try {
+      return ScratchFile.named(name) ?? (readlinkSync(path).includes(name) ? new ScratchFile(name, openSync(path, 'r')) : undefined)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** @param position - In bytes (default: the end of the file) @throws {MemoryError} if the disk is full */
+  write(values: ArrayBufferView, position = this.#sizeBytes): void {
+    try {
+      for (let done = 0; done < values.byteLength; ) done += writeSync(this.ref.fd, nextBytes(values, done), 0, undefined, position + done)
+    } catch (error) {
+      throw writeFault(error)
+    }
+    this.#sizeBytes = Math.max(this.#sizeBytes, position + values.byteLength)
+  }
+
+  /** Fills `into` with the bytes from `position` on. */
+  read(into: ArrayBufferView, position: number): void {
+    readScratch(this.ref, into, position)
+  }
+
+  close(): void {
+    if (!unused.unregister(this)) return
+    made.delete(this.ref.name)
+    closeSync(this.ref.fd)
+  }
+}
+
+/** {@link ScratchFile.read} for any thread of the process that has opened the file. */
+export function readScratch({ fd }: ScratchRef, into: ArrayBufferView, position: number): void {
+  for (let done = 0; done < into.byteLength; ) {
+    const bytes = nextBytes(into, done)
+    const count = readSync(fd, bytes, 0, bytes.length, position + done)
+    if (count === 0) throw new RangeError(`a scratch file ends before byte ${position + into.byteLength}`)
+    done += count
+  }
+}
+
+function nextBytes({ buffer, byteOffset, byteLength }: ArrayBufferView, done: number): Uint8Array {
+  return new Uint8Array(buffer, byteOffset + done, Math.min(mostBytesAtOnce, byteLength - done))
+}
+
+/** The type that Linux reports for a file system in memory. */
+const tmpfs = 0x01021994
+
+/** `TUTTI_SCRATCH`, or the temporary folder of the system. If that folder is in memory, `/var/tmp` takes its place. */
+export function scratchFolder(): string {
+  const isOnDisk = (folder: string): boolean => (fileSystemOf(folder)?.type ?? tmpfs) !== tmpfs
+  return process.env['TUTTI_SCRATCH'] || ([tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir())
+}
+
+/** Free bytes in the scratch folder; 0 if it does not exist. */
+export function freeScratchBytes(): number {
+  const { bavail = 0, bsize = 0 } = fileSystemOf(scratchFolder()) ?? {}
+  return bavail * bsize
+}
+
+/** @param what - `sales.csv, 20,000,000 rows × 50` @throws {MemoryError} if the scratch folder has less room */
+export function requireScratch(askedBytes: number, what: string): void {
+  const freeBytes = freeScratchBytes()
+  if (askedBytes <= freeBytes) return
+  const expected = `at most ${formatBytes(freeBytes)} (free in ${scratchFolder()})`
+  const text = faultText(`memory: ${what} does not fit on the disk`, expected, `a need of ${formatBytes(askedBytes)}`, moreRoom)
+  throw new MemoryError(text, { what, askedBytes, freeBytes })
+}
+
+const moreRoom = 'set TUTTI_SCRATCH to a folder with more room, or ask for fewer rows with the option rows'
+
+function fileSystemOf(folder: string): { readonly type: number; readonly bavail: number; readonly bsize: number } | undefined {
+  try {
+    return statfsSync(folder)
+  } catch {
+    return undefined
+  }
+}
+
+function writeFault(error: unknown): MemoryError {
+  const { code = String(error) } = error as NodeJS.ErrnoException
+  const got = code === 'ENOSPC' || code === 'EDQUOT' ? 'a full disk' : code
+  return new MemoryError(faultText(`memory: rows cannot be written to ${scratchFolder()}`, 'a writable folder with room', got, moreRoom))
+}

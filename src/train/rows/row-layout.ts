@@ -1,0 +1,110 @@
+/**
+ * Where the rows of a job lie in the data segment of a process. The driver uses the same layout to predict the memory of a run.
+ * @packageDocumentation
+ */
+import { countOf, type RowRange } from '../../data/row-numbers.ts'
+import type { SparseRows } from '../../data/sparse.ts'
+import type { NumericArray } from '../../memory/dtype.ts'
+import { maximumSegmentBytes } from '../../memory/segment.ts'
+import { type Allocate, countBytes } from '../buffers.ts'
+import type { JobRows } from '../job.ts'
+import { rowBytesOf, type RowPlan } from '../row-plan.ts'
+
+/** Rows to place, and the ranks whose blocks of them this process needs (absent: all). */
+export interface NeededRows extends JobRows {
+  readonly ranks?: readonly number[]
+}
+
+/** Everything that one process of a job needs memory for. */
+export interface ProcessNeeds<Sets extends object = object> {
+  /** For the error if it does not fit: `mlp`. */
+  readonly what: string
+  readonly sets: { readonly [Name in keyof Sets]: NeededRows }
+  /** Bytes in the data segment, for each rank of the process in order. */
+  readonly stagingBytes: readonly number[]
+  /** Bytes in the model segment, as in `Prepared`. */
+  readonly sharedBytes: number
+  readonly bytesPerRank: number
+  /** Whether the learner expects each row at the place of its number, so that `firstRow` should be 0. */
+  readonly keepsNumbers?: boolean
+}
+
+/** The rows of one dataset in one process. */
+export interface PlacedSet extends Required<NeededRows> {
+  readonly name: string
+  /** The rows that the process loads; neighbouring blocks are joined. */
+  readonly ranges: readonly RowRange[]
+  /** The rows for which it has places. Places that it never fills use no memory. */
+  readonly span: RowRange
+}
+
+/** The layout of a process. */
+export interface ProcessLayout {
+  readonly sets: readonly PlacedSet[]
+  /** Size of the data segment. */
+  readonly segmentBytes: number
+  /** Memory that is used in both segments. */
+  readonly usedBytes: number
+  /** Size of the scratch files, for training in passes. */
+  readonly diskBytes: number
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
+
+/** Decides which rows a process has places for, and counts its bytes. */
+export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers }: ProcessNeeds): ProcessLayout {
+  const numRanks = stagingBytes.length
+  const own = Object.entries<NeededRows>(needed as Record<string, NeededRows>).map(
+    ([name, { data, rows, ranks = [...rows.blocks.keys()] }]): PlacedSet => {
+      const ranges = rangesOf(rows, ranks)
+      return { name, data, rows, ranks, ranges, span: { start: ranges[0]?.start ?? 0, end: ranges.at(-1)?.end ?? 0 } }
+    },
+  )
+  const bytesOf = (sets: readonly PlacedSet[]): number =>
+    sum(sets.map((set) => countBytes((allocate) => layOutRows(set, numRanks, allocate)))) + sum(stagingBytes) + 64 * numRanks
+  const whole = own.map((set) => ({ ...set, span: { start: 0, end: set.rows.rows } }))
+  const sets = keepsNumbers && bytesOf(whole) <= maximumSegmentBytes ? whole : own
+  return {
+    sets,
+    segmentBytes: bytesOf(sets),
+    usedBytes: bytesOf(own) + sharedBytes + bytesPerRank * numRanks,
+    diskBytes: sum(own.map(({ rows, span }) => (rows.windowRows ? countOf(span) * rowBytesOf(rows) : 0))),
+  }
+}
+
+/** Dense rows take a place each, sparse rows their entries, and rows on the disk a window for each rank of the process. */
+export function layOutRows({ rows: plan, ranks, span }: PlacedSet, numRanks: number, allocate: Allocate) {
+  const { width, targetWidth, featureDtype, targetDtype = 'int32', weight, windowRows } = plan
+  const rows = countOf(span)
+  const entries = plan.entries && sum(ranks.map((rank) => plan.entries![rank]!))
+  const arrays = (count: number, weighted = count) => ({
+    features: allocate(featureDtype, entries === undefined ? count * width : 0, 'features') as NumericArray,
+    targets: allocate(targetDtype, count * targetWidth, 'target') as NumericArray,
+    weight: weight && allocate('float64', weighted, 'weights'),
+  })
+  return {
+    ...arrays(windowRows ? 0 : rows, rows),
+    windows: windowRows ? Array.from({ length: numRanks }, () => arrays(windowRows)) : undefined,
+    sparse:
+      entries === undefined
+        ? undefined
+        : {
+            starts: allocate('int32', rows + 1, 'starts of rows'),
+            columns: allocate('int32', entries, 'columns'),
+            values: allocate(featureDtype, entries, 'values') as SparseRows['values'],
+          },
+  }
+}
+
+/** Blocks of these ranks; neighbours are read as one. */
+function rangesOf({ blocks }: RowPlan, ranks: readonly number[]): RowRange[] {
+  const ranges: { start: number; end: number }[] = []
+  for (const rank of [...ranks].sort((a, b) => a - b)) {
+    const { start, end } = blocks[rank]!
+    if (start === end) continue
+    const last = ranges.at(-1)
+    if (last?.end === start) last.end = end
+    else ranges.push({ start, end })
+  }
+  return ranges
+}
