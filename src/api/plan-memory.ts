@@ -4,7 +4,7 @@
  */
 import { requireScratch } from '../data/disk/scratch-file.ts'
 import { faultText } from '../data/fault-text.ts'
-import { MemoryError } from '../errors.ts'
+import { ConfigError, MemoryError } from '../errors.ts'
 import type { ProcessInfo } from '../fabric/launch.ts'
 import { formatBytes, giveBackMemory, memoryFor, shortCount } from '../memory/machine.ts'
 import { maximumSegmentBytes } from '../memory/segment.ts'
@@ -50,6 +50,8 @@ const windowBytes = { ordered: MiB / 4, shuffled: 8 * MiB } as const
 /** A run that could train in passes loads its rows only if it stays below this share of the limit. */
 const safeShare = 0.9
 
+const ableModels = 'a model that trains in passes, such as a linear model or histogram boosting'
+
 interface Usage {
   /** Of all processes of this host, without and with the memory of idle workers. */
   readonly dataBytes: number
@@ -64,7 +66,8 @@ interface Usage {
  * @throws {MemoryError} with the options that help, if it fits in neither way
  */
 export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPlan & { readonly job: J } {
-  const { job, spread, prefersPasses = false } = question
+  const { job, spread } = question
+  const prefersPasses = spread.passes || question.prefersPasses === true
   if (spread.memory !== undefined) giveBackMemory()
   const loaded = usageOf(question, job)
   const { freeBytes } = memoryFor(loaded.workerBytes / safeShare)
@@ -72,6 +75,8 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
   const fitsWell = loaded.segmentBytes <= maximumSegmentBytes && driverBytes + loaded.workerBytes <= safeShare * limitBytes
   const passes = fitsWell && !prefersPasses ? undefined : inPasses(question)
+  if (spread.passes && !passes)
+    throw new ConfigError(`passes: ${nameOf(question)} cannot train in passes — expected dense rows, and ${ableModels} (leave out passes)`)
   const chosen = passes && (prefersPasses || usageOf(question, passes).dataBytes < loaded.dataBytes) ? passes : job
   const usage = chosen === job ? loaded : usageOf(question, chosen)
   const limits: readonly Limit[] = [
@@ -172,7 +177,7 @@ function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes,
     isPartitioned && (kind === 'segment' ? 'use more workers with the fabric mpi' : 'use more hosts'),
     rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
     rows === 0 && (spread.workers > 1 ? 'use fewer workers' : kind !== 'option' && 'use a smaller model'),
-    rows > 0 && !takesPasses && 'choose a model that trains in passes, such as a linear model or histogram boosting',
+    rows > 0 && !takesPasses && `choose ${ableModels}`,
   ]
   const reason = { option: 'the option memory', free: 'free on this machine', segment: 'the limit of one process' }[kind]
   const what = nameOf(question)

@@ -34,6 +34,8 @@ export interface SpreadOptions {
    * the disk in passes (default: the free memory).
    */
   readonly memory?: number | string
+  /** Reads the rows from the disk in passes even if they would fit into memory (default: false). */
+  readonly passes?: boolean
   /** Same bits for the same ranks, seed and plan (default false): our own collectives in a fixed order. */
   readonly reproducible?: boolean
   /** Longest wait for another rank (default 60,000). */

@@ -23,6 +23,8 @@ export interface Spread {
   readonly processesOnHost: number
   /** The option `memory`, in bytes. */
   readonly memory: number | undefined
+  /** The option `passes`. */
+  readonly passes: boolean
   readonly paradigm: RunConfig['paradigm']
 }
 
@@ -90,7 +92,18 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))
   const numHosts = isLocal ? 1 : namedHosts(options.hosts, options.mpirunArgs ?? []).length || numberOfHosts(hosts)
   const processesOnHost = Math.min(processes, Number(here ?? Math.ceil(processes / numHosts)))
-  return { fabric, workers, processes, threadsPerProcess, hosts, isLocal, processesOnHost, memory: memoryOf(options), paradigm }
+  return {
+    fabric,
+    workers,
+    processes,
+    threadsPerProcess,
+    hosts,
+    isLocal,
+    processesOnHost,
+    memory: memoryOf(options),
+    passes: options.passes === true,
+    paradigm,
+  }
 }
 
 function memoryOf({ memory }: SpreadOptions): number | undefined {

@@ -36,8 +36,9 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
     const known = words && typeof filler === 'string' && !words.includes(filler) ? [...words, filler] : words
     const value = typeof filler === 'string' ? known!.indexOf(filler) : filler
     const result = resultOf(column)
-    const [from, into] = [column.values, result.values]
-    for (let i = 0; i < from.length; i++) into[i] = Number.isNaN(from[i]) ? value : from[i]!
+    const { values } = result
+    if (values !== column.values) values.set(column.values)
+    for (let i = 0; i < values.length; i++) if (Number.isNaN(values[i])) values[i] = value
     return [known ? { ...result, words: known } : result]
   },
 

@@ -135,7 +135,15 @@ describe('one line says', () => {
 
   it('that a host has another file than the driver', async () => {
     const path = system(`export default defineStatisticSystem(${counting('counts')})`)
-    const process = { worldSize: 1, ranks: [0], host: 'here', ranksOnHost: 1, emit() {} }
+    const process = {
+      worldSize: 1,
+      ranks: [0],
+      host: 'here',
+      ranksOnHost: 1,
+      emit() {},
+      ask: async () => {},
+      closed: new AbortController().signal,
+    }
     const reference = { by: 'reference', hash: rows.hash, source: rows.source! } as const
     const job = { kind: 'fit', data: reference, learner: { path, sha256: '0'.repeat(64), export: 'default' }, options: {} }
     expect(await lineOf(rankModule.prepare!(job as never, process))).toMatch(/the learner’s file on .* is not the driver’s .* \(copy it/)

@@ -20,11 +20,12 @@ export function* preconditioner(
   const { width: d, rows: n, data, memory } = site
   const { kernels, weight } = design
   const { means } = memory
+  const { firstRow = 0 } = data
   const curvatureEach =
     (every: number): CurvatureOf =>
     (start, end, into) => {
       for (let row = start; row < end; row++)
-        into[row - start] = row % every === 0 ? ((data.weight?.[row] ?? 1) * every * curvature) / weight : 0
+        into[row - start] = (firstRow + row) % every === 0 ? ((data.weight?.[row] ?? 1) * every * curvature) / weight : 0
     }
   const entries = yield* site.sumOf(data.sparse ? data.sparse.starts[site.range.end]! - data.sparse.starts[site.range.start]! : 0)
   const perRow = data.sparse ? entries / n : d
