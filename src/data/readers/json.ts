@@ -135,7 +135,8 @@ async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Re
   if (records.length > 0) yield { records, line }
 }
 
-async function startsWithRecord(path: string): Promise<boolean> {
+/** Whether a file is JSON Lines. */
+export async function startsWithRecord(path: string): Promise<boolean> {
   const head = await readHead(path, 2 ** 20)
   const encoding = markedEncoding(head) ?? 'utf-8'
   const [first = '', second] = new TextDecoder(encoding).decode(head).split('\n')

@@ -20,6 +20,26 @@ export const parquet: Reader<TableOptions> = {
   read: readParquet,
 }
 
+/** The number of rows in the footer of a file. */
+export async function parquetRows(path: string): Promise<number> {
+  const file = await openFileBytes(path)
+  try {
+    const { parquetMetadataAsync } = await import('hyparquet')
+    return Number((await parquetMetadataAsync(file, { geoparquet: false })).num_rows)
+  } catch (error) {
+    throw unreadable(path, error)
+  } finally {
+    await file.close()
+  }
+}
+
+function unreadable(path: string, error: unknown): Error {
+  if (error instanceof TuttiError) return error
+  const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]!
+  const mend = 'fetch or write the file again'
+  return fileFault({ area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Parquet file', got, mend }, error)
+}
+
 async function readParquet(path: string, options: TableOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   const file = await openFileBytes(path, context)
   try {
@@ -35,10 +55,7 @@ async function readParquet(path: string, options: TableOptions = {}, context: Re
     const source = { area: 'parquet', path, names: () => names, days: table.days(names), blocks, rows }
     return await readColumns({ ...source, assumed: indexNote(table.names, index) }, options)
   } catch (error) {
-    if (error instanceof TuttiError) throw error
-    const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]!
-    const mend = 'fetch or write the file again'
-    throw fileFault({ area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Parquet file', got, mend }, error)
+    throw unreadable(path, error)
   } finally {
     await file.close()
   }

@@ -1,0 +1,127 @@
+import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve, sep } from 'node:path'
+import { fileFault, openFault } from './file-fault.ts'
+
+/** Names of image files. */
+export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
+
+/** Files that Spark, Hive and others write beside the parts: `_SUCCESS`, `_temporary`, `.part-0.crc`. */
+const marker = /^\.|^_[^=]*$|\.crc$|_\$folder\$$/
+/** Files that describe a dataset. */
+const description = /^(readme|licen[cs]e)(\.txt)?$|\.md$/i
+const wildcard = /[*?]|\[.+\]|\{.*,.*\}/
+
+/** Whether a path has wildcards, and is not the name of an existing file. */
+export function isPattern(path: string): boolean {
+  return wildcard.test(path) && !existsSync(path)
+}
+
+/**
+ * The files that a pattern or a folder stands for, in natural order (`part-2` before `part-10`). Empty files are left out.
+ * @returns undefined for a single file, and for a folder that has images or no files
+ * @throws {DataError} if a pattern matches nothing, or if the parts have different endings
+ */
+export function partFiles(path: string): readonly string[] | undefined {
+  try {
+    const hasWildcards = isPattern(path)
+    if (!hasWildcards && !isFolder(path)) return undefined
+    const found = new Set<string>()
+    for (const match of hasWildcards ? alternatives(path).flatMap(matches) : [path])
+      for (const file of isFolder(match) ? filesBelow(match) : [match]) {
+        if (!hasWildcards && imageFile.test(file)) return undefined
+        if (!description.test(basename(file))) found.add(file)
+      }
+    if (!hasWildcards && found.size === 0) return undefined
+    const files = naturalOrder([...found].filter((file) => sizeOf(file) > 0))
+    if (files.length > 0) return sameFormat(path, files)
+    const got = found.size > 0 ? 'only empty files' : 'no file that matches'
+    throw fileFault({ area: 'data', path, what: 'there are no parts', expected: 'at least one file', got, mend: 'check the path' })
+  } catch (error) {
+    throw openFault(path, error)
+  }
+}
+
+/** Bytes on disk of a file, of all parts, or of a folder of images. @throws {DataError} if the path does not exist */
+export function sourceBytes(path: string): number {
+  return totalBytes(partFiles(path) ?? (isFolder(path) ? [...filesBelow(path)] : [path]))
+}
+
+/** Bytes on disk of some files. */
+export function totalBytes(files: readonly string[]): number {
+  return files.reduce((sum, file) => sum + sizeOf(file), 0)
+}
+
+/** A name without wildcards: that of the file or folder, and `sales` for `sales/*.csv`. */
+export function sourceName(path: string): string {
+  let plain = resolve(path)
+  while (/[*?[{]/.test(plain) && !existsSync(plain)) plain = dirname(plain)
+  return basename(plain)
+}
+
+/** Whether a path is a folder, or a link to one. */
+export function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory()
+}
+
+function sizeOf(file: string): number {
+  try {
+    return statSync(file).size
+  } catch (error) {
+    throw openFault(file, error)
+  }
+}
+
+function sameFormat(path: string, files: readonly string[]): readonly string[] {
+  const endingOf = (file: string): string => /\.[a-z]{3,}$/i.exec(file.replace(/\.(gz|zst|zip)$/i, ''))?.[0].toLowerCase() ?? ''
+  const other = files.find((file) => endingOf(file) !== endingOf(files[0]!))
+  if (other === undefined) return files
+  const mend = `choose the files with a pattern such as '${join(dirname(files[0]!), `*${endingOf(files[0]!) || endingOf(other)}*`)}'`
+  throw fileFault({ area: 'data', path, what: 'the parts have different formats', expected: `files like ${files[0]}`, got: other, mend })
+}
+
+function entriesOf(folder: string): readonly Dirent[] {
+  return isFolder(folder) ? readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !marker.test(name)) : []
+}
+
+/** Links to folders are not followed, because they may form a circle. */
+function* foldersFrom(folder: string): Generator<string> {
+  yield folder
+  for (const entry of entriesOf(folder)) if (entry.isDirectory()) yield* foldersFrom(join(folder, entry.name))
+}
+
+/** A circle of links ends with the operating system's error. */
+function* filesBelow(folder: string): Generator<string> {
+  for (const entry of entriesOf(folder)) {
+    const path = join(folder, entry.name)
+    if (!entry.isFile() && statSync(path, { throwIfNoEntry: false })?.isDirectory()) yield* filesBelow(path)
+    else yield path
+  }
+}
+
+/** `{a,b}.csv` is `a.csv` and `b.csv`. */
+function alternatives(pattern: string): string[] {
+  const [, before, list, after] = /^(.*?)\{([^{}]*,[^{}]*)\}(.*)$/.exec(pattern) ?? []
+  return list === undefined ? [pattern] : list.split(',').flatMap((each) => alternatives(`${before}${each}${after}`))
+}
+
+function matches(pattern: string): string[] {
+  if (existsSync(pattern)) return [pattern]
+  if (!wildcard.test(pattern)) return []
+  const [folders, name] = [matches(dirname(pattern)), basename(pattern)]
+  if (name === '**') return folders.flatMap((folder) => [...foldersFrom(folder)])
+  const source = name.replaceAll(/\[([!^]?)((?:\w-\w|\w)+)\]|[^\w\u0080-\uFFFF]/g, (all, not: string, set?: string) => {
+    if (set !== undefined) return `[${not && '^'}${set.replaceAll(/\w-\w/g, (range) => (range[0]! <= range[2]! ? range : ''))}]`
+    return all === '*' ? '.*' : all === '?' ? '.' : `\\${all}`
+  })
+  const fitting = new RegExp(`^${source}$`)
+  return folders.flatMap((folder) => entriesOf(folder).flatMap((entry) => (fitting.test(entry.name) ? [join(folder, entry.name)] : [])))
+}
+
+/** The order does not depend on the locale, so it is the same on all hosts. */
+function naturalOrder(files: readonly string[]): readonly string[] {
+  const keyOf = (file: string): string => `${file.replaceAll(/\d+/g, (digits) => digits.padStart(24, '0')).replaceAll(sep, '\0')}\0${file}`
+  return files
+    .map((file) => ({ file, key: keyOf(file) }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
+    .map(({ file }) => file)
+}
