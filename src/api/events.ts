@@ -39,8 +39,13 @@ export function unsavedText({ what, step, error }: UnsavedEvent): string {
   return `the ${what}${what === 'checkpoint' ? ` of step ${step}` : ''} was not saved: ${error.message}`
 }
 
-/** Says that a run trains in passes; undefined if its rows fit into memory. */
-export function passesText({ inMemoryBytes }: Preflight): string | undefined {
-  if (inMemoryBytes === undefined) return undefined
-  return `training in passes: the rows do not fit into memory (${formatBytes(inMemoryBytes)} needed), so they are read from the disk in blocks`
+/** Says if a run trains in passes because its rows do not fit, and if it cannot keep its memory limit. */
+export function memoryNotes({ memoryBytes, inMemoryBytes, limitBytes = Infinity }: Preflight): string[] {
+  const notes = [
+    inMemoryBytes !== undefined &&
+      `training in passes: the rows do not fit into memory (${formatBytes(inMemoryBytes)} needed), so they are read from the disk in blocks`,
+    memoryBytes > limitBytes &&
+      `the run needs ${formatBytes(memoryBytes)}, more than its limit of ${formatBytes(limitBytes)}, because Node and the idle workers take most of that`,
+  ]
+  return notes.filter((note) => note !== false)
 }

@@ -33,6 +33,8 @@ export interface MemoryQuestion<J extends Job> {
 export interface MemoryPlan {
   /** Expected peak of all processes on this host, including the driver. */
   readonly memoryBytes: number
+  /** The part of it that grows with the number of rows. */
+  readonly rowBytes?: number
   /** Present if the rows stay on the disk because they do not fit: what the run would need with all rows in memory. */
   readonly inMemoryBytes?: number
   /** Checks whether the same run would fit with `factor` times as many rows. @throws {MemoryError} as {@link planMemory} */
@@ -50,7 +52,7 @@ const windowBytes = { ordered: MiB / 4, shuffled: 8 * MiB } as const
 /** A run that could train in passes loads its rows only if it stays below this share of the limit. */
 const safeShare = 0.9
 
-const ableModels = 'a model that trains in passes, such as a linear model or histogram boosting'
+const ableModels = 'a system that trains in passes, such as those of linear models, histogram boosting or bsp'
 
 interface Usage {
   /** Of all processes of this host, without and with the memory of idle workers. */
@@ -80,7 +82,7 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   const chosen = passes && (prefersPasses || usageOf(question, passes).dataBytes < loaded.dataBytes) ? passes : job
   const usage = chosen === job ? loaded : usageOf(question, chosen)
   const limits: readonly Limit[] = [
-    { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: ({ workerBytes }) => driverBytes + workerBytes },
+    { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: (each) => countedBytes(each, driverBytes) },
     // Other hosts check their own memory.
     { kind: 'free', mostBytes: spread.isLocal ? freeBytes : Infinity, needOf: ({ dataBytes }) => dataBytes },
     { kind: 'segment', mostBytes: maximumSegmentBytes, needOf: ({ segmentBytes }) => segmentBytes },
@@ -91,9 +93,19 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
   return {
     job: chosen,
     memoryBytes: Math.round(driverBytes + usage.workerBytes),
+    rowBytes: Math.round(usageOf(question, scaled(chosen, 2)).dataBytes - usage.dataBytes),
     ...(chosen !== job && !fitsWell && { inMemoryBytes: Math.round(driverBytes + loaded.workerBytes) }),
     requireRoom: (factor) => void planMemory({ ...question, job: scaled(job, factor) }),
   }
+}
+
+/**
+ * What a run needs of the option `memory`. No choice makes idle processes smaller, so they do not count while they need more than the data
+ * does. The run then says that it exceeds the limit.
+ */
+function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {
+  const allBytes = driverBytes + workerBytes
+  return 2 * dataBytes < allBytes ? dataBytes : allBytes
 }
 
 function usageOf<J extends Job>({ spread, needsOf, heapBytes }: MemoryQuestion<J>, job: J): Usage {
@@ -134,12 +146,17 @@ function inPasses<J extends Job>({ job, takesPasses }: MemoryQuestion<J>): J | u
 /** A job with `factor` times as many rows. It serves only to count memory. */
 function scaled<J extends Job>(job: J, factor: number): J {
   const times = (count: number): number => Math.ceil(count * factor)
-  return withPlans(job, (plan) => ({
-    ...plan,
-    rows: times(plan.rows),
-    blocks: plan.blocks.map(({ start, end, weight }) => ({ start: times(start), end: times(end), weight })),
-    ...(plan.entries && { entries: plan.entries.map(times) }),
-  }))
+  // Test rows that are more than the training rows do not come from the same split, so they do not grow with them.
+  return withPlans(job, (plan) =>
+    plan.rows > job.rows.rows
+      ? plan
+      : {
+          ...plan,
+          rows: times(plan.rows),
+          blocks: plan.blocks.map(({ start, end, weight }) => ({ start: times(start), end: times(end), weight })),
+          ...(plan.entries && { entries: plan.entries.map(times) }),
+        },
+  )
 }
 
 /** Changes the plans of the training rows, and those of the validation and test rows of a network. */
@@ -161,7 +178,9 @@ function nameOf({ system, job: { rows: plan } }: Pick<MemoryQuestion<Job>, 'syst
 
 function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes, needOf }: Limit, limits: readonly Limit[]): MemoryError {
   const { job, takesPasses, needsOf, spread } = question
-  const askedBytes = needOf(usageOf(question, job))
+  const asked = usageOf(question, job)
+  const askedBytes = needOf(asked)
+  const isOnlyLimit = limits.every((limit) => limit.kind === kind || limit.needOf(asked) <= limit.mostBytes)
   let [fitting, failing] = [0, 1]
   for (let step = 0; step < 16; step++) {
     const middle = (fitting + failing) / 2
@@ -173,10 +192,10 @@ function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes,
   const { own } = needsOf(job, { ranks: [0], worldSize: spread.workers }).sets as { readonly own: NeededRows }
   const isPartitioned = rows > 0 && own.ranks !== undefined
   const fixes = [
-    kind === 'option' && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
+    kind === 'option' && isOnlyLimit && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
     isPartitioned && (kind === 'segment' ? 'use more workers with the fabric mpi' : 'use more hosts'),
     rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
-    rows === 0 && (spread.workers > 1 ? 'use fewer workers' : kind !== 'option' && 'use a smaller model'),
+    rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
     rows > 0 && !takesPasses && `choose ${ableModels}`,
   ]
   const reason = { option: 'the option memory', free: 'free on this machine', segment: 'the limit of one process' }[kind]

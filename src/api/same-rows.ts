@@ -1,5 +1,5 @@
 import type { Dataset } from '../data/dataset.ts'
-import { fingerprintOf } from '../data/hash.ts'
+import { fingerprintOf } from '../data/fingerprint.ts'
 import { CheckpointError } from '../errors.ts'
 import type { RunConfig } from '../records/record.ts'
 import { readConfig } from '../records/run-folder.ts'

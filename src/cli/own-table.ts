@@ -1,10 +1,11 @@
-import { basename } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { ownDefaults } from '../api/workloads/own-defaults.ts'
 import type { OwnWorkload } from '../api/workloads/workload.ts'
 import type { TrainSpec } from '../api/spec.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { ConfigError } from '../errors.ts'
 import { showLoading } from './data-progress.ts'
+import { checkEarly, type RoomCheck } from './early-check.ts'
 import type { Output } from './output.ts'
 import type { ReadingSettings, RunSettings } from './run-options.ts'
 import { withTableFlagsIn } from './table-flags.ts'
@@ -17,14 +18,24 @@ const usualModel = `mlp:${usualUnits}`
 /** Name of what `--data` and `--model` say, for records: `mlp-64-32/adult`. */
 export function nameOfOwn({ data = '', model = usualModel }: RunSettings): string {
   const words = (text: string): string => text.replaceAll(/[^\p{L}\p{N}.]+/gu, '-').replaceAll(/^-+|-+$/g, '')
-  return `${words(basename(model).replace(/\.[mc]?[jt]s$/, ''))}/${words(basename(data).replace(/(\.[a-z]+)+$/i, ''))}`
+  return `${words(basename(model).replace(/\.[mc]?[jt]s$/, ''))}/${words(nameOfData(data))}`
 }
+
+/** The name of a file without its endings. For a pattern such as `sales/*.csv`, the name of its folder. */
+export function nameOfData(path: string): string {
+  const name = basename(resolve(path))
+  return /[*?]/.test(name) ? nameOfData(dirname(path)) : name.replace(/(\.[a-z]+)+$/i, '')
+}
+
+/** Smaller files are read so quickly that no early check is needed. */
+const quickBytes = 2 ** 23
 
 /** Reads a file of the user's. Rows without a target are left out; {@link assumptions} says how many. */
 export async function readOwn(
   path: string,
   settings: Pick<RunSettings, 'target' | 'rows'> & ReadingSettings & { readonly task?: 'classes' | 'values' | undefined },
   output: Output,
+  check?: RoomCheck,
 ): Promise<Dataset> {
   const { findReader, readFile } = await import('../data/readers/read-file.ts')
   const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates } = settings
@@ -41,6 +52,9 @@ export async function readOwn(
     ...(dates && { dates }),
     ...('unlabelled' in (await findReader(path)).options ? { unlabelled: 'drop' as const } : {}),
   }
+  const { estimateRows, sourceBytes } = await import('../data/readers/estimate-rows.ts')
+  const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
+  if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
   return showLoading(output, basename(path), (onProgress) => readFile(path, options, { onProgress })).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
@@ -50,15 +64,23 @@ export async function readOwn(
  * Reads the file that `--data` names, and says what was assumed and what is left out.
  * @throws {ConfigError} for a model or a target that there is not; {@link DataError} for what cannot be read
  */
-export async function loadOwn(settings: RunSettings, output: Output): Promise<{ readonly workload: OwnWorkload; readonly data: Dataset }> {
+export async function loadOwn(
+  settings: RunSettings,
+  output: Output,
+  checkOf: (workload: OwnWorkload) => RoomCheck,
+): Promise<{ readonly workload: OwnWorkload; readonly data: Dataset }> {
   const { data: path = '', seed = 1 } = settings
   const model = await modelOf(settings.model ?? usualModel)
   const { ownTable } = await import('../api/workloads/own-table.ts')
   const { idColumns } = await import('../preparation/automatic.ts')
   const { tableOf } = await import('../preparation/table.ts')
   const { assumptions, leftOut, numbersAsClasses } = await import('./column-facts.ts')
-  const read = await readOwn(path, settings, output)
-  const own = ownTable(read, { id: nameOfOwn(settings), model, seed })
+  const how = { id: nameOfOwn(settings), model, seed }
+  const read = await readOwn(path, settings, output, (sample, factor) => {
+    const { workload, data } = ownTable(sample, how)
+    return checkOf(workload)(data, factor)
+  })
+  const own = ownTable(read, how)
   const ids = own.workload.recipe.prepare === undefined ? [] : idColumns(tableOf(own.data))
   for (const text of [...assumptions(read), ...numbersAsClasses(read, settings.task)]) output.note(text)
   const omitted = leftOut(ids, read)

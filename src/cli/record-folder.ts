@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError } from '../errors.ts'
 import { readSummary } from '../records/run-folder.ts'
+import { fitStateFile } from './fit-state.ts'
 
 /** What `tutti run` was asked for, beside the record: only such a run can go on. */
 export const settingsFile = 'command.json'
@@ -17,7 +18,7 @@ export function requireFreeRunFolder(dir: string): void {
   if (status === 'failed' && steps === 0) return
   const what = status === 'done' ? 'a finished run' : 'a run that has not ended'
   const canGoOn = status !== 'done' && existsSync(join(dir, settingsFile)) && existsSync(join(dir, 'checkpoint', 'latest.json'))
-  const goOn = canGoOn ? `tutti run --resume ${dir}, ` : ''
+  const goOn = canGoOn ? `tutti run --resume ${dir}, ` : existsSync(join(dir, fitStateFile)) ? `tutti fit --resume ${dir}, ` : ''
   throw taken(`run: ${dir} is the record of ${what}`, `${goOn}another folder, or --force to write over it`)
 }
 

@@ -1,4 +1,4 @@
-import { passesText, type RunEvent, unsavedText } from '../api/events.ts'
+import { memoryNotes, type RunEvent, unsavedText } from '../api/events.ts'
 import { anySteps, type Preflight } from '../records/record.ts'
 import { formatBytes, formatMetric, formatNumber, formatSeconds, formatTrainTime } from './format.ts'
 import type { Output } from './output.ts'
@@ -24,6 +24,8 @@ export interface RunDisplayOptions {
   readonly cores?: number | undefined
   /** Of an earlier run that this one goes on from. */
   readonly stepsDone?: number
+  /** If a second run follows: how many times as many rows it has. Its memory is announced, unless it has to train in passes. */
+  readonly growth?: number
 }
 
 /** Most lines of evaluations; the bar shows those between. */
@@ -53,11 +55,10 @@ export class RunDisplay implements Disposable {
       case 'preflight':
         // Some estimators learn several times, and keep the best.
         if (!this.#output.json && this.#progress === undefined) {
-          const { announcement, cores, stepsDone = 0 } = this.#options
-          const left = whatIsLeft(event.preflight, stepsDone)
+          const { announcement, cores, stepsDone = 0, growth = 1 } = this.#options
+          const left = whatIsLeft(grown(event.preflight, growth), stepsDone)
           this.#output.note(announcement ?? preflightLine(left, stepsDone > 0))
-          const passes = passesText(left)
-          if (passes !== undefined) this.#output.note(passes)
+          for (const note of memoryNotes(left)) this.#output.note(note)
           if (cores !== undefined && left.ranks > cores) this.#output.note(crowdedLine(left, cores))
         }
         this.#totalSteps = event.preflight.steps
@@ -119,6 +120,12 @@ export class RunDisplay implements Disposable {
   [Symbol.dispose](): void {
     this.close()
   }
+}
+
+function grown(preflight: Preflight, factor: number): Preflight {
+  const { limitBytes = preflight.freeBytes } = preflight
+  const memoryBytes = preflight.memoryBytes + (factor - 1) * (preflight.rowBytes ?? 0)
+  return memoryBytes <= limitBytes ? { ...preflight, memoryBytes } : preflight
 }
 
 /** Of a run that goes on. */

@@ -1,5 +1,5 @@
 import type { Dataset, Tensor } from './dataset.ts'
-import { fingerprintOf } from './hash.ts'
+import { fingerprintOf } from './fingerprint.ts'
 import { changeDataset, makeDataset } from './make-dataset.ts'
 import { sparseFeatures, sparseOf, type SparseRows, widthOf } from './sparse.ts'
 

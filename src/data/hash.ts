@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import type { Dataset } from './dataset.ts'
-import { sparseBlocks, storedValues, tensorBlocks } from './disk/blocks.ts'
+import { storedValues, tensorBlocks } from './disk/blocks.ts'
 import { denseBytes } from './disk/lazy-tensor.ts'
-import { denseBlocks, isSparse, largestDenseBytes, sparseOf, widthOf } from './sparse.ts'
+import { denseBlocks, largestDenseBytes, sparseOf, widthOf } from './sparse.ts'
 
 /** SHA-256 (hex) of a list of typed arrays, each preceded by its description. */
 export function hashArrays(
@@ -35,24 +35,6 @@ export function hashDataset(dataset: Pick<Dataset, 'features' | 'target' | 'norm
   ]
   if (target) parts.push({ label: `target ${target.dtype} ${target.shape.join('x')}`, values: storedValues(target) })
   return hashArrays(parts)
-}
-
-/** Hashing more zeros than these would take longer than most fits. */
-const mostHashedZeros = 2 ** 28
-
-const fingerprints = new WeakMap<Dataset, string>()
-
-/** Identifies the rows of a run. It equals `dataset.hash`, except for large sparse rows, whose zeros it skips. */
-export function fingerprintOf(dataset: Dataset): string {
-  const { features, target, normalize, rows } = dataset
-  if (!isSparse(features) || denseBytes(features) <= mostHashedZeros) return dataset.hash
-  const arrays = function* (): Generator<ArrayBufferView> {
-    for (const { starts, columns, values } of sparseBlocks(features, { start: 0, end: rows })) yield* [starts, columns, values]
-    if (target) yield* storedValues(target)
-  }
-  const label = `sparse ${features.shape.join('x')} ${normalize.scale} ${normalize.shift}`
-  if (!fingerprints.has(dataset)) fingerprints.set(dataset, hashArrays([{ label, values: arrays() }]))
-  return fingerprints.get(dataset)!
 }
 
 function* hashedValues(features: Dataset['features']): Generator<ArrayBufferView> {

@@ -1,5 +1,6 @@
 import type { Dataset, Tensor } from './dataset.ts'
 import { lazyOf, type LazyRows, lazyTensor } from './disk/lazy-tensor.ts'
+import { fingerprintOf } from './fingerprint.ts'
 import { makeDataset } from './make-dataset.ts'
 import { isSparse, sparseFeatures, widthOf, withoutZeros } from './sparse.ts'
 
@@ -26,7 +27,7 @@ export function thinRows(data: Dataset): Dataset {
   known.set(features, thin)
   const { name, target, classes, featureNames } = data
   const parts = { name, target, classes, featureNames, features: thin, normalize: { scale: 1, shift: 0 } }
-  return makeDataset(parts as Parameters<typeof makeDataset>[0], `${data.hash} without zeros`)
+  return makeDataset(parts as Parameters<typeof makeDataset>[0], `${fingerprintOf(data)} without zeros`)
 }
 
 function thinLazy(lazy: LazyRows, thinned: (block: Tensor) => Tensor): LazyRows {

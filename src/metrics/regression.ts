@@ -29,7 +29,12 @@ export function r2Score(truth: Truth<number>, answers: ArrayLike<number>, weight
   const mean = meanOf('r2Score', truth, answers, weighted, (right) => right)
   const missed = meanOf('r2Score', truth, answers, weighted, (right, answer) => (right - answer) ** 2)
   const spread = meanOf('r2Score', truth, answers, weighted, (right) => (right - mean) ** 2)
-  if (answers.length < 2) {
+  return r2Of(missed, spread, answers.length)
+}
+
+/** R² from the mean squared error and the variance of the true values. */
+export function r2Of(missed: number, spread: number, rows: number): number {
+  if (rows < 2) {
     warn('r2Score: R² of a single row is NaN — expected at least two rows')
     return Number.NaN
   }

@@ -2,7 +2,6 @@ import { confusionMatrix, sumOf } from './classification.ts'
 import { type ClassOptions, type Label, pairsOf, type Truth, truthValues } from './labels.ts'
 import { type ClassScores, f1Score, precisionRecallFscoreSupport, precisionScore, recallScore } from './precision-recall.ts'
 import { meanAbsoluteError, r2Score, rootMeanSquaredError } from './regression.ts'
-import type { Weighted } from './weights.ts'
 
 /** Options of {@link classificationReport}. */
 export interface ReportOptions extends ClassOptions {
@@ -59,7 +58,10 @@ export function report(truth: Truth, answers: ArrayLike<Label>, options: ClassOp
     'length' in truth
       ? answers instanceof Float64Array || [right, answers].some((side) => Array.from(side).some((value) => !isLabel(value)))
       : truth.classes === undefined
-  if (isOfValues) return valuesReport(right as ArrayLike<number>, answers as ArrayLike<number>, options)
+  if (isOfValues) {
+    const given = [right as ArrayLike<number>, answers as ArrayLike<number>, options] as const
+    return valuesReport(r2Score(...given), rootMeanSquaredError(...given), meanAbsoluteError(...given))
+  }
   const { labels } = pairsOf('report', truth, answers, options)
   // The matrix below shows which classes were never predicted.
   const scores = classificationReport(truth, answers, { ...options, zeroDivision: 0 })
@@ -77,11 +79,12 @@ export function report(truth: Truth, answers: ArrayLike<Label>, options: ClassOp
 
 const isLabel = (value: Label): boolean => typeof value === 'string' || Number.isInteger(value)
 
-function valuesReport(truth: ArrayLike<number>, answers: ArrayLike<number>, weighted: Weighted): string {
+/** The scores of a regression as a table for a terminal. */
+export function valuesReport(r2: number, rootMeanSquared: number, meanAbsolute: number): string {
   const lines = [
-    ['R²', r2Score(truth, answers, weighted), '1 is perfect, 0 is worth as much as the mean'],
-    ['root mean squared error', rootMeanSquaredError(truth, answers, weighted), ''],
-    ['mean absolute error', meanAbsoluteError(truth, answers, weighted), ''],
+    ['R²', r2, '1 is perfect, 0 is worth as much as the mean'],
+    ['root mean squared error', rootMeanSquared, ''],
+    ['mean absolute error', meanAbsolute, ''],
   ] as const
   return lines.map(([name, value, means]) => `${name.padEnd(25)}${value.toPrecision(4).padStart(10)}  ${means}`.trimEnd()).join('\n') + '\n'
 }

@@ -52,6 +52,10 @@ export interface Preflight {
   readonly threads: number
   /** Expected peak memory of all processes on the driver's host. */
   readonly memoryBytes: number
+  /** The part of it that grows with the number of rows. */
+  readonly rowBytes?: number
+  /** The option `memory`, if it was given. */
+  readonly limitBytes?: number
   /** Present if the run trains in passes because its rows do not fit: what it would need with all rows in memory. */
   readonly inMemoryBytes?: number
   readonly freeBytes: number

@@ -1,26 +1,24 @@
-import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { existsSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { Command } from 'commander'
 import type { RunEvent } from '../../api/events.ts'
-import type { Dataset } from '../../data/dataset.ts'
-import { AbortError, ConfigError, errorFromJSON, errorToJSON, type TuttiError } from '../../errors.ts'
+import { AbortError, CheckpointError, ConfigError, errorFromJSON, errorToJSON, type TuttiError } from '../../errors.ts'
 import type { AnyEstimator } from '../../estimators/index.ts'
-import { didYouMean } from '../../nearest-name.ts'
 import { requireWritable, writeFailure } from '../../records/replace-file.ts'
 import { RunFolder } from '../../records/run-folder.ts'
 import type { AddCommand, CommandContext } from '../context.ts'
-import { showLoading } from '../data-progress.ts'
 import { exitCodeOf, exitCodes } from '../failure.ts'
+import { continueIn, type FitState, fitStateFile, readFitState, writeFitState } from '../fit-state.ts'
 import { FittedFile } from '../fitted-file.ts'
 import { formatCount, formatSeconds } from '../format.ts'
-import type { Output } from '../output.ts'
-import { draw, importanceText, judge } from '../judge-fit.ts'
-import { readOwn } from '../own-table.ts'
+import { flagOf, type Output } from '../output.ts'
+import { nameOfData } from '../own-table.ts'
 import { argument, parseNumber, parseSetting, repeatable } from '../parse.ts'
 import { showLongWork } from '../progress.ts'
 import { requireFreeRunFolder } from '../record-folder.ts'
 import { RunDisplay } from '../run-display.ts'
 import { forgetUnbegunRun } from '../run-leftovers.ts'
-import { addOptions, readingOptions, refuseForListed, type RunSettings, runOptions, settingsOf } from '../run-options.ts'
+import { addOptions, readingOptions, type RunSettings, runOptions, settingsOf } from '../run-options.ts'
 import { sharedCores } from '../shared-cores.ts'
 
 const examples = `
@@ -28,6 +26,7 @@ Examples:
   tutti fit --estimator random-forest --data adult.csv --target income
   tutti fit --estimator gradient-boosting --data prices.parquet --target price --set n-estimators=300
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
+  tutti fit --estimator logistic-regression --data 'sales/*.parquet' --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
 
 Words, gaps and scales are prepared as the estimator takes them, and that is kept with the model.
@@ -39,6 +38,7 @@ interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly test: number
   readonly refit: boolean
   readonly set?: readonly (readonly [string, unknown])[]
+  readonly resume?: string
   readonly out?: string
   readonly save?: string
   readonly force?: boolean
@@ -55,8 +55,8 @@ export const addFit: AddCommand = (program, context) => {
     .command('fit')
     .summary('fit an estimator to a table')
     .description('Fits an estimator to a table. Prints its score on held-out rows and the feature importances, and saves the model.')
-    .requiredOption('--estimator <id>', 'random-forest, logistic-regression, k-means, …: a wrong one lists all')
-    .requiredOption('--data <file|id>', 'a table of yours, such as my.csv, or a data set of `tutti data`')
+    .option('--estimator <id>', 'random-forest, logistic-regression, k-means, …: a wrong one lists all')
+    .option('--data <file|id>', "a table of yours, such as my.csv or 'parts/*.parquet', or a dataset of `tutti data`")
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
     .option(
       '--test <share>',
@@ -67,115 +67,141 @@ export const addFit: AddCommand = (program, context) => {
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
   addOptions(command, shared)
     .optionsGroup('Record and output:')
+    .option('--resume <dir>', 'continue an interrupted fit, with the options that it was started with')
     .option('--out <dir>', 'folder for the record and the model (default runs/TIME-ESTIMATOR-DATA)')
     .option('--save <file>', 'write the model there, too: .onnx for other programs, or .safetensors')
     .option('--force', 'write over the record that --out holds')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
-    .action((flags: FitFlags) => run(flags, context))
+    .action((flags: FitFlags) => run(startOf(flags, command), context))
 }
 
-/** Whether an estimator can be made with these options. */
-function takes(Estimator: new (options: object) => unknown, options: object): boolean {
-  try {
-    return new Estimator(options) !== undefined
-  } catch {
-    return false
+/** The flags of a new fit, or the state of the one to resume. Only the options that say how it runs may change then. */
+function startOf(flags: FitFlags, command: Command): FitState<FitFlags> {
+  const { resume } = flags
+  if (resume === undefined) {
+    const missing = command.options.find((option) => ['estimator', 'data'].includes(option.name()) && flags[option.name()] === undefined)
+    if (missing) command.error(`error: required option '${missing.flags}' not specified`, { code: 'commander.missingMandatoryOptionValue' })
+    return { flags }
   }
+  const state = readFitState<FitFlags>(resume)
+  const typed = Object.entries(portable(flags)).filter(([name]) => command.getOptionValueSource(name) === 'cli')
+  const free = ['resume', 'save', 'refit', 'json', ...ofRun.map(({ name }) => name).filter((name) => name !== 'seed')]
+  const changed = typed.find(([name, value]) => !free.includes(name) && JSON.stringify(value) !== JSON.stringify(state.flags[name]))
+  if (changed)
+    throw new ConfigError(
+      `resume: ${flagOf(changed[0])} differs from the first part — expected the same value (leave it out, or start a new fit)`,
+    )
+  const { fault: _, ...earlier } = state.flags
+  return { ...state, flags: { ...earlier, ...Object.fromEntries(typed) } as FitFlags }
 }
 
-async function run(flags: FitFlags, { output, interrupts, endWith }: CommandContext): Promise<void> {
+/** The flags with absolute paths, so that a fit can be resumed from any folder. */
+function portable(flags: FitFlags): FitFlags {
+  const { data = '', save } = flags
+  const isPath = existsSync(data) || /[*?[]/.test(data)
+  return { ...flags, ...(isPath && { data: resolve(data) }), ...(save !== undefined && { save: resolve(save) }) }
+}
+
+async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, endWith }: CommandContext): Promise<void> {
   using stop = interrupts()
-  const { estimators, Pipeline, permutationImportance } = await import('../../estimators/index.ts')
+  const { Pipeline, permutationImportance } = await import('../../estimators/index.ts')
+  const { chooseEstimator, estimatorClasses } = await import('../fit-estimator.ts')
+  const { heldOut, isTable, loadForFit } = await import('../fit-data.ts')
+  const { namesInFile } = await import('../column-facts.ts')
+  const { lazyOf } = await import('../../data/disk/lazy-tensor.ts')
+  const { fingerprintOf } = await import('../../data/fingerprint.ts')
   const { defaultRunFolder } = await import('../../api/run-job.ts')
   const settings = settingsOf(flags, shared) as RunSettings
   const id = flags.estimator
-  const answers = (row: object): boolean => Object.values(row).some(({ prototype }: { prototype: object }) => 'predict' in prototype)
-  const classes = estimators[id]
-  if (classes === undefined || !answers(classes)) {
-    // Those that answer nothing give rows other columns.
-    const ids = Object.keys(estimators).filter((other) => answers(estimators[other]!))
-    throw new ConfigError(`--estimator: there is no ${id}${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
-  }
+  const classes = estimatorClasses(id)
   if (flags.save !== undefined && !/\.(onnx|safetensors)$/i.test(flags.save))
     throw new ConfigError(`--save: the form is told by the name — expected a file that ends in .onnx or .safetensors, got ${flags.save}`)
   if (flags.save !== undefined) requireWritable(flags.save)
-  const name = basename(flags.data).replace(/(\.[a-z]+)+$/i, '')
-  const dir = flags.out ?? defaultRunFolder(`${id}-${name}`, new Date())
+  const name = nameOfData(flags.data)
+  const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${name}`, new Date())
   forgetUnbegunRun(dir)
-  if (flags.force !== true) requireFreeRunFolder(dir)
-  const data = await load(flags.data, settings, 'nothing' in classes, output)
-  const task = 'nothing' in classes ? 'nothing' : data.classes ? 'classes' : 'values'
-  const { isNumber, namesInFile } = await import('../column-facts.ts')
-  const mayBeValues = task === 'classes' && data.source?.kind !== 'registry' && data.classes!.every(isNumber)
-  const Estimator = classes[task]
-  if (Estimator === undefined) {
-    const others = Object.entries(estimators).flatMap(([other, row]) => (task in row ? [other] : []))
-    const target = data.targetName ?? 'the target'
-    const other = mayBeValues ? ' (--task values learns its numbers)' : ''
-    throw new ConfigError(`--estimator: ${id} does not learn ${task}, which ${target} holds — expected one of ${others.join(', ')}${other}`)
-  }
-  const { seed } = settings
-  const takesSeed = seed !== undefined && 'seed' in (new Estimator() as AnyEstimator).options
-  const options = { ...(takesSeed && { seed }), ...Object.fromEntries(flags.set ?? []) }
-  if (mayBeValues && classes.values && !takes(Estimator, options) && takes(classes.values, options)) {
-    const what = `${data.targetName ?? 'the target'} has few different numbers and was taken for classes`
-    throw new ConfigError(`--set: ${what}, which ${id} learns without these options — expected values (--task values learns its numbers)`)
-  }
-  const estimator = new Estimator(options) as AnyEstimator
-  const { features } = data
-  const isTable = features.shape.length === 2 && features.dtype !== 'int32'
-  const pipeline = new Pipeline<AnyEstimator>(isTable ? ['auto', estimator] : [estimator])
-  const [rows, test] = await heldOut(data, task, flags.test, seed ?? 1)
+  if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir)
   const howToRun = settingsOf(flags, ofRun) as RunSettings
-  const { workers = 1, fabric, fault, mpirunArg, ...spread } = howToRun
+  const { workers = 1, fabric, fault, mpirunArg, ...others } = howToRun
+  const spread = {
+    ...others,
+    ...(fault && { faults: fault }),
+    ...(mpirunArg && { mpirunArgs: mpirunArg }),
+    workers,
+    ...(fabric && { fabric }),
+  }
+  const data = await loadForFit(flags.data, settings, 'nothing' in classes, output, async (sample, factor) => {
+    const { estimator, task } = chooseEstimator(id, sample, flags.set, settings.seed)
+    const { automaticPreparation } = await import('../../preparation/automatic.ts')
+    const prepared = isTable(sample, factor) ? automaticPreparation(sample, estimator.takes).fitTransform(sample) : sample
+    await estimator.requireRoom(prepared, flags.refit || task === 'nothing' ? factor : factor * (1 - flags.test), spread)
+  })
+  const { estimator, task } = chooseEstimator(id, data, flags.set, settings.seed)
+  const pipeline = new Pipeline<AnyEstimator>(isTable(data) ? ['auto', estimator] : [estimator])
+  // Large data takes long enough to say what happens, and to wait for a checkpoint after Ctrl-C.
+  const isLarge = lazyOf(data.features) !== undefined
+  if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
+  const [rows, test] = await heldOut(data, task, flags.test, settings.seed ?? 1)
+  if (fitted && fitted.rows !== fingerprintOf(rows))
+    throw new CheckpointError(
+      `resume: the data has changed since ${dir} was written — expected the same rows, got others (start a new fit)`,
+    )
+  // The test rows that come with a data set stay unseen, so that they can judge the saved model, too.
+  const isSplit = test !== undefined && data.test === undefined
   const title = `${id} ×${workers}`
   using display = new RunDisplay(output, {
     title,
     metricName: 'score',
     simulated: fabric === 'virtual',
     cores: sharedCores(howToRun),
+    ...(isSplit && flags.refit && { growth: data.rows / rows.rows }),
   })
+  // Ctrl-C must leave no processes behind.
+  const listen = ({ type }: RunEvent) => stop.listen(isLarge && type !== 'preflight' ? 'a checkpoint after this step' : undefined)
   const how = {
     ...spread,
-    ...(fault && { faults: fault }),
-    ...(mpirunArg && { mpirunArgs: mpirunArg }),
-    workers,
-    ...(fabric && { fabric }),
     signal: stop.signal,
     onEvent(event: RunEvent): void {
-      // Ctrl-C must leave no processes behind.
-      stop.listen()
+      listen(event)
+      if (event.type === 'preflight') writeFitState(dir, { flags: portable(flags) })
       if (event.type === 'unsaved' && event.what === 'record') endWith(exitCodes.failed)
       display.onEvent(event)
     },
   }
   // Some estimators write no record, so that the folder may be used for the first time when they have learned.
   new RunFolder(dir)
-  const started = performance.now()
-  const model = await pipeline.fit(rows, { ...how, out: dir, overwrite: flags.force === true })
-  const seconds = (performance.now() - started) / 1000
-  display.close()
+  const refitDir = join(dir, 'refit-checkpoint')
+  if (!fitted) rmSync(refitDir, { recursive: true, force: true })
   const file = new FittedFile(join(dir, 'model.safetensors'))
+  const started = performance.now()
+  const record = flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : continueIn(dir)
+  const model = fitted
+    ? pipeline.load(file.path)
+    : await pipeline.fit(rows, { ...how, ...record }).catch((error: unknown) => {
+        throw withResumeHint(error, dir)
+      })
+  const seconds = fitted?.seconds ?? (performance.now() - started) / 1000
+  display.close()
   file.save(model)
+  writeFitState(dir, { flags: portable(flags), fitted: { seconds, rows: fingerprintOf(rows) } })
   // The scores can be computed again from the saved model, so an interrupt may now end the command at once, without another word.
   if (!output.json) output.note(`saved ${file.path}, fitted on ${formatCount(rows.rows)} rows; scoring it`)
   await stop.close()
   if (stop.signal.aborted)
     throw new AbortError(`interrupted before the model was scored; ${file.path} is the model, fitted on ${formatCount(rows.rows)} rows`)
   const head = `${estimator.constructor.name} learned ${formatCount(rows.rows)} rows of ${data.name} in ${formatSeconds(seconds)}`
+  const { draw, importanceText, judge } = await import('../judge-fit.ts')
   const found = await judge(model, test ?? rows, task)
   const importances =
-    task === 'nothing' || !isTable
+    task === 'nothing' || !isTable(data)
       ? []
       : await showLongWork(output, { title: 'what matters', unit: 'columns' }, (onProgress) =>
           permutationImportance(model, test ?? rows, { onProgress }),
         )
   const nameOf = namesInFile(data)
   const shown = importances.map(({ column, importance }) => ({ column: nameOf(column), importance }))
-  const pictures = await draw(dir, found.confusion, shown, output)
-  // The test rows that come with a data set stay unseen, so that they can judge the saved model, too.
-  const isSplit = test !== undefined && data.test === undefined
+  const pictures = draw(dir, found.confusion, shown, output)
   let final = model
   let failure: unknown
   if (isSplit && flags.refit) {
@@ -188,8 +214,9 @@ async function run(flags: FitFlags, { output, interrupts, endWith }: CommandCont
     try {
       final = await pipeline.clone().fit(data, {
         ...how,
+        ...(isLarge && continueIn(refitDir)),
         onEvent(event) {
-          stop.listen()
+          listen(event)
           again.onEvent(event)
         },
       })
@@ -197,8 +224,10 @@ async function run(flags: FitFlags, { output, interrupts, endWith }: CommandCont
     } catch (error) {
       // The model that was scored is saved: it is what the command has to show.
       failure = afterScoring(error, file.path, rows.rows)
+      if (isLarge) output.note(`continue with: tutti fit --resume ${dir}`)
     }
   }
+  if (failure === undefined) for (const path of [join(dir, fitStateFile), refitDir]) rmSync(path, { recursive: true, force: true })
   const modelRows = final === model ? rows.rows : data.rows
   noteModelRows(dir, modelRows, output)
   const result = {
@@ -244,6 +273,15 @@ async function run(flags: FitFlags, { output, interrupts, endWith }: CommandCont
   if (failure !== undefined) throw failure
 }
 
+/** Adds to the error of an interrupt or of a lost worker how to continue, if there is a checkpoint. */
+function withResumeHint(error: unknown, dir: string): unknown {
+  const hint = `continue with: tutti fit --resume ${dir}`
+  const { code, message, details } = errorToJSON(error)
+  if (continueIn(dir).resume === undefined) return error
+  if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted; ${hint}`)
+  return code === 'PEER_LOST' ? errorFromJSON({ code, message: `${message}; ${hint}`, details }) : error
+}
+
 /** What the error of the second fit says: the model of the first one is there. */
 function afterScoring(error: unknown, path: string, rows: number): TuttiError {
   const kept = `${path} is the model that was scored, fitted on ${formatCount(rows)} rows`
@@ -256,44 +294,4 @@ function afterScoring(error: unknown, path: string, rows: number): TuttiError {
 function noteModelRows(dir: string, modelRows: number, output: Output): void {
   const unwritten = writeFailure(() => new RunFolder(dir).addOptions({ modelRows }))
   if (unwritten) output.note(unwritten.message)
-}
-
-/** @param needsNoTarget - Without `--target`, all columns of a file are learned. */
-async function load(from: string, settings: RunSettings, needsNoTarget: boolean, output: Output): Promise<Dataset> {
-  const { datasetIds, load: loadListed } = await import('../../data/index.ts')
-  const id = existsSync(from) ? undefined : datasetIds.find((known) => known === from)
-  if (id) {
-    refuseForListed('fit', settings)
-    const limit = settings.rows === undefined ? {} : { rows: settings.rows }
-    const listed = await showLoading(output, id, (onProgress) => loadListed(id, { ...limit, onProgress }))
-    requireSettled(listed, settings)
-    return listed
-  }
-  const { assumptions, leftOut, numbersAsClasses } = await import('../column-facts.ts')
-  const { idColumns } = await import('../../preparation/automatic.ts')
-  const { tableOf } = await import('../../preparation/table.ts')
-  const data = await readOwn(from, needsNoTarget ? { target: 'none', ...settings } : settings, output)
-  for (const text of [...assumptions(data), ...numbersAsClasses(data, settings.task)]) output.note(text)
-  const omitted = data.features.shape.length === 2 ? leftOut(idColumns(tableOf(data)), data) : undefined
-  if (omitted !== undefined) output.note(omitted)
-  return data
-}
-
-/** Of a listed data set `--target` and `--task` may say what is so. @throws {ConfigError} for anything else */
-function requireSettled({ name, targetName = 'settled', classes }: Dataset, settings: RunSettings): void {
-  const settled = { target: targetName, task: classes ? 'classes' : 'values' }
-  for (const option of ['target', 'task'] as const) {
-    const [given, is] = [settings[option], settled[option]]
-    if (given === undefined || given === is) continue
-    const why = `the ${option} of ${name} is ${is}`
-    throw new ConfigError(`fit: --${option} ${given} is for files of yours: ${why} — expected one, such as my.csv`)
-  }
-}
-
-async function heldOut(data: Dataset, task: string, share: number, seed: number): Promise<readonly [Dataset, Dataset?]> {
-  if (task === 'nothing' || share === 0 || data.rows < 5) return [data]
-  if (data.test) return [data, data.test]
-  const { split } = await import('../../data/split.ts')
-  const [rows, test] = split(data, { test: share, stratify: task === 'classes', seed })
-  return [rows, test]
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import type { RunEvent } from '../../api/events.ts'
 import { automatic } from '../../api/plan/automatic.ts'
 import { ownDefaults } from '../../api/workloads/own-defaults.ts'
-import type { Workload } from '../../api/workloads/workload.ts'
+import type { AnyWorkload, Workload } from '../../api/workloads/workload.ts'
 import { summarizeRun } from '../../compare/summary.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { CheckpointError, ConfigError } from '../../errors.ts'
@@ -16,6 +16,7 @@ import { chosenSystem, requirePlannable } from '../chosen-system.ts'
 import { loadConfigFile } from '../config-file.ts'
 import type { AddCommand, CommandContext } from '../context.ts'
 import { showLoading } from '../data-progress.ts'
+import { checkEarly, type RoomCheck } from '../early-check.ts'
 import { exitCodes } from '../failure.ts'
 import type { Output } from '../output.ts'
 import { loadOwn, nameOfOwn } from '../own-table.ts'
@@ -99,9 +100,25 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
   if (flags.force !== true && !goesOn) requireFreeRunFolder(dir)
+  const checkOf =
+    (planned: AnyWorkload): RoomCheck =>
+    async (sample, factor) => {
+      const { described } = await api.describeWorkload(
+        planned,
+        { ...workloadOptions(settings, planned), system: system ?? systemId },
+        sample,
+      )
+      described.requireRoom?.(factor)
+    }
+  if (listed)
+    await checkEarly(
+      () => settings.rows,
+      (rows) => api.workloadData(listed, rows, { offline: true }),
+      checkOf(listed),
+    )
   const { workload, data } = listed
     ? { workload: listed, data: await loadListed(api, listed, settings, output) }
-    : await loadOwn(settings, output)
+    : await loadOwn(settings, output, checkOf)
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(join(flags.resume, 'checkpoint'))
@@ -233,11 +250,11 @@ function homeOf(system: AnySystem | undefined): string {
 
 /** Imported when it is needed. */
 async function apiLayer() {
-  const { runWorkload, workloadData } = await import('../../api/workloads/run.ts')
+  const { describeWorkload, runWorkload, workloadData } = await import('../../api/workloads/run.ts')
   const { findWorkload } = await import('../../api/workloads/index.ts')
   const { defaultSystems } = await import('../../api/workloads/workload.ts')
   const { defaultRunFolder } = await import('../../api/run-job.ts')
   const { findSystem } = await import('../../systems/index.ts')
   const { metricOf, scoreOfStep } = await import('../metric-of.ts')
-  return { defaultSystems, findWorkload, runWorkload, workloadData, defaultRunFolder, findSystem, metricOf, scoreOfStep }
+  return { defaultSystems, describeWorkload, findWorkload, runWorkload, workloadData, defaultRunFolder, findSystem, metricOf, scoreOfStep }
 }

@@ -1,0 +1,87 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import type { Dataset } from '../dataset.ts'
+import { drawRows } from '../draw-rows.ts'
+import { fingerprintOf } from '../fingerprint.ts'
+import { load } from '../load.ts'
+import { readCsv } from '../readers/read-file.ts'
+import { requireFinite } from '../require-finite.ts'
+import { split } from '../split.ts'
+import { take } from '../take.ts'
+import { lazyOf } from './lazy-tensor.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+afterEach(() => vi.unstubAllEnvs())
+
+const path = join(folder, 'table.csv')
+const line = (row: number): string =>
+  `${row === 40_000 ? '' : Math.sin(row)},${'zyx'[row % 3]},${row % 17},${'ba'[row % 5 === 0 ? 0 : 1]}\n`
+writeFileSync(path, `x,word,n,y\n${Array.from({ length: 50_000 }, (_, row) => line(row)).join('')}`)
+const inMemory = await readCsv(path)
+
+function onDisk(above = '1000'): Promise<Dataset> {
+  vi.stubEnv('TUTTI_SCRATCH_ABOVE', above)
+  return readCsv(path)
+}
+
+it.each(['0', '400000'])('a table on the disk equals the table in memory, with a limit of %s bytes', async (above) => {
+  const table = await onDisk(above)
+  expect([table.hash, table.categories, table.classes]).toEqual([inMemory.hash, inMemory.categories, ['a', 'b']])
+  const picked = [49_999, 3, 3, 21_845, 21_844, 0]
+  const views = (rows: Dataset) => [...split(rows, { stratify: true }), ...split(split(rows)[0]), take(rows, 30_000), take(rows, picked)]
+  const facts = ({ hash, missingValues }: Dataset) => [hash, missingValues]
+  expect(views(table).map(facts)).toEqual(views(inMemory).map(facts))
+  expect(() => requireFinite(table)).toThrow('NaN in row 40000, column 0 (x)')
+  expect([lazyOf(table.features), lazyOf(table.target)]).not.toContain(undefined)
+})
+
+it('values loads the rows, and changes to them count from then on', async () => {
+  const table = await onDisk()
+  const before = take(table, 5)
+  const { values } = { ...table.features }
+  values[0] = 42
+  expect([take(table, 5).features.values[0], before.features.values[0]]).toEqual([42, 0])
+})
+
+it('fingerprints depend on the rows, not on their scratch file', async () => {
+  const ofSplit = async (seed: number) => fingerprintOf(split(await onDisk(), { seed })[0])
+  expect(await ofSplit(1)).toBe(await ofSplit(1))
+  expect(await ofSplit(2)).not.toBe(await ofSplit(1))
+})
+
+it('scratch files have no name that could be left behind', async () => {
+  vi.stubEnv('TUTTI_SCRATCH', folder)
+  expect(lazyOf((await onDisk()).features)).toBeDefined()
+  expect(readdirSync(folder)).toEqual(['table.csv'])
+})
+
+it('without a scratch folder, rows stay in memory if they fit', async () => {
+  vi.stubEnv('TUTTI_SCRATCH', join(folder, 'missing'))
+  const table = await onDisk()
+  expect([table.hash, lazyOf(table.features)]).toEqual([inMemory.hash, undefined])
+  await expect(load('linear', { rows: 1e9 })).rejects.toThrow(/does not fit on the disk .* \(set TUTTI_SCRATCH/)
+})
+
+it('drawRows takes the smallest keys of each group', () => {
+  const key = fc.oneof(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.constant(7))
+  const property = fc.property(
+    fc.array(fc.tuple(key, fc.nat(2)), { minLength: 1, maxLength: 3000, size: 'max' }),
+    fc.nat(10),
+    (rows, tenths) => {
+      const sorted = [...rows.keys()].sort((a, b) => rows[a]![0] - rows[b]![0])
+      const groups = [0, 1, 2].map((group) => sorted.filter((row) => rows[row]![1] === group))
+      const counts = groups.map(({ length }) => Math.floor((length * tenths) / 10))
+      const labels = { dtype: 'int32', shape: [rows.length], values: Int32Array.from(rows, ([, group]) => group) } as const
+      const drawn = drawRows(rows.length, { labels, counts }, (row) => rows[row]![0])
+      const expected = groups.flatMap((own, group) => own.slice(0, counts[group])).sort((a, b) => a - b)
+      expect([...drawn.numbers()]).toEqual(expected)
+      expect([...drawn.numbers(drawn.size >> 1)]).toEqual(expected.slice(drawn.size >> 1))
+      expect(drawn.complement(rows.length).size).toBe(rows.length - expected.length)
+    },
+  )
+  fc.assert(property, { seed: 1, numRuns: 25 })
+})
