@@ -6,7 +6,9 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleCommonJs } from './bundle-commonjs.mjs'
 import { bundle } from './bundle.mjs'
+import { installOnnxruntime } from './onnxruntime.mjs'
 import { at, commandOf, filesBelow, fingerprint, isFresh, root, runNode as runNodeAloud, writeStamp } from './project.mjs'
+import { buildVendor, vendorFolder } from './vendor.mjs'
 
 // Everything is said on standard error: `tutti … --json` may build first, and owns standard output.
 const runNode = (args) => runNodeAloud(args, { stdio: ['ignore', 2, 2] })
@@ -33,13 +35,14 @@ const scriptFiles = [
 /** Builds if a source changed since the last complete build. @returns whether dist/ is complete. */
 export async function buildIfNeeded() {
   const print = fingerprint(inputs())
-  if (isFresh('dist', print) && existsSync(at('dist/cli/main.js')) && existsSync(at('dist/kernels/kernels.wasm'))) return true
+  if (isFresh('dist', print) && existsSync(at('dist/cli/main.js')) && existsSync(at('dist/kernels/kernels.wasm'))) return buildPackages()
   process.stderr.write('building dist …\n')
   return build(print)
 }
 
 /** Builds, reusing what is up to date. Type errors are printed and make the result false, but do not stop the rest. */
 export async function build(print = fingerprint(inputs())) {
+  if (!buildPackages()) return false
   const steps = [buildKernels, buildTypes, buildReport]
   const built = steps.map((step) => step()).every(Boolean)
   copyAssets()
@@ -48,6 +51,11 @@ export async function build(print = fingerprint(inputs())) {
   removeStale([...bundled, ...(await bundleCommonJs(at('dist'))), ...declarations(), ...assets().map(inDist), reportClient])
   if (built) writeStamp('dist', print)
   return built
+}
+
+/** Runs even if no source changed, because `npm install` removes onnxruntime-node, and TUTTI_PLATFORMS may differ. */
+function buildPackages() {
+  return installOnnxruntime() && buildVendor()
 }
 
 function buildKernels() {
@@ -115,7 +123,7 @@ function declarations() {
 
 /** Removes what earlier builds left in dist/. */
 function removeStale(files) {
-  const wanted = new Set(files)
+  const wanted = new Set([...files, ...filesBelow(vendorFolder)])
   for (const file of filesBelow(at('dist'))) if (!wanted.has(file)) rmSync(file)
   removeEmptyFolders(at('dist'))
 }

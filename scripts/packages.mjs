@@ -1,7 +1,7 @@
 // npm's packages and the system's: what is missing, and how it gets there.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { at, isFresh, run, writeStamp } from './project.mjs'
+import { at, isFresh, runNpm, writeStamp } from './project.mjs'
 
 /** Every package of the lock file that this platform needs is installed in its locked version. */
 export function nodeModulesAreComplete() {
@@ -10,7 +10,8 @@ export function nodeModulesAreComplete() {
   const locked = JSON.parse(readFileSync(at('package-lock.json'), 'utf8')).packages
   const installed = JSON.parse(readFileSync(installedFile, 'utf8')).packages
   return Object.entries(locked).every(([path, { version, optional, peer }]) => {
-    if (path === '') return true
+    // Packages that are optional for users are needed in a clone.
+    if (path === '') return Object.keys(locked[path].optionalDependencies).every((name) => `node_modules/${name}` in installed)
     // Binaries for other platforms are optional and rightly absent.
     return installed[path] === undefined ? optional === true || peer === true : installed[path].version === version
   })
@@ -20,10 +21,7 @@ export function nodeModulesAreComplete() {
 export function installNodeModules() {
   if (nodeModulesAreComplete()) return true
   process.stderr.write('installing packages with npm ci …\n')
-  const status = run(process.platform === 'win32' ? 'npm.cmd' : 'npm', ['ci', '--no-fund', '--no-audit', '--loglevel=error'], {
-    shell: process.platform === 'win32',
-    stdio: ['ignore', 2, 2],
-  })
+  const status = runNpm(['ci', '--include=dev', '--include=optional', '--no-fund', '--no-audit'])
   if (status !== 0) process.stderr.write('set-up: npm ci failed — the npm registry must be reachable (see the lines above)\n')
   return status === 0
 }

@@ -28,6 +28,16 @@ export function run(command, args, options = {}) {
 /** Runs `node` with these arguments. */
 export const runNode = (args, options) => run(process.execPath, args, options)
 
+/** Runs npm without install scripts. The flags undo those that a calling npm passes on, as in `npm pack --dry-run`. */
+export function runNpm(args, options) {
+  const shell = process.platform === 'win32'
+  const flags = ['--ignore-scripts', '--dry-run=false', '--global=false', '--json=false', '--loglevel=error']
+  return run(shell ? 'npm.cmd' : 'npm', [...args, ...flags], { shell, stdio: ['ignore', 2, 2], ...options })
+}
+
+/** The content of a JSON file. */
+export const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
+
 /** All files below a folder, sorted, without node_modules. */
 export function filesBelow(folder) {
   if (!existsSync(folder)) return []

@@ -14,6 +14,7 @@ import { pathToFileURL } from 'node:url'
 import type { BuildFailure, Loader, Plugin } from 'esbuild'
 import { cacheFolder } from '../data/files/search-path.ts'
 import { ConfigError } from '../errors.ts'
+import { loadEsbuild } from '../memory/optional-packages.ts'
 
 /** A user's file, ready to be imported by this process or, by path and hash, by workers. */
 export interface UserModule {
@@ -56,7 +57,7 @@ export async function importUserModule(file: string): Promise<Readonly<Record<st
 }
 
 async function bundle(source: string): Promise<Uint8Array> {
-  const esbuild = await import('esbuild')
+  const esbuild = await loadEsbuild()
   try {
     const result = await esbuild.build({
       entryPoints: [source],

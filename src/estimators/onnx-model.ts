@@ -10,9 +10,7 @@ import { blocksOf, type Rows, rowsAsDataset } from './matrix.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
 import { classesOf, givesPositions } from './onnx-classes.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
-
-/** Loaded when a model answers. By a name that bundlers leave alone, for it brings native files for one platform. */
-const library: string = 'onnxruntime-node'
+import { loadOnnxruntime } from '../runtime/ort-package.ts'
 
 type Values = Float32Array | Float64Array | Int32Array | BigInt64Array | readonly string[]
 type Feeds = Record<string, { type: Tensor.Type; values: Values; shape: readonly number[] }>
@@ -153,7 +151,7 @@ export class OnnxModel {
   }
 
   async #run(rows: Rows | TableRows): Promise<readonly Tensor[]> {
-    const { InferenceSession, Tensor } = (await import(library)) as typeof import('onnxruntime-node')
+    const { InferenceSession, Tensor } = loadOnnxruntime()
     this.#session ??= InferenceSession.create(this.#bytes, { logSeverityLevel: 4 })
     const session = await this.#session.catch((cause: Error) => {
       throw new DataError(`onnx: ${this.name} cannot be run — expected operators of ONNX, got ${cause.message.split('\n')[0]}`, {}, cause)

@@ -3,7 +3,7 @@
  * ONNX Runtime and other native callers refuse a SharedArrayBuffer; this buffer aliases the same pages, so that they work in place.
  * @packageDocumentation
  */
-import koffi from 'koffi'
+import { koffi } from './koffi.ts'
 
 /** The buffers of this thread by address. As long as one is there, so is its memory, and no other has its address. */
 const aliases = new Map<bigint, WeakRef<ArrayBuffer>>()

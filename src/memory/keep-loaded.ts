@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from './koffi.ts'
 
 /** Keeps a native library that has been loaded until the process ends: threads that outlive it would still call it, at the latest when they end. */
 export function keepLoaded(file: string): void {

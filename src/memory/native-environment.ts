@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from './koffi.ts'
 
 /** What tutti sets where the environment says nothing. Libraries read it once, when they are loaded. */
 const ownVariables = [

@@ -3,7 +3,7 @@
  * the system at once: the garbage collector does not see how much hangs on it, and may leave it there for minutes.
  * @packageDocumentation
  */
-import koffi from 'koffi'
+import { koffi } from './koffi.ts'
 import { giveBackOnDemand } from './machine.ts'
 
 /** How long it is kept, in ms. */

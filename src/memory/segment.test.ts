@@ -119,7 +119,8 @@ test('worker threads see the same bytes through their own alias, and may not all
     write: false,
     platform: 'node',
     format: 'cjs',
-    external: ['koffi'],
+    packages: 'external',
+    define: { 'import.meta.url': JSON.stringify(import.meta.url) },
   }).outputFiles[0]?.text
   const worker = new Worker(
     `${library}

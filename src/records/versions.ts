@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { bundledFault } from '../bundled.ts'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { onnxruntimePackage } from '../memory/vendored-packages.ts'
 
 /** The version of this package. */
 export function packageVersion(): string {
@@ -20,7 +21,7 @@ export function installedVersions(): Readonly<Record<string, string>> {
   installed ??= {
     tutti: packageVersion(),
     node: process.versions.node,
-    onnxruntime: versionOf('onnxruntime-node'),
+    onnxruntime: onnxruntimePackage().version,
     koffi: versionOf('koffi'),
   }
   return installed

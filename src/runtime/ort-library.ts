@@ -8,12 +8,12 @@
  * @packageDocumentation
  * @see ONNX Runtime C API, onnxruntime_c_api.h, struct OrtApi
  */
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
-import koffi from 'koffi'
+import { join } from 'node:path'
+import { koffi, requireKoffi } from '../memory/koffi.ts'
 import { BackendError } from '../errors.ts'
 import { tellNativeCode } from '../memory/native-environment.ts'
 import { created } from './created.ts'
+import { nativeFolder } from './ort-package.ts'
 
 /** Version of the interface that we ask for: that of ONNX Runtime 1.16. */
 const apiVersion = 16
@@ -114,6 +114,7 @@ function load(): OrtLibrary {
 }
 
 function openLibrary(): { library: object; functions: Functions } {
+  requireKoffi()
   const file = libraryFile()
   try {
     const library = koffi.load(file)
@@ -127,15 +128,18 @@ function openLibrary(): { library: object; functions: Functions } {
     ) as unknown as Functions
     return { library, functions }
   } catch (cause) {
-    throw new BackendError(`onnxruntime: ${file} could not be loaded — expected the library of onnxruntime-node (npm ci)`, {}, cause)
+    throw new BackendError(
+      `onnxruntime: ${file} could not be loaded — expected the library of onnxruntime-node (install tutti again)`,
+      {},
+      cause,
+    )
   }
 }
 
 /** Where it is installed. */
 export function libraryFile(): string {
   const names: Partial<Record<NodeJS.Platform, string>> = { darwin: 'libonnxruntime.1.dylib', win32: 'onnxruntime.dll' }
-  const entry = createRequire(import.meta.url).resolve('onnxruntime-node')
-  return join(dirname(entry), '..', 'bin', 'napi-v6', process.platform, process.arch, names[process.platform] ?? 'libonnxruntime.so.1')
+  return join(nativeFolder(), names[process.platform] ?? 'libonnxruntime.so.1')
 }
 
 /** @throws {BackendError} BACKEND with ONNX Runtime's own words */

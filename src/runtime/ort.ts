@@ -2,7 +2,7 @@
  * Sessions of ONNX Runtime over memory of the caller's; see `ort-library.ts`.
  * @packageDocumentation
  */
-import koffi from 'koffi'
+import { koffi } from '../memory/koffi.ts'
 import { BackendError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'
 import { onceAProcess } from '../memory/once-a-process.ts'

@@ -1,21 +1,22 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
 import { sendNoTelemetry } from '../../runtime/ort-library.ts'
 import { type Check, installHint } from './check.ts'
+import { installOnnxruntime, loadOnnxruntime, nativeFolder } from '../../runtime/ort-package.ts'
+import { koffiCheck } from './package-checks.ts'
 
-/** The native parts: ONNX Runtime and our kernels, without which nothing runs; oneDNN and Open MPI, which are optional. */
+/** The native parts: koffi, ONNX Runtime and our kernels, without which nothing runs; oneDNN and Open MPI, which are optional. */
 export async function nativeChecks(): Promise<Check[]> {
-  return [await onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck()]
+  const koffi = await koffiCheck()
+  if (koffi.status === 'ok') return [onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck(), koffi]
+  const unchecked = (name: string): Check => ({ name, status: 'missing', detail: 'cannot be checked without koffi', mend: 'install koffi' })
+  return [unchecked('ONNX Runtime'), kernelsCheck(), unchecked('oneDNN'), unchecked('MPI'), koffi]
 }
 
-async function onnxruntimeCheck(): Promise<Check> {
+function onnxruntimeCheck(): Check {
   const name = 'ONNX Runtime'
-  const mend =
-    'npm install --ignore-scripts onnxruntime-node (its install script downloads CUDA files; ONNXRUNTIME_NODE_INSTALL=skip prevents that)'
   try {
     sendNoTelemetry()
-    const { env, listSupportedBackends } = await import('onnxruntime-node')
+    const { env, listSupportedBackends } = loadOnnxruntime()
     const providers = listSupportedBackends().filter((backend) => backend.bundled || hasProvider(backend.name))
     return {
       name,
@@ -23,15 +24,13 @@ async function onnxruntimeCheck(): Promise<Check> {
       detail: `${env.versions.node}, execution providers: ${providers.map((backend) => backend.name).join(', ')}`,
     }
   } catch (error) {
-    return { name, status: 'problem', detail: (error as Error).message.split('\n')[0]!, mend }
+    return { name, status: 'problem', detail: (error as Error).message.split('\n')[0]!, mend: installOnnxruntime }
   }
 }
 
 /** CUDA and TensorRT lie beside the library as files of their own once they are installed. */
 function hasProvider(name: string): boolean {
-  const home = dirname(createRequire(import.meta.url).resolve('onnxruntime-node/package.json'))
-  const folder = join(home, 'bin', 'napi-v6', process.platform, process.arch)
-  return existsSync(folder) && readdirSync(folder).some((file) => file.includes(`providers_${name}`))
+  return readdirSync(nativeFolder()).some((file) => file.includes(`providers_${name}`))
 }
 
 function kernelsCheck(): Check {

@@ -8,6 +8,7 @@ import { fileFault } from '../files/file-fault.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
+import { loadSharp } from '../../memory/optional-packages.ts'
 
 /** How a folder of images is read. */
 export interface ImagesOptions extends ReadOptions {
@@ -106,7 +107,7 @@ async function decodeAll(
   { signal, onProgress }: ReadContext,
 ): Promise<{ shape: readonly [number, number, number]; values: Uint8Array<ArrayBuffer> }> {
   // Loaded where it is needed: other formats do without.
-  const { default: sharp } = await import('sharp')
+  const sharp = await loadSharp()
   const fault = (path: string, what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
     fileFault({ area: 'images', path, what, expected, got, mend }, cause)
   const decode = async (file: string): Promise<{ data: Uint8Array; height: number; width: number }> => {

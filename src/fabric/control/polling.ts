@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 import { raisePriority } from './priority.ts'
 
 /** Polls between two offers of the core to other programs. */

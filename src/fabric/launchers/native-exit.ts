@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 
 const cleanups = new Set<() => void>()
 

@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 import { tellNativeCode } from '../../memory/native-environment.ts'
 import { ownNetworks } from './interfaces.ts'
 

@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 import { elementCount } from '../../graph/graph.ts'
 import type { TensorType } from '../../graph/graph.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'

@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 import { arrayConstructor } from '../../memory/dtype.ts'
 import type { DType, NumericArray } from '../../memory/dtype.ts'
 import { planMemory } from './memory-plan.ts'

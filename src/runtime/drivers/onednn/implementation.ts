@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../../memory/koffi.ts'
 import type { Declare } from './library.ts'
 import type { Pointer } from './operations.ts'
 

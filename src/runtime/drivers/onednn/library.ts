@@ -6,7 +6,7 @@
  * @packageDocumentation
  * @see oneAPI Deep Neural Network Library, C API, dnnl.h
  */
-import koffi from 'koffi'
+import { koffi } from '../../../memory/koffi.ts'
 import { BackendError } from '../../../errors.ts'
 import { keepLoaded } from '../../../memory/keep-loaded.ts'
 import { created } from '../../created.ts'

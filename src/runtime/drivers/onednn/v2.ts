@@ -1,5 +1,5 @@
 /** Version 2 of oneDNN: descriptors of memory and of operations are structures of the caller's, filled in by `…_init` functions. */
-import koffi from 'koffi'
+import { koffi } from '../../../memory/koffi.ts'
 import type { Binding, Declare, NativeFunction } from './library.ts'
 import { created } from '../../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'

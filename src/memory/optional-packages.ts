@@ -1,0 +1,43 @@
+import { BackendError } from '../errors.ts'
+
+/** The packages that `npm install --omit=optional` leaves out, and what needs them. Each has its native code in a second package. */
+export const optionalPackages = {
+  koffi: 'training and prediction',
+  esbuild: 'TypeScript scripts and modules',
+  sharp: 'image files',
+} as const
+
+/** The name of an optional package. */
+export type OptionalPackage = keyof typeof optionalPackages
+
+/** The command that installs a package together with its native code. */
+export function installCommand(name: OptionalPackage): string {
+  return `npm install --include=optional ${name}`
+}
+
+/** The error for a package that is missing, or whose native code is missing. */
+export function missingPackage(name: OptionalPackage, cause: unknown): BackendError {
+  const problem = `the package or its ${process.platform}-${process.arch} binary cannot be loaded`
+  return new BackendError(`${name}: ${problem} — ${optionalPackages[name]} need it (run ${installCommand(name)})`, { package: name }, cause)
+}
+
+/** @throws {BackendError} BACKEND with the command that installs sharp */
+export async function loadSharp(): Promise<typeof import('sharp').default> {
+  try {
+    return (await import('sharp')).default
+  } catch (cause) {
+    throw missingPackage('sharp', cause)
+  }
+}
+
+/** @throws {BackendError} BACKEND with the command that installs esbuild */
+export async function loadEsbuild(): Promise<typeof import('esbuild')> {
+  try {
+    const esbuild = await import('esbuild')
+    // esbuild looks for its binary only at the first call.
+    await esbuild.transform('')
+    return esbuild
+  } catch (cause) {
+    throw missingPackage('esbuild', cause)
+  }
+}
