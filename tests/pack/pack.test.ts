@@ -1,16 +1,14 @@
-/** The packed tarball, as a user gets it: installed into an empty project, without install scripts. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
-import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+/** The tarball of a clone that was never built, installed into an empty project, without install scripts. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { copyFile, cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { build, type BuildOptions } from 'esbuild'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { type Ended, run } from './run.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -22,26 +20,16 @@ let home: string
 let project: string
 let packed: readonly string[]
 
-interface Ended {
-  readonly status: number | null
-  readonly stdout: string
-  readonly stderr: string
-}
-
-/** Several go on at once: compilers and installers leave a core idle. */
-async function run(command: string, args: readonly string[], folder: string, more: Readonly<Record<string, string>> = {}): Promise<Ended> {
-  // npm's own settings of the run that started the tests must not leak into the new project.
-  const own = Object.entries(process.env).filter(([name]) => !/^npm_(config|lifecycle|package)/i.test(name))
-  const child = spawn(command, args, { cwd: folder, env: { ...Object.fromEntries(own), ...more }, stdio: ['ignore', 'pipe', 'pipe'] })
-  const [stdout, stderr, [status]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
-  return { status: status as number | null, stdout, stderr }
-}
-
 const node = (...args: string[]): Promise<Ended> => run(process.execPath, args, project)
 
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tutti-pack-'))
-  const pack = await run('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', home], root)
+  const clone = join(home, 'clone')
+  const files = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isFile() && entry.name !== '.git')
+  for (const name of ['src', 'scripts', ...files.map((file) => file.name)])
+    await cp(join(root, name), join(clone, name), { recursive: true })
+  await symlink(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
+  const pack = await run('npm', ['pack', '--json', '--pack-destination', home], clone, { TUTTI_PLATFORMS: '' })
   expect(pack.status, pack.stderr).toBe(0)
   const [tarball] = JSON.parse(pack.stdout) as [{ filename: string; files: { path: string }[] }]
   packed = tarball.files.map((file) => file.path)
@@ -71,6 +59,26 @@ describe('the tarball', () => {
     )
     expect(stray).toEqual([])
     expect(packed.filter((file) => /\.test\.|tsbuildinfo|\/client\//.test(file))).toEqual([])
+  })
+
+  it('holds ONNX Runtime for this platform only, with its licences', () => {
+    const platforms = packed.flatMap((file) => /napi-v6\/(\w+\/\w+)/.exec(file)?.[1] ?? [])
+    expect([...new Set(platforms)]).toEqual([`${process.platform}/${process.arch}`])
+    for (const file of ['onnxruntime-node/LICENSE', 'onnxruntime-node/ThirdPartyNotices.txt', 'onnx-proto/LICENSE'])
+      expect(packed).toContain(`dist/vendor/${file}`)
+  })
+
+  it('brings only install scripts that contact nothing but the registry, as does a clone', () => {
+    const withScripts = (folder: string): string[] => {
+      const lock = readFileSync(join(folder, 'package-lock.json'), 'utf8')
+      const { packages } = JSON.parse(lock) as { packages: Record<string, { hasInstallScript?: boolean }> }
+      const paths = Object.keys(packages).filter((path) => packages[path]!.hasInstallScript)
+      // Only test tools on macOS use fsevents.
+      return paths.map((path) => path.split('/').at(-1)!).filter((name) => name !== 'fsevents')
+    }
+    // Read the script of a new package before you add it here.
+    expect(withScripts(project)).toEqual(['esbuild', 'koffi'])
+    expect(withScripts(root)).toEqual(['esbuild', 'koffi', 'protobufjs'])
   })
 
   it('passes publint', async () => {
@@ -126,6 +134,18 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect([status, stdout.trim()]).toEqual([0, manifest.version])
     const doctor = await run(bin(), ['doctor', '--json'], project)
     expect(JSON.parse(doctor.stdout)).toMatchObject({ ok: true })
+  })
+
+  it('runs an ONNX file with its own copy of ONNX Runtime', async ({ expect }) => {
+    const program = `
+      import { LinearRegression, OnnxModel } from 'tutti/estimators'
+      const model = await new LinearRegression().fit([[1], [2], [3]], [2, 4, 6])
+      await model.save('line.onnx')
+      const loaded = OnnxModel.read('line.onnx')
+      console.log((await loaded.predict([[4]]))[0].toFixed(2))`
+    await writeFile(join(project, 'onnx.mjs'), program)
+    expect(existsSync(join(project, 'node_modules/onnxruntime-node'))).toBe(false)
+    expect(await node('onnx.mjs')).toEqual({ status: 0, stdout: '8.00\n', stderr: '' })
   })
 
   it('is loaded by require in Jest, and computes there', async ({ expect }) => {
