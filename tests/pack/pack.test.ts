@@ -42,7 +42,7 @@ beforeAll(async () => {
   const install = ['install', ...quietly, join(home, tarball.filename), 'jest@29']
   const result = await run('npm', install, project)
   expect(result.status, result.stderr).toBe(0)
-}, 300_000)
+}, 600_000)
 
 afterAll(async () => {
   await rm(home, { recursive: true, force: true })

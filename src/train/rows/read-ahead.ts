@@ -1,4 +1,4 @@
-import koffi from 'koffi'
+import { koffi } from '../../memory/koffi.ts'
 
 /** `POSIX_FADV_WILLNEED` */
 const willNeed = 3
