@@ -1,6 +1,7 @@
 import type { ArrayOf, DType } from '../memory/dtype.ts'
 import type { Assumption } from './assumption.ts'
 import type { DateOrder } from './date-text.ts'
+import type { PartIndex } from './readers/parts.ts'
 
 /** Values with a shape; `shape[0]` counts rows. Row-major. */
 export interface Tensor<D extends DType = DType> {
@@ -22,7 +23,14 @@ export type TargetDType = 'int32' | 'float32' | 'float64'
  */
 export type DatasetSource =
   | { readonly kind: 'registry'; readonly id: string; readonly options: Readonly<Record<string, unknown>> }
-  | { readonly kind: 'file'; readonly path: string; readonly reader: string; readonly options: Readonly<Record<string, unknown>> }
+  | {
+      readonly kind: 'file'
+      readonly path: string
+      readonly reader: string
+      readonly options: Readonly<Record<string, unknown>>
+      /** Present if `path` is a pattern or a folder of parts. */
+      readonly parts?: PartIndex
+    }
   | {
       readonly kind: 'derived'
       readonly of: DatasetSource

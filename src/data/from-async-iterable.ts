@@ -1,12 +1,15 @@
 import { DataError, ShapeError } from '../errors.ts'
 import { type DType, dtypeOf } from '../memory/dtype.ts'
 import { kinds, requireOptions } from '../option-checks.ts'
-import type { Dataset } from './dataset.ts'
+import type { Dataset, TargetDType, Tensor } from './dataset.ts'
+import { copiedRows, storedValues, tensorBlocks } from './disk/blocks.ts'
+import { RowWriter } from './disk/row-writer.ts'
 import { type ArraysOptions, arraysOptions, fromArrays } from './from-arrays.ts'
-import { GrowableArray } from './growable-array.ts'
+import { changeDataset } from './make-dataset.ts'
+import { hasBlurred, losesRange } from './needs-float64.ts'
 import { type ReadContext, throwIfAborted } from './read-context.ts'
-import { faultText } from './fault-text.ts'
-import { flatten, isListOfRows, isWhole, narrowed, type Numbers, storedNumbers } from './numbers.ts'
+import { faultText, listed } from './fault-text.ts'
+import { flatten, isListOfRows, isWhole, type Numbers, storedNumbers } from './numbers.ts'
 
 /** One row, or several rows one after the other, as a user's iterable yields them. */
 export interface RowBatch {
@@ -27,8 +30,8 @@ const { features: _, target: __, shape: ___, ...arrayOptions } = arraysOptions
 const iterableOptions = { ...arrayOptions, maxRows: kinds.count }
 
 /**
- * Collects the rows that an iterable yields into a data set: training visits rows many times and in other orders, so they have to be
- * in memory. Their element kind is that of the batches, float64 where these differ.
+ * Collects the rows that an iterable yields into a dataset. Many rows go to a scratch file, so memory does not grow with them.
+ * Their element kind is that of the batches, float64 where these differ.
  * @throws {DataError} when nothing was yielded; {@link ShapeError} when a batch does not fit the first.
  */
 export async function fromAsyncIterable(
@@ -40,9 +43,11 @@ export async function fromAsyncIterable(
   const { maxRows = Number.POSITIVE_INFINITY, targetWidth = 1 } = options
   const name = options.name ?? 'iterable'
   let rowSize = options.rowShape?.reduce((a, b) => a * b, 1)
-  let features: GrowableArray<DType> | undefined
-  const numbers = new GrowableArray('float64')
-  const texts: string[] = []
+  let features: RowWriter<DType> | undefined
+  // A text is stored as its place in `texts`.
+  const numbers = new RowWriter('float64', 1024, 'target')
+  const texts = new Map<string, number>()
+  let hasNumbers = false
   let integers = true
   let rows = 0
   for await (const batch of batches) {
@@ -63,7 +68,7 @@ export async function fromAsyncIterable(
         ),
       )
     }
-    if ((targets === undefined) !== (numbers.length + texts.length === 0) && rows > 0) {
+    if ((targets === undefined) !== (numbers.length === 0) && rows > 0) {
       throw new ShapeError(
         faultText(
           `fromAsyncIterable: batch after row ${rows} of ${name} does not fit`,
@@ -73,18 +78,16 @@ export async function fromAsyncIterable(
         ),
       )
     }
-    features ??= new GrowableArray(dtypeOf(values))
-    if (features.dtype !== dtypeOf(values) && features.dtype !== 'float64') {
-      const wider = new GrowableArray('float64')
-      wider.append(features.view())
-      features = wider
-    }
+    features ??= new RowWriter(dtypeOf(values))
+    if (features.dtype !== dtypeOf(values) && features.dtype !== 'float64')
+      features = copied(features.finish([rowSize]), 'float64', 'features')
     const kept = Math.min(count, maxRows - rows)
     features.append(values.subarray(0, kept * rowSize))
     for (let i = 0; targets && i < kept * targetWidth; i++) {
       const target = targets[i]!
-      if (typeof target === 'string') texts.push(target)
-      else numbers.push(target)
+      if (typeof target !== 'string') hasNumbers = true
+      else if (!texts.has(target)) texts.set(target, texts.size)
+      numbers.push(typeof target === 'string' ? texts.get(target)! : target)
     }
     integers &&= targets === undefined || isWhole(batch.target)
     rows += kept
@@ -92,21 +95,72 @@ export async function fromAsyncIterable(
     if (rows >= maxRows) break
   }
   if (!features) throw new DataError(faultText(`fromAsyncIterable: ${name} yielded no rows`, 'at least one', 'none', 'check the source'))
-  if (texts.length > 0 && numbers.length > 0) {
+  if (texts.size > 0 && hasNumbers) {
     throw new DataError(
       faultText(`fromAsyncIterable: the targets of ${name} are mixed`, 'all text or all numbers', 'both', 'yield them alike'),
     )
   }
-  const { maxRows: _, rowShape, ...rest } = options
-  const target =
-    texts.length > 0 ? texts : numbers.length === 0 ? undefined : integers ? Int32Array.from(numbers.view()) : narrowed(numbers.toArray())
-  return fromArrays({
-    ...rest,
-    name,
-    features: features.toArray() as Numbers,
-    shape: [rows, ...(rowShape ?? [rowSize!])],
-    ...(target !== undefined && { target }),
+  const { maxRows: _, rowShape = [rowSize!], ...rest } = options
+  const all = features.finish(rowShape) as Dataset['features']
+  // The first row is enough to check the options against the shape.
+  const { values, shape } = copiedRows(all, { start: 0, end: 1 })
+  const first = fromArrays({ ...rest, name, features: values, shape })
+  if (numbers.length === 0) return changeDataset(first, { features: all })
+  const target = numbers.finish(targetWidth === 1 ? [] : [targetWidth])
+  const { task, classes } = options
+  const areClasses = texts.size > 0 || (task !== 'regression' && (integers || classes !== undefined || task === 'classification'))
+  return changeDataset(first, {
+    features: all,
+    ...(areClasses ? asClasses(target, [...texts.keys()], classes, name) : asValues(target, name)),
   })
+}
+
+function copied<D extends DType>(tensor: Tensor, dtype: D, part: 'features' | 'target'): RowWriter<D> {
+  const writer = new RowWriter(dtype, 1024, part)
+  for (const values of storedValues(tensor)) writer.append(values)
+  return writer
+}
+
+function asValues(target: Tensor<'float64'>, name: string): { readonly target: Tensor<TargetDType> } {
+  let isBlurred = false
+  for (const { first, block } of tensorBlocks(target)) {
+    const at = block.values.findIndex(Number.isNaN)
+    const what = `fromAsyncIterable: target ${first * (target.shape[1] ?? 1) + at} of ${name} is NaN`
+    if (at >= 0) throw new DataError(faultText(what, 'a number', 'NaN', 'leave the row out'))
+    isBlurred ||= hasBlurred(block.values)
+  }
+  if (isBlurred || losesRange(storedValues(target))) return { target }
+  return { target: copied(target, 'float32', 'target').finish(target.shape.slice(1)) }
+}
+
+/** @param texts - What the numbers of `target` stand for; empty if they are class numbers */
+function asClasses(
+  target: Tensor,
+  texts: readonly string[],
+  given: readonly string[] | undefined,
+  name: string,
+): Pick<Dataset, 'target' | 'classes'> {
+  const areTexts = texts.length > 0
+  const classes = given ?? (areTexts ? texts.toSorted() : undefined)
+  const codes = new Map(classes?.map((text, code) => [text, code]))
+  const [least, most] = [target.shape.length > 1 ? -1 : 0, (classes?.length ?? 2 ** 31) - 1]
+  const writer = new RowWriter('int32', 1024, 'target')
+  let largest = -1
+  for (const values of storedValues(target))
+    for (const value of values) {
+      const code = areTexts ? (codes.get(texts[value]!) ?? Number.NaN) : value
+      if (!Number.isInteger(code) || code < least || code > most) {
+        const what = `fromAsyncIterable: label ${writer.length} of ${name} is no class`
+        const expected = areTexts ? `one of ${listed(classes!)}` : `a whole number from ${least} ${classes ? `to ${most}` : 'on'}`
+        throw new DataError(faultText(what, expected, areTexts ? `'${texts[value]}'` : value, 'correct it, or classes'))
+      }
+      largest = Math.max(largest, code)
+      writer.push(code)
+    }
+  return {
+    target: writer.finish(target.shape.slice(1)),
+    classes: classes ?? Array.from({ length: largest + 1 }, (_, code) => String(code)),
+  }
 }
 
 function listOf(target: RowBatch['target']): ArrayLike<number | string> | undefined {

@@ -1,6 +1,8 @@
 import type { Dataset } from './dataset.ts'
+import { denseValues, storedValues } from './disk/blocks.ts'
+import { rowLength } from './disk/lazy-tensor.ts'
+import { RowWriter } from './disk/row-writer.ts'
 import { changeDataset } from './make-dataset.ts'
-import { sparseOf } from './sparse.ts'
 
 /**
  * A copy in which every missing value (NaN) is replaced by its column's mean, or in a categorical column by the most frequent code
@@ -9,47 +11,37 @@ import { sparseOf } from './sparse.ts'
  */
 export function imputeMean(dataset: Dataset, fill?: ArrayLike<number>): Dataset {
   const { features } = dataset
-  if (!dataset.missingValues && !(sparseOf(features) ?? features).values.some(Number.isNaN)) return dataset
+  if (!dataset.missingValues && !hasMissing(features)) return dataset
   const values = fill ?? fillers(dataset)
-  const filled = features.values.slice()
-  const width = values.length
-  for (let i = 0; i < filled.length; i++) {
-    if (Number.isNaN(filled[i]!)) filled[i] = values[i % width]!
-  }
-  return changeDataset(dataset, {
-    features: { ...features, values: filled } as Dataset['features'],
-    missingValues: undefined,
-    source: undefined,
-  })
+  const writer = new RowWriter(features.dtype, dataset.rows * rowLength(features))
+  for (const block of denseValues(features))
+    for (let i = 0; i < block.length; i++) writer.push(Number.isNaN(block[i]) ? values[i % values.length]! : block[i]!)
+  return changeDataset(dataset, { features: writer.finish(features.shape.slice(1)), missingValues: undefined, source: undefined })
 }
 
 /** By column, what {@link imputeMean} puts in. */
-export function fillers(dataset: Dataset): Float64Array {
-  const { values, shape } = dataset.features
-  const width = shape.slice(1).reduce((a, b) => a * b, 1)
-  return Float64Array.from({ length: width }, (_, column) =>
-    dataset.categories?.[column] ? mostFrequent(values, column, width) : mean(values, column, width),
-  )
+export function fillers({ features, categories }: Dataset): Float64Array {
+  const width = rowLength(features)
+  const [sums, counts] = [new Float64Array(width), new Float64Array(width)]
+  const codes = Array.from({ length: width }, (_, column) => (categories?.[column] ? new Map<number, number>() : undefined))
+  for (const block of denseValues(features))
+    for (let i = 0, column = 0; i < block.length; i++, column = column + 1 === width ? 0 : column + 1) {
+      const value = block[i]!
+      if (Number.isNaN(value)) continue
+      sums[column]! += value
+      counts[column]!++
+      const seen = codes[column]
+      seen?.set(value, (seen.get(value) ?? 0) + 1)
+    }
+  return sums.map((sum, column) => (codes[column] ? mostFrequent(codes[column]) : sum / Math.max(1, counts[column]!)))
 }
 
-function mean(values: ArrayLike<number>, column: number, width: number): number {
-  let sum = 0
-  let count = 0
-  for (let i = column; i < values.length; i += width) {
-    const value = values[i]!
-    if (Number.isNaN(value)) continue
-    sum += value
-    count++
-  }
-  return count === 0 ? 0 : sum / count
+function hasMissing(features: Dataset['features']): boolean {
+  for (const values of storedValues(features)) if (values.some(Number.isNaN)) return true
+  return false
 }
 
-function mostFrequent(values: ArrayLike<number>, column: number, width: number): number {
-  const counts = new Map<number, number>()
-  for (let i = column; i < values.length; i += width) {
-    const code = values[i]!
-    if (!Number.isNaN(code)) counts.set(code, (counts.get(code) ?? 0) + 1)
-  }
+function mostFrequent(counts: ReadonlyMap<number, number>): number {
   const [best] = [...counts].sort((a, b) => b[1] - a[1] || a[0] - b[0])
   return best?.[0] ?? 0
 }

@@ -35,6 +35,7 @@ export { blobCenters } from './generators/blobs.ts'
 export { linearCoefficients } from './generators/linear.ts'
 
 export { split, type SplitOptions } from './split.ts'
+export { blocks, type BlocksOptions } from './blocks.ts'
 export { take } from './take.ts'
 export { sparseOf, type SparseRows, widthOf } from './sparse.ts'
 export { fillers, imputeMean } from './impute-mean.ts'

@@ -2,7 +2,9 @@
  * Sources by ranges: a process that needs some rows of a data set reads or makes no others, as far as its source allows.
  *
  *     generated        row i from (seed, i): those between the first and the last of them
- *     idx, cifar       the records between the first and the last of them
+ *     parts            only the files that hold them
+ *     parquet          the row groups that hold them, and the first rows, which tell what the columns are
+ *     idx, cifar, npy  the records between the first and the last of them
  *     csv, libsvm      one pass that keeps those between the first and the last
  *     everything else  the whole, of which they are taken
  * @packageDocumentation
@@ -13,7 +15,9 @@ import { generateRows } from './generators/generate.ts'
 import { type GeneratorId, generators } from './generators/index.ts'
 import { fileSourceOf } from './load.ts'
 import type { ReadContext } from './read-context.ts'
-import { readFile, type ReadFileOptions } from './readers/read-file.ts'
+import { readerById } from './readers/index.ts'
+import { type PartIndex, Parts } from './readers/parts.ts'
+import { readFile, type ReadFileOptions, readParts } from './readers/read-file.ts'
 import { resolveSource } from './resolve-source.ts'
 import { type RowNumbers, type RowRange, spanOf } from './row-numbers.ts'
 
@@ -47,22 +51,48 @@ export async function readAround(
   if (source.kind === 'registry' && Object.hasOwn(generators, source.id))
     return { dataset: await generateRows(source.id as GeneratorId, source.options as GenerateOptions, span, context), first: span.start }
   const file = source.kind === 'registry' ? await fileSourceOf(source, context) : source
-  const part = file?.kind === 'file' ? partOptions(file, known, span) : undefined
-  if (file?.kind === 'file' && part) return { dataset: await readFile(file.path, part, context), first: span.start }
+  // A mean is one of all rows.
+  if (file?.kind === 'file' && file.options['missing'] !== 'mean') {
+    if (file.parts) return readOwnParts(file, file.parts, known, span, context)
+    const skipRows = ((file.options['skipRows'] as number | undefined) ?? 0) + span.start
+    const options = { ...optionsFor(file, known), reader: file.reader, skipRows, rows: span.end - span.start } as ReadFileOptions
+    // A key of JSON may come first in the last row.
+    if (!dropsRows(file) && file.reader !== 'json') return { dataset: await readFile(file.path, options, context), first: span.start }
+  }
   return { dataset: await resolveSource(source, context), first: 0 }
 }
 
 type FileSource = Extract<DatasetSource, { kind: 'file' }>
 
-/** Options by which a reader gives these rows as they are in the whole file, or undefined where a row depends on others. */
-function partOptions({ reader, options }: FileSource, known: KnownRows, { start, end }: RowRange): ReadFileOptions | undefined {
-  // Rows that were left out have no number, a mean is one of all rows, and a key of JSON may come first in the last one.
-  if (['drop', 'mean'].includes(options['missing'] as string) || options['unlabelled'] === 'drop' || reader === 'json') return undefined
-  const skipRows = ((options['skipRows'] as number | undefined) ?? 0) + start
-  const { classes, categories, dates, width, targetDtype } = known
+/** Whether rows may have been left out, so that counting lines does not find a row. */
+function dropsRows({ options }: FileSource): boolean {
+  return options['missing'] === 'drop' || options['unlabelled'] === 'drop'
+}
+
+async function readOwnParts(
+  source: FileSource,
+  { files, settled }: PartIndex,
+  known: KnownRows,
+  { start, end }: RowRange,
+  context: ReadContext,
+): Promise<SomeRows> {
+  let next = 0
+  const placed = files.map((file) => {
+    next += file.rows
+    return { ...file, start: next - file.rows, end: next }
+  })
+  const own = placed.filter((file) => file.end > start && file.start < end)
+  const head = own[0] ?? placed[0]!
+  const first = dropsRows(source) || own.length === 0 ? head.start : start
+  const options = { ...optionsFor(source, known), skipRows: head.skipped + first - head.start, rows: Math.max(1, end - first) }
+  const paths = [head, ...own.slice(1)].map(({ path }) => path)
+  return { dataset: await readParts(readerById(source.reader)!, source.path, options, context, new Parts(paths, settled)), first }
+}
+
+/** Options by which a reader gives some rows as they are in the whole dataset. */
+function optionsFor({ reader, options }: FileSource, { classes, categories, dates, width, targetDtype }: KnownRows): object {
   // What is found out from all labels is said beforehand.
-  const task = classes ? { classes } : targetDtype === undefined ? {} : { task: 'regression' as const }
-  const part = { ...options, reader, skipRows, rows: end - start, ...task }
-  if (reader === 'libsvm') return { ...part, dims: width } as ReadFileOptions
-  return { ...part, ...(categories && { categories }), ...(dates && { dates }) } as ReadFileOptions
+  const task = classes ? { classes } : targetDtype === undefined ? {} : { task: 'regression' }
+  if (reader === 'libsvm') return { ...options, ...task, dims: width }
+  return { ...options, ...task, ...(categories && { categories }), ...(dates && { dates }) }
 }

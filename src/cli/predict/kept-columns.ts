@@ -24,7 +24,7 @@ export async function* keptRows(
 ): AsyncGenerator<KeptRow> {
   if (!textFile.test(path)) return yield* keptOfFile(path, keep, context)
   const options = { label: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
-  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, true)) {
+  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, { keepsEmpty: true })) {
     const { names, roles } = columns
     const places = keep.map((column) => columnIndex('--keep', column, roles.length, names))
     for (let row = at; row < at + (end - first) * layout.width; row += layout.width)

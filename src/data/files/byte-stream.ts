@@ -1,9 +1,11 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { requireRowMemory } from '../../memory/machine.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
+import { largestDenseBytes } from '../sparse.ts'
+import { contentSample } from './content-sample.ts'
 import { fileFault, openFault } from './file-fault.ts'
 import { firstPackedBytes, type Packing, packingOf, unpacked } from './packing.ts'
+import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 const chunkBytes = 1 << 18
 /** Where memory is used again, and the next piece is read meanwhile. */
@@ -124,27 +126,32 @@ export async function readHead(path: string, limit: number): Promise<Uint8Array>
   return Buffer.concat(pieces).subarray(0, limit)
 }
 
-/** The whole content of a file. */
-export async function readAll(path: string, context: ReadContext = {}): Promise<Uint8Array<ArrayBuffer>> {
+/** The whole content of a file. @throws {MemoryError} above the limit; at once, unless the file unpacks to more than its beginning suggests */
+export async function readAll(path: string, limit: WholeLimit, context: ReadContext = {}): Promise<Uint8Array<ArrayBuffer>> {
   const stream = await openByteStream(path, context)
-  const pieces: Uint8Array[] = []
-  let length = 0
-  let checked = 2 ** 26
-  for await (const piece of stream) {
-    pieces.push(piece)
-    length += piece.length
-    if (length < checked) continue
-    // There will be a second copy; how much follows is unknown where it is packed.
-    requireRowMemory(length, `${basename(path)}, unpacked`)
-    checked *= 2
+  try {
+    const { isPacked, fileBytes } = stream
+    const what = isPacked ? `${basename(path)}, unpacked,` : basename(path)
+    requireWhole(what, fileBytes, limit)
+    // The beginning may be compressed far better than the rest.
+    if (isPacked) requireWhole(what, Math.min(20 * fileBytes, (await contentSample(path)).contentBytes), limit, 1.5)
+    let whole = new Uint8Array(fileBytes)
+    let length = 0
+    stream.reuseMemory()
+    for await (const piece of stream) {
+      if (length + piece.length > whole.length) {
+        requireWhole(what, length + piece.length, limit)
+        const larger = new Uint8Array(Math.min(2 * (length + piece.length), limit.mostBytes ?? largestDenseBytes))
+        larger.set(whole)
+        whole = larger
+      }
+      whole.set(piece, length)
+      length += piece.length
+    }
+    return whole.subarray(0, length)
+  } finally {
+    await stream.close()
   }
-  const whole = new Uint8Array(length)
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.length
-  }
-  return whole
 }
 
 async function openFile(path: string): Promise<FileHandle> {

@@ -18,7 +18,7 @@ export interface FileBytes {
 export async function openFileBytes(path: string, context: ReadContext = {}): Promise<FileBytes> {
   const { isPacked, fileBytes, close } = await openByteStream(path)
   await close()
-  const content = isPacked ? await readAll(path, context) : undefined
+  const content = isPacked ? await readAll(path, { mend: 'unpack the file first' }, context) : undefined
   const file = content ? undefined : await open(path, 'r')
   const byteLength = content?.length ?? fileBytes
   const read = async (into: Uint8Array, byte: number): Promise<void> => {

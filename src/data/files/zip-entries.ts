@@ -1,9 +1,9 @@
 import type { FileHandle } from 'node:fs/promises'
 import { inflateRawSync } from 'node:zlib'
-import { requireRowMemory } from '../../memory/machine.ts'
+import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 /** A file in a zip archive, as the directory at the end of the archive describes it. */
-interface Entry {
+export interface ZipEntry {
   readonly name: string
   readonly isStored: boolean
   readonly packedBytes: number
@@ -19,12 +19,13 @@ const mostTailBytes = 2 ** 16 + 2 ** 12
 
 /**
  * The files of a zip archive by name. Undefined where there is no archive.
- * @param isWanted - Whether a file is needed (default: all are)
+ * @param isWanted - Whether a file is needed
  * @throws {MemoryError} for one that does not fit unpacked
  */
 export function zipEntries(
   archive: Uint8Array<ArrayBuffer>,
-  isWanted = (_name: string): boolean => true,
+  limit: WholeLimit,
+  isWanted: (name: string) => boolean,
 ): ReadonlyMap<string, Uint8Array<ArrayBuffer>> | undefined {
   const directory = directoryOf(archive, 0)
   if (!directory) return undefined
@@ -33,14 +34,14 @@ export function zipEntries(
     if (!isWanted(name)) continue
     const from = header + headerBytes(archive.subarray(header))
     const packed = archive.subarray(from, from + packedBytes)
-    requireRowMemory(sizeBytes, `${name} of the archive`)
+    requireWhole(`${name} of the archive`, sizeBytes, limit)
     entries.set(name, isStored ? packed : new Uint8Array(inflateRawSync(packed, { maxOutputLength: Math.max(1, sizeBytes) })))
   }
   return entries
 }
 
 /** The file in an archive that has no other, and where its content begins. What macOS adds to each file does not count. */
-export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(Entry & { readonly start: number }) | undefined> {
+export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(ZipEntry & { readonly start: number }) | undefined> {
   const tail = new Uint8Array(Math.min(fileBytes, mostTailBytes))
   await file.read(tail, 0, tail.length, fileBytes - tail.length)
   const members = readable(() => directoryOf(tail, fileBytes - tail.length))?.filter(({ name }) => !/\/$|^__MACOSX\//.test(name))
@@ -61,14 +62,17 @@ function readable<T>(read: () => T): T | undefined {
   }
 }
 
-/** @param from - Byte of the archive with which the `tail` begins */
-function directoryOf(tail: Uint8Array, from: number): readonly Entry[] | undefined {
+/** The members of an archive; undefined if the `tail` has no directory. @param from - Byte of the archive with which the `tail` begins */
+export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[] | undefined {
   const view = new DataView(tail.buffer, tail.byteOffset, tail.length)
   let end = tail.length - endBytes
   while (end >= 0 && view.getUint32(end, true) !== 0x0605_4b50) end--
   if (end < 0) return undefined
-  const entries: Entry[] = []
-  let at = view.getUint32(end + 16, true) - from
+  const entries: ZipEntry[] = []
+  const long = (byte: number): number => Number(view.getBigUint64(byte, true))
+  // Large archives (ZIP64) have a second end record, and the 20 bytes before the first one say where.
+  const isLarge = end >= 20 && view.getUint32(end - 20, true) === 0x0706_4b50
+  let at = (isLarge ? long(long(end - 12) - from + 48) : view.getUint32(end + 16, true)) - from
   if (at < 0) return undefined
   for (let left = view.getUint16(end + 10, true); left > 0; left--) {
     const [nameBytes, extraBytes, commentBytes] = [28, 30, 32].map((offset) => view.getUint16(at + offset, true)) as [
@@ -76,12 +80,20 @@ function directoryOf(tail: Uint8Array, from: number): readonly Entry[] | undefin
       number,
       number,
     ]
+    // Numbers above 32 bits follow each other in the extra field with the id 1.
+    let extra = at + 46 + nameBytes
+    while (extra < at + 46 + nameBytes + extraBytes && view.getUint16(extra, true) !== 1) extra += 4 + view.getUint16(extra + 2, true)
+    let longs = 0
+    const numberAt = (offset: number): number => {
+      const short = view.getUint32(at + offset, true)
+      return short === 0xffff_ffff ? long(extra + 4 + 8 * longs++) : short
+    }
     entries.push({
       name: Buffer.from(tail.subarray(at + 46, at + 46 + nameBytes)).toString(),
       isStored: view.getUint16(at + 10, true) === 0,
-      packedBytes: view.getUint32(at + 20, true),
-      sizeBytes: view.getUint32(at + 24, true),
-      header: view.getUint32(at + 42, true),
+      sizeBytes: numberAt(24),
+      packedBytes: numberAt(20),
+      header: numberAt(42),
     })
     at += 46 + nameBytes + extraBytes + commentBytes
   }
@@ -89,7 +101,7 @@ function directoryOf(tail: Uint8Array, from: number): readonly Entry[] | undefin
 }
 
 /** Length of the header before the content of a file. */
-function headerBytes(header: Uint8Array): number {
+export function headerBytes(header: Uint8Array): number {
   const view = new DataView(header.buffer, header.byteOffset, header.length)
   return 30 + view.getUint16(26, true) + view.getUint16(28, true)
 }

@@ -1,13 +1,13 @@
 import { requireRowMemory } from '../../memory/machine.ts'
 import { TuttiError } from '../../errors.ts'
-import type { Dataset } from '../dataset.ts'
 import { dictionariesFirst } from '../files/arrow-order.ts'
 import { readAll } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { decompressLz4Frame } from '../files/lz4-frame.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type ColumnBlock, readColumns } from './column-table.ts'
+import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { indexNames, indexNote } from './pandas-index.ts'
+import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
@@ -18,7 +18,9 @@ export const arrow: Reader<TableOptions> = {
   extensions: ['.arrow', '.arrows', '.feather', '.ipc'],
   options: tableOptions,
   detect: (head) => Buffer.from(head.subarray(0, 6)).toString('latin1') === 'ARROW1' || isStream(head),
-  read: readArrow,
+  joinsParts: true,
+  read: (path, options = {}, context = {}, parts = new Parts([path])) =>
+    readColumnFiles({ area: 'arrow', path, parts }, (file) => openArrow(file, options, context), options),
 }
 
 /** A stream begins with a mark, the bytes of its first message, and where in these the schema begins. */
@@ -29,8 +31,8 @@ function isStream(head: Uint8Array): boolean {
   return mark === 0xffff_ffff && schema > 0 && schema < bytes && bytes < 2 ** 24
 }
 
-async function readArrow(path: string, options: TableOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const content = await readAll(path, context)
+async function openArrow(path: string, options: TableOptions, context: ReadContext): Promise<ColumnFile> {
+  const content = await readAll(path, { copies: 3, mend: 'save the table as Parquet, or as a folder of smaller files' }, context)
   const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayColumns, extraction }] =
     await Promise.all([import('@uwdata/flechette'), import('fzstd'), import('./arrow-columns.ts')])
   const encode = (): never => {
@@ -46,11 +48,18 @@ async function readArrow(path: string, options: TableOptions = {}, context: Read
     const names = places.map((place) => table.names[place]!)
     const rows = table.numRows
     requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${rows.toLocaleString('en')} rows × ${names.length}`)
-    async function* blocks(): AsyncGenerator<ColumnBlock> {
-      yield { columns: places.map((place) => arrowColumn(table.getChildAt(place))), rows, line: 1 }
+    const columns = places.map((place) => arrowColumn(table.getChildAt(place)))
+    return {
+      rows,
+      width: names.length,
+      names,
+      days: dayColumns(table, places),
+      assumed: indexNote(table.names, index),
+      async *blocks(order) {
+        yield { columns: order.map((place) => columns[place]!), rows, line: 1 }
+      },
+      [Symbol.asyncDispose]: () => Promise.resolve(),
     }
-    const source = { area: 'arrow', path, names: () => names, days: dayColumns(table, places), blocks: blocks() }
-    return await readColumns({ ...source, assumed: indexNote(table.names, index) }, options)
   } catch (error) {
     if (error instanceof TuttiError) throw error
     const got = (error instanceof Error ? error.message : String(error)) || 'another content'

@@ -4,83 +4,132 @@ import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../date-text.ts'
 import { textOfDays } from '../day-count.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { findColumns, mayBeIndex, named, nameOfColumn, refusesNumbers, type TableColumns } from './table-columns.ts'
+import type { Parts } from './parts.ts'
+import { findColumns, mayBeIndex, named, nameOfColumn, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
+import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
 
 /** Consecutive rows of a format that knows which of its values are numbers: by column, one value a row. */
 export interface ColumnBlock {
+  /** The file that has these rows. */
+  readonly path: string
   readonly columns: readonly (ArrayLike<unknown> | undefined)[]
-  /** Where the numbers of columns lie that are undefined, missing ones as NaN: the same cells for all blocks. */
+  /** Where the numbers of columns lie that are undefined, missing ones as NaN. The next block may overwrite them. */
   readonly cells?: CellBlock
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
   readonly line: number
 }
 
+/** What the table still needs. A source may yield empty columns for everything else. */
+export interface Wanted {
+  /** The next so many rows are left out. */
+  skip: number
+  /** Columns that are left out; undefined until the first rows have been judged. */
+  ignored?: ReadonlySet<number>
+}
+
+/** What a source knows about its columns. */
+interface ColumnFacts {
+  /** Undefined where the columns go by their numbers. */
+  readonly names: readonly string[] | undefined
+  /** By column, the values by which it is judged (default: those of the first rows). */
+  readonly sample?: readonly ArrayLike<unknown>[]
+  /** Columns whose numbers are days, because the format has types for dates and times. */
+  readonly days?: ReadonlyMap<number, DateOrder>
+  readonly assumed?: readonly Assumption[]
+  /** An estimate of all rows. */
+  readonly rows?: number | undefined
+}
+
 /** Where columns come from. */
 export interface ColumnSource {
   readonly area: string
   readonly path: string
-  /** Called when the first block is there; undefined where the columns go by their numbers. */
-  names(): readonly string[] | undefined
-  /** By column, the values by which it is judged (default: those of the first rows). Called when the first block is there. */
-  sample?(): readonly ArrayLike<unknown>[]
-  readonly blocks: AsyncIterable<ColumnBlock>
-  /** Columns whose numbers are days, because the format has types for dates and times. */
-  readonly days?: ReadonlyMap<number, DateOrder>
-  readonly assumed?: readonly Assumption[]
-  /** How many rows there will be, where that is known. */
-  readonly rows?: number
+  readonly parts: Parts
+  blocks(wanted: Wanted): AsyncIterable<ColumnBlock>
+  /** Called when the first blocks are there. */
+  facts(): ColumnFacts
 }
 
 const sampledRows = 1000
 
+/** The first blocks together, until they have enough rows to judge the columns. Then each block alone. */
+async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<readonly ColumnBlock[]> {
+  const held: ColumnBlock[] = []
+  let rows = 0
+  for await (const block of blocks) {
+    rows += block.rows
+    if (rows >= sampledRows) yield [...held.splice(0), block]
+    else if (block.rows > 0) {
+      const { cells: _, ...plain } = block
+      held.push({ ...plain, columns: block.columns.map((_, c) => firstValues(block, c, block.rows)) })
+    }
+  }
+  if (held.length > 0) yield held
+}
+
+function firstValues({ columns, cells, rows }: ColumnBlock, c: number, most: number): unknown[] {
+  return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : cells!.cells[c * cells!.columnStep + r]))
+}
+
+function judgeColumns({ area, path, facts }: ColumnSource, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
+  const { names, sample, days } = facts()
+  const { columns, line } = blocks[0]!
+  // Numbers need no closer look, unless the first column may be an index.
+  const areNumbers = columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
+  const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
+  const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
+  const judged = sample ?? columns.map((_, c) => blocks.flatMap((block) => firstValues(block, c, length)))
+  // An infinite number is refused where it stands, and makes no words of its column.
+  const textAt = (r: number, c: number): string => {
+    const value = judged[c]![r]
+    return (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY ? undefined : textOf(value, days?.get(c))) ?? ''
+  }
+  const rows = Array.from({ length }, (_, r) => columns.map((_, c) => textAt(r, c)))
+  return findColumns({ area, path, width: columns.length, names, rows, lineOf: (row) => line + row, point: '.', days }, options)
+}
+
 /** Reads named columns of values into a data set, as a table of text with the same options would be. */
-export async function readColumns(
-  { area, path, names, sample: first, blocks, days, assumed = [], rows: expected }: ColumnSource,
-  options: TableOptions,
-): Promise<Dataset> {
+export async function readColumns(source: ColumnSource, options: TableOptions): Promise<Dataset> {
+  const { area, path, parts } = source
   const limit = options.rows ?? Number.POSITIVE_INFINITY
-  let skip = options.skipRows ?? 0
+  const wanted: Wanted = { skip: 0 }
   let reading: { readonly table: Table; readonly cells: ValueCells; readonly assumed: readonly Assumption[] } | undefined
-  for await (const { columns, rows, line, cells: given } of blocks) {
-    if (rows === 0) continue
+  read: for await (const blocks of sampleFirst(source.blocks(wanted))) {
     if (!reading) {
-      const judged = first?.() ?? columns
-      const valueAt = (r: number, c: number): unknown => (judged[c] ? judged[c][r] : given!.cells[c * given!.columnStep + r])
-      // Numbers need no closer look, unless the first column may be an index.
-      const areNumbers = judged.every((column) => column === undefined) && !mayBeIndex(names()?.[0] ?? '0')
-      const sampled = Math.min(rows, areNumbers ? 20 : sampledRows)
-      // An infinite number is refused where it stands, and makes no words of its column.
-      const textAt = (r: number, c: number): string => {
-        const value = valueAt(r, c)
-        return (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY ? undefined : textOf(value, days?.get(c))) ?? ''
-      }
-      const sample = Array.from({ length: sampled }, (_, r) => columns.map((_, c) => textAt(r, c)))
-      const lineOf = (row: number): number => line + row
-      const found = findColumns({ area, path, width: columns.length, names: names(), rows: sample, lineOf, point: '.', days }, options)
-      const cells = new ValueCells(found, given ?? CellBlock.ofColumns(columns.length, recordsAtOnce), days)
+      const { days, assumed = [], rows = blocks[0]!.rows } = source.facts()
+      const found = parts.settled ? settledColumns(area, path, parts.settled.columns) : judgeColumns(source, blocks, options)
+      const cells = new ValueCells(found, days)
       const label = found.roles.indexOf('label')
       // Days are values, and need not become texts first.
       const task = days?.has(label) && found.dates.has(label) ? { task: 'regression' as const } : {}
-      reading = {
-        table: new Table(found, { ...options, ...task }, (number) => cells.texts[number]!, expected ?? rows),
-        cells,
-        assumed: [...assumed, ...found.assumed],
-      }
+      const table = new Table(found, { ...options, ...task }, (number) => cells.texts[number]!, rows)
+      reading = { table, cells, assumed: [...assumed, ...found.assumed] }
+      wanted.skip = options.skipRows ?? 0
+      wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))
     }
     const { table, cells } = reading
-    for (let from = Math.min(skip, rows); from < rows && table.rows < limit; from += recordsAtOnce) {
-      const count = Math.min(recordsAtOnce, rows - from)
-      const at = given ? from : 0
-      cells.fill(columns, at, from, count, line, table.label.wantsText)
-      table.add(cells.block, at, 1, count, (r) => line + from + r, limit)
+    for (const block of blocks) {
+      const [before, skipped] = [table.rows, Math.min(wanted.skip, block.rows)]
+      table.enter(block.path)
+      for (let from = skipped; from < block.rows && table.rows < limit; from += recordsAtOnce) {
+        const count = Math.min(recordsAtOnce, block.rows - from)
+        const at = block.cells ? from : 0
+        if (cells.forgetIfMany()) table.forgetTexts()
+        table.add(cells.fill(block, at, from, count, table.label.wantsText), at, 1, count, (r) => block.line + from + r, limit)
+      }
+      wanted.skip -= skipped
+      parts.count(block.path, table.rows - before, skipped)
+      if (table.rows >= limit) break read
     }
-    skip -= Math.min(skip, rows)
-    if (table.rows >= limit) break
   }
-  if (reading && reading.table.rows > 0) return reading.table.finish(reading.assumed)
+  if (reading && reading.table.rows > 0) {
+    const dataset = reading.table.finish(reading.assumed)
+    parts.settled = { columns: reading.table.settle(dataset) }
+    return dataset
+  }
   const got = reading ? 'rows that were all left out' : 'an empty table'
   throw fileFault({
     area,
@@ -107,23 +156,34 @@ function written(value: object): string {
 
 /** Values as cells of a {@link Table}. */
 class ValueCells {
-  readonly block: CellBlock
+  /** For sources that bring no cells. */
+  #own: CellBlock | undefined
   readonly texts: string[] = ['']
   /** By value as it came; equal texts may have several. */
   readonly #numbers = new Map<unknown, number>([['', 0]])
   readonly #table: TableColumns
-  readonly #days: ColumnSource['days']
+  readonly #days: ColumnFacts['days']
 
-  constructor(table: TableColumns, block: CellBlock, days: ColumnSource['days']) {
+  constructor(table: TableColumns, days: ColumnFacts['days']) {
     this.#table = table
     this.#days = days
-    this.block = block
+  }
+
+  /** Numbers the texts anew if there are many, and returns whether it did. */
+  forgetIfMany(): boolean {
+    if (this.texts.length < manyTexts) return false
+    this.texts.length = 1
+    this.#numbers.clear()
+    this.#numbers.set('', 0)
+    return true
   }
 
   /** Makes cells from `at` on of some rows: categories as text, and labels too where they are wanted so. */
-  fill(columns: ColumnBlock['columns'], at: number, from: number, count: number, line: number, areLabelsText: boolean): void {
-    const { cells, words, columnStep } = this.block
-    for (const [c, column] of columns.entries()) {
+  fill(block: ColumnBlock, at: number, from: number, count: number, areLabelsText: boolean): CellBlock {
+    if (!block.cells) this.#own ??= CellBlock.ofColumns(block.columns.length, recordsAtOnce)
+    const filled = block.cells ?? this.#own!
+    const { cells, words, columnStep } = filled
+    for (const [c, column] of block.columns.entries()) {
       const role = this.#table.roles[c]
       if (role === 'ignored') continue
       const isText =
@@ -137,11 +197,12 @@ class ValueCells {
         else {
           cells[cell] = Number.NaN
           const number = this.#numberOf(order ? textOf(value, order) : value)
-          if (number === undefined) throw this.#nested(columns, c, from + r, line)
+          if (number === undefined) throw this.#nested(block, c, from + r)
           words[2 * cell] = number
         }
       }
     }
+    return filled
   }
 
   /** Undefined for lists and objects. */
@@ -154,8 +215,8 @@ class ValueCells {
     return this.texts.push(text) - 1
   }
 
-  #nested(columns: ColumnBlock['columns'], column: number, row: number, line: number): Error {
-    const { area, path, names, roles } = this.#table
+  #nested({ path, columns, line }: ColumnBlock, column: number, row: number): Error {
+    const { area, names, roles } = this.#table
     const value = columns[column]![row] as object
     const isBinary = value instanceof Uint8Array
     const what = `${nameOfColumn(names, column)} holds ${isBinary ? 'binary data' : 'lists or objects'}`

@@ -8,10 +8,12 @@ import { Table } from './table.ts'
 /** The features of a table of text as data sets of consecutive rows: memory does not grow with the file. Each numbers its words for itself. The first one has what was assumed of the text. */
 export async function* csvBlocks(path: string, options: CsvOptions, context: ReadContext = {}): AsyncGenerator<Dataset> {
   let assumed: readonly Assumption[] | undefined
-  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, true)) {
+  for await (const { path: file, layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, {
+    keepsEmpty: true,
+  })) {
     assumed ??= layout.assumed
     const roles = columns.roles.map((role) => (role === 'label' ? 'ignored' : role))
-    const table = new Table({ ...columns, roles }, options, (number) => texts.at(number))
+    const table = new Table({ ...columns, roles, path: file }, options, (number) => texts.at(number))
     table.add(parser.block, at, layout.width, end - first, (r) => parser.records[2 * (first + r) + 1]!)
     if (table.rows === 0) continue
     yield table.finish(assumed)

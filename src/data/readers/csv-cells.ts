@@ -3,6 +3,8 @@ import type { Letters } from '../files/text-bytes.ts'
 
 /** Anything but letters, digits, signs and blanks of ASCII. */
 const notPlain = /[^ -~]/
+/** Later texts are decoded each time, so that ids do not fill the heap. */
+const keptTexts = 2 ** 19
 
 /** The texts of a parser by number, each decoded once: without blanks around it, in one Unicode form, with LF as its line ends. */
 export class Texts {
@@ -25,7 +27,7 @@ export class Texts {
     if (known !== undefined) return known
     const letters = this.#parser.letters(number)
     const text = notPlain.test(letters) ? this.#decode(number) : letters.trim()
-    this.#known[number] = text
+    if (number < keptTexts) this.#known[number] = text
     return text
   }
 
@@ -41,7 +43,8 @@ export class TextHead {
   readonly #letters: Letters
   #parser: CellParser | undefined
 
-  constructor(bytes: Uint8Array, isWhole: boolean, letters: Letters) {
+  constructor(bytes: Uint8Array, isWhole: boolean, letters: Letters, parser?: CellParser) {
+    this.#parser = parser
     this.bytes = bytes
     this.isWhole = isWhole
     this.#letters = letters

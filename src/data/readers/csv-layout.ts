@@ -17,6 +17,10 @@ export interface CsvLayout extends CellSyntax {
   readonly point: '.' | ','
   /** Records before the first row: titles and the header. */
   readonly skip: number
+  /** The line in which the last of them begins, or 0. */
+  readonly skipLines: number
+  /** The fields of the header, as they are written. */
+  readonly header: readonly string[] | undefined
   /** Fields of a row. */
   readonly width: number
   /** Names by column; absent where neither header nor option gives them. */
@@ -49,24 +53,43 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
   const first = head.records(syntax, comparedRecords)
   if (first.length === 0) return undefined
   const width = usualWidth(first.map(({ fields }) => fields))
-  const records = head.records(syntax, Math.max(20, Math.min(sampledRecords + 1, Math.floor(sampledFields / width))))
+  const records = head.records(syntax, sampledRows({ width, skip: 0 }))
   const titles = countTitles(records, width, declared !== undefined)
   if (titles > (declared === undefined ? 0 : 1))
     assumed.push({ kind: 'rows', text: `the rows begin below line ${records[titles]!.line - 1}: what stands above was taken for a title` })
   const body = records.slice(titles)
-  const found = options.decimal
-    ? { point: options.decimal, example: undefined }
-    : pointIn(body, (options.usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',')
-  const { point, example } = found.example && options.usualDecimal ? { point: options.usualDecimal, example: undefined } : found
+  const { point, notes } = settlePoint(body, delimiter, options)
   const header = findHeader(body, width, point, options)
   if (header.assumed !== undefined) assumed.push({ kind: 'header', text: header.assumed })
   const sample = header.isThere ? body.slice(1) : body
-  if (example !== undefined) {
-    const other = point === '.' ? ',' : '.'
-    const text = `${example} is read as ${numberOf(example, point)}: decimal: '${other}' reads it as ${numberOf(example, other)}`
-    assumed.push({ kind: 'numbers', text })
-  }
-  return { ...syntax, point, skip: titles + (header.isThere ? 1 : 0), width, names: options.columns ?? header.names, sample, assumed }
+  const skip = titles + (header.isThere ? 1 : 0)
+  const above = { skip, skipLines: records[skip - 1]?.line ?? 0, header: header.isThere ? body[0]!.fields : undefined }
+  return { ...syntax, ...above, point, width, names: options.columns ?? header.names, sample, assumed: [...assumed, ...notes] }
+}
+
+/** How many rows decide what the columns hold. */
+export function sampledRows({ width, skip }: Pick<CsvLayout, 'width' | 'skip'>): number {
+  return Math.max(20, Math.min(sampledRecords + 1, Math.floor(sampledFields / width))) - skip
+}
+
+/** A layout with a longer sample, which may show another decimal point. */
+export function withSample(layout: CsvLayout, sample: readonly TextRecord[], options: CsvOptions): CsvLayout {
+  const { point, notes } = settlePoint(sample, layout.delimiter, options)
+  return { ...layout, point, sample, assumed: [...layout.assumed.filter(({ kind }) => kind !== 'numbers'), ...notes] }
+}
+
+function settlePoint(
+  rows: readonly TextRecord[],
+  delimiter: string,
+  { decimal, usualDecimal }: CsvOptions,
+): { readonly point: '.' | ','; readonly notes: readonly Assumption[] } {
+  if (decimal) return { point: decimal, notes: [] }
+  const { point, example } = pointIn(rows, (usualDecimal ?? (delimiter === ';' ? ',' : '.')) === ',')
+  if (example === undefined) return { point, notes: [] }
+  if (usualDecimal) return { point: usualDecimal, notes: [] }
+  const other = point === '.' ? ',' : '.'
+  const text = `${example} is read as ${numberOf(example, point)}: decimal: '${other}' reads it as ${numberOf(example, other)}`
+  return { point, notes: [{ kind: 'numbers', text }] }
 }
 
 /** The decimal point of some rows. If the first of them can be read in two ways, the others may decide. */
@@ -155,7 +178,7 @@ function usualWidth(records: readonly (readonly string[])[]): number {
 }
 
 /** Records above the header: a title has one field, or fills one, where rows have more; or it is shorter than the names that follow it. */
-function countTitles(records: readonly TextRecord[], width: number, isDeclared: boolean): number {
+export function countTitles(records: readonly TextRecord[], width: number, isDeclared: boolean): number {
   const hasNumbers = ({ fields }: TextRecord): boolean => fields.some((field) => !Number.isNaN(numberOf(field)))
   const isTitle = (record: TextRecord, i: number): boolean => {
     const { fields } = record

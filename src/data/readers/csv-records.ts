@@ -2,16 +2,20 @@ import { availableParallelism } from 'node:os'
 import { CellParser, cellKinds } from '../../kernels/cells.ts'
 import { memoryStream, openByteStream } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { Letters, textBytes } from '../files/text-bytes.ts'
+import { partFiles, totalBytes } from '../files/part-files.ts'
+import { Letters } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
-import { TextHead, Texts } from './csv-cells.ts'
-import { type CsvLayout, findLayout } from './csv-layout.ts'
+import { Texts } from './csv-cells.ts'
+import type { CsvLayout } from './csv-layout.ts'
+import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv.ts'
-import { withoutEmptyEnd } from './empty-end.ts'
-import { findColumns, refusesNumbers, type TableColumns } from './table-columns.ts'
+import { Parts, withProgress } from './parts.ts'
+import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 
 /** Consecutive records of a text, `layout.width` cells each. */
 export interface RecordBlock {
+  /** The file that has these records. Each file numbers its `texts` anew. */
+  readonly path: string
   readonly layout: CsvLayout
   readonly columns: TableColumns
   readonly parser: CellParser
@@ -21,106 +25,119 @@ export interface RecordBlock {
   readonly end: number
   /** Cell with which `first` begins. */
   readonly at: number
-  /** How much of the file was read for all blocks so far, of 1. */
+  /** How much of the files was read for all blocks so far, 0 to 1. */
   readonly share: number
+  /** Makes the parser read a column as numbers in the rest of this file. */
+  readonly readAsNumbers: (column: number) => void
 }
 
-/** What is looked at before the first row is read: as many lines, or as many bytes. */
-const headLines = 1001
-const headBytes = 2 ** 22
-/** A file with more bytes is worth another thread. */
-const longBytes = 2 ** 24
-/** Rows without which nothing can be said of columns. */
-const leastRows = 10
+/** Where the records come from, and which of them count. */
+export interface RecordSource {
+  /** Whether rows without any value count, so that predictions match the rows. Those at the end of a file never do. */
+  readonly keepsEmpty?: boolean
+  /** The text, where it is not that of the file. */
+  readonly content?: Uint8Array | undefined
+  /** The files (default: those that the path stands for). */
+  readonly parts?: Parts
+}
+
+/** More bytes and rows than these are worth another thread. */
+const [longBytes, manyRows] = [2 ** 24, 2 ** 13]
 
 /**
- * The records of a separated text, block by block, and how they are laid out.
- * @param keepsEmpty - Whether rows without any value count, so that predictions match the rows. Those at the end of the file never do.
- * @param content - The text, where it is not that of the file
+ * The records of a separated text or of its parts, block by block, and how they are laid out.
  * @throws {DataError} when there is none, or one has another width than the others
  */
 export async function* csvRecords(
   path: string,
   options: CsvOptions,
   context: ReadContext,
-  keepsEmpty = false,
-  content?: Uint8Array,
+  { keepsEmpty = false, content, parts: { files, settled } = new Parts(partFiles(path) ?? [path]) }: RecordSource = {},
 ): AsyncGenerator<RecordBlock> {
   const letters = new Letters(path, options.encoding !== undefined)
-  const stream = content ? memoryStream(path, content) : await openByteStream(path, context)
-  const text = textBytes(stream, path, 'csv', options.encoding)
-  const pieces = keepsEmpty ? withoutEmptyEnd(text) : text
+  const heads = new CsvHeads(options, letters)
+  const { onProgress: _, ...silent } = context
+  const open = async (file: string, how: ReadContext = silent): Promise<TextFile> =>
+    new TextFile(content ? memoryStream(file, content) : await openByteStream(file, how), options, keepsEmpty).takeHead()
+  const layout = settled?.layout ?? (await heads.layoutOf(path, files, open))
+  const { width, names, point, sample } = layout
+  const rows = sample.map(({ fields }) => fields)
+  const columns = settled
+    ? settledColumns('csv', path, settled.columns)
+    : findColumns({ area: 'csv', path, width, names, point, rows, lineOf: (row) => sample[row]!.line }, options)
+  const kinds = Uint8Array.from(columns.roles, (role, column) => {
+    if (role === 'ignored') return cellKinds.unwanted
+    if (refusesNumbers(columns, column)) return cellKinds.text
+    return role === 'numeric' || (role === 'label' && options.task === 'regression') ? cellKinds.number : cellKinds.text
+  })
+  const allBytes = content?.length ?? totalBytes(files)
+  const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
+  const isAlone = files.length === 1 && !settled
   let parser: CellParser | undefined
   try {
-    let { head, isWhole } = await takeHead(pieces, new Uint8Array(0), headBytes, headLines)
-    let layout = findLayout(new TextHead(head, isWhole, letters), options)
-    // One of the first records may be longer than any beginning.
-    while (!isWhole && (layout?.sample.length ?? 0) < leastRows) {
-      ;({ head, isWhole } = await takeHead(pieces, head, 2 * head.length))
-      layout = findLayout(new TextHead(head, isWhole, letters), options)
-    }
-    if (!layout) {
-      const got = head.length === 0 ? 'an empty file' : head.includes(34) ? 'a quoted field that does not end' : 'empty lines'
-      throw fileFault({ area: 'csv', path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend: 'check the path' })
-    }
-    const { width, names, point, sample } = layout
-    const rows = sample.map(({ fields }) => fields)
-    const columns = findColumns({ area: 'csv', path, width, names, point, rows, lineOf: (row) => sample[row]!.line }, options)
-    const kinds = Uint8Array.from(columns.roles, (role, column) => {
-      if (role === 'ignored') return cellKinds.unwanted
-      if (refusesNumbers(columns, column)) return cellKinds.text
-      return role === 'numeric' || (role === 'label' && options.task === 'regression') ? cellKinds.number : cellKinds.text
-    })
-    // UTF-8 can be half as long again as UTF-16, and three times as long as other encodings.
-    const contentBytes = stream.isPacked ? Number.POSITIVE_INFINITY : stream.fileBytes * (options.encoding === undefined ? 1.5 : 3)
-    parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined)
-    const texts = new Texts(parser, letters)
-    if (stream.fileBytes > longBytes && availableParallelism() > 1) parser.getHelp()
-    stream.reuseMemory()
-    let skip = layout.skip
-    let fault = parser.push(head, isWhole) ? undefined : tooLong(path, parser.line)
-    for (let isDone = false; !isDone; ) {
-      if (fault) throw fault
-      const end = parser.next()
-      const { numRecords, line } = parser
-      if (end === 'open-quote') fault = openQuote(path, line)
-      if (end === 'no-room') fault = tooLong(path, line)
-      isDone = end === 'needs-bytes' && isWhole
-      if (end === 'needs-bytes' && !isWhole) {
-        // Before the records are looked at: another thread reads on meanwhile. A fault comes after them.
-        const next = await pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
-        isWhole = next.done === true
-        fault =
-          'error' in next ? (next.error as Error) : parser.push(next.value ?? new Uint8Array(0), isWhole) ? undefined : tooLong(path, line)
+    for (const { file: name, before, context: own } of withProgress(files, context)) {
+      await using file = await open(name, own)
+      const { stream } = file
+      const start: PartStart = isAlone ? layout : heads.startOf(file, layout)
+      if (!parser) {
+        // UTF-8 can be half as long again as UTF-16, and three times as long as other encodings.
+        const contentBytes = stream.isPacked || !isAlone ? Number.POSITIVE_INFINITY : allBytes * (options.encoding === undefined ? 1.5 : 3)
+        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined)
+        if (isLong && availableParallelism() > 1) parser.getHelp()
       }
-      const first = Math.min(skip, numRecords)
-      skip -= first
-      const at = square(parser, first, width, path)
-      yield { layout, columns, parser, texts, first, end: numRecords, at, share: Math.min(1, stream.doneBytes / stream.fileBytes) }
+      parser.restart(layout)
+      const setKind = (column: number, kind: number): void => parser!.setKind(start.order?.[column] ?? column, kind)
+      for (const [column, kind] of kinds.entries()) setKind(column, kind)
+      const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
+      const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
+      for await (const block of recordsOf(file, parser, width, start))
+        yield { ...same, ...block, share: Math.min(1, (before + stream.doneBytes) / allBytes) }
     }
   } finally {
     parser?.close()
-    await pieces.return(undefined)
   }
 }
 
-/** Goes on until there are enough lines or bytes. */
-async function takeHead(
-  pieces: AsyncGenerator<Uint8Array>,
-  head: Uint8Array,
-  bytes: number,
-  mostLines = Number.POSITIVE_INFINITY,
-): Promise<{ head: Uint8Array; isWhole: boolean }> {
-  const taken = [head]
-  let length = head.length
-  for (let lines = 0; length < bytes && lines < mostLines; ) {
-    const { value, done } = await pieces.next()
-    if (done) return { head: Buffer.concat(taken), isWhole: true }
-    taken.push(value)
-    length += value.length
-    for (let at = value.indexOf(10); at >= 0 && lines < mostLines; at = value.indexOf(10, at + 1)) lines++
+/** Passes one file through the parser. */
+async function* recordsOf(
+  { stream, pieces, head, isWhole: isShort }: TextFile,
+  parser: CellParser,
+  width: number,
+  { skipLines, order }: PartStart,
+): AsyncGenerator<Pick<RecordBlock, 'first' | 'end' | 'at'>> {
+  const { path } = stream
+  let isWhole = isShort
+  stream.reuseMemory()
+  let fault = parser.push(head, isWhole) ? undefined : tooLong(path, parser.line)
+  for (let isDone = false; !isDone; ) {
+    if (fault) throw fault
+    const end = parser.next()
+    const { numRecords, line } = parser
+    if (end === 'open-quote') fault = openQuote(path, line)
+    if (end === 'no-room') fault = tooLong(path, line)
+    isDone = end === 'needs-bytes' && isWhole
+    if (end === 'needs-bytes' && !isWhole) {
+      // Before the records are looked at: another thread reads on meanwhile. A fault comes after them.
+      const next = await pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
+      isWhole = next.done === true
+      fault =
+        'error' in next ? (next.error as Error) : parser.push(next.value ?? new Uint8Array(0), isWhole) ? undefined : tooLong(path, line)
+    }
+    let first = 0
+    while (first < numRecords && parser.records[2 * first + 1]! <= skipLines) first++
+    const at = square(parser, first, width, path)
+    if (order) reorder(parser.block.words, at, numRecords - first, order)
+    yield { first, end: numRecords, at }
   }
-  return { head: Buffer.concat(taken), isWhole: false }
+}
+
+/** Moves the cells of records into the table's order. It copies words, because a copy of a NaN may lose the number of its text. */
+function reorder(words: Uint32Array, at: number, count: number, order: readonly number[]): void {
+  const row = new Uint32Array(2 * order.length)
+  for (let r = 0, start = 2 * at; r < count; r++, start += row.length) {
+    for (let i = 0; i < row.length; i++) row[i] = words[start + 2 * order[i >> 1]! + (i & 1)]!
+    words.set(row, start)
+  }
 }
 
 /** Sees to it that every record has `width` cells; empty ones beyond are cut off. Returns where the first begins. */

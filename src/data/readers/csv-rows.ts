@@ -31,7 +31,8 @@ export async function* csvRows(
   const values = new Float32Array(blockRows * width)
   let rows = 0
   let total = 0
-  for await (const block of csvRecords(path, { ...options, label: options.label ?? 'none', categorical: [], dates: [] }, context, true)) {
+  const numbers = { ...options, label: options.label ?? 'none', categorical: [], dates: [] }
+  for await (const block of csvRecords(path, numbers, context, { keepsEmpty: true })) {
     const { columns, layout, parser, texts } = block
     const features = columns.roles.flatMap((role, column) => (role === 'numeric' ? [column] : []))
     if (features.length !== width) {
@@ -62,7 +63,7 @@ export async function* csvRows(
         if (Number.isNaN(read)) {
           throw fileFault({
             area: 'csv',
-            path,
+            path: block.path,
             line: parser.records[2 * r + 1]!,
             what: `column ${features[j]} is no number`,
             expected: 'a finite number',

@@ -1,16 +1,18 @@
-import { statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { kinds, type KnownOptions, oneOf } from '../../option-checks.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
+import { contentSample } from '../files/content-sample.ts'
+import { totalBytes } from '../files/part-files.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { isUtf16 } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
-import { cellKinds } from '../../kernels/cells.ts'
 import type { Texts } from './csv-cells.ts'
 import type { CsvLayout } from './csv-layout.ts'
 import { csvRecords } from './csv-records.ts'
+import { extrapolate } from './estimate-lines.ts'
+import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { Table } from './table.ts'
 import { refusesNumbers } from './table-columns.ts'
@@ -57,6 +59,7 @@ export const csv: Reader<CsvOptions> = {
   extensions: ['.csv', '.data', '.txt', '.dat'],
   options: csvOptions,
   detect: (head) => head.length > 0 && (!head.includes(0) || isUtf16(head)),
+  joinsParts: true,
   read: readTable,
 }
 
@@ -67,35 +70,49 @@ export const tsv: Reader<CsvOptions> = {
   extensions: ['.tsv', '.tab'],
   options: csvOptions,
   detect: (head) => csv.detect(head) && head.includes(9),
-  read: (path, options, context) => readTable(path, { delimiter: '\t', ...options }, context),
+  joinsParts: true,
+  read: (path, options, context, parts) => readTable(path, { delimiter: '\t', ...options }, context, parts),
 }
 
 /** @param content - The text, where it is not that of the file */
-export async function readTable(path: string, options: CsvOptions = {}, context: ReadContext = {}, content?: Uint8Array): Promise<Dataset> {
+export async function readTable(
+  path: string,
+  options: CsvOptions = {},
+  context: ReadContext = {},
+  parts = new Parts([path]),
+  content?: Uint8Array,
+): Promise<Dataset> {
   const limit = options.rows ?? Number.POSITIVE_INFINITY
   let skip = options.skipRows ?? 0
   let table: Table | undefined
   let assumed: readonly Assumption[] = []
   let texts: Texts | undefined
+  let settled: CsvLayout | undefined
   let checkedRows = 2 ** 16
-  for await (const { layout, columns, parser, texts: found, first, end, at, share } of csvRecords(path, options, context, false, content)) {
+  for await (const block of csvRecords(path, options, context, { content, parts })) {
+    const { layout, columns, parser, first, end, at, share } = block
+    texts = block.texts
     if (!table) {
-      const rows = expectedRows(path, layout, options)
-      table = new Table(columns, options, (number) => found.at(number), rows)
-      texts = found
+      const rows = await expectedRows(parts.files, layout, options)
+      table = new Table(columns, options, (number) => texts!.at(number), rows)
+      settled = { ...layout, sample: [], assumed: [] }
       assumed = [...layout.assumed, ...columns.assumed]
       requireRows(path, rows, table.width, options, 1.5)
     }
     const from = first + Math.min(skip, end - first)
     skip -= from - first
     const { width } = layout
+    const before = table.rows
+    table.enter(block.path)
     table.add(parser.block, at + (from - first) * width, width, end - from, (r) => parser.records[2 * (from + r) + 1]!, limit)
+    parts.count(block.path, table.rows - before, from - first)
     if (table.rows >= limit) break
     if (table.labelColumn >= 0 && !table.label.wantsText && !refusesNumbers(columns, table.labelColumn))
-      parser.setKind(table.labelColumn, cellKinds.number)
+      block.readAsNumbers(table.labelColumn)
     if (table.rows >= checkedRows) {
       checkedRows = 2 * table.rows
-      requireRows(path, Math.min(limit, Math.floor(table.rows / share)), table.width, options, 1.1)
+      table.expectedRows = Math.min(limit, Math.floor(table.rows / share))
+      requireRows(path, table.expectedRows, table.width, options, 1.1)
     }
   }
   if (!table || table.rows === 0) {
@@ -108,16 +125,21 @@ export async function readTable(path: string, options: CsvOptions = {}, context:
       ...assumed,
       { kind: 'encoding', text: 'letters beyond ASCII are read as Windows-1252, because they are no UTF-8: encoding names another' },
     ]
-  return table.finish(assumed)
+  const dataset = table.finish(assumed)
+  parts.settled = { columns: table.settle(dataset), layout: settled! }
+  return dataset
 }
 
 /**
- * Rows of the file, somewhat more than its first records let expect. They may be shorter than the others, and of a gzip file the length is not known: a
+ * Rows of the file, somewhat more than its first records let expect. They may be shorter than the others, so a
  * table is refused at once only where it needs far more than there is. What is closer shows as rows are read.
  */
-function expectedRows(path: string, { sample }: CsvLayout, options: CsvOptions): number {
+async function expectedRows(files: readonly string[], { sample }: CsvLayout, options: CsvOptions): Promise<number> {
+  if (sample.length === 0) return options.rows ?? 16
+  const fileBytes = totalBytes(files)
+  const size = fileBytes < 2 ** 22 ? fileBytes : await extrapolate(files, async (file) => (await contentSample(file)).contentBytes)
   const textBytes = sample.reduce((sum, { fields }) => sum + fields.reduce((bytes, field) => bytes + Buffer.byteLength(field) + 1, 0), 0)
-  const rows = Math.ceil((statSync(path).size / Math.max(1, textBytes)) * sample.length * 1.03) + 16
+  const rows = Math.ceil((size / Math.max(1, textBytes)) * sample.length * 1.03) + 16
   return Math.min(options.rows ?? Number.POSITIVE_INFINITY, rows)
 }
 

@@ -3,6 +3,7 @@ import { partFiles } from '../files/part-files.ts'
 import type { CsvOptions } from './csv.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { startsWithRecord } from './json.ts'
+import { type NumpyOptions, numpyRows } from './numpy.ts'
 import { parquetRows } from './parquet.ts'
 import { findReader, type ReadFileOptions } from './read-file.ts'
 
@@ -28,9 +29,10 @@ export async function estimateRows(path: string, options: ReadFileOptions = {}):
 
 type Counter = (file: string) => Promise<number>
 
-async function counterOf(reader: string, first: string, options: CsvOptions): Promise<Counter | undefined> {
+async function counterOf(reader: string, first: string, options: CsvOptions & NumpyOptions): Promise<Counter | undefined> {
   if (reader === 'csv' || reader === 'tsv')
     return async (file) => Math.max(0, (await estimateLines(file, true)) - (options.header === false ? 0 : 1))
   if (reader === 'libsvm' || (reader === 'json' && (await startsWithRecord(first)))) return estimateLines
+  if (reader === 'numpy') return (file) => numpyRows(file, options)
   return reader === 'parquet' ? parquetRows : undefined
 }

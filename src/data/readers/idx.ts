@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { bytesPerElement, type DType } from '../../memory/dtype.ts'
-import { requireRowMemory } from '../../memory/machine.ts'
 import { kinds } from '../../option-checks.ts'
-import type { Dataset } from '../dataset.ts'
+import type { Dataset, Tensor } from '../dataset.ts'
+import { mostBytesInMemory, requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { GrowableArray } from '../growable-array.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { LabelColumn } from './label-column.ts'
@@ -43,7 +44,7 @@ const elements: Readonly<Record<number, Element>> = {
 }
 
 const arrays = { uint8: Uint8Array, int32: Int32Array, float32: Float32Array, float64: Float64Array } as const
-const largestBytes = 2 ** 32 - 2 ** 16
+const blockBytes = 2 ** 18
 
 /**
  * Reads IDX images (or any IDX array of rows), with their labels from a second file. Bytes stay bytes.
@@ -59,15 +60,14 @@ export const idx: Reader<IdxOptions> = {
 }
 
 async function readImages(path: string, options: IdxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const images = await readIdxArray(path, options, context)
+  const { tensor: images } = await readIdxTensor(path, options, context, 'float64')
   const labelPath = labelFile(path, options.labels ?? 'auto')
   const labels = labelPath === undefined ? undefined : await readLabels(labelPath, options, images.shape[0]!, context)
   // Images of bytes are pixels; other integers have no natural scale.
   const isImage = images.dtype === 'uint8' && images.shape.length >= 3
-  const features = images.dtype === 'int32' ? { ...images, dtype: 'float64', values: Float64Array.from(images.values) } : images
   return makeDataset({
     name: options.name ?? basename(path),
-    features: { dtype: features.dtype, shape: features.shape, values: features.values } as Dataset['features'],
+    features: images as Dataset['features'],
     target: labels?.target,
     classes: labels?.classes,
     normalize: options.normalize ?? { scale: isImage ? 1 / 255 : 1, shift: 0 },
@@ -128,6 +128,17 @@ export async function readIdxArray(
   options: Pick<ReadOptions, 'rows' | 'skipRows'> = {},
   context: ReadContext = {},
 ): Promise<IdxArray> {
+  const { tensor, fileBytes } = await readIdxTensor(path, options, context, 'int32')
+  return { ...tensor, fileBytes }
+}
+
+/** @param integers - The element kind for integers other than unsigned bytes */
+async function readIdxTensor(
+  path: string,
+  options: Pick<ReadOptions, 'rows' | 'skipRows'>,
+  context: ReadContext,
+  integers: 'int32' | 'float64',
+): Promise<{ readonly tensor: Tensor<IdxArray['dtype']>; readonly fileBytes: number }> {
   const stream = await openByteStream(path, context)
   const iterator = stream[Symbol.asyncIterator]()
   const fault = (byte: number, what: string, expected: string, got: string, mend = 'check that this is the right file, and whole'): Error =>
@@ -135,11 +146,11 @@ export async function readIdxArray(
   try {
     let pending: Uint8Array = new Uint8Array(0)
     let position = 0
-    const fill = async (into: Uint8Array, what: string): Promise<void> => {
+    const fill = async (into: Uint8Array, what: string, wantedBytes = into.length): Promise<void> => {
       for (let filled = 0; filled < into.length; ) {
         if (pending.length === 0) {
           const next = await iterator.next()
-          if (next.done) throw fault(position, `the file ends inside ${what}`, `${into.length - filled} more bytes`, 'the end of the file')
+          if (next.done) throw fault(position, `the file ends inside ${what}`, `${wantedBytes - filled} more bytes`, 'the end of the file')
           pending = next.value
         }
         const piece = pending.subarray(0, into.length - filled)
@@ -167,25 +178,40 @@ export async function readIdxArray(
     if (rows === 0 || rowElements === 0)
       throw fault(4, 'there are no rows', 'at least one', `${sizes.join(' × ')} in the header, ${skip} left out`)
     const sizeBytes = rows * rowElements * element.sizeBytes
-    if (sizeBytes > largestBytes) throw fault(4, 'the header asks for too much', 'at most 4 GiB', `${sizes.join(' × ')} elements`)
-    // Numbers of several bytes are read into another array than they become.
-    const copies = element.dtype === 'uint8' ? 1 : 1 + bytesPerElement(element.dtype) / element.sizeBytes
-    requireRowMemory(sizeBytes * copies, `${basename(path)}, ${rows.toLocaleString('en')} rows × ${rowElements}`)
+    if (sizeBytes > Math.max(2 ** 32, stream.fileBytes * (stream.isPacked ? 2 ** 16 : 1)))
+      throw fault(4, 'the header asks for too much', 'no more than the file holds', `${sizes.join(' × ')} elements`)
+    const dtype = element.dtype === 'int32' ? integers : element.dtype
+    requireRoomToStore(rows, rowElements * bytesPerElement(dtype), `${basename(path)}, ${rows.toLocaleString('en')} rows × ${rowElements}`)
     const firstByte = position + skip * rowElements * element.sizeBytes
     if (firstByte > position + pending.length && stream.skipTo(firstByte)) {
       pending = new Uint8Array(0)
       position = firstByte
     }
     while (position < firstByte) await fill(new Uint8Array(Math.min(firstByte - position, 1 << 20)), 'its rows')
-    const bytes = new Uint8Array(sizeBytes)
-    await fill(bytes, 'its rows')
+    const writer = imageWriter(dtype, rows * rowElements)
+    const block = new Uint8Array(Math.min(sizeBytes, blockBytes))
+    for (let left = sizeBytes; left > 0; left -= block.length) {
+      const bytes = block.subarray(0, left)
+      await fill(bytes, 'its rows', left)
+      writer.append(decode(bytes, element))
+    }
     if (rows + skip === total && (pending.length > 0 || !(await iterator.next()).done)) {
       throw fault(position, 'the file goes on after its last row', `${position} bytes as its header says`, 'more')
     }
-    return { dtype: element.dtype, shape: [rows, ...sizes.slice(1)], fileBytes: element.sizeBytes, values: decode(bytes, element) }
+    return { tensor: writer.finish(sizes.slice(1)), fileBytes: element.sizeBytes }
   } finally {
     await iterator.return?.()
     await stream.close()
+  }
+}
+
+/** Datasets of the size of MNIST stay in memory, because callers pick single rows of them in any order. */
+function imageWriter<D extends DType>(dtype: D, length: number): Pick<RowWriter<D>, 'append' | 'finish'> {
+  if (length * bytesPerElement(dtype) > 4 * mostBytesInMemory()) return new RowWriter(dtype, length)
+  const values = new GrowableArray(dtype, length)
+  return {
+    append: (more) => values.append(more),
+    finish: (row) => ({ dtype, shape: [row.reduce((rest, extent) => rest / extent, length), ...row], values: values.toArray() }),
   }
 }
 

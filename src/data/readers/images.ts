@@ -1,11 +1,12 @@
 import { type Dirent, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { requireRowMemory } from '../../memory/machine.ts'
 import { type Kind, kinds } from '../../option-checks.ts'
-import type { Dataset } from '../dataset.ts'
+import type { Dataset, Tensor } from '../dataset.ts'
+import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { listed } from '../fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { makeDataset } from '../make-dataset.ts'
+import { imageFile } from '../files/part-files.ts'
+import { changeDataset, makeDataset } from '../make-dataset.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 import { loadSharp } from '../../memory/optional-packages.ts'
@@ -18,7 +19,6 @@ export interface ImagesOptions extends ReadOptions {
   readonly channels?: 1 | 3
 }
 
-const isImage = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
 /** Files that may have the four colours of a printer. */
 const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
 /** Images that are decoded at a time, each on a thread of the decoder. */
@@ -55,7 +55,7 @@ async function readImages(path: string, options: ImagesOptions = {}, context: Re
   const [channels, height, width] = dataset.features.shape.slice(1) as [1 | 3, number, number]
   const { rows: _, skipRows: __, ...others } = options
   const own = { ...others, channels, size: [height, width] as const, ...(dataset.classes && { classes: dataset.classes }) }
-  return makeDataset({ ...dataset, name: options.name ?? basename(path), test: await readClasses(join(path, test), own, context) })
+  return changeDataset(dataset, { name: options.name ?? basename(path), test: await readClasses(join(path, test), own, context) })
 }
 
 async function readClasses(path: string, options: ImagesOptions, context: ReadContext): Promise<Dataset> {
@@ -82,10 +82,10 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
       what: 'there are no images',
       expected,
       got: `${entries.length} other entries`,
-      mend: file === undefined ? 'check the path and skipRows' : `a table is one file: ${join(path, file)}`,
+      mend: file === undefined ? 'check the path and skipRows' : `to read a table, name its file: ${join(path, file)}`,
     })
   }
-  const { shape, values } = await decodeAll(
+  const features = await decodeAll(
     some.map(({ file }) => file),
     options,
     context,
@@ -93,7 +93,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   const target = labelled.length > 0 ? Int32Array.from(some, ({ label }) => label) : undefined
   return makeDataset({
     name: options.name ?? basename(path),
-    features: { dtype: 'uint8', shape: [some.length, ...shape], values },
+    features,
     target: target && { dtype: 'int32', shape: [some.length], values: target },
     classes: target && classes,
     normalize: options.normalize ?? { scale: 1 / 255, shift: 0 },
@@ -105,7 +105,7 @@ async function decodeAll(
   files: readonly string[],
   { size: asked, channels = 3 }: ImagesOptions,
   { signal, onProgress }: ReadContext,
-): Promise<{ shape: readonly [number, number, number]; values: Uint8Array<ArrayBuffer> }> {
+): Promise<Tensor<'uint8'>> {
   // Loaded where it is needed: other formats do without.
   const sharp = await loadSharp()
   const fault = (path: string, what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
@@ -134,11 +134,14 @@ async function decodeAll(
   }
   const { height, width } = await decode(files[0]!)
   const pixels = height * width
-  requireRowMemory(files.length * channels * pixels, `${files.length.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
-  const values = new Uint8Array(files.length * channels * pixels)
+  requireRoomToStore(files.length, channels * pixels, `${files.length.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
+  const writer = new RowWriter('uint8', files.length * channels * pixels)
+  const blockRows = Math.min(files.length, Math.max(atOnce, Math.floor(2 ** 23 / (channels * pixels))))
+  const values = new Uint8Array(blockRows * channels * pixels)
   let next = 0
-  const worker = async (): Promise<void> => {
-    for (let row = next++; row < files.length; row = next++) {
+  const worker = async (end: number): Promise<void> => {
+    while (next < end) {
+      const row = next++
       throwIfAborted(signal, 'reading images')
       const image = await decode(files[row]!)
       if (image.height !== height || image.width !== width) {
@@ -152,15 +155,19 @@ async function decodeAll(
         )
       }
       const { data } = image
-      let at = row * channels * pixels
+      let at = (row % blockRows) * channels * pixels
       if (channels === 1)
         for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from]!, data[from + 1]!, data[from + 2]!)
       else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) values[at++] = data[from]!
       onProgress?.({ phase: 'read', name: 'images', done: row + 1, total: files.length, unit: 'rows' })
     }
   }
-  await Promise.all(Array.from({ length: Math.min(atOnce, files.length) }, worker))
-  return { shape: [channels, height, width], values }
+  for (let start = 0; start < files.length; start += blockRows) {
+    const end = Math.min(files.length, start + blockRows)
+    await Promise.all(Array.from({ length: atOnce }, () => worker(end)))
+    writer.append(values.subarray(0, (end - start) * channels * pixels))
+  }
+  return writer.finish([channels, height, width])
 }
 
 /** Cyan, magenta, yellow and black as red, green and blue, rounded as in Pillow. */
@@ -183,7 +190,7 @@ function luma(red: number, green: number, blue: number): number {
 
 function filesIn(folder: string): readonly string[] {
   return entriesOf(folder)
-    .filter((entry) => isImage.test(entry.name) && !entry.isDirectory())
+    .filter((entry) => imageFile.test(entry.name) && !entry.isDirectory())
     .map(({ name }) => join(folder, name))
 }
 

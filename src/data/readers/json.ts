@@ -1,10 +1,17 @@
+import { basename } from 'node:path'
+import { getHeapStatistics } from 'node:v8'
 import type { Dataset } from '../dataset.ts'
+import { requireRoomToStore } from '../disk/row-writer.ts'
 import { listed } from '../fault-text.ts'
-import { openByteStream, readHead } from '../files/byte-stream.ts'
+import { memoryStream, openByteStream, readAll, readHead } from '../files/byte-stream.ts'
+import { totalBytes } from '../files/part-files.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { markedEncoding, textBytes } from '../files/text-bytes.ts'
+import { mostTextBytes } from '../files/whole-limit.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type ColumnBlock, readColumns } from './column-table.ts'
+import { estimateLines, extrapolate } from './estimate-lines.ts'
+import { partFault, Parts, withProgress } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 import { textLines } from './text-lines.ts'
@@ -16,6 +23,7 @@ const judgedValues = 1000
 
 /** Records with the line of the first. */
 interface Records {
+  readonly path: string
   readonly records: readonly unknown[]
   readonly line: number
 }
@@ -30,23 +38,30 @@ export const json: Reader<TableOptions> = {
   extensions: ['.json', '.jsonl', '.ndjson'],
   options: tableOptions,
   detect: (head) => /^(\uFEFF|\u00EF\u00BB\u00BF)?\s*(\{\s*"|\[\s*[[{])/.test(Buffer.from(head.subarray(0, 4096)).toString('latin1')),
+  joinsParts: true,
   read: readJson,
 }
 
 /** Thrown where a key appears behind the rows that have been read without it. */
 const lateKey = new Error('json: a key appears late')
 
-async function readJson(path: string, options: TableOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const keys: Keys = new Map()
+async function readJson(path: string, options: TableOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
+  const { files, settled } = parts
+  const keys: Keys = new Map(settled?.columns.names?.map((name) => [name, []]))
+  const limit = options.rows ?? Number.POSITIVE_INFINITY
+  const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]!))
+  const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
+  const facts = () => {
+    const what = `${basename(path)}, some ${rows?.toLocaleString('en')} rows × ${keys.size}`
+    if (rows !== undefined) requireRoomToStore(rows, keys.size * (options.dtype === 'float64' ? 8 : 4), what, 1.5)
+    return { names: [...keys.keys()], sample: [...keys.values()], rows }
+  }
+  // Without this limit, a late key would make a call for a few rows read the whole file.
+  const dropsRows = options.missing === 'drop' || options.unlabelled === 'drop'
+  const searchedRows = (dropsRows ? 4 : 1) * limit + (options.skipRows ?? 0)
   const read = (): Promise<Dataset> => {
-    const source = {
-      area: 'json',
-      path,
-      names: () => [...keys.keys()],
-      sample: () => [...keys.values()],
-      blocks: blocksOf(path, keys, context),
-    }
-    return readColumns(source, options)
+    parts.restart()
+    return readColumns({ area: 'json', path, parts, facts, blocks: () => blocksOf(files, keys, searchedRows, context) }, options)
   }
   try {
     return await read()
@@ -57,12 +72,15 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
 }
 
 /** Records as columns. Finds the keys unless they are known; where one comes late, it looks for all others and throws {@link lateKey}. */
-async function* blocksOf(path: string, keys: Keys, context: ReadContext): AsyncGenerator<ColumnBlock> {
+async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: number, context: ReadContext): AsyncGenerator<ColumnBlock> {
   const isKnown = keys.size > 0
   let areLists: boolean | undefined
   let isLate = false
   let last: string | undefined
-  for await (const { records, line } of recordsOf(path, context)) {
+  let seen = 0
+  for await (const { path, records, line } of recordsOfAll(files, context)) {
+    if (isLate && seen >= searchedRows) break
+    if (line === 1 && seen > 0) requireSomeKey(path, records, keys)
     areLists ??= Array.isArray(records[0])
     for (const [i, record] of records.entries()) {
       const isRecord = typeof record === 'object' && record !== null && Array.isArray(record) === areLists
@@ -76,19 +94,30 @@ async function* blocksOf(path: string, keys: Keys, context: ReadContext): AsyncG
         throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'mend the record' })
       }
       if (extra !== undefined && last !== undefined) isLate = true
-      if (!isKnown && (last === undefined || isLate)) addValues(keys, record as Fields, own)
+      if (!isKnown && (seen < judgedValues || isLate)) addValues(keys, record as Fields, own)
     }
     if (!isKnown) {
       last ??= usualLast(keys, records.slice(0, judgedValues) as Fields[])
       putLast(keys, last)
     }
+    seen += records.length
     if (isLate) continue
     const columns = [...keys.keys()].map((name) =>
       records.map((record) => (Object.hasOwn(record as Fields, name) ? (record as Fields)[name] : undefined)),
     )
-    yield { columns, rows: records.length, line }
+    yield { path, columns, rows: records.length, line }
   }
   if (isLate) throw lateKey
+}
+
+/** A part may lack keys and add keys, as any record may. @throws {DataError} if it has none in common with the parts before it */
+function requireSomeKey(path: string, records: readonly unknown[], keys: Keys): void {
+  if (records.some((record) => Object.keys(record ?? {}).some((key) => keys.has(key)))) return
+  throw partFault('json', path, `records with ${listed([...keys.keys()])}`, excerpt(JSON.stringify(records[0])))
+}
+
+async function* recordsOfAll(files: readonly string[], all: ReadContext): AsyncGenerator<Records> {
+  for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context)
 }
 
 /** The last column is the target where nobody names one: a rare key is not meant. */
@@ -119,20 +148,23 @@ async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Re
   const whole: string[] = []
   let records: unknown[] = []
   let line = 1
-  const bytes = textBytes(await openByteStream(path, context), path, 'json')
+  const mostBytes = Math.min(mostTextBytes, Math.floor(getHeapStatistics().heap_size_limit / 8))
+  const limit = { mostBytes, copies: 8, mend: "save it as JSON Lines, in pandas with to_json(orient='records', lines=True)" }
+  const stream = isLines ? await openByteStream(path, context) : memoryStream(path, await readAll(path, limit, context))
+  const bytes = textBytes(stream, path, 'json')
   for await (const { first, lines } of textLines(bytes, path)) {
     if (!isLines) {
-      whole.push(...lines)
+      whole.push(lines.join('\n'))
       continue
     }
     if (records.length === 0) line = first
     for (const [i, text] of lines.entries()) if (text.trim() !== '') records.push(parsed(text, path, first + i))
     if (records.length < 1000) continue
-    yield { records, line }
+    yield { path, records, line }
     records = []
   }
-  if (whole.length > 0) records = [...recordsIn(parsed(whole.join('\n'), path, 1), path)]
-  if (records.length > 0) yield { records, line }
+  if (whole.some((text) => text.trim() !== '')) records = [...recordsIn(parsed(whole.join('\n'), path, 1), path)]
+  if (records.length > 0) yield { path, records, line }
 }
 
 /** Whether a file is JSON Lines. */

@@ -8,6 +8,8 @@ import type { ReadOptions } from './reader.ts'
 
 const autoClassLimit = 20
 const distinctLimit = 1000
+/** More different labels are ids, which would fill the heap. */
+const mostClasses = 2_000_000
 
 /** What {@link LabelColumn.add} expected where there is none. */
 export const noLabel = 'a label'
@@ -83,6 +85,7 @@ export class LabelColumn {
         return undefined
       }
       code = this.#codes.size
+      if (code === mostClasses) return `one of at most ${mostClasses.toLocaleString('en')} classes`
       this.#codes.set(text, code)
       this.#numbers.push(value)
       if (Number.isNaN(value) || isPadded(text)) this.#areNumbers = false

@@ -4,16 +4,18 @@ import type { Dataset } from '../dataset.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { textBytes } from '../files/text-bytes.ts'
-import { GrowableArray } from '../growable-array.ts'
 import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { LabelColumn } from './label-column.ts'
+import { Parts, withProgress } from './parts.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
+import { SparseWriter } from './sparse-writer.ts'
 import { textLines } from './text-lines.ts'
-import { sparseFeatures } from '../sparse.ts'
 
 /** How LIBSVM text is read. */
 export interface LibsvmOptions extends ReadOptions {
+  /** `none` leaves out the labels, and accepts lines without one. */
+  readonly label?: 'none'
   /** Number of features d (default: the largest index found). A larger index is an error. */
   readonly dims?: number
   /** The number of the first feature (default: 0 if a line has an index 0, as in files of scikit-learn, otherwise 1). */
@@ -32,11 +34,13 @@ export const libsvm: Reader<LibsvmOptions> = {
   extensions: ['.libsvm', '.svm', '.svmlight'],
   options: {
     ...readOptions,
+    label: oneOf('none'),
     dims: kinds.count,
     indexBase: { expected: '0 or 1', fits: (value) => value === 0 || value === 1 },
     dtype: oneOf('float32', 'float64'),
   },
   detect: (head) => isLibsvm(new TextDecoder('latin1').decode(head.subarray(0, 65_536))),
+  joinsParts: true,
   read: readLibsvmText,
 }
 
@@ -46,24 +50,32 @@ function isLibsvm(head: string): boolean {
   return /^\s*(?!\d+[-/.]\d+[-/.])[^\s:]+([ \t]+qid:\d+)?([ \t]+\d+:[^\s,;:]+)+[ \t]*(#.*)?\r?(\n|$)/.test(text)
 }
 
-async function readLibsvmText(path: string, options: LibsvmOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const rows = new SparseRows(path, options)
+async function readLibsvmText(
+  path: string,
+  options: LibsvmOptions = {},
+  context: ReadContext = {},
+  parts = new Parts([path]),
+): Promise<Dataset> {
+  const rows = new LibsvmRows(options)
   let skip = options.skipRows ?? 0
   const limit = options.rows ?? Number.POSITIVE_INFINITY
-  read: for await (const { first, lines } of textLines(textBytes(await openByteStream(path, context), path, 'libsvm'), path)) {
-    for (let i = 0; i < lines.length; i++) {
-      const hash = lines[i]!.indexOf('#')
-      const line = (hash < 0 ? lines[i]! : lines[i]!.slice(0, hash)).trim()
-      if (line === '') continue
-      if (skip > 0) {
-        skip--
-        continue
+  for (const { file, context: own } of withProgress(parts.files, context)) {
+    const [rowsBefore, skipBefore] = [rows.count, skip]
+    rows.path = file
+    for await (const { first, lines } of textLines(textBytes(await openByteStream(file, own), file, 'libsvm'), file)) {
+      for (let i = 0; i < lines.length && rows.count < limit; i++) {
+        const hash = lines[i]!.indexOf('#')
+        const line = (hash < 0 ? lines[i]! : lines[i]!.slice(0, hash)).trim()
+        if (line === '') continue
+        if (skip > 0) skip--
+        else rows.add(line, first + i)
       }
-      rows.add(line, first + i)
-      if (rows.label.rows >= limit) break read
+      if (rows.count >= limit) break
     }
+    parts.count(file, rows.count - rowsBefore, skipBefore - skip)
+    if (rows.count >= limit) break
   }
-  if (rows.label.rows === 0) {
+  if (rows.count === 0) {
     throw fileFault({
       area: 'libsvm',
       path,
@@ -75,11 +87,11 @@ async function readLibsvmText(path: string, options: LibsvmOptions = {}, context
     })
   }
   const dtype = options.dtype ?? 'float32'
-  const { target, classes } = rows.label.finish(dtype, rows.hasQueries)
+  const { target, classes } = rows.label?.finish(dtype, rows.hasQueries) ?? {}
   const name = options.name ?? basename(path)
   return makeDataset({
     name,
-    features: rows.features(dtype, name),
+    features: rows.features(name),
     // Some rows alone may not tell the number of the first feature.
     source: rows.indexBase === 0 ? { kind: 'file', path, reader: 'libsvm', options: { indexBase: 0 } } : undefined,
     target,
@@ -90,25 +102,25 @@ async function readLibsvmText(path: string, options: LibsvmOptions = {}, context
 }
 
 /** Rows as (starts, indices, values) until their number of features is known. */
-class SparseRows {
-  readonly label: LabelColumn
+class LibsvmRows {
+  readonly label: LabelColumn | undefined
+  count = 0
   hasQueries = false
-  readonly #path: string
+  /** The file that lines come from now. */
+  path = ''
   readonly #base: 0 | 1 | undefined
   #hasZero = false
   readonly #dims: number | undefined
   readonly #rounds: boolean
-  readonly #ends = new GrowableArray('int32')
-  readonly #indices = new GrowableArray('int32', 1 << 14)
-  readonly #values = new GrowableArray('float64', 1 << 14)
+  readonly #writer: SparseWriter
   #largest = -1
 
-  constructor(path: string, options: LibsvmOptions) {
-    this.#path = path
+  constructor(options: LibsvmOptions) {
+    this.#writer = new SparseWriter(options.dtype ?? 'float32')
     this.#base = options.indexBase
     this.#dims = options.dims
     this.#rounds = options.dtype !== 'float64'
-    this.label = new LabelColumn(options)
+    this.label = options.label === 'none' ? undefined : new LabelColumn(options)
   }
 
   get indexBase(): 0 | 1 {
@@ -116,10 +128,12 @@ class SparseRows {
   }
 
   add(text: string, line: number): void {
-    const [label, ...entries] = text.split(/[ \t]+/)
-    if (label!.includes(':'))
+    const entries = text.split(/[ \t]+/)
+    const [label] = entries
+    if (!label!.includes(':')) entries.shift()
+    else if (this.label)
       throw this.#fault(line, 'the line has no label', 'a label before the first index', excerpt(label!), 'put the label first')
-    const expected = this.label.add(label!)
+    const expected = this.label?.add(label!)
     if (expected !== undefined)
       throw this.#fault(line, 'the label cannot be used', expected, excerpt(label!), 'mend the line or give its class in classes')
     const base = this.#base ?? 0
@@ -148,29 +162,20 @@ class SparseRows {
       previous = index
       const stored = this.#rounds ? Math.fround(value) : value
       if (Object.is(stored, 0)) continue
-      this.#indices.push(index)
-      this.#values.push(stored)
+      this.#writer.push(index, stored)
     }
     if (previous > this.#largest) this.#largest = previous
-    this.#ends.push(this.#indices.length)
+    this.#writer.endRow()
+    this.count++
   }
 
   /** The rows as they are when most of their values are 0, otherwise dense. */
-  features(dtype: 'float32' | 'float64', name: string): Dataset['features'] {
-    const rows = this.label.rows
+  features(name: string): Dataset['features'] {
     const first = this.#base === undefined ? this.indexBase : 0
-    const dims = this.#dims ?? this.#largest + 1 - first
-    const columns = this.#indices.toArray()
-    if (first > 0) for (let i = 0; i < columns.length; i++) columns[i]! -= first
-    const starts = new Int32Array(rows + 1)
-    starts.set(this.#ends.view(), 1)
-    const values = dtype === 'float32' ? Float32Array.from(this.#values.view()) : this.#values.toArray()
-    const sparse = { starts, columns, values }
-    const features = sparseFeatures(sparse, dims, name)
-    return values.length * 4 < rows * dims ? features : ({ dtype, shape: features.shape, values: features.values } as Dataset['features'])
+    return this.#writer.finish(this.#dims ?? this.#largest + 1 - first, first, name)
   }
 
   #fault(line: number, what: string, expected: string, got: string, mend: string): Error {
-    return fileFault({ area: 'libsvm', path: this.#path, line, what, expected, got, mend })
+    return fileFault({ area: 'libsvm', path: this.path, line, what, expected, got, mend })
   }
 }

@@ -1,66 +1,91 @@
 import { existsSync } from 'node:fs'
-import { MemoryError } from '../../errors.ts'
+import { basename } from 'node:path'
+import { TuttiError } from '../../errors.ts'
 import { listed } from '../fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { zipEntries } from '../files/zip-entries.ts'
-import { type NumpyArray, numpyArray } from './numpy-array.ts'
+import type { FileBytes } from '../files/file-bytes.ts'
+import { requireWhole } from '../files/whole-limit.ts'
+import { directoryOf, type ZipEntry } from '../files/zip-entries.ts'
+import type { NumpyArray, StoredArray } from './numpy-array.ts'
 import { type SparseMatrix, sparseFormats, sparseMatrix } from './numpy-sparse.ts'
 
 /** Usual names of the arrays with the rows, and with their labels. */
 const rowNames = ['x_train', 'train_images', 'x', 'data', 'features', 'images', 'arr_0']
 const labelNames = ['y', 'target', 'targets', 'labels', 'label']
 
-/** The arrays of an archive that make a data set. */
+/** The end of an archive that is searched for its directory. */
+const tailBytes = 2 ** 22
+
+/** A sparse matrix in a file. */
+export interface StoredMatrix {
+  readonly shape: readonly number[]
+  loadSparse(): Promise<SparseMatrix>
+}
+
+/** The arrays of a file that make a data set. */
 export interface ArchiveArrays {
-  readonly rows: NumpyArray | SparseMatrix
-  readonly labels: NumpyArray | undefined
-  readonly test?: { readonly rows: NumpyArray; readonly labels: NumpyArray | undefined } | undefined
+  readonly rows: StoredArray | StoredMatrix
+  readonly labels: StoredArray | undefined
+  readonly test?: ArchiveArrays | undefined
 }
 
 /**
  * Finds the rows of an `.npz` archive and their labels by name.
  * @param asked - The name of the labels, or a file with them
+ * @param open - Opens another file, or a member of the archive
  * @throws {DataError} when the archive is damaged, or has no array of such a name
  */
 export async function archiveArrays(
-  content: Uint8Array<ArrayBuffer>,
+  file: FileBytes,
   path: string,
   asked: string | undefined,
-  labelsIn: (file: string) => Promise<NumpyArray>,
+  open: (source: string | ZipEntry) => Promise<StoredArray>,
 ): Promise<ArchiveArrays> {
   const fault = (what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
     fileFault({ area: 'numpy', path, byte: 0, what, expected, got, mend }, cause)
   const damaged = (expected: string, error: unknown): unknown => {
-    if (error instanceof MemoryError) return error
+    if (error instanceof TuttiError) return error
     const got = error instanceof Error ? error.message : String(error)
     return fault('the archive is damaged', expected, got, 'fetch or write the file again', error)
   }
-  let entries: ReturnType<typeof zipEntries>
+  let entries: readonly ZipEntry[] | undefined
   try {
-    entries = zipEntries(content)
+    const from = Math.max(0, file.byteLength - tailBytes)
+    entries = directoryOf(new Uint8Array(await file.slice(from)), from)
   } catch (error) {
     throw damaged('a whole .npz archive', error)
   }
-  const names = new Map([...(entries?.keys() ?? [])].map((name) => [name.replace(/\.npy$/, '').toLowerCase(), name]))
-  const find = (name: string | undefined): NumpyArray | undefined => {
+  const names = new Map(entries?.map((entry) => [entry.name.replace(/\.npy$/, '').toLowerCase(), entry]))
+  const find = async (name: string | undefined): Promise<StoredArray | undefined> => {
     const entry = names.get(name?.toLowerCase() ?? '')
-    return entry === undefined ? undefined : numpyArray(entries!.get(entry)!, `${path}/${entry}`)
+    try {
+      return entry && (await open(entry))
+    } catch (error) {
+      throw damaged('a whole .npz archive', error)
+    }
   }
-  const format = names.has('indptr') || names.has('offsets') || names.has('row') ? find('format')?.values[0] : undefined
+  const load = async (name: string): Promise<NumpyArray | undefined> => (await find(name))?.load()
+  const format = names.has('indptr') || names.has('offsets') || names.has('row') ? (await load('format'))?.values[0] : undefined
   const isFile = asked !== undefined && !names.has(asked.toLowerCase()) && existsSync(asked)
   if (typeof format === 'string' && sparseFormats.includes(format)) {
-    const labels = asked === undefined ? undefined : isFile ? await labelsIn(asked) : find(asked)
+    const labels = await (isFile ? open(asked) : find(asked))
     if (asked !== undefined && !labels) throw fault('there are no such labels', 'a .npy file', `'${asked}'`, 'correct the option labels')
-    try {
-      const part = (name: string): NumpyArray => {
-        const array = find(name)
-        if (!array) throw new Error(`no array ${name}`)
-        return array
+    const loadSparse = async (): Promise<SparseMatrix> => {
+      const sizeBytes = [...names.values()].reduce((sum, entry) => sum + entry.sizeBytes, 0)
+      requireWhole(basename(path), sizeBytes, { copies: 5, mend: 'save the rows as LIBSVM text, with sklearn.datasets.dump_svmlight_file' })
+      const arrays = new Map<string, NumpyArray | undefined>()
+      for (const name of ['shape', 'data', 'indptr', 'indices', 'offsets', 'row', 'col']) arrays.set(name, await load(name))
+      try {
+        return sparseMatrix(format, (name) => {
+          const array = arrays.get(name)
+          if (!array) throw new Error(`no array ${name}`)
+          return array
+        })
+      } catch (error) {
+        throw damaged(`a ${format} matrix as scipy.sparse.save_npz saves it`, error)
       }
-      return { rows: sparseMatrix(format, part), labels }
-    } catch (error) {
-      throw damaged(`a ${format} matrix as scipy.sparse.save_npz saves it`, error)
     }
+    return { rows: { shape: Array.from<number | string, number>((await load('shape'))?.values ?? [], Number), loadSparse }, labels }
   }
   const others = [...names.keys()].filter((name) => name !== asked?.toLowerCase() && !labelNames.includes(name))
   const rows = rowNames.find((name) => names.has(name)) ?? (others.length === 1 ? others[0] : undefined)
@@ -70,10 +95,10 @@ export async function archiveArrays(
     throw fault('there are no rows', expected, got, 'save the arrays by these names')
   }
   const usual = rows === 'arr_0' ? ['arr_1'] : rows.includes('train') ? ['y_train', 'train_labels'] : labelNames
-  const labels = isFile ? await labelsIn(asked) : find(asked ?? usual.find((name) => names.has(name)))
+  const labels = isFile ? await open(asked) : await find(asked ?? usual.find((name) => names.has(name)))
   if (asked !== undefined && !labels)
     throw fault('there are no such labels', `one of ${listed([...names.keys()])}`, `'${asked}'`, 'correct the option labels')
-  const test = rows.includes('train') ? find(rows.replace('train', 'test')) : undefined
+  const test = rows.includes('train') ? await find(rows.replace('train', 'test')) : undefined
   const testLabels = usual.find((name) => names.has(name))?.replace('train', 'test')
-  return { rows: find(rows)!, labels, test: test && { rows: test, labels: find(testLabels) } }
+  return { rows: (await find(rows))!, labels, test: test && { rows: test, labels: await find(testLabels) } }
 }

@@ -1,20 +1,16 @@
+import { basename } from 'node:path'
+import { cutRange } from '../disk/lazy-tensor.ts'
+import type { Content } from '../files/content.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { requireWhole } from '../files/whole-limit.ts'
 import { type NumpyElement, numpyElement } from './numpy-element.ts'
 
-/** An array as NumPy saved it, row after row. */
+/** An array as NumPy saved it, or some of its rows, row after row. */
 export interface NumpyArray {
   readonly shape: readonly number[]
-  readonly values: Uint8Array<ArrayBuffer> | Float64Array<ArrayBuffer> | readonly string[]
-  /** Of a structured array its columns, by name; `values` is empty then. */
-  readonly fields?: readonly NumpyField[]
-}
-
-/** A column of a structured array. */
-export interface NumpyField {
-  readonly name: string
-  /** Of dates and durations, which are days. */
-  readonly order: NumpyElement['order'] | undefined
-  readonly values: NumpyArray['values']
+  readonly values: Uint8Array<ArrayBuffer> | Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | readonly string[]
+  /** The columns of a structured array; `values` is empty then. */
+  readonly fields?: readonly NumpyArray['values'][]
 }
 
 /** The header of a file. */
@@ -24,57 +20,114 @@ interface Header {
   readonly shape: readonly number[]
 }
 
+/** An array in a file, of which only the header has been read. */
+export interface StoredArray {
+  readonly shape: readonly number[]
+  /** The names of the fields of a structured array. */
+  readonly names: readonly string[] | undefined
+  /** One for each field, or the only one. */
+  readonly elements: readonly NumpyElement[]
+  /** Rows `[start, end)`. The next block may overwrite a block. */
+  blocks(start: number, end: number): AsyncGenerator<NumpyArray>
+  /** All rows at once. */
+  load(): Promise<NumpyArray>
+}
+
+const blockBytes = 2 ** 19
+/** A block of an array in Fortran order takes one read for each column, so it is larger. */
+const mostBlockBytes = 2 ** 25
+const mostHeaderBytes = 2 ** 24
+
 /**
- * Reads the content of a `.npy` file.
+ * Reads the header of a `.npy` file.
  * @throws {DataError} when it is cut short, or of a kind that only Python can read
  * @see NumPy Enhancement Proposal 1, A simple file format for NumPy arrays
  */
-export function numpyArray(content: Uint8Array<ArrayBuffer>, path: string): NumpyArray {
-  const view = new DataView(content.buffer, content.byteOffset, content.length)
+export async function openArray(content: Content, path: string): Promise<StoredArray> {
   const fault = (byte: number, what: string, expected: string, got: string, mend = 'write the file again'): Error =>
     fileFault({ area: 'numpy', path, byte, what, expected, got, mend })
-  const isOld = content[6] === 1
-  const start = isOld ? 10 : 12
-  if (content.length < start) throw fault(0, 'the file ends too early', 'a header', `${content.length} bytes`)
-  const from = start + (isOld ? view.getUint16(8, true) : view.getUint32(8, true))
-  const { descr, fortran_order: isByColumns, shape } = headerIn(Buffer.from(content.subarray(start, from)).toString())
+  const first = Buffer.alloc(12)
+  const firstBytes = await content.read(first, 0)
+  const start = first[6] === 1 ? 10 : 12
+  if (firstBytes < start) throw fault(0, 'the file ends too early', 'a header', `${firstBytes} bytes`)
+  const text = Buffer.alloc(Math.min(mostHeaderBytes, start === 10 ? first.readUInt16LE(8) : first.readUInt32LE(8)))
+  const from = start + (await content.read(text, start))
+  const { descr, fortran_order: isByColumns, shape } = headerIn(text.toString())
   const fields = (Array.isArray(descr) ? descr : [['', descr]]) as [
     name: string | [title: string, name: string],
     type: unknown,
     shape?: unknown,
   ][]
-  const elements = fields.map(([, type, extents]) => (typeof type === 'string' && !extents ? numpyElement(type) : undefined))
-  const unknown = elements.indexOf(undefined)
+  const found = fields.map(([, type, extents]) => (typeof type === 'string' && !extents ? numpyElement(type) : undefined))
+  const unknown = found.indexOf(undefined)
   if (unknown >= 0) {
     const [, type, extents] = fields[unknown]!
     const got = type === '|O' ? 'Python objects' : extents ? `arrays in the field ${String(fields[unknown]![0])}` : String(type)
     const mend = 'save numbers or texts, for instance with array.astype(str)'
     throw fault(10, 'the elements cannot be read', 'numbers, texts or dates', got, mend)
   }
-  const sizes = (elements as NumpyElement[]).map(({ sizeBytes }) => sizeBytes)
-  const step = sizes.reduce((sum, size) => sum + size, 0)
-  const length = shape.reduce((product, extent) => product * extent, 1)
-  if (content.length < from + length * Math.max(1, step))
-    throw fault(content.length, 'the file ends too early', `${length} elements`, `${Math.floor((content.length - from) / step)}`)
-  let at = from
-  const columns = (elements as NumpyElement[]).map((element, i): NumpyField => {
-    const values = valuesOf(content, view, at, step, length, element)
-    at += element.sizeBytes
-    const name = fields[i]![0]
-    return { name: Array.isArray(name) ? name[1] : name, order: element.order, values: isByColumns ? byRows(values, shape) : values }
-  })
-  return Array.isArray(descr) ? { shape, values: [], fields: columns } : { shape, values: columns[0]!.values }
+  const elements = found as NumpyElement[]
+  const step = elements.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  const names = Array.isArray(descr) ? fields.map(([name]) => (Array.isArray(name) ? name[1] : name)) : undefined
+  const [rows = 1, ...row] = shape
+  const width = row.reduce((product, extent) => product * extent, 1)
+  const rowBytes = width * step
+  const tooShort = (end: number): Error =>
+    fault(end, 'the file ends too early', `${rows * width} elements`, `${Math.floor((end - from) / step)}`)
+  if (content.sizeBytes !== undefined && content.sizeBytes < from + rows * width * Math.max(1, step)) throw tooShort(content.sizeBytes)
+
+  const fill = async (into: Uint8Array, byte: number): Promise<void> => {
+    const count = await content.read(into, from + byte)
+    if (count < into.length) throw tooShort(from + byte + count)
+  }
+  const allBytes = async (mend: string, copies: number): Promise<Uint8Array<ArrayBuffer>> => {
+    requireWhole(basename(path), rows * rowBytes, { mend, copies })
+    const bytes = new Uint8Array(rows * rowBytes)
+    for (const piece of cutRange({ start: 0, end: bytes.length }, mostBlockBytes))
+      await fill(bytes.subarray(piece.start, piece.end), piece.start)
+    return bytes
+  }
+  const decode = (bytes: Uint8Array<ArrayBuffer>, count: number): NumpyArray => {
+    const own = [count, ...row]
+    let at = 0
+    const columns = elements.map((element) => {
+      const values = valuesOf(bytes, at, step, count * width, element)
+      at += element.sizeBytes
+      return isByColumns ? byRows(values, own) : values
+    })
+    return names ? { shape: own, values: [], fields: columns } : { shape: own, values: columns[0]! }
+  }
+  async function* blocks(firstRow: number, endRow: number): AsyncGenerator<NumpyArray> {
+    const size = isByColumns ? Math.min(mostBlockBytes, Math.max(blockBytes, 2 ** 16 * width)) : blockBytes
+    const blockRows = Math.max(1, Math.min(endRow - firstRow, Math.floor(size / Math.max(1, rowBytes))))
+    const mend = 'save it without compression, or as np.ascontiguousarray(array)'
+    const whole = isByColumns && content.sizeBytes === undefined ? await allBytes(mend, 1) : undefined
+    requireWhole(`a row of ${basename(path)}`, rowBytes, { mend: 'save an array whose first dimension counts the rows' })
+    const buffer = new Uint8Array(blockRows * rowBytes)
+    for (const range of cutRange({ start: firstRow, end: endRow }, blockRows)) {
+      const count = range.end - range.start
+      if (!isByColumns) await fill(buffer.subarray(0, count * rowBytes), range.start * rowBytes)
+      for (let column = 0; isByColumns && column < width; column++) {
+        const [into, byte] = [buffer.subarray(column * count * step, (column + 1) * count * step), (column * rows + range.start) * step]
+        if (whole) into.set(whole.subarray(byte, byte + into.length))
+        else await fill(into, byte)
+      }
+      yield decode(buffer, count)
+    }
+  }
+  return { shape, names, elements, blocks, load: async () => decode(await allBytes('save the rows as LIBSVM text', 3), rows) }
 }
 
 function valuesOf(
   content: Uint8Array<ArrayBuffer>,
-  view: DataView,
   from: number,
   step: number,
   length: number,
-  { read, isByte, isText }: NumpyElement,
+  { read, isByte, isText, isNativeFloat, sizeBytes }: NumpyElement,
 ): NumpyArray['values'] {
-  if (isByte && step === 1) return content.slice(from, from + length)
+  if (isByte && step === 1) return content.subarray(0, length)
+  if (isNativeFloat && step === sizeBytes) return new (step === 4 ? Float32Array : Float64Array)(content.buffer, 0, length)
+  const view = new DataView(content.buffer)
   if (isText) return Array.from({ length }, (_, i) => read(view, from + i * step) as string)
   const values = new Float64Array(length)
   for (let i = 0, at = from; i < length; i++, at += step) values[i] = read(view, at) as number

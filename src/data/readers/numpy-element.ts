@@ -6,6 +6,8 @@ export interface NumpyElement {
   readonly sizeBytes: number
   readonly read: (view: DataView, at: number) => number | string
   readonly isByte?: boolean
+  /** Whether a `Float32Array` or `Float64Array` can use the bytes as they are. */
+  readonly isNativeFloat?: boolean
   readonly isText?: boolean
   /** Of dates and durations, which are read as days. */
   readonly order?: DateOrder
@@ -55,7 +57,8 @@ export function numpyElement(descr: string): NumpyElement | undefined {
   if (kind === 'S') return { sizeBytes: size, isText: true, read: (view, at) => plainText(view, at, size) }
   if (kind === 'M' || kind === 'm') return timeElement(kind, isLittle, Number(many || 1), time)
   const read = numbers[`${kind}${digits}`]
-  return read && { sizeBytes: size, isByte: kind === 'u' && size === 1, read: (view, at) => read(view, at, isLittle) }
+  const isNativeFloat = kind === 'f' && size >= 4 && isLittle
+  return read && { sizeBytes: size, isNativeFloat, isByte: kind === 'u' && size === 1, read: (view, at) => read(view, at, isLittle) }
 }
 
 function timeElement(kind: 'M' | 'm', isLittle: boolean, many: number, time: string | undefined): NumpyElement | undefined {

@@ -1,20 +1,19 @@
 import { existsSync } from 'node:fs'
-import { basename } from 'node:path'
-import { dtypeOf } from '../../memory/dtype.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../date-text.ts'
-import { readAll } from '../files/byte-stream.ts'
-import { excerpt, fileFault } from '../files/file-fault.ts'
-import { makeDataset } from '../make-dataset.ts'
-import { narrowed } from '../numbers.ts'
+import { readHead } from '../files/byte-stream.ts'
+import { memberContent, openContent } from '../files/content.ts'
+import { type FileBytes, openFileBytes } from '../files/file-bytes.ts'
+import { fileFault } from '../files/file-fault.ts'
+import type { ZipEntry } from '../files/zip-entries.ts'
+import { changeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
-import { sparseFeatures, takeSparse } from '../sparse.ts'
-import { type ColumnBlock, readColumns } from './column-table.ts'
-import { LabelColumn } from './label-column.ts'
-import { archiveArrays } from './numpy-archive.ts'
-import { type NumpyArray, numpyArray } from './numpy-array.ts'
-import type { SparseMatrix } from './numpy-sparse.ts'
+import { type ColumnFile, readColumnFiles } from './column-parts.ts'
+import { type ArchiveArrays, archiveArrays } from './numpy-archive.ts'
+import { type NumpyArray, openArray, type StoredArray } from './numpy-array.ts'
+import { denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
+import { partFault, Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
@@ -34,6 +33,7 @@ export const numpy: Reader<NumpyOptions> = {
   extensions: ['.npy', '.npz'],
   options: { ...tableOptions, labels: kinds.text },
   detect: (head) => isArray(head) || isArchive(head),
+  joinsParts: true,
   read: readNumpy,
 }
 
@@ -42,46 +42,70 @@ const isArray = (head: Uint8Array): boolean => startOf(head).startsWith('\x93NUM
 /** A zip whose first file is an array. */
 const isArchive = (head: Uint8Array): boolean => startOf(head).startsWith('PK\x03\x04') && /^[^/]*\.npy/.test(startOf(head).slice(30))
 
-async function readNumpy(path: string, given: NumpyOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const options = withLabels(path, given)
-  const content = await readAll(path, context)
-  const labelsIn = async (file: string): Promise<NumpyArray> => numpyArray(await readAll(file, context), file)
-  if (isArray(content))
-    return datasetOf(path, numpyArray(content, path), options.labels === undefined ? undefined : await labelsIn(options.labels), options)
-  const { rows, labels, test } = await archiveArrays(content, path, options.labels, labelsIn)
-  const dataset = await datasetOf(path, rows, labels, options)
-  if (!test) return dataset
+/** The number of rows in the header of a file. */
+export async function numpyRows(path: string, options: NumpyOptions): Promise<number> {
+  await using file = await openNumpy(path, withLabels(path, options), {})
+  return file.rows.shape[0] ?? 0
+}
+
+async function readNumpy(path: string, given: NumpyOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
+  const { files } = parts
+  const options = withLabels(files[0]!, given)
+  await using first = await openNumpy(files[0]!, options, context)
+  if (files.length > 1) {
+    const hasLabelFile = options.labels?.includes('.npy') === true
+    const got = 'loadSparse' in first.rows ? 'sparse matrices' : first.test ? 'test rows' : hasLabelFile ? 'a separate file of labels' : ''
+    const [what, mend] = ['the parts cannot be joined', 'save each part with np.savez(file, x=x, y=y), or as LIBSVM text']
+    if (got) throw fileFault({ area: 'numpy', path, what, expected: 'dense rows with their labels', got, mend })
+    return await datasetOf(path, first, options, parts, (file) => openNumpy(file, options, context))
+  }
+  const dataset = await datasetOf(path, first, options, parts)
+  if (!first.test) return dataset
   const { rows: _, skipRows: __, ...others } = options
   const own = { ...others, ...(dataset.classes && { classes: dataset.classes }) }
-  return makeDataset({ ...dataset, test: await datasetOf(path, test.rows, test.labels, own) })
+  return changeDataset(dataset, { test: await datasetOf(path, first.test, own, new Parts([path])), source: undefined })
 }
 
-async function datasetOf(
+/** Reads the headers of the arrays in a file. */
+async function openNumpy(path: string, { labels }: NumpyOptions, context: ReadContext): ReturnType<OpenArrays> {
+  const opened: AsyncDisposable[] = []
+  let archive: FileBytes | undefined
+  const close = async (): Promise<void> => {
+    for (const content of opened) await content[Symbol.asyncDispose]()
+    await archive?.close()
+  }
+  const open = async (source: string | ZipEntry): Promise<StoredArray> => {
+    const content = await (typeof source === 'string' ? openContent(source, context) : memberContent(archive!, source, path, context))
+    opened.push(content)
+    return await openArray(content, typeof source === 'string' ? source : `${path}/${source.name}`)
+  }
+  try {
+    if (isArray(await readHead(path, 8)))
+      return { rows: await open(path), labels: labels === undefined ? undefined : await open(labels), [Symbol.asyncDispose]: close }
+    archive = await openFileBytes(path, context)
+    return { ...(await archiveArrays(archive, path, labels, open)), [Symbol.asyncDispose]: close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/** @param open - Opens a part (default: `first` is the only one, and the caller closes it) */
+function datasetOf(
   path: string,
-  array: NumpyArray | SparseMatrix,
-  labels: NumpyArray | undefined,
+  first: ArchiveArrays,
   options: NumpyOptions,
+  parts: Parts,
+  open: OpenArrays = () => Promise.resolve({ ...first, [Symbol.asyncDispose]: () => Promise.resolve() }),
 ): Promise<Dataset> {
-  if ('width' in array) return sparseDataset(path, array, labels, options)
+  const { rows: array, labels } = first
+  if ('loadSparse' in array) return sparseDataset(path, array, labels, options)
   const { label = 'none', ignore, missing } = options
-  const isTable = array.shape.length === 2 && (label !== 'none' || ignore !== undefined || missing === 'drop' || missing === 'mean')
-  const areTexts = typeof array.values[0] === 'string' && array.shape.length === 2
-  if (array.fields || ((isTable || areTexts) && !labels)) return tableOf(path, array, options)
-  const { count, skip, width, row } = extentOf(path, array.shape, options)
-  const cut = array.values.slice(skip * width, (skip + count) * width)
-  if (typeof cut[0] === 'string') throw fault(path, 'the rows are no numbers', 'an array of numbers', excerpt(cut[0]), 'save numbers')
-  const isImage = cut instanceof Uint8Array && row.length > 1
-  const values = cut instanceof Uint8Array ? cut : numbersOf(cut as Float64Array<ArrayBuffer>, options)
-  return makeDataset({
-    name: options.name ?? basename(path),
-    features: { dtype: dtypeOf(values), shape: [count, ...(row.length > 0 ? row : [1])], values } as Dataset['features'],
-    ...targetOf(path, labels, array.shape[0]!, skip, count, options),
-    normalize: options.normalize ?? { scale: isImage ? 1 / 255 : 1, shift: 0 },
-  })
+  const hasColumns = label !== 'none' || ignore !== undefined || missing === 'drop' || missing === 'mean' || array.elements[0]?.isText
+  if (array.names || (array.shape.length === 2 && hasColumns && !labels))
+    return readColumnFiles({ area: 'numpy', path, parts }, async (file) => columnFile(file, await open(file)), options)
+  return denseDataset({ path, parts, open, first: { rows: array, labels } }, options)
 }
-
-const numbersOf = (values: Float64Array<ArrayBuffer>, { dtype }: NumpyOptions): Float32Array | Float64Array =>
-  dtype === undefined ? narrowed(values) : dtype === 'float64' ? values : Float32Array.from(values)
 
 /** A label by name is an array of the archive, or a file beside the rows: only structured arrays have columns with names. */
 function withLabels(path: string, { label, ...options }: NumpyOptions): NumpyOptions {
@@ -90,69 +114,36 @@ function withLabels(path: string, { label, ...options }: NumpyOptions): NumpyOpt
   return label === undefined ? options : { ...options, label }
 }
 
-/** Which rows are wanted, and the shape of one. */
-function extentOf(
-  path: string,
-  shape: readonly number[],
-  { rows = Number.POSITIVE_INFINITY, skipRows: skip = 0 }: NumpyOptions,
-): { readonly count: number; readonly skip: number; readonly width: number; readonly row: readonly number[] } {
-  const [all = 0, ...row] = shape
-  const count = Math.min(rows, all - skip)
-  if (!(count > 0))
-    throw fault(path, 'there are no rows', 'at least one', `an array of ${shape.join(' × ') || 'no dims'}`, 'check the array and skipRows')
-  return { count, skip, width: row.reduce((product, size) => product * size, 1), row }
-}
-
-function sparseDataset(path: string, { width, rows }: SparseMatrix, labels: NumpyArray | undefined, options: NumpyOptions): Dataset {
-  const all = rows.starts.length - 1
-  const { count, skip } = extentOf(path, [all, width], options)
-  const some = count === all ? rows : takeSparse(rows, { start: skip, end: skip + count })
-  const name = options.name ?? basename(path)
-  return makeDataset({
-    name,
-    features: sparseFeatures(options.dtype === 'float64' ? { ...some, values: Float64Array.from(some.values) } : some, width, name),
-    ...targetOf(path, labels, all, skip, count, options),
-    normalize: options.normalize ?? { scale: 1, shift: 0 },
-  })
-}
-
-function targetOf(
-  path: string,
-  labels: NumpyArray | undefined,
-  rows: number,
-  skip: number,
-  count: number,
-  options: NumpyOptions,
-): Pick<Dataset, 'target' | 'classes'> {
-  if (!labels) return {}
-  if (labels.values.length !== rows)
-    throw fault(path, 'the labels do not fit the rows', `${rows} labels`, `${labels.values.length}`, 'give one label a row')
-  const column = new LabelColumn(options)
-  for (let r = skip; r < skip + count; r++) {
-    const expected = column.add(String(labels.values[r]!).normalize('NFC'))
-    if (expected !== undefined)
-      throw fault(path, `label ${r} cannot be used`, expected, excerpt(String(labels.values[r])), 'correct the labels, or classes')
-  }
-  return column.finish('float32')
-}
-
 /** The fields of a structured array, or the columns of an array of two dimensions. */
-function tableOf(path: string, { shape, values, fields }: NumpyArray, options: NumpyOptions): Promise<Dataset> {
-  const [rows = 0, width = 1] = shape
-  const columns =
-    fields?.map((field) => field.values) ??
-    Array.from({ length: width }, (_, c) =>
-      typeof values[0] === 'string'
-        ? Array.from({ length: rows }, (_, r) => values[r * width + c])
-        : Float64Array.from({ length: rows }, (_, r) => values[r * width + c] as number),
-    )
-  async function* blocks(): AsyncGenerator<ColumnBlock> {
-    yield { columns, rows, line: 1 }
+async function columnFile(path: string, file: ArchiveArrays & AsyncDisposable): Promise<ColumnFile> {
+  const { rows: array } = file
+  if ('loadSparse' in array || (!array.names && array.shape.length !== 2)) {
+    await file[Symbol.asyncDispose]()
+    throw partFault('numpy', path, 'a dense table', `an array of ${array.shape.join(' × ')}`)
   }
-  const days = new Map((fields ?? []).flatMap(({ order }, column): [number, DateOrder][] => (order ? [[column, order]] : [])))
-  return readColumns({ area: 'numpy', path, names: () => fields?.map(({ name }) => name), days, blocks: blocks() }, options)
+  const { names, shape, elements } = array
+  const [rows = 0, width = 1] = shape
+  return {
+    rows,
+    width: names?.length ?? width,
+    names,
+    days: new Map(elements.flatMap(({ order }, column): [number, DateOrder][] => (names && order ? [[column, order]] : []))),
+    async *blocks(order, wanted) {
+      let line = 1
+      for await (const block of array.blocks(0, rows)) {
+        const count = block.shape[0]!
+        yield { columns: order.map((place) => (wanted.skip >= count ? [] : columnOf(block, place))), rows: count, line }
+        line += count
+      }
+    },
+    [Symbol.asyncDispose]: () => file[Symbol.asyncDispose](),
+  }
 }
 
-function fault(path: string, what: string, expected: string, got: string, mend: string): Error {
-  return fileFault({ area: 'numpy', path, byte: 0, what, expected, got, mend })
+function columnOf({ shape: [rows = 0, width = 1], values, fields }: NumpyArray, place: number): ArrayLike<unknown> {
+  if (fields) return fields[place]!
+  if (typeof values[0] === 'string') return Array.from({ length: rows }, (_, r) => values[r * width + place])
+  const column = new Float64Array(rows)
+  for (let r = 0; r < rows; r++) column[r] = values[r * width + place] as number
+  return column
 }

@@ -9,7 +9,9 @@ const knownEncodings = ['PLAIN', 'RLE', 'PLAIN_DICTIONARY', 'RLE_DICTIONARY']
 /** What a vector at a time may write and read beyond. */
 const slackBytes = 16
 /** What is read of a column at a time, where its pages are smaller: memory that is used again costs least. */
-const windowBytes = 2 ** 18
+const windowBytes = 2 ** 17
+/** Buffers have more address space than a file needs, so that the next part fits too. */
+const spare = 1.25
 /** Headers of pages of numbers are smaller. */
 const headerBytes = 2 ** 14
 
@@ -47,18 +49,24 @@ export class ParquetNumbers {
 
   /** Address space that a column takes. */
   static sizeBytes(chunks: readonly ColumnMetaData[]): number {
-    const { packed, unpacked } = largest(chunks)
+    const { packed, unpacked } = largest(chunks, spare)
     return packed + 2 * unpacked + 1024
   }
 
   constructor(segment: Segment, type: (typeof numberTypes)[number], element: SchemaElement, chunks: readonly ColumnMetaData[]) {
-    const { packed, unpacked } = largest(chunks)
+    const { packed, unpacked } = largest(chunks, spare)
     this.#isOptional = element.repetition_type !== 'REQUIRED'
     this.#packed = segment.allocate('uint8', packed + slackBytes, 'packed')
     this.#unpacked = segment.allocate('uint8', unpacked + slackBytes, 'unpacked')
     this.#dictionary = segment.allocate('uint8', unpacked + slackBytes, 'dictionary')
     this.#pages = new NumberPages(segment, type)
     this.#valueBytes = type === 'float64' || type === 'int64' ? 8 : 4
+  }
+
+  /** Whether the buffers are large enough for a column of another file. */
+  fits(chunks: readonly ColumnMetaData[]): boolean {
+    const { packed, unpacked } = largest(chunks, 1)
+    return packed + slackBytes <= this.#packed.length && unpacked + slackBytes <= this.#unpacked.length
   }
 
   /** Goes on with the column's part of the next row group. */
@@ -153,9 +161,8 @@ function require(isRight: boolean): void {
   if (!isRight) throw new Error('a damaged page')
 }
 
-function largest(chunks: readonly ColumnMetaData[]): { readonly packed: number; readonly unpacked: number } {
-  return {
-    packed: Math.max(...chunks.map((chunk) => Number(chunk.total_compressed_size))),
-    unpacked: Math.max(...chunks.map((chunk) => Number(chunk.total_uncompressed_size))),
-  }
+function largest(chunks: readonly ColumnMetaData[], factor: number): { readonly packed: number; readonly unpacked: number } {
+  const most = (size: 'total_compressed_size' | 'total_uncompressed_size'): number =>
+    Math.ceil(factor * chunks.reduce((bytes, chunk) => Math.max(bytes, Number(chunk[size])), 0))
+  return { packed: most('total_compressed_size'), unpacked: most('total_uncompressed_size') }
 }

@@ -13,12 +13,14 @@ import { dayColumn, daysIn, type TimeUnit } from '../day-count.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
 import { pageCodecs } from '../files/page-codecs.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
-import type { ColumnBlock } from './column-table.ts'
+import type { ColumnBlock, Wanted } from './column-table.ts'
 import { numberType, ParquetNumbers } from './parquet-numbers.ts'
 
 /** Values that are read at a time, of a column and of all: many, because those of a column share a dictionary. */
-const columnValues = 2 ** 16
-const blockValues = 2 ** 22
+const columnValues = 2 ** 14
+const blockValues = 2 ** 20
+/** Rows of the columns without a kernel that are decoded at a time. Usual row groups are no longer. */
+const valueRows = 2 ** 20
 /** Address space for columns of numbers; others are read as values. */
 const mostNumberBytes = 3 * 2 ** 30
 
@@ -31,6 +33,35 @@ interface Column {
   readonly timeUnit: TimeUnit | undefined
   /** By row group. */
   readonly chunks: readonly ColumnMetaData[]
+}
+
+/** Cells, and a decoder for each column of numbers. */
+interface Decoders {
+  readonly cells: CellBlock
+  readonly numbers: readonly (ParquetNumbers | undefined)[]
+}
+
+/** Lets the parts of a table use the same memory, because that of a decoder is released late. */
+export class ParquetBuffers {
+  readonly #byTypes = new Map<string, Decoders>()
+
+  decodersFor(columns: readonly Column[], blockRows: number): Decoders {
+    let bytes = 0
+    const types = columns.map(({ element, isFlat, timeUnit: unit, chunks }) => {
+      const type = isFlat && !unit && chunks.length > 0 ? numberType(element, chunks) : undefined
+      const more = type === undefined ? 0 : ParquetNumbers.sizeBytes(chunks)
+      if (bytes + more > mostNumberBytes) return undefined
+      bytes += more
+      return type
+    })
+    const key = columns.map(({ element }, c) => `${types[c]} ${element.repetition_type}`).join()
+    const known = this.#byTypes.get(key)
+    if (known?.numbers.every((column, c) => column?.fits(columns[c]!.chunks) !== false)) return known
+    const cells = CellBlock.ofColumns(columns.length, blockRows, bytes)
+    const numbers = columns.map(({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks))
+    this.#byTypes.set(key, { cells, numbers })
+    return { cells, numbers }
+  }
 }
 
 /** The table in a Parquet file. */
@@ -86,32 +117,38 @@ export class ParquetTable {
   }
 
   /** The rows of some columns: numbers as cells, everything else as values. @param check - Called now and then; throws to stop */
-  async *blocks(names: readonly string[], check: () => void): AsyncGenerator<ColumnBlock> {
+  async *blocks(
+    names: readonly string[],
+    wanted: Wanted,
+    buffers: ParquetBuffers,
+    check: () => void,
+  ): AsyncGenerator<Omit<ColumnBlock, 'path'>> {
     const columns = names.map((name) => this.#columns.find((column) => column.name === name)!)
-    const blockRows = Math.max(1024, Math.min(columnValues, Math.floor(blockValues / names.length)))
-    let bytes = 0
-    const types = columns.map(({ element, isFlat, timeUnit: unit, chunks }) => {
-      const type = isFlat && !unit && chunks.length > 0 ? numberType(element, chunks) : undefined
-      const more = type === undefined ? 0 : ParquetNumbers.sizeBytes(chunks)
-      if (bytes + more > mostNumberBytes) return undefined
-      bytes += more
-      return type
-    })
-    const cells = CellBlock.ofColumns(names.length, blockRows, bytes)
-    const numbers = columns.map(({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks))
+    const blockRows = Math.max(2048, Math.min(columnValues, Math.floor(blockValues / names.length)))
+    const { cells, numbers } = buffers.decodersFor(columns, blockRows)
     let first = 0
     for (const [g, group] of this.#metadata.row_groups.entries()) {
-      check()
       const rows = Number(group.num_rows)
       for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g]!)
-      const values = await Promise.all(
-        columns.map(async (column, c) => (numbers[c] ? undefined : await this.#values(column, first, first + rows))),
-      )
-      for (let from = 0; from < rows; from += blockRows) {
+      for (let start = 0, end = 0; start < rows; start = end) {
         check()
-        const count = Math.min(blockRows, rows - from)
-        for (const [c, column] of numbers.entries()) await column?.read(cells.cells, c * cells.columnStep, count)
-        yield { cells, columns: values.map((column) => column?.slice(from, from + count)), rows: count, line: first + from + 1 }
+        if (wanted.skip >= rows - start) {
+          yield { columns: columns.map(() => []), rows: rows - start, line: first + start + 1 }
+          break
+        }
+        // The first rows come alone, because they may be all that the caller wants, and they tell which columns it ignores.
+        end = Math.min(rows, start + (wanted.ignored ? valueRows : blockRows))
+        const values = await Promise.all(
+          columns.map(async (column, c) =>
+            wanted.ignored?.has(c) ? [] : numbers[c] ? undefined : await this.#values(column, first + start, first + end),
+          ),
+        )
+        for (let from = 0; from < end - start; from += blockRows) {
+          check()
+          const count = Math.min(blockRows, end - start - from)
+          for (const [c, column] of numbers.entries()) if (!values[c]) await column!.read(cells.cells, c * cells.columnStep, count)
+          yield { cells, columns: values.map((column) => column?.slice(from, from + count)), rows: count, line: first + start + from + 1 }
+        }
       }
       first += rows
     }

@@ -1,12 +1,12 @@
 import { basename } from 'node:path'
 import { TuttiError } from '../../errors.ts'
 import type { Dataset } from '../dataset.ts'
-import { requireRoomToStore } from '../disk/row-writer.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
-import { readColumns } from './column-table.ts'
+import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { indexNames, indexNote } from './pandas-index.ts'
+import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
@@ -17,6 +17,7 @@ export const parquet: Reader<TableOptions> = {
   extensions: ['.parquet', '.pq'],
   options: tableOptions,
   detect: (head) => Buffer.from(head.subarray(0, 4)).toString('latin1') === 'PAR1',
+  joinsParts: true,
   read: readParquet,
 }
 
@@ -40,23 +41,42 @@ function unreadable(path: string, error: unknown): Error {
   return fileFault({ area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Parquet file', got, mend }, error)
 }
 
-async function readParquet(path: string, options: TableOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const file = await openFileBytes(path, context)
-  try {
-    // Loaded where it is needed: other formats do without.
-    const { ParquetTable } = await import('./parquet-table.ts')
-    const table = await ParquetTable.open(file)
-    const index = indexNames(table.note('pandas'), options)
-    const names = table.names.filter((name) => !index.includes(name))
-    const rows = Math.min(table.rows, options.rows ?? Number.POSITIVE_INFINITY)
-    const rowBytes = names.length * (options.dtype === 'float64' ? 8 : 4)
-    requireRoomToStore(rows, rowBytes, `${basename(path)}, ${rows.toLocaleString('en')} rows × ${names.length}`)
-    const blocks = table.blocks(names, () => throwIfAborted(context.signal, `reading ${basename(path)}`))
-    const source = { area: 'parquet', path, names: () => names, days: table.days(names), blocks, rows }
-    return await readColumns({ ...source, assumed: indexNote(table.names, index) }, options)
-  } catch (error) {
-    throw unreadable(path, error)
-  } finally {
-    await file.close()
+async function readParquet(
+  path: string,
+  options: TableOptions = {},
+  context: ReadContext = {},
+  parts = new Parts([path]),
+): Promise<Dataset> {
+  // Loaded where it is needed: other formats do without.
+  const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
+  const buffers = new ParquetBuffers()
+  const check = (): void => throwIfAborted(context.signal, `reading ${basename(path)}`)
+  const open = async (part: string): Promise<ColumnFile> => {
+    const file = await openFileBytes(part, context)
+    try {
+      const table = await ParquetTable.open(file)
+      const index = indexNames(table.note('pandas'), options)
+      const names = table.names.filter((name) => !index.includes(name))
+      return {
+        rows: table.rows,
+        width: names.length,
+        names,
+        days: table.days(names),
+        assumed: indexNote(table.names, index),
+        async *blocks(order, wanted) {
+          const ordered = order.map((place) => names[place]!)
+          try {
+            yield* table.blocks(ordered, wanted, buffers, check)
+          } catch (error) {
+            throw unreadable(part, error)
+          }
+        },
+        [Symbol.asyncDispose]: () => file.close(),
+      }
+    } catch (error) {
+      await file.close()
+      throw unreadable(part, error)
+    }
   }
+  return await readColumnFiles({ area: 'parquet', path, parts }, open, options)
 }

@@ -1,18 +1,20 @@
-import { statSync } from 'node:fs'
-import { basename, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { ConfigError } from '../../errors.ts'
 import { requireOptions } from '../../option-checks.ts'
+import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { withOrigin } from '../disk/row-writer.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { refuseKnownKind } from '../files/file-kinds.ts'
 import { fileFault, openFault } from '../files/file-fault.ts'
+import { isFolder, partFiles, sourceName } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { CsvOptions } from './csv.ts'
 import type { IdxOptions } from './idx.ts'
 import { readerById, readers, type ReaderId, type ReaderOptions } from './index.ts'
 import type { LibsvmOptions } from './libsvm.ts'
+import { Parts } from './parts.ts'
 import type { Reader, ReadOptions } from './reader.ts'
 import type { TableOptions } from './table-options.ts'
 import { faultText } from '../fault-text.ts'
@@ -22,6 +24,7 @@ export type ReadFileOptions<R extends ReaderId = ReaderId> = { readonly reader?:
 
 /**
  * Reads a file of any known format, plain or compressed (gzip, zstd, or the only file of a zip archive), or a folder of images.
+ * A pattern or a folder of parts is read like one joined file.
  * @throws {DataError} when no reader knows it, or its content is not what its format says.
  */
 export async function readFile<R extends ReaderId = ReaderId>(
@@ -55,24 +58,54 @@ export function readLibsvm(path: string, options?: LibsvmOptions, context: ReadC
 
 async function readWith<O extends ReadOptions>(reader: Reader<O>, path: string, options: O, context: ReadContext): Promise<Dataset> {
   const { label } = options as TableOptions
-  if (label !== undefined && !('label' in reader.options)) {
+  if (label !== undefined && !('ignore' in reader.options) && !(label === 'none' && 'label' in reader.options)) {
     const what = `${reader.id}: ${basename(path)} has no columns to choose the target from`
     const why = reader.id === 'images' ? 'the folder of an image is its class' : 'the format says which values are targets'
     throw new ConfigError(faultText(what, `no target, because ${why}`, `'${label}'`, 'leave out label'))
   }
   requireOptions(reader.id, options, reader.options)
   checkOptions(reader.id, options)
-  const dataset = await reader.read(path, options, context).catch((error: unknown) => {
-    throw openFault(path, error)
-  })
+  const files = reader.id === 'images' ? undefined : partFiles(path)
+  const parts = files && new Parts(files)
+  const dataset = await readParts(reader, path, files ? { name: sourceName(path), ...options } : options, context, parts)
   // The reader has seen all rows, so its assumptions hold for some of them.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
   // Absolute, because another process may have another working directory.
-  const source = { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled } } as const
+  const counts = parts?.counts.map((part) => ({ ...part, path: resolve(part.path) })) ?? []
+  const index = counts.length > 0 ? { parts: { files: counts, ...(parts?.settled && { settled: parts.settled }) } } : {}
+  const source = { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled }, ...index } as const
   // If no row was dropped, workers can find their rows by counting lines.
   const { unlabelled: _, ...strict } = source.options as TableOptions
   const hasDropped = dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
-  return withOrigin(changeDataset(dataset, { source }), hasDropped ? source : { ...source, options: strict })
+  const assumed = [...(dataset.assumed ?? []), ...partitionNote(files ?? [], dataset)]
+  const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
+  return withOrigin(noted, hasDropped ? source : { ...source, options: strict })
+}
+
+/** Reads the files of `parts`, or else `path`, with options that have been checked. */
+export async function readParts<O extends ReadOptions>(
+  reader: Reader<O>,
+  path: string,
+  options: O,
+  context: ReadContext,
+  parts?: Parts,
+): Promise<Dataset> {
+  const files = parts?.files ?? [path]
+  if (files.length > 1 && !reader.joinsParts) {
+    const [what, mend] = ['files of this format cannot be joined', 'name one of them, or save them as CSV, Parquet or .npy']
+    throw fileFault({ area: reader.id, path, what, expected: 'one file', got: `${files.length}`, mend })
+  }
+  return await reader.read(files.length === 1 ? files[0]! : path, options, context, parts).catch((error: unknown) => {
+    throw openFault(path, error)
+  })
+}
+
+/** Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. */
+function partitionNote(files: readonly string[], { featureNames = [], targetName }: Dataset): Assumption[] {
+  const folders = new Set(files.flatMap((file) => dirname(file).match(/[^/\\=]+=[^/\\]*/g) ?? []))
+  const keys = Array.from(folders, (folder) => folder.split('=')[0]!)
+  const varying = new Set(keys.filter((key, at) => keys.indexOf(key) < at && key !== targetName && !featureNames.includes(key)))
+  return Array.from(varying, (key) => ({ kind: 'header', text: `${key} is only in the names of folders, so it is not a column` }))
 }
 
 function checkOptions(area: string, { rows, skipRows }: ReadOptions): void {
@@ -91,9 +124,16 @@ function checkOptions(area: string, { rows, skipRows }: ReadOptions): void {
   }
 }
 
-/** The reader of a file, by its name and its first bytes. @throws {DataError} when none knows it */
+/** The reader of a file or of its first part, by its name and its first bytes. @throws {DataError} when none knows it */
 export async function findReader(path: string): Promise<Reader> {
-  if (isFolder(path)) return readers.images as Reader
+  const files = partFiles(path)
+  if (!files) return isFolder(path) ? (readers.images as Reader) : await readerOfFile(path)
+  // An empty part has some bytes if it is compressed.
+  for (const file of files) if ((await readHead(file, 64)).some((byte) => byte !== 10 && byte !== 13)) return await readerOfFile(file)
+  return await readerOfFile(files[0]!)
+}
+
+async function readerOfFile(path: string): Promise<Reader> {
   const name = basename(path)
     .toLowerCase()
     .replace(/\.(gz|zst|zip)$/, '')
@@ -130,12 +170,4 @@ export async function findReader(path: string): Promise<Reader> {
     got: 'binary content',
     mend: 'name the reader with the option reader',
   })
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
-  } catch (error) {
-    throw openFault(path, error)
-  }
 }

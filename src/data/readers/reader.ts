@@ -1,6 +1,7 @@
 import { kinds, type KnownOptions, oneOf } from '../../option-checks.ts'
 import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
+import type { Parts } from './parts.ts'
 
 /** What every reader takes. Plain data, so that another process can read the same rows by the same options. */
 export interface ReadOptions {
@@ -40,11 +41,13 @@ export interface Reader<O extends ReadOptions = ReadOptions> {
   readonly extensions: readonly string[]
   /** Its options: any others are refused. */
   readonly options: KnownOptions
+  /** Whether `read` joins the files of its argument `parts` to one dataset (default: false). */
+  readonly joinsParts?: boolean
   /** Whether the first bytes of the (uncompressed) content look like this format. */
   detect(head: Uint8Array): boolean
   /**
    * Reads a file, gzip or not.
    * @throws {DataError} naming file and line or byte when the content is not what the format and the options say.
    */
-  read(path: string, options?: O, context?: ReadContext): Promise<Dataset>
+  read(path: string, options?: O, context?: ReadContext, parts?: Parts): Promise<Dataset>
 }

@@ -50,6 +50,19 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   readonly assumed: readonly Assumption[]
 }
 
+/** {@link TableColumns} as plain data, once all rows have been seen. */
+export interface PlainColumns extends Pick<TableColumns, 'names' | 'point' | 'roles'> {
+  readonly amounts: readonly number[]
+  readonly percents: readonly number[]
+  readonly dates: readonly (readonly [column: number, order: DateOrder])[]
+}
+
+/** The columns for reading a file as other files were read. */
+export function settledColumns(area: string, path: string, plain: PlainColumns): TableColumns {
+  const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
+  return { ...plain, ...sets, area, path, perhapsDates: new Set(), assumed: [] }
+}
+
 /** The number that a text stands for in a column, NaN where it is none. */
 export function valueIn({ amounts, percents, dates, point }: TableColumns, column: number, text: string): number {
   const order = dates.get(column)

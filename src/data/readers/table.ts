@@ -1,6 +1,5 @@
 import { basename } from 'node:path'
 import type { CellBlock, RowPlan } from '../../kernels/cell-block.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { dateExamples, type DateOrder } from '../date-text.ts'
@@ -13,7 +12,6 @@ import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
 import { findSpelling } from '../spellings.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
-import { dateColumn } from './date-column.ts'
 import { numberOf } from './number-text.ts'
 import {
   idNote,
@@ -21,45 +19,33 @@ import {
   missingWords,
   nameOfColumn,
   percentFault,
+  type PlainColumns,
   refusesNumbers,
   type TableColumns,
   valueIn,
 } from './table-columns.ts'
+import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { unitOf } from './units.ts'
-
-/** A column that becomes a feature. */
-interface Feature {
-  readonly column: number
-  /** Text → code in order of appearance (or as given); undefined for numbers. */
-  readonly codes: Map<string, number> | undefined
-  /** Whether other texts than the given ones are errors. */
-  readonly isClosed: boolean
-  /** Numbers that had to be read out of their text. */
-  readonly values: Map<string, number>
-  isRounded: boolean
-}
-
-/** What a data set says of a feature. */
-interface FeatureFacts {
-  /** By code, the number that it becomes; codes stay where there are none. */
-  readonly numbers?: Float64Array
-  readonly words: readonly string[] | undefined
-  readonly date: DateOrder | undefined
-  readonly notes: readonly Assumption[]
-}
 
 /** Collects records into one row-major array, codes for categories, and labels. */
 export class Table {
   readonly label: LabelColumn
   readonly labelColumn: number
   rows = 0
-  readonly #columns: TableColumns
+  /** An estimate of all rows, which the reader may improve. */
+  expectedRows: number
+  #columns: TableColumns
+  /** The file that records come from now. */
+  #path: string
+  readonly #limit: CategoryLimit
+  /** The number of rows at which columns of texts are judged next. */
+  #judgedRows = manyTexts
   readonly #options: TableOptions
   readonly #textAt: (number: number) => string
   readonly #features: readonly Feature[]
   readonly #values: RowWriter<'float32' | 'float64'>
-  readonly #plan: RowPlan
+  #plan: RowPlan
   readonly #missing: ReadonlySet<string>
   readonly #missingLabels: ReadonlySet<string>
   readonly #missingNumbers: ReadonlySet<number>
@@ -70,6 +56,8 @@ export class Table {
   constructor(columns: TableColumns, options: TableOptions, textAt: (number: number) => string, expectedRows = 1024) {
     const { roles } = columns
     this.#columns = columns
+    this.#path = columns.path
+    this.expectedRows = expectedRows
     this.#options = options
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
@@ -99,6 +87,7 @@ export class Table {
         mend: "give the delimiter, or label: 'none'",
       })
     }
+    this.#limit = new CategoryLimit(this.#features, columns, options)
     const { dtype = 'float32' } = options
     this.#values = new RowWriter(dtype, expectedRows * this.width)
     this.#plan = { dtype, places: Int32Array.from(this.#features, ({ column }) => column), gaps: [...this.#missingNumbers] }
@@ -107,6 +96,17 @@ export class Table {
   /** Number of features. */
   get width(): number {
     return this.#features.length
+  }
+
+  /** Says which file the next records come from. */
+  enter(path: string): void {
+    if (path !== this.#path) this.forgetTexts()
+    this.#path = path
+  }
+
+  /** Call this when texts get other numbers. A block of cells remembers what they stand for until it gets a new plan. */
+  forgetTexts(): void {
+    this.#plan = { ...this.#plan }
   }
 
   /**
@@ -139,6 +139,7 @@ export class Table {
       block.judge(this.#read(this.#features[block.feature]!, cells[cell]!, words[2 * cell]!, lineOf(record)))
     }
     this.#values.append(block.rows.subarray(first * width, record * width))
+    if (this.rows >= this.#judgedRows) this.#judgeTexts()
   }
 
   /** The data set, with categories numbered in sorted order. */
@@ -146,9 +147,8 @@ export class Table {
     const { path, names, amounts, dates, point } = this.#columns
     const options = this.#options
     const dtype = options.dtype ?? 'float32'
-    const facts = this.#features.map((feature, i) => this.#factsOf(feature, i))
-    const meanings = facts.map(({ numbers }) => numbers)
-    const features = this.#values.finish([this.width], meanings.some(Boolean) ? (values) => replaceCodes(values, meanings) : undefined)
+    const facts = this.#features.map((feature) => factsOf(feature, this.#columns, options))
+    const features = this.#values.finish([this.width], codeReplacer(facts))
     const valueAt = valueReader(features)
     const ids = this.#features.filter(({ column }, i) =>
       isRowId({ ...facts[i]!, name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
@@ -187,23 +187,32 @@ export class Table {
     return options.missing === 'mean' && this.#missingCount > 0 ? imputeMean(dataset) : dataset
   }
 
-  get #area(): { area: string; path: string } {
-    return { area: this.#columns.area, path: this.#columns.path }
+  /** How the columns were read in the end. @param dataset - The result of `finish` */
+  settle(dataset: Dataset): PlainColumns {
+    const { names, point, amounts, percents } = this.#columns
+    const dates = new Map(this.#columns.dates)
+    for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i]!.column, order)
+    const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
+    return { names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
   }
 
-  /** What all rows say of a feature. */
-  #factsOf({ column, codes }: Feature, i: number): FeatureFacts {
-    const { dates, perhapsDates } = this.#columns
-    const texts = codes && [...codes.keys()]
-    const isGiven = this.#options.categories?.[i] != null
-    if (!texts || isGiven) return { words: texts, date: dates.get(column), notes: [] }
-    const found = perhapsDates.has(column) ? dateColumn(texts, this.#options) : undefined
-    const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${this.#nameOf(column)} ${found.note}` }] : []
-    if (this.#options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
-      const text = `${this.#nameOf(column)} has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds`
-      notes.push({ kind: 'precision', column, text })
+  get #area(): { area: string; path: string } {
+    return { area: this.#columns.area, path: this.#path }
+  }
+
+  /** Timestamps and ids are too many to keep. So timestamps become numbers from now on, and ids are rejected. */
+  #judgeTexts(): void {
+    this.#judgedRows = 2 * this.rows
+    for (const feature of this.#features) {
+      if (!this.#columns.perhapsDates.has(feature.column) || (feature.codes?.size ?? 0) < manyTexts / 2) continue
+      const facts = factsOf(feature, this.#columns, this.#options)
+      if (!facts.date) continue
+      feature.settled = { ...facts, codedRows: this.rows }
+      feature.codes = undefined
+      this.#columns = { ...this.#columns, dates: new Map(this.#columns.dates).set(feature.column, facts.date) }
+      this.forgetTexts()
     }
-    return found?.days ? { numbers: found.days, words: undefined, date: found.order, notes } : { ...sorted(texts), date: undefined, notes }
+    this.#limit.forecast(this.rows, this.expectedRows)
   }
 
   /** Whether records have all their values and plain numbers as labels, as most have: takes them at once. */
@@ -251,6 +260,7 @@ export class Table {
     if (known !== undefined) return known
     if (codes) {
       if (!feature.isClosed) {
+        this.#limit.add(text, codes.size)
         codes.set(text, codes.size)
         return codes.size - 1
       }
@@ -269,7 +279,7 @@ export class Table {
     if (Number.isNaN(value)) {
       throw this.#unreadable(column, text, line)
     }
-    values.set(text, value)
+    if (values.size < manyTexts) values.set(text, value)
     return value
   }
 
@@ -359,26 +369,5 @@ export class Table {
 
   #fault(line: number, what: string, expected: string, got: string, mend: string): Error {
     return fileFault({ ...this.#area, line, what, expected, got, mend })
-  }
-}
-
-/** Names in sorted order, and the place of each there. */
-function sorted(names: readonly string[]): { readonly words: readonly string[]; readonly numbers: Float64Array } {
-  const words = [...names].sort()
-  const rank = new Map(words.map((name, position) => [name, position]))
-  return { words, numbers: Float64Array.from(names, (name) => rank.get(name)!) }
-}
-
-/** @param numbers - By feature, what its codes become; nothing where they stay. */
-function replaceCodes(values: NumericArray, numbers: readonly (Float64Array | undefined)[]): void {
-  const features = numbers.flatMap((each, feature) => (each ? [feature] : []))
-  const meanings = features.map((feature) => numbers[feature]!)
-  if (features.length === 0) return
-  for (let row = 0; row < values.length; row += numbers.length) {
-    for (let k = 0; k < features.length; k++) {
-      const place = row + features[k]!
-      const code = values[place]!
-      if (!Number.isNaN(code)) values[place] = meanings[k]![code]!
-    }
   }
 }

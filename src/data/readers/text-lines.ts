@@ -1,4 +1,5 @@
 import { excerpt, fileFault } from '../files/file-fault.ts'
+import { mostTextBytes } from '../files/whole-limit.ts'
 
 /** Consecutive lines, without their ends. */
 export interface LineBlock {
@@ -28,8 +29,12 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string)
   let rest = ''
   let first = 1
   for await (const piece of bytes) {
-    const text = rest + decode(piece)
-    const lines = text.split('\n')
+    const lines = decode(piece).split('\n')
+    if (rest.length + lines[0]!.length > mostTextBytes) {
+      const [what, mend] = ['the line is too long', 'write one row per line']
+      throw fileFault({ area: 'data', path, line: first, what, expected: 'at most 512 MiB', got: 'more', mend })
+    }
+    lines[0] = rest + lines[0]!
     rest = lines.pop()!
     if (lines.length === 0) continue
     yield { first, lines: withoutReturns(lines) }

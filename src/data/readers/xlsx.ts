@@ -4,6 +4,7 @@ import { listed, shownText } from '../fault-text.ts'
 import { readAll } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { type SheetText, sheetText } from '../files/xlsx-text.ts'
+import { mostTextBytes } from '../files/whole-limit.ts'
 import { zipEntries } from '../files/zip-entries.ts'
 import { changeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
@@ -28,12 +29,14 @@ export const xlsx: Reader<XlsxOptions> = {
   read: readXlsx,
 }
 
+const limit = { mostBytes: mostTextBytes, copies: 4, mend: 'save the sheet as CSV' }
+
 async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
-  const archive = await readAll(path, context)
+  const archive = await readAll(path, limit, context)
   let sheet: SheetText
   let [expected, mend] = ['a whole Excel file (.xlsx)', 'fetch or write the file again, or save the sheet as CSV']
   try {
-    const files = zipEntries(archive, (name) => /^xl\/.*\.(xml|rels)$/.test(name))
+    const files = zipEntries(archive, limit, (name) => /^xl\/.*\.(xml|rels)$/.test(name))
     if (!files) throw new Error('a file that is cut short or has another format')
     if (!files.has('xl/workbook.xml')) throw new Error('an archive without xl/workbook.xml')
     ;[expected, mend] = ['a sheet with a table', 'save it again, or save the sheet as CSV']
@@ -47,7 +50,13 @@ async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadCo
     throw fileFault({ area: 'xlsx', path, what: 'the workbook cannot be read', expected, got, mend }, error)
   }
   const { name, text, others } = sheet
-  const dataset = await readTable(path, { ...options, delimiter: ',', decimal: '.', encoding: 'utf-8' }, context, Buffer.from(text))
+  const dataset = await readTable(
+    path,
+    { ...options, delimiter: ',', decimal: '.', encoding: 'utf-8' },
+    context,
+    undefined,
+    Buffer.from(text),
+  )
   if (others.length === 0) return dataset
   const note = shownText(`only the sheet ${name} is read: save ${listed(others)} as CSV to read it`)
   return changeDataset(dataset, { assumed: [{ kind: 'rows', text: note }, ...(dataset.assumed ?? [])] })

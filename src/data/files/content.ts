@@ -1,0 +1,89 @@
+import { basename } from 'node:path'
+import { type ReadContext, throwIfAborted } from '../read-context.ts'
+import { openByteStream } from './byte-stream.ts'
+import { type FileBytes, openFileBytes } from './file-bytes.ts'
+import { unpacked } from './packing.ts'
+import { headerBytes, type ZipEntry } from './zip-entries.ts'
+
+/** The unpacked bytes of a file or of a member of an archive, which are never all in memory. */
+export interface Content extends AsyncDisposable {
+  /** Undefined if it is compressed. Then a read before the previous one unpacks it again from its beginning. */
+  readonly sizeBytes: number | undefined
+  /** Fills an array with the bytes from a position on. Returns their number, which is smaller at the end of the content. */
+  read(into: Uint8Array, byte: number): Promise<number>
+}
+
+const pieceBytes = 2 ** 18
+
+/** @throws {DataError} if the file cannot be opened */
+export async function openContent(path: string, context: ReadContext = {}): Promise<Content> {
+  const { isPacked, close } = await openByteStream(path)
+  await close()
+  if (isPacked)
+    return streamed(async function* () {
+      yield* await openByteStream(path, context)
+    })
+  const file = await openFileBytes(path)
+  return { ...section(file, 0, file.byteLength, path, context), [Symbol.asyncDispose]: () => file.close() }
+}
+
+/** A member of an open zip archive. */
+export async function memberContent(file: FileBytes, entry: ZipEntry, path: string, context: ReadContext): Promise<Content> {
+  const start = entry.header + headerBytes(new Uint8Array(await file.slice(entry.header, entry.header + 30)))
+  const end = Math.min(file.byteLength, start + entry.packedBytes)
+  const stored = section(file, start, end, path, context)
+  if (entry.isStored) return stored
+  let done = 0
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < end - start; at += pieceBytes) {
+      const piece = new Uint8Array(pieceBytes)
+      done = start + at
+      yield piece.subarray(0, await stored.read(piece, at))
+    }
+  }
+  return streamed(() => unpacked(pieces(), path, { kind: 'zip', start, end }, () => done))
+}
+
+function section(file: FileBytes, start: number, end: number, path: string, { signal, onProgress }: ReadContext): Content {
+  const name = basename(path)
+  let done = start
+  return {
+    sizeBytes: end - start,
+    async read(into, byte) {
+      throwIfAborted(signal, `reading ${name}`)
+      const some = into.subarray(0, Math.max(0, end - start - byte))
+      if (some.length > 0) await file.read(some, start + byte)
+      done = Math.min(end, done + some.length)
+      onProgress?.({ phase: 'read', name, done, total: file.byteLength, unit: 'bytes' })
+      return some.length
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  }
+}
+
+function streamed(open: () => AsyncGenerator<Uint8Array>): Content {
+  let pieces = open()
+  let piece: Uint8Array = new Uint8Array(0)
+  let pieceStart = 0
+  const close = async (): Promise<void> => void (await pieces.return(undefined))
+  return {
+    sizeBytes: undefined,
+    async read(into, byte) {
+      if (byte < pieceStart) {
+        await close()
+        ;[pieces, piece, pieceStart] = [open(), new Uint8Array(0), 0]
+      }
+      for (let filled = 0; ; ) {
+        const some = piece.subarray(byte + filled - pieceStart, byte + into.length - pieceStart)
+        into.set(some, filled)
+        filled += some.length
+        if (filled === into.length) return filled
+        const next = await pieces.next()
+        if (next.done) return filled
+        pieceStart += piece.length
+        piece = next.value
+      }
+    },
+    [Symbol.asyncDispose]: close,
+  }
+}

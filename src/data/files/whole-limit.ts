@@ -1,0 +1,31 @@
+import { constants } from 'node:buffer'
+import { MemoryError } from '../../errors.ts'
+import { formatBytes, memoryFor } from '../../memory/machine.ts'
+import { faultText } from '../fault-text.ts'
+import { largestDenseBytes } from '../sparse.ts'
+
+/** The limit of a format that has to be loaded whole. */
+export interface WholeLimit {
+  /** Largest unpacked size (default: 4 GiB). */
+  readonly mostBytes?: number
+  /** Memory that the reader needs for each byte of the content (default: 2). */
+  readonly copies?: number
+  readonly mend: string
+}
+
+/** The longest string of JavaScript: 512 MiB. */
+export const mostTextBytes = constants.MAX_STRING_LENGTH
+
+/** @param slack - Factor by which an estimate of `askedBytes` may be too high @throws {MemoryError} above the limit or the free memory */
+export function requireWhole(what: string, askedBytes: number, limit: WholeLimit, slack = 1): void {
+  const { mostBytes = largestDenseBytes, copies = 2, mend } = limit
+  if (askedBytes <= 2 ** 22) return
+  const freeBytes = Math.min(mostBytes, Math.floor(memoryFor(copies * askedBytes).freeBytes / copies))
+  if (askedBytes <= slack * freeBytes) return
+  const failure = `memory: ${what} does not fit, because its format is loaded whole`
+  throw new MemoryError(faultText(failure, `at most ${formatBytes(freeBytes)}`, formatBytes(askedBytes), mend), {
+    what,
+    askedBytes,
+    freeBytes,
+  })
+}

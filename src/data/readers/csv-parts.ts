@@ -1,0 +1,124 @@
+/**
+ * The beginnings of the files that make one table of text: they tell its layout, and where the rows of each file start.
+ * @packageDocumentation
+ */
+import { CellParser } from '../../kernels/cells.ts'
+import { listed } from '../fault-text.ts'
+import type { ByteStream } from '../files/byte-stream.ts'
+import { fileFault } from '../files/file-fault.ts'
+import { type Letters, textBytes } from '../files/text-bytes.ts'
+import { TextHead } from './csv-cells.ts'
+import { findHeader } from './csv-header.ts'
+import { countTitles, type CsvLayout, findLayout, sampledRows, type TextRecord, withSample } from './csv-layout.ts'
+import type { CsvOptions } from './csv.ts'
+import { withoutEmptyEnd } from './empty-end.ts'
+import { columnOrder, partFault } from './parts.ts'
+
+/** What is looked at before the first row is read: as many lines, or as many bytes. */
+const headLines = 1001
+const headBytes = 2 ** 22
+/** Rows without which nothing can be said of columns. */
+const leastRows = 10
+
+/** An open text file. */
+export class TextFile implements AsyncDisposable {
+  readonly stream: ByteStream
+  /** The bytes after `head`. */
+  readonly pieces: AsyncGenerator<Uint8Array>
+  head: Uint8Array = new Uint8Array(0)
+  /** Whether `head` is the whole text. */
+  isWhole = false
+
+  constructor(stream: ByteStream, { encoding }: CsvOptions, dropsEmptyEnd: boolean) {
+    const text = textBytes(stream, stream.path, 'csv', encoding)
+    this.stream = stream
+    this.pieces = dropsEmptyEnd ? withoutEmptyEnd(text) : text
+  }
+
+  /** Extends `head` until it has enough bytes or lines. */
+  async takeHead(bytes = headBytes, mostLines = headLines): Promise<this> {
+    const taken = [this.head]
+    for (let lines = 0, { length } = this.head; length < bytes && lines < mostLines; ) {
+      const { value, done } = await this.pieces.next()
+      this.isWhole = done === true
+      if (done) break
+      taken.push(value)
+      length += value.length
+      for (let at = value.indexOf(10); at >= 0 && lines < mostLines; at = value.indexOf(10, at + 1)) lines++
+    }
+    this.head = Buffer.concat(taken)
+    return this
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.pieces.return(undefined)
+  }
+}
+
+/** How the rows lie in one part. */
+export interface PartStart extends Pick<CsvLayout, 'skipLines' | 'sample'> {
+  /** For each column of the table, its place in the part (default: the same). */
+  readonly order?: readonly number[]
+}
+
+/** Looks at the beginnings of files. */
+export class CsvHeads {
+  readonly #options: CsvOptions
+  readonly #letters: Letters
+  /** One parser serves all parts, because the memory of a parser is released late. */
+  #parser: CellParser | undefined
+
+  constructor(options: CsvOptions, letters: Letters) {
+    this.#options = options
+    this.#letters = letters
+  }
+
+  /** The layout of the first file with rows. If it has few, later files add to the sample. @throws {DataError} if all are empty */
+  async layoutOf(path: string, files: readonly string[], open: (file: string) => Promise<TextFile>): Promise<CsvLayout> {
+    let layout: CsvLayout | undefined
+    let got = 'an empty file'
+    const more: TextRecord[] = []
+    for (const name of files) {
+      const wanted = layout ? sampledRows(layout) - layout.sample.length - more.length : 1
+      if (wanted <= 0) break
+      await using file = await open(name)
+      const own = (layout?.sample.length ?? 0) + more.length === 0 ? await this.#ownLayout(file) : undefined
+      // Rows tell more about a layout than a header alone.
+      if (!layout || own?.header) layout = own
+      else more.push(...this.startOf(file, layout, wanted).sample)
+      if (file.head.length > 0) got = file.head.includes(34) ? 'a quoted field that does not end' : 'empty lines'
+      if (!file.isWhole) break
+    }
+    if (layout) return more.length > 0 ? withSample(layout, [...layout.sample, ...more], this.#options) : layout
+    throw fileFault({ area: 'csv', path, line: 1, what: 'there are no rows', expected: 'at least one', got, mend: 'check the path' })
+  }
+
+  /** Finds the header of a part, which may lack one, as the output of `split` does. @throws {DataError} if it has other columns */
+  startOf({ head, isWhole, stream: { path } }: TextFile, layout: CsvLayout, rows = leastRows): PartStart {
+    const { header, width, point, skip } = layout
+    this.#parser ??= new CellParser(headBytes, layout, new Uint8Array(0))
+    const records = new TextHead(head, isWhole, this.#letters, this.#parser).records(layout, skip + Math.max(rows, leastRows), headBytes)
+    const isDeclared = records[0]?.fields[0]?.startsWith('sep=') === true
+    const titles = Math.min(countTitles(records, width, isDeclared), skip - (header ? 1 : 0))
+    const from = (first: number): PartStart => ({ skipLines: records[first - 1]?.line ?? 0, sample: records.slice(first, first + rows) })
+    const own = records[titles]?.fields
+    if (!header || !own) return from(titles)
+    if (own.length === header.length && own.every((name, at) => name === header[at])) return from(titles + 1)
+    const names = new Set(header)
+    const hasNames = own.filter((name) => name !== '' && names.has(name)).length * 2 > own.length
+    if (!hasNames && !findHeader(records.slice(titles), width, point, { ...this.#options, header: 'auto' }).isThere) return from(titles)
+    const order = columnOrder('csv', path, header, own)
+    if (order.length !== width) throw partFault('csv', path, `the columns ${listed(header)}`, 'another order')
+    const { skipLines, sample } = from(titles + 1)
+    return { skipLines, order, sample: sample.map(({ fields, line }) => ({ fields: order.map((place) => fields[place] ?? ''), line })) }
+  }
+
+  async #ownLayout(file: TextFile): Promise<CsvLayout | undefined> {
+    for (;;) {
+      const layout = findLayout(new TextHead(file.head, file.isWhole, this.#letters), this.#options)
+      if (file.isWhole || (layout?.sample.length ?? 0) >= leastRows) return layout
+      // One of the first records may be longer than any beginning.
+      await file.takeHead(2 * file.head.length, Number.POSITIVE_INFINITY)
+    }
+  }
+}

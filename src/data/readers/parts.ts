@@ -1,0 +1,87 @@
+import { listed } from '../fault-text.ts'
+import { fileFault } from '../files/file-fault.ts'
+import { totalBytes } from '../files/part-files.ts'
+import type { DataProgress, ReadContext } from '../read-context.ts'
+import type { CsvLayout } from './csv-layout.ts'
+import type { PlainColumns } from './table-columns.ts'
+
+/** The rows that one part has contributed to a dataset. */
+export interface PartRows {
+  readonly path: string
+  readonly rows: number
+  /** Rows at its beginning that `skipRows` left out. */
+  readonly skipped: number
+}
+
+/** What a reader has concluded from all parts. With it, any part can be read without the others. Plain data. */
+export interface Settled {
+  readonly columns: PlainColumns
+  readonly layout?: CsvLayout
+}
+
+/** Which rows of a dataset are in which file. Plain data. */
+export interface PartIndex {
+  readonly files: readonly PartRows[]
+  readonly settled?: Settled
+}
+
+/** The files that a reader joins to one dataset. The reader notes here what it has found. */
+export class Parts {
+  readonly files: readonly string[]
+  settled: Settled | undefined
+  readonly #counts = new Map<string, PartRows>()
+
+  constructor(files: readonly string[], settled?: Settled) {
+    this.files = files
+    this.settled = settled
+  }
+
+  /** The parts that had rows. */
+  get counts(): readonly PartRows[] {
+    return [...this.#counts.values()].filter(({ rows }) => rows > 0)
+  }
+
+  /** Adds rows that were taken from a file, and rows that were skipped. */
+  count(path: string, rows: number, skipped: number): void {
+    const before = this.#counts.get(path) ?? { rows: 0, skipped: 0 }
+    this.#counts.set(path, { path, rows: before.rows + rows, skipped: before.skipped + skipped })
+  }
+
+  /** Forgets the counts, for a reader that starts again. */
+  restart(): void {
+    this.#counts.clear()
+  }
+}
+
+/** Each file with the bytes before it, and a context that reports the progress through all files. */
+export function* withProgress(
+  files: readonly string[],
+  context: ReadContext,
+): Generator<{ readonly file: string; readonly before: number; readonly context: ReadContext }> {
+  const total = totalBytes(files)
+  let passed = 0
+  for (const file of files) {
+    const before = passed
+    const onProgress = (progress: DataProgress): void => context.onProgress?.({ ...progress, done: before + progress.done, total })
+    yield { file, before, context: { ...context, onProgress } }
+    passed += totalBytes([file])
+  }
+}
+
+/** The error for a part that differs from the first one. */
+export function partFault(area: string, path: string, expected: string, got: string): Error {
+  const mend = 'correct the part, or choose the others with a pattern'
+  return fileFault({ area, path, what: 'the part does not fit the first one', expected, got, mend })
+}
+
+/** For each of `names`, its place among a part's `own` names. @throws {DataError} if the part has other columns */
+export function columnOrder(area: string, path: string, names: readonly string[], own: readonly string[]): readonly number[] {
+  const places = new Map<string, number[]>()
+  for (const [place, name] of own.entries()) places.set(name, [...(places.get(name) ?? []), place])
+  const order = names.map((name) => places.get(name)?.shift() ?? -1)
+  const absent = names.filter((_, at) => order[at] === -1)
+  const extra = [...places.values()].flat().map((place) => own[place]!)
+  if (absent.length + extra.length === 0) return order
+  const got = [...(absent.length > 0 ? [`no ${listed(absent)}`] : []), ...(extra.length > 0 ? [`also ${listed(extra)}`] : [])]
+  throw partFault(area, path, `the columns ${listed(names)}`, got.join(', but '))
+}
