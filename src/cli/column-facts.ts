@@ -1,6 +1,8 @@
-import type { Dataset } from '../data/dataset.ts'
+import type { Dataset, Tensor } from '../data/dataset.ts'
+import { tensorBlocks } from '../data/disk/blocks.ts'
+import { isSparse, sparseOf } from '../data/sparse.ts'
 import { idColumns } from '../preparation/automatic.ts'
-import { type Column as TableColumn, tableOf } from '../preparation/table.ts'
+import { type ColumnInfo, tableOf } from '../preparation/table.ts'
 import { formatCount } from './format.ts'
 import { formatTable } from './table.ts'
 import { withTableFlags } from './table-flags.ts'
@@ -26,34 +28,56 @@ const shownColumns = 60
 /** Columns of a table, the target last. */
 export function columnFacts(dataset: Dataset): readonly ColumnFacts[] {
   const table = tableOf(dataset)
-  const ids = new Set(idColumns(table))
-  const columns = table.columns.map((column, at): ColumnFacts => {
-    const kind = ids.has(column.name) ? 'id' : column.words ? 'words' : 'numbers'
-    return { name: column.name, kind, ...factsOf({ ...column, values: table.read(at, 0, table.rows) }) }
-  })
+  const ids = new Set(isSparse(dataset.features) ? [] : idColumns(table))
+  const facts = factsOf(dataset.features, table.columns, dataset.normalize)
+  const columns = table.columns.map(
+    ({ name, words }, at): ColumnFacts => ({ name, kind: ids.has(name) ? 'id' : words ? 'words' : 'numbers', ...facts[at]! }),
+  )
   const { target, targetName: name = 'target', classes } = dataset
   if (target === undefined || target.shape.length > 1) return columns
-  const values = Float64Array.from(target.values)
-  return [...columns, { name, kind: 'target', ...factsOf({ name, values, ...(classes ? { words: classes } : {}) }) }]
+  return [...columns, { name, kind: 'target', ...factsOf(target, [{ name, ...(classes && { words: classes }) }])[0]! }]
 }
 
-function factsOf({ values, words }: TableColumn): Omit<ColumnFacts, 'name' | 'kind'> {
-  if (words) {
-    const counts = new Map<number, number>()
-    for (const code of values) if (!Number.isNaN(code)) counts.set(code, (counts.get(code) ?? 0) + 1)
-    const frequent = [...counts].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, shownWords)
-    const present = [...counts.values()].reduce((a, b) => a + b, 0)
-    return { missing: values.length - present, words: counts.size, frequent: frequent.map(([code, rows]) => [words[code]!, rows]) }
+/** Reads the rows once, block by block. */
+function factsOf(
+  tensor: Tensor,
+  columns: readonly ColumnInfo[],
+  { scale, shift } = { scale: 1, shift: 0 },
+): Omit<ColumnFacts, 'name' | 'kind'>[] {
+  const [rows, width] = [tensor.shape[0]!, columns.length]
+  const least = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
+  const most = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
+  const [sums, missing, stored] = [new Float64Array(width), new Int32Array(width), new Int32Array(width)]
+  const counts = columns.map(({ words }) => words && new Int32Array(words.length))
+  const add = (column: number, element: number, times: number): void => {
+    const value = element * scale + shift
+    stored[column]! += times
+    if (Number.isNaN(element)) missing[column]! += times
+    else if (counts[column]) counts[column][element]! += times
+    else {
+      if (value < least[column]!) least[column] = value
+      if (value > most[column]!) most[column] = value
+      sums[column]! += times * value
+    }
   }
-  let [least, most, sum, count] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0, 0]
-  for (const value of values) {
-    if (Number.isNaN(value)) continue
-    least = Math.min(least, value)
-    most = Math.max(most, value)
-    sum += value
-    count++
+  for (const { block } of tensorBlocks(tensor)) {
+    const sparse = sparseOf(block as Dataset['features'])
+    const { values } = sparse ?? block
+    if (sparse) for (let at = 0; at < values.length; at++) add(sparse.columns[at]!, values[at]!, 1)
+    else for (let at = 0; at < values.length; ) for (let column = 0; column < width; column++) add(column, values[at++]!, 1)
   }
-  return { missing: values.length - count, ...(count === 0 ? {} : { range: [least, sum / count, most] }) }
+  return columns.map(({ words }, at) => {
+    // Sparse rows do not store their zeros.
+    if (stored[at]! < rows) add(at, 0, rows - stored[at]!)
+    const present = rows - missing[at]!
+    if (words) return { missing: missing[at]!, ...wordFacts(words, counts[at]!) }
+    return { missing: missing[at]!, ...(present > 0 && { range: [least[at]!, sums[at]! / present, most[at]!] as const }) }
+  })
+}
+
+function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFacts, 'words' | 'frequent'> {
+  const codes = [...counts.keys()].filter((code) => counts[code]! > 0).sort((a, b) => counts[b]! - counts[a]!)
+  return { words: codes.length, frequent: codes.slice(0, shownWords).map((code) => [words[code]!, counts[code]!]) }
 }
 
 /** What a reader assumed, with the flag of `tutti run` for the option that it names. Ids are said apart: see {@link leftOut}. */

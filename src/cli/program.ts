@@ -21,6 +21,7 @@ import { addWorkloads } from './commands/workloads.ts'
 import type { AddCommand, CommandContext } from './context.ts'
 import { debugText, exitCodeOf, exitCodes, failureJson, failureLine } from './failure.ts'
 import { watchInterrupts } from './interrupts.ts'
+import { joinParts } from './join-parts.ts'
 import { Output, type TextSink } from './output.ts'
 import { packageVersion } from '../records/versions.ts'
 
@@ -76,7 +77,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
     },
   }
   try {
-    await createProgram(context).parseAsync(args.length === 0 ? ['--help'] : [...args], { from: 'user' })
+    await createProgram(context).parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
     return exitCode
   } catch (thrown) {
     return reportFailure(thrown, output)

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import type { Dataset, DatasetId } from '../../data/index.ts'
 import { ConfigError } from '../../errors.ts'
@@ -34,7 +34,7 @@ export const addData: AddCommand = (program, context) => {
   const showing = data
     .command('show')
     .description('what is in one: rows, shape, classes, checksum, files; of a table the columns, what they hold and what was assumed')
-    .argument('<id|file>', 'a data set, such as mnist, or a file of yours, such as my.csv')
+    .argument('<id|file>', "a dataset such as mnist, a file such as my.csv, a folder of parts, or a pattern such as 'sales/*.parquet'")
     .option(
       '--target <column>',
       'which column of a file is the target, by name or number from 0 (default: the last; none: a column like the others)',
@@ -71,13 +71,13 @@ async function list({ output }: CommandContext): Promise<void> {
 
 async function show(text: string, flags: ShowFlags, context: CommandContext): Promise<void> {
   const { output } = context
-  if (existsSync(text) || /[./\\]/.test(text)) return showFile(text, flags, context)
+  if (existsSync(text) || /[./\\*?]/.test(text)) return showFile(text, flags, context)
   const { load, whereIs } = await dataLayer()
   const id = await requireId(text)
   refuseForListed('data', flags)
   const { paths } = await whereIs(id)
   const dataset = await showLoading(output, id, (onProgress) => load(id, { offline: true, onProgress }))
-  const facts = describe(dataset, paths)
+  const facts = await describe(dataset, paths)
   output.result(facts, () => factsText(facts))
 }
 
@@ -87,7 +87,8 @@ async function showFile(path: string, flags: ShowFlags, { output }: CommandConte
   const dataset = await readOwn(path, flags, output)
   const { rows, features } = dataset
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && dataset.vocabulary === undefined
-  const { files: _, ...facts } = describe(dataset, [])
+  // The text of a table does not show the hash, which is slow for sparse rows.
+  const { files: _, ...facts } = isTable && !output.json ? { files: [] } : await describe(dataset, [])
   if (!isTable) return output.result(facts, () => factsText(facts))
   const columns = columnFacts(dataset)
   const ids = leftOut(
@@ -97,7 +98,7 @@ async function showFile(path: string, flags: ShowFlags, { output }: CommandConte
   const notes = [...assumptions(dataset), ...(ids === undefined ? [] : [ids])]
   output.result({ ...facts, columns, assumed: notes }, () =>
     [
-      `${basename(path)}: ${formatCount(rows)} rows, ${formatCount(widthOf(dataset))} columns${dataset.target ? ' beside the target' : ''}`,
+      `${dataset.name}: ${formatCount(rows)} rows, ${formatCount(widthOf(dataset))} columns${dataset.target ? ' beside the target' : ''}`,
       formatColumns(columns, dataset),
       ...notes,
     ].join('\n'),
@@ -128,7 +129,7 @@ async function requireId(text: string): Promise<DatasetId> {
   return id
 }
 
-function describe(dataset: Dataset, paths: readonly (string | undefined)[]): Record<string, unknown> {
+async function describe(dataset: Dataset, paths: readonly (string | undefined)[]): Promise<Record<string, unknown>> {
   const { name, rows, features, target, classes, normalize, hash, test } = dataset
   return {
     name,
@@ -136,7 +137,7 @@ function describe(dataset: Dataset, paths: readonly (string | undefined)[]): Rec
     testRows: test?.rows ?? 0,
     features: `${features.dtype} [${features.shape.join(', ')}]`,
     target: target === undefined ? 'none' : `${target.dtype} [${target.shape.join(', ')}]`,
-    ...(classes && describeClasses(classes, target!)),
+    ...(classes && (await describeClasses(classes, target!))),
     normalize: `value · ${normalize.scale} + ${normalize.shift}`,
     sha256: hash,
     files: paths.filter((path) => path !== undefined),
@@ -144,15 +145,12 @@ function describe(dataset: Dataset, paths: readonly (string | undefined)[]): Rec
 }
 
 /** Classes with their rows; of a vocabulary how many there are. */
-function describeClasses(classes: readonly string[], target: NonNullable<Dataset['target']>): Record<string, unknown> {
+async function describeClasses(classes: readonly string[], target: NonNullable<Dataset['target']>): Promise<Record<string, unknown>> {
   if (target.shape.length > 1) return { classes: classes.length > 100 ? `${formatCount(classes.length)} of a vocabulary` : classes }
-  return { classes, rowsPerClass: countClasses(target.values, classes.length) }
-}
-
-function countClasses(labels: ArrayLike<number>, numClasses: number): number[] {
-  const counts = new Array<number>(numClasses).fill(0)
-  for (let i = 0; i < labels.length; i++) counts[labels[i]!]!++
-  return counts
+  const { storedValues } = await import('../../data/disk/blocks.ts')
+  const rowsPerClass = classes.map(() => 0)
+  for (const labels of storedValues(target)) for (let i = 0; i < labels.length; i++) rowsPerClass[labels[i]!]!++
+  return { classes, rowsPerClass }
 }
 
 function describeValue(value: unknown): string {

@@ -43,6 +43,20 @@ describe('tutti predict', () => {
     expect(stdout).toBe('0,0.5\n0,0.731059\n1,0.952574\n')
   })
 
+  it('reads the parts of a pattern as one table', async () => {
+    await csv('part-1.csv', 'id,a,b\nu,1,2\n')
+    await csv('part-2.csv', 'id,a,b\n')
+    await csv('part-10.csv', 'b,a,id\n4,3,v\n')
+    expect((await tutti('predict', model, join(home, 'part-*'), '--values', '--keep', 'id')).stdout).toBe('u,1,2\nv,3,4\n')
+  })
+
+  it('reads LIBSVM rows with fewer columns than the model, but not with more', async () => {
+    const path = await csv('rows.svm', '1:3\n')
+    expect((await tutti('predict', model, path, '--values')).stdout).toBe('3,0\n')
+    expect((await tutti('predict', model, path, '--values', '--index-base', '0')).stdout).toBe('0,3\n')
+    expect((await tutti('predict', model, await csv('wide.svm', '1 2:1\n1 0:1\n'))).stderr).toContain('line 1: an index is too large')
+  })
+
   it('prints the most likely classes, or the values', async () => {
     const path = await csv('rows.tsv', '1\t0\n-1\t2.25\n')
     expect((await tutti('predict', model, path, '--top', '2')).stdout).toBe('0,0.731059,1,0.268941\n1,0.962673,0,0.0373269\n')

@@ -24,6 +24,7 @@ interface PredictOptions {
   readonly delimiter?: string
   readonly decimal?: '.' | ','
   readonly missingValues?: readonly string[]
+  readonly indexBase?: '0' | '1'
   readonly scale?: number
   readonly shift?: number
 }
@@ -35,11 +36,11 @@ export const addPredict: AddCommand = (program, context) => {
     .summary('what a trained network says of the rows of files')
     .description(
       'Prints one prediction a line: the most likely class and its probability where the network gives several scores a row, else its values. ' +
-        'Files are tables (CSV and TSV are read line by line: of any length; Parquet, Arrow, JSON), IDX images, or CIFAR batches. ' +
+        'Files are tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images, or CIFAR batches. ' +
         'A model that learned from a table finds its columns by their names, and takes them as they are.',
     )
     .argument('<model>', 'folder of a run, such as runs/2026-01-31-lenet-5, or an .onnx file')
-    .argument('<files...>', 'files with rows of features')
+    .argument('<files...>', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
     .option('-o, --output <file>', 'write the predictions there, as CSV with a header')
     .option(
       '--keep <column>',
@@ -64,6 +65,11 @@ export const addPredict: AddCommand = (program, context) => {
     .option('--delimiter <character>', 'between the fields of CSV files (default: seen from the file)')
     .option('--decimal <.|,>', 'what stands before a fraction in CSV files (default: seen from the file)', argument(parseOneOf(['.', ','])))
     .option('--missing-values <a,b>', 'fields of tables that stand for a missing value, beside those of the training', argument(parseCells))
+    .option(
+      '--index-base <0|1>',
+      'number of the first column of LIBSVM files (default: 0 if the file has an index 0, otherwise 1)',
+      argument(parseOneOf(['0', '1'])),
+    )
     .option(
       '--scale <x>',
       'inputs are value·scale + shift (default: as the format says, bytes of images / 255)',
@@ -124,9 +130,10 @@ async function run(from: string, files: readonly string[], options: PredictOptio
     using progress = createProgress(output, { title: 'predict', total: 0, unit: 'bytes' })
     const onProgress = ({ done, total }: DataProgress): void => progress.update(done, `${formatCount(rows)} rows`, total)
     const reading = { onProgress, signal: stop.signal }
+    const libsvm = options.indexBase === undefined ? {} : { indexBase: Number(options.indexBase) as 0 | 1 }
     const blocks = knowsTables(table, rowOptions(options))
-      ? tableBlocks(file, table, { ...rowOptions(options), missingValues: options.missingValues ?? [] }, reading)
-      : rowBlocks(file, input, options.batchSize, { ...rowOptions(options), ...notFeatures(options) }, reading)
+      ? tableBlocks(file, table, input, { ...rowOptions(options), ...libsvm, missingValues: options.missingValues ?? [] }, reading)
+      : rowBlocks(file, input, options.batchSize, { ...rowOptions(options), ...libsvm, ...notFeatures(options) }, reading)
     const kept = keep && keptRows(file, keep, rowOptions(options), {})
     for await (const { count, values } of blocks) {
       const plain = await model.answer(values, count).catch((error: unknown) => {

@@ -6,7 +6,10 @@ import { columnIndex } from '../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { ConfigError } from '../../errors.ts'
 import type { Fitted } from '../../preparation/fitted.ts'
-import { type RowOptions, textFile } from './row-blocks.ts'
+import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+
+/** Rows of a file whose texts are in memory at once. */
+const windowRows = 2 ** 19
 
 /** Rows by column name, letter for letter: `{ customer_id: '0017' }`. */
 export type KeptRow = Readonly<Record<string, string>>
@@ -22,7 +25,7 @@ export async function* keptRows(
   { header, delimiter }: RowOptions,
   context: ReadContext,
 ): AsyncGenerator<KeptRow> {
-  if (!textFile.test(path)) return yield* keptOfFile(path, keep, context)
+  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context)
   const options = { label: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
   for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, { keepsEmpty: true })) {
     const { names, roles } = columns
@@ -43,7 +46,7 @@ export async function nextRows(rows: AsyncGenerator<KeptRow>, count: number): Pr
 
 /** The first column of a file that a model was told of and does not use: one that tells rows apart. */
 export async function idColumn(path: string, { columns, parts }: Fitted, { label, ...options }: RowOptions): Promise<string | undefined> {
-  if (!textFile.test(path)) return undefined
+  if (!(await isSeparatedText(path))) return undefined
   const used = new Set(parts.flatMap((part) => part.columns))
   const unused = new Set(columns.flatMap(({ name }, at) => (used.has(at) ? [] : [name])))
   return (await csvColumns(path, { ...options, label: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
@@ -57,9 +60,12 @@ async function* keptOfFile(path: string, keep: readonly string[], context: ReadC
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
   // No text stands for a missing value here.
   const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }
-  const { rows, features, featureNames = [], categories = [] } = await readFile(path, asText, context)
-  for (let row = 0; row < rows; row++) {
-    const texts = featureNames.map((name, at) => [name, categories[at]![features.values[row * featureNames.length + at]!]!] as const)
-    yield Object.fromEntries([...kept].map((name) => texts.find((each) => each[0] === name)!))
+  for (let skipRows = 0; ; skipRows += windowRows) {
+    const { rows, features, featureNames = [], categories = [] } = await readFile(path, { ...asText, skipRows, rows: windowRows }, context)
+    const { values } = features
+    const places = Array.from(kept, (name) => [name, featureNames.indexOf(name)] as const)
+    for (let row = 0; row < rows; row++)
+      yield Object.fromEntries(places.map(([name, at]) => [name, categories[at]![values[row * featureNames.length + at]!]!]))
+    if (rows < windowRows) return
   }
 }

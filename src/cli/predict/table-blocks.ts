@@ -1,21 +1,27 @@
 import { basename } from 'node:path'
 import type { ModelTable } from '../../api/model-rows.ts'
+import { blocks } from '../../data/blocks.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { dateExamples } from '../../data/date-text.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
 import type { ReadContext } from '../../data/read-context.ts'
 import { faultText } from '../../data/fault-text.ts'
 import type { FileFault } from '../../data/files/file-fault.ts'
+import { sourceBytes } from '../../data/files/part-files.ts'
 import { csvBlocks, csvColumns } from '../../data/readers/csv-blocks.ts'
 import type { CsvOptions } from '../../data/readers/csv.ts'
 import { findReader, readFile } from '../../data/readers/read-file.ts'
-import { take } from '../../data/take.ts'
+import { widthOf } from '../../data/sparse.ts'
 import { DataError, ShapeError } from '../../errors.ts'
 import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf, uniqueNames } from '../../preparation/table.ts'
 import { commandFault } from './command-fault.ts'
-import { type RowOptions, textFile } from './row-blocks.ts'
+import { readForModel } from './read-libsvm.ts'
+import { type InputWidth, isSeparatedText, type RowOptions } from './row-blocks.ts'
 
 /** Rows that are prepared at once. */
 const blockRows = 4096
+/** Wide rows come in shorter blocks, because preprocessing may make them dense. */
+const blockValues = 2 ** 22
 
 /** Whether a model knows what raw rows are. What scales them by hand goes without that. */
 export function knowsTables({ preparation, columns, scaled }: ModelTable, { scale, shift }: RowOptions): boolean {
@@ -29,7 +35,8 @@ export function knowsTables({ preparation, columns, scaled }: ModelTable, { scal
 export async function* tableBlocks(
   path: string,
   { preparation, columns }: ModelTable,
-  { scale: _, shift: __, missingValues = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
+  input: InputWidth,
+  { scale: _, shift: __, indexBase, missingValues = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
   context: ReadContext,
 ): AsyncGenerator<{ readonly count: number; readonly values: Dataset }> {
   const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
@@ -41,32 +48,25 @@ export async function* tableBlocks(
     ...(like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
   }
   const used = preparation && new Set(preparation.fitted.parts.flatMap((part) => part.columns))
-  // Only tables have columns to choose from.
-  const blocks = textFile.test(path)
+  const libsvm = { dims: like?.columns.length ?? input.width, ...(indexBase !== undefined && { indexBase }) }
+  const datasets = (await isSeparatedText(path))
     ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used)) }, context)
-    : [await readWhole(path, like, used, options, context)]
+    : [
+        await ((await findReader(path)).id === 'libsvm'
+          ? readForModel(path, libsvm, context)
+          : readWhole(path, like, used, options, context)),
+      ]
   try {
-    for await (const block of blocks) {
-      for (let first = 0; first < block.rows; first += blockRows) {
-        const count = Math.min(blockRows, block.rows - first)
-        yield {
-          count,
-          values:
-            count === block.rows
-              ? block
-              : take(
-                  block,
-                  Int32Array.from({ length: count }, (_, i) => first + i),
-                ),
-        }
-      }
+    for await (const dataset of datasets) {
+      const rows = Math.min(blockRows, Math.ceil(blockValues / widthOf(dataset)))
+      for (const values of dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })) yield { count: values.rows, values }
     }
   } catch (error) {
     throw commandFault(error)
   }
 }
 
-/** A file that is not read line by line. */
+/** A file that is not read line by line. If it is large, its rows go to a scratch file. */
 async function readWhole(
   path: string,
   like: Pick<Table, 'columns' | 'isNamed'> | undefined,
@@ -75,7 +75,11 @@ async function readWhole(
   context: ReadContext,
 ): Promise<Dataset> {
   if (!('dates' in (await findReader(path)).options)) return readFile(path, {}, context)
-  const dataset = await readFile(path, options, context).catch((error: unknown) => {
+  const read = async (): Promise<Dataset> => {
+    const unused = like?.isNamed && sourceBytes(path) > 2 ** 20 ? await unusedTexts(path, like, used, options) : []
+    return await readFile(path, unused.length > 0 ? { ...options, ignore: [...(options.ignore ?? []), ...unused] } : options, context)
+  }
+  const dataset = await read().catch((error: unknown) => {
     // Lists and objects that the model does not ask for.
     const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable : undefined
     const isAsked = like?.columns.some(({ name }, at) => used?.has(at) !== false && unreadable?.includes(name)) !== false
@@ -85,11 +89,27 @@ async function readWhole(
   const table = tableOf(dataset)
   for (const { name, date } of like?.columns ?? []) {
     const at = date === undefined ? -1 : table.columns.findIndex((column) => column.name === name && !column.date && !column.words)
-    if (at < 0 || table.read(at, 0, table.rows).every(Number.isNaN)) continue
+    if (at < 0) continue
+    const ranges = [...cutRange({ start: 0, end: table.rows }, blockRows)]
+    if (ranges.every(({ start, end }) => table.read(at, start, end).every(Number.isNaN))) continue
     const what = `predict: column ${name} of ${basename(path)} does not fit`
     throw new DataError(faultText(what, `${dateExamples[date!]}, as in training`, 'numbers', 'save the column as dates'))
   }
   return dataset
+}
+
+/** Columns of texts that the model does not use. They may be ids, which are too many to keep. */
+async function unusedTexts(
+  path: string,
+  like: Pick<Table, 'columns'>,
+  used: ReadonlySet<number> | undefined,
+  options: CsvOptions,
+): Promise<readonly string[]> {
+  const { featureNames: names = [], categories = [] } = await readFile(path, { ...options, rows: 1 })
+  const asked = new Set(like.columns.flatMap(({ name }, at) => (used?.has(at) === false ? [] : [name])))
+  // The error about an absent column lists all columns of the file.
+  if (new Set(names).size < names.length || [...asked].some((name) => !names.includes(name))) return []
+  return names.filter((name, at) => categories[at] && !asked.has(name))
 }
 
 /** Which columns of a file are asked for, and which of them hold words. */

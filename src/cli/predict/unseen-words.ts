@@ -34,6 +34,7 @@ export class UnseenWords {
     }
     for (const { columns, steps } of this.#fitted.parts) {
       const last = steps.at(-1)
+      if (!last?.rule.places && !columns.some((at) => this.#fitted.columns[at]!.words)) continue
       const read = columns.map((at) => ({ ...table.columns[at]!, values: table.read(at, 0, rows.rows) }))
       if (last?.rule.places) {
         for (const [at, column] of applySteps(read, steps.slice(0, -1)).entries()) {

@@ -37,7 +37,7 @@ export function partFiles(path: string): readonly string[] | undefined {
     const got = found.size > 0 ? 'only empty files' : 'no file that matches'
     throw fileFault({ area: 'data', path, what: 'there are no parts', expected: 'at least one file', got, mend: 'check the path' })
   } catch (error) {
-    throw openFault(path, error)
+    throw openFault((error as NodeJS.ErrnoException).path ?? path, error)
   }
 }
 

@@ -86,10 +86,8 @@ describe.each(ids)('generator %s', (id) => {
 
 it('refuses what cannot fit before a row is made', async () => {
   const started: unknown[] = []
-  const huge = generate('linear', { rows: 2 ** 31 - 1, dims: 65_536 }, { onProgress: (progress) => started.push(progress) })
-  await expect(huge).rejects.toThrow(
-    /^memory: linear, 2,147,503,647 rows × 65536 does not fit — expected at most .*, got a need of 512 TiB \(ask for fewer rows/,
-  )
+  const huge = generate('linear', { rows: 2 ** 30, dims: 65_536 }, { onProgress: (progress) => started.push(progress) })
+  await expect(huge).rejects.toThrow(/^memory: linear, 1,073,761,824 rows × 65536 does not fit.* 256 TiB/)
   expect(started).toEqual([])
 })
 

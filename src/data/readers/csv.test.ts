@@ -178,7 +178,7 @@ describe('csv', () => {
     const path = await put('1,2,3\n'.repeat(1200))
     // A hole at the end: a terabyte that takes no disk.
     await truncate(path, 2 ** 40)
-    await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most .*, got a need of .* TiB/)
+    await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most 2,147,483,647 rows/)
     expect((await csv.read(path, { rows: 1100 })).rows).toBe(1100)
   })
 
@@ -186,7 +186,7 @@ describe('csv', () => {
     const path = join(folder, 'x.csv.gz')
     await writeFile(path, gzipSync('1.5,2.5,0\n'.repeat(200_000)))
     await truncate(path, 2 ** 40)
-    await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most .*, got a need of/)
+    await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most 2,147,483,647 rows/)
   })
 
   it('reads fields that are longer than what it looks at first', async () => {

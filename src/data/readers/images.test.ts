@@ -86,7 +86,7 @@ describe('images', () => {
     await mkdir(join(folder, 'bad'))
     await expect(readFile(join(folder, 'bad'))).rejects.toThrow(/bad: there are no images/)
     await writeFile(join(folder, 'bad', 'sales.csv'), 'a,b\n1,2\n')
-    await expect(readFile(join(folder, 'bad'))).rejects.toThrow(/no images .* \(a table is one file: .*sales\.csv\)$/)
+    await expect(readFile(join(folder, 'bad'), { reader: 'images' })).rejects.toThrow(/no images .* name its file: .*sales\.csv\)$/)
     await writeFile(join(folder, 'bad', 'x.png'), 'no image')
     await expect(readFile(join(folder, 'bad'))).rejects.toThrow(/x\.png: the image cannot be read/)
   })

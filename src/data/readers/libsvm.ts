@@ -114,6 +114,7 @@ class LibsvmRows {
   readonly #rounds: boolean
   readonly #writer: SparseWriter
   #largest = -1
+  #largestLine = 0
 
   constructor(options: LibsvmOptions) {
     this.#writer = new SparseWriter(options.dtype ?? 'float32')
@@ -164,7 +165,7 @@ class LibsvmRows {
       if (Object.is(stored, 0)) continue
       this.#writer.push(index, stored)
     }
-    if (previous > this.#largest) this.#largest = previous
+    if (previous > this.#largest) [this.#largest, this.#largestLine] = [previous, line]
     this.#writer.endRow()
     this.count++
   }
@@ -172,6 +173,15 @@ class LibsvmRows {
   /** The rows as they are when most of their values are 0, otherwise dense. */
   features(name: string): Dataset['features'] {
     const first = this.#base === undefined ? this.indexBase : 0
+    // An index 0 may have come after the largest one.
+    if (this.#largest - first >= (this.#dims ?? Number.POSITIVE_INFINITY))
+      throw this.#fault(
+        this.#largestLine,
+        'an index is too large',
+        `at most ${this.#dims! - 1}`,
+        `${this.#largest}`,
+        'raise dims, or leave it out',
+      )
     return this.#writer.finish(this.#dims ?? this.#largest + 1 - first, first, name)
   }
 

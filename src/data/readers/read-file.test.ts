@@ -82,7 +82,7 @@ describe('readFile', () => {
       /^data: .*got a link to a file that does not exist \(fix the link\)$/,
     )
     await expect(readFile(await link('circle.csv', 'circle.csv'))).rejects.toThrow(/^data: .*got links that lead in a circle/)
-    await expect(readCsv(folder)).rejects.toThrow(/^data: .*got a folder \(name the file in it\)$/)
+    await expect(readCsv(await mkdtemp(join(folder, 'empty-')))).rejects.toThrow(/^data: .*got a folder \(name the file in it\)$/)
     await expect(readFile('/dev/null')).rejects.toThrow(DataError)
   })
 

@@ -10,7 +10,7 @@ const memoryFactor = 16
 
 /** Collects sparse rows. Many entries go to scratch files first, so that no array has to grow by copying. */
 export class SparseWriter {
-  readonly #starts = new RowWriter('int32', 1024, 'target')
+  readonly #starts = new RowWriter('float64', 1024, 'target')
   readonly #columns = new RowWriter('int32', 1024, 'target')
   readonly #values: RowWriter<'float32' | 'float64'>
 
@@ -38,9 +38,9 @@ export class SparseWriter {
       const own = copiedRows(starts, { start, end: end + 1 }).values
       const range = { start: own[0]!, end: own.at(-1)! }
       const places = copiedRows(columns, range).values
-      for (let at = 0; at < own.length; at++) own[at]! -= range.start
+      const local = new Int32Array(own.map((at) => at - range.start))
       for (let at = 0; at < places.length; at++) places[at]! -= firstColumn
-      return sparseFeatures({ starts: own, columns: places, values: copiedRows(values, range).values }, width, name)
+      return sparseFeatures({ starts: local, columns: places, values: copiedRows(values, range).values }, width, name)
     }
     const lazy = lazyTensor({ dtype, shape: [rows, width], blockRows: sparseBlockRows, isSparse: true, read })
     if (width <= 0) return read(0, rows)
