@@ -1,5 +1,6 @@
 import type { Dataset } from '../data/dataset.ts'
-import { denseValues } from '../data/disk/blocks.ts'
+import { copiedRows, denseValues } from '../data/disk/blocks.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { flatten, isListOfRows, type Numbers, storedNumbers } from '../data/numbers.ts'
@@ -96,6 +97,11 @@ export function toDataset(who: string, x: Rows, y: Target | undefined, task: Tas
   const numbers = new Map(labels.map((label, number) => [label, number]))
   const target = Int32Array.from(given, (label) => numbers.get(label) as number)
   return { data: withTarget(rows, { target, classes: labels.map(String) }), labels }
+}
+
+/** The rows with their target in memory. A lazy target is copied, so that the given dataset stays on the disk. */
+export function withTargetInMemory(data: Dataset): Dataset {
+  return lazyOf(data.target) ? changeDataset(data, { target: copiedRows(data.target!, { start: 0, end: data.rows }) }) : data
 }
 
 /** The rows, sparse where they are, with another target. */

@@ -57,6 +57,11 @@ export function readBlock(
   return { data: renumbered(who, rows, classes.map(String)), seen: { ...seen, classes } }
 }
 
+/** The error for a model that lacks the arrays from which `partialFit` continues. */
+export function cannotContinue(who: string): ConfigError {
+  return new ConfigError(`${who}: partialFit cannot continue a model of an older release, or of another system or estimator (fit it again)`)
+}
+
 /** The given labels in the order that `fit` would give them, unless the estimator has labels already. */
 function allClasses(who: string, given: PartialFitOptions['classes'], known: Labels | undefined): Labels | undefined {
   if (given === undefined) return known

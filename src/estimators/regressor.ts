@@ -1,7 +1,7 @@
 import { r2Score } from '../metrics/regression.ts'
 import type { Weighted } from '../metrics/weights.ts'
 import { Estimator } from './estimator.ts'
-import { type Rows, type Target, toDataset } from './matrix.ts'
+import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 
 /** What estimators share that answer with values. */
 export abstract class Regressor<Options extends object, Model> extends Estimator<Options, Model> {
@@ -15,7 +15,7 @@ export abstract class Regressor<Options extends object, Model> extends Estimator
    * @param y - Their values, where `x` is no data set that has them
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
-    const { target } = toDataset(this.constructor.name, x, y, 'values').data
+    const { target } = withTargetInMemory(toDataset(this.constructor.name, x, y, 'values').data)
     return r2Score(target!.values, this.predict(x), weighted)
   }
 }

@@ -1,10 +1,12 @@
 import type { Dataset } from '../data/dataset.ts'
 import { storedValues } from '../data/disk/blocks.ts'
+import { cutRange, denseRows, lazyOf, lazyTensor } from '../data/disk/lazy-tensor.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { losesRange, rowsNeedFloat64 } from '../data/needs-float64.ts'
 import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../errors.ts'
+import type { NumericArray } from '../memory/dtype.ts'
 import { isAlike } from '../preparation/align-columns.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preparation/table.ts'
 import type { Labelled, Task } from './matrix.ts'
@@ -40,7 +42,10 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
   if (columns && rows.featureNames) {
     const table = tableOf(rows)
     if (columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]!))) return rows
-    const features = { dtype: 'float64', shape: [rows.rows, width], values: valuesByName(table, columns) } as const
+    const type = { dtype: 'float64', shape: [rows.rows, width] } as const
+    const features = lazyOf(rows.features)
+      ? lazyTensor(denseRows(type, readerByName(table, columns)))
+      : { ...type, values: valuesByName(table, columns) }
     return changeDataset(rows, {
       features,
       normalize: { scale: 1, shift: 0 },
@@ -66,12 +71,20 @@ export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Se
 
 /** Row after row, with the columns in the given order. */
 function valuesByName(table: Table, columns: readonly ColumnInfo[]): Float64Array<ArrayBuffer> {
+  const values = new Float64Array(table.rows * columns.length)
+  readerByName(table, columns)(0, table.rows, values)
+  return values
+}
+
+/** Writes rows `[start, end)` of {@link valuesByName} into an array. */
+function readerByName(table: Table, columns: readonly ColumnInfo[]): (start: number, end: number, into: NumericArray) => void {
   const matched = matchColumns(table, { columns, isNamed: true })
   const width = columns.length
-  const values = new Float64Array(table.rows * width)
-  for (let column = 0; column < width; column++) {
-    const some = matched.read(column, 0, table.rows)
-    for (let row = 0; row < some.length; row++) values[row * width + column] = some[row]!
+  return (start, end, into) => {
+    for (const part of cutRange({ start, end }, table.blockRows ?? table.rows))
+      for (let column = 0; column < width; column++) {
+        const some = matched.read(column, part.start, part.end)
+        for (let i = 0, at = (part.start - start) * width + column; i < some.length; i++, at += width) into[at] = some[i]!
+      }
   }
-  return values
 }

@@ -1,5 +1,8 @@
 import type { Given } from '../given.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { addMeasures } from '../../learners/bayes/add-rows.ts'
+import type { ClassScores } from '../../learners/bayes/class-scores.ts'
+import { cannotContinue } from '../partial-fit.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { requireSquares } from '../require-squares.ts'
@@ -33,6 +36,14 @@ export class GaussianNB extends NaiveBayes<GaussianNBOptions> {
     const { priors, varSmoothing: smoothing } = this.options
     const systemOptions = { likelihood: 'gaussian', smoothing }
     return { system: 'nb-sums', systemOptions, maxSteps: 1, ...priorFor('GaussianNB', 'priors', priors, classes?.length) }
+  }
+
+  protected afterBlock(data: Dataset, before: ClassScores | undefined, sampleWeight?: ArrayLike<number>): ClassScores {
+    if (before?.curve.length === 0) throw cannotContinue('GaussianNB')
+    requireSquares('GaussianNB', data)
+    const { priors, varSmoothing: smoothing } = this.options
+    const prior = priorFor('GaussianNB', 'priors', priors, data.classes?.length).extra?.prior ?? []
+    return addMeasures(data, before, { smoothing, prior, sampleWeight })
   }
 
   /** Mean of each column in each class, `[classes, d]`. */

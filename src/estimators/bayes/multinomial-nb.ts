@@ -1,5 +1,8 @@
 import type { Given } from '../given.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { addCounts } from '../../learners/bayes/add-rows.ts'
+import type { ClassScores } from '../../learners/bayes/class-scores.ts'
+import { cannotContinue } from '../partial-fit.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { NaiveBayes, priorFor } from './naive-bayes.ts'
@@ -14,6 +17,8 @@ export interface MultinomialNBOptions {
   readonly classPrior?: readonly number[]
 }
 
+const leastAlpha = 1e-10
+
 /** Naive Bayes for counts, such as those of words: sparse rows stay sparse. */
 export class MultinomialNB extends NaiveBayes<MultinomialNBOptions> {
   override readonly takes = 'shares'
@@ -25,8 +30,15 @@ export class MultinomialNB extends NaiveBayes<MultinomialNBOptions> {
 
   protected plan({ classes }: Dataset): Plan {
     const { alpha, fitPrior, classPrior } = this.options
-    const systemOptions = { likelihood: 'multinomial', smoothing: Math.max(alpha, 1e-10), fitPrior }
+    const systemOptions = { likelihood: 'multinomial', smoothing: Math.max(alpha, leastAlpha), fitPrior }
     return { system: 'nb-sums', systemOptions, maxSteps: 1, ...priorFor('MultinomialNB', 'classPrior', classPrior, classes?.length) }
+  }
+
+  protected afterBlock(data: Dataset, before: ClassScores | undefined, sampleWeight?: ArrayLike<number>): ClassScores {
+    if (before && !before.totals) throw cannotContinue('MultinomialNB')
+    const { alpha, fitPrior, classPrior } = this.options
+    const prior = priorFor('MultinomialNB', 'classPrior', classPrior, data.classes?.length).extra?.prior ?? []
+    return addCounts(data, before, { smoothing: Math.max(alpha, leastAlpha), prior, sampleWeight }, fitPrior)
   }
 
   /** Logarithm of each column's share of a class, `[classes, d]`. */

@@ -1,3 +1,4 @@
+import type { Dataset } from '../../data/dataset.ts'
 import { classScoreArrays, type ClassScores, classScoresFrom, curvedScores, stateOfClassScores } from '../../learners/bayes/class-scores.ts'
 import { logSoftmax } from '../../learners/log-softmax.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
@@ -5,7 +6,8 @@ import { softmax } from '../../learners/softmax.ts'
 import { ConfigError } from '../../errors.ts'
 import { Classifier } from '../classifier.ts'
 import { defineForm } from '../form.ts'
-import type { Rows } from '../matrix.ts'
+import { blocksOf, type Rows, type Target } from '../matrix.ts'
+import type { PartialFitOptions } from '../partial-fit.ts'
 
 const naiveBayes = defineForm<ClassScores>(
   'naive-bayes',
@@ -32,10 +34,30 @@ const naiveBayes = defineForm<ClassScores>(
 export abstract class NaiveBayes<Options extends object> extends Classifier<Options, ClassScores> {
   protected readonly form = naiveBayes
 
+  /** The model after one more block. */
+  protected abstract afterBlock(data: Dataset, before: ClassScores | undefined, sampleWeight?: ArrayLike<number>): ClassScores
+
+  /** Adds a block of rows to those that were learned so far. The first call needs `classes`. */
+  partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
+    return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => ({ model: this.afterBlock(data, before, sampleWeight) }))
+  }
+
   protected classScores(x: Rows): Float64Array {
+    return this.#scoresOf(this.rowsOf(x))
+  }
+
+  protected override bestClasses(x: Rows): Int32Array {
+    return this.bestInBlocks(x, (block) => this.#scoresOf(block))
+  }
+
+  #scoresOf(rows: Dataset): Float64Array {
     const { slope, offset } = this.model
-    if (slope.length > 0) return multiplyRows(this.rowsOf(x), slope, offset)
-    return this.eachBlock(x, offset.length, (rows, width) => curvedScores(this.model, rows, width))
+    if (slope.length > 0) return multiplyRows(rows, slope, offset)
+    const scores = new Float64Array(rows.rows * offset.length)
+    for (const { first, values } of blocksOf(rows)) scores.set(curvedScores(this.model, values, this.nFeaturesIn_), first * offset.length)
+    return scores
   }
 
   /** Probability of every class, float64 `[rows, classes]`. */

@@ -1,5 +1,8 @@
 import type { FitRun } from '../../api/fit.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
+import { tensorBlocks } from '../../data/disk/blocks.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { RowWriter } from '../../data/disk/row-writer.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { componentArrays, type Components, componentsFrom, stateOfComponents } from '../../learners/decomposition/components.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
@@ -43,13 +46,9 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     const offsets = Float64Array.from(scales, (_, v) =>
       center.reduce((sum, mean, j) => (isFar(mean) ? sum : sum - mean * weights[v * d + j]!), 0),
     )
-    const values = multiplyRows(
-      rows,
-      weights,
-      offsets,
-      center.map((mean) => (isFar(mean) ? mean : 0)),
-    )
-    return this.#change(rows, x, { values, width: scales.length, featureNames: this.getFeatureNamesOut() }, (test) => this.transform(test))
+    const origin = center.map((mean) => (isFar(mean) ? mean : 0))
+    const features = this.#multiplied(rows, weights, offsets, origin)
+    return this.#change(rows, x, { features, featureNames: this.getFeatureNamesOut() }, (test) => this.transform(test))
   }
 
   /** Learns from rows and gives them by their components. */
@@ -64,23 +63,32 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     const { nFeaturesIn_: d } = this
     const k = scales.length
     const weights = Float64Array.from({ length: d * k }, (_, at) => components[(at % k) * d + Math.floor(at / k)]! * scales[at % k]!)
-    const values = multiplyRows(rows, weights, center)
-    return this.#change(rows, z, { values, width: d, featureNames: this.featureNamesIn_ }, (test) => this.inverseTransform(test))
+    const features = this.#multiplied(rows, weights, center)
+    return this.#change(rows, z, { features, featureNames: this.featureNamesIn_ }, (test) => this.inverseTransform(test))
+  }
+
+  /** The result of {@link multiplyRows} as features. For lazy rows, a large result goes to the disk. */
+  #multiplied(rows: Dataset, weights: Float64Array, offsets: Float64Array, origin?: Float64Array): Dataset['features'] {
+    // Rows that float32 holds stay float32, as in scikit-learn.
+    const dtype = rows.features.dtype === 'float64' ? 'float64' : this.exportsAs
+    const width = offsets.length
+    if (!lazyOf(rows.features)) {
+      const values = multiplyRows(rows, weights, offsets, origin)
+      return { dtype, shape: [rows.rows, width], values: dtype === 'float64' ? values : new Float32Array(values) }
+    }
+    const writer = new RowWriter(dtype, rows.rows * width)
+    for (const { block } of tensorBlocks(rows.features))
+      writer.append(multiplyRows({ features: block, rows: block.shape[0]!, normalize: rows.normalize }, weights, offsets, origin))
+    return writer.finish([width])
   }
 
   #change(
     rows: Dataset,
     given: Rows,
-    { values, width, featureNames }: { values: Float64Array<ArrayBuffer>; width: number; featureNames: readonly string[] | undefined },
+    { features, featureNames }: { features: Dataset['features']; featureNames: readonly string[] | undefined },
     change: (test: Dataset) => Dataset,
   ): Dataset {
     const test = isDataset(given) && given.test ? change(given.test) : undefined
-    const shape = [rows.rows, width]
-    // Rows that float32 holds stay float32, as in scikit-learn.
-    const isExact = rows.features.dtype === 'float64' || this.exportsAs === 'float64'
-    const features = isExact
-      ? ({ dtype: 'float64', shape, values } as const)
-      : ({ dtype: 'float32', shape, values: Float32Array.from(values) } as const)
     const gone = { categories: undefined, missingValues: undefined, scaled: undefined, assumed: undefined, source: undefined }
     return changeDataset(rows, { features, featureNames, normalize: { scale: 1, shift: 0 }, test, ...gone })
   }

@@ -1,11 +1,12 @@
 import type { Given } from '../given.ts'
+import { fitOptions } from '../../api/known-options.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
-import { stateOfComponents } from '../../learners/decomposition/components.ts'
+import { type Components, stateOfComponents } from '../../learners/decomposition/components.ts'
 import { kinds } from '../../option-checks.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
-import type { Rows } from '../matrix.ts'
+import type { Rows, Target } from '../matrix.ts'
 import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link IncrementalPCA}, with scikit-learn's names and meanings. */
@@ -18,35 +19,43 @@ export interface IncrementalPCAOptions {
   readonly batchSize?: number
 }
 
+/** A block with fewer products of columns is learned in the calling thread, because a worker takes longer to start. */
+const fewProducts = 2 ** 28
+
 /** Principal components by batches of rows: `partialFit` goes on with rows that come later. As {@link PCA} otherwise. */
 export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
-  #goesOn = false
-
   constructor(options: Given<IncrementalPCAOptions> = {}) {
     const known = { nComponents: kinds.wholeNumber, whiten: kinds.flag, batchSize: kinds.wholeNumber }
     super({ nComponents: 0, whiten: false, batchSize: 0 }, options, { known })
   }
 
   protected plan(data: Dataset): Plan {
-    const { nComponents: components, whiten, batchSize } = this.options
-    const isLater = this.#goesOn && this.isFitted
+    return this.#planOf(data, this.options.batchSize)
+  }
+
+  #planOf(data: Dataset, batchRows: number, model?: Components): Plan {
+    const { nComponents: components, whiten } = this.options
     // Only the first rows must be as many as the components.
-    const most = isLater ? widthOf(data) : Math.min(data.rows, widthOf(data))
+    const most = model ? widthOf(data) : Math.min(data.rows, widthOf(data))
     if (components > most)
       throw new ConfigError(`IncrementalPCA: nComponents is too large — expected at most ${most} (rows or columns), got ${components}`)
-    const batchRows = this.#goesOn ? data.rows : batchSize
-    const before = isLater ? { extra: { before: stateOfComponents(this.model) } } : {}
+    const before = model && { extra: { before: stateOfComponents(model) } }
     return { system: 'pca-incremental', systemOptions: { components, whiten, batchRows }, maxSteps: data.rows, ...before }
   }
 
   /** Learns from more rows, as one batch, beside those that it has seen. */
-  async partialFit(x: Rows, how?: FitOptions): Promise<this> {
-    this.#goesOn = true
-    try {
-      return await this.fit(x, how)
-    } finally {
-      this.#goesOn = false
+  partialFit(x: Rows, how?: FitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: FitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
+    const update = async (data: Dataset, before: Components | undefined, how: FitOptions) => {
+      const d = widthOf(data)
+      const isSmall = (data.rows + d) * d ** 2 < fewProducts && how.workers === undefined
+      how.signal?.throwIfAborted()
+      const run = await this.learn(data, this.#planOf(data, data.rows, before), isSmall ? { fabric: 'virtual', ...how } : how)
+      if (run.summary.status !== 'done') how.signal?.throwIfAborted()
+      return { model: this.form.from(run.state), run }
     }
+    return this.learnBlock(x, second, third, update, fitOptions)
   }
 
   /** Mean of each column, `[d]`. */

@@ -2,8 +2,14 @@ import type { Given } from '../given.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
+import { asComponents, findDirections } from '../../learners/decomposition/components.ts'
+import { layOutEigen } from '../../learners/decomposition/symmetric-eigen.ts'
+import { workbench } from '../../learners/workbench.ts'
 import { kinds, oneOf } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
+import type { Rows, Target } from '../matrix.ts'
+import type { PartialFitOptions } from '../partial-fit.ts'
+import { addToSums } from '../running-sums.ts'
 import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link PCA}, with scikit-learn's names and meanings. */
@@ -48,10 +54,7 @@ export class PCA extends Decomposition<PCAOptions> {
     const { nComponents, whiten, svdSolver, iteratedPower, nOversamples, seed } = this.options
     const d = widthOf(data)
     const all = Math.min(data.rows, d)
-    if (nComponents > all || (nComponents > 1 && !Number.isInteger(nComponents)))
-      throw new ConfigError(
-        `PCA: nComponents — expected a whole number up to ${all} (rows or columns), or a share below 1, got ${nComponents}`,
-      )
+    requireComponents(nComponents, all)
     const isThin = nComponents >= 1 && nComponents < 0.8 * all
     const systemOptions = { components: nComponents, whiten }
     if (svdSolver === 'randomized' || (svdSolver === 'auto' && d > 1000 && isThin)) {
@@ -61,6 +64,32 @@ export class PCA extends Decomposition<PCAOptions> {
     // With fewer rows than columns the thin matrix spans them all: exact, too, and no d² numbers are held.
     if (data.rows < d) return { system: 'la-rsvd', systemOptions: { ...systemOptions, oversamples: data.rows }, maxSteps: 2, seed }
     return { system: 'pca-dist', systemOptions, maxSteps: 1, seed }
+  }
+
+  /**
+   * Adds a block of rows. The components are then the exact ones of all blocks together, whatever `svdSolver` says.
+   * @throws {ConfigError} after `fit`, or for more than 2048 columns
+   */
+  partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
+    return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => {
+      const { nComponents, whiten } = this.options
+      const d = widthOf(data)
+      requireComponents(nComponents, d)
+      const owner = { who: 'PCA', instead: 'IncrementalPCA', withTarget: false }
+      const runningSums = addToSums(owner, before && { sums: before.runningSums }, data, sampleWeight)
+      const memory = workbench((allocate) => layOutEigen(d, allocate))
+      let [at, spread] = [0, 0]
+      for (let i = 0; i < d; i++) {
+        spread += runningSums[at]!
+        for (let j = i; j < d; j++) memory.matrix[j * d + i] = runningSums[at++]!
+      }
+      const { values, vectors } = findDirections(memory, d, nComponents, spread)
+      const found = { vectors, squares: values.subarray(0, vectors.length / d), spread }
+      const all = { weight: runningSums[at]!, mean: runningSums.slice(at + 1) }
+      return { model: { ...asComponents(found, all, { center: true, whiten }), runningSums } }
+    })
   }
 
   /** Mean of each column, `[d]`. */
@@ -79,4 +108,9 @@ export class PCA extends Decomposition<PCAOptions> {
     const others = Math.min(this.nFeaturesIn_, weight) - variances.length
     return others > 0 ? Math.max(0, totalVariance - variances.reduce((a, b) => a + b, 0)) / others : 0
   }
+}
+
+function requireComponents(wanted: number, most: number): void {
+  if (wanted <= most && (wanted <= 1 || Number.isInteger(wanted))) return
+  throw new ConfigError(`PCA: nComponents — expected a whole number up to ${most} (rows or columns), or a share below 1, got ${wanted}`)
 }

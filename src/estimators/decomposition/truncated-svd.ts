@@ -1,6 +1,6 @@
 import type { Given } from '../given.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { sparseOf, widthOf } from '../../data/sparse.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
 import { kinds, oneOf } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
@@ -40,7 +40,7 @@ export class TruncatedSVD extends Decomposition<TruncatedSVDOptions> {
     const width = widthOf(data)
     if (components > width) throw new ConfigError(`TruncatedSVD: nComponents — expected at most ${width}, the columns, got ${components}`)
     // Time stamps and the like need digits that the products of a thin matrix have not.
-    const isExact = algorithm === 'arpack' || (data.features.dtype === 'float64' && !sparseOf(data.features) && width <= mostExact)
+    const isExact = algorithm === 'arpack' || (data.features.dtype === 'float64' && !isSparse(data.features) && width <= mostExact)
     if (isExact) return { system: 'pca-dist', systemOptions: { components, center: false }, maxSteps: 1, seed }
     return { system: 'la-rsvd', systemOptions: { components, oversamples, center: false }, maxSteps: nIter + 1, seed }
   }

@@ -4,21 +4,25 @@
  */
 import type { FitRun } from '../../api/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
+import { sparseOf } from '../../data/sparse.ts'
 import { thinRows } from '../../data/thin-rows.ts'
 import { balanceClasses } from '../../learners/balance-classes.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
 import { type Kind, kinds } from '../../option-checks.ts'
+import type { State } from '../../train/role.ts'
 import type { NamedTensor } from '../../train/safetensors.ts'
 import { type ClassWeight, weightsOfLabels, withClassWeight } from '../class-weight.ts'
 import { Classifier, requireTwoClasses } from '../classifier.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
 import { defineForm, type Form, type Graph, type Lowered } from '../form.ts'
-import type { Rows } from '../matrix.ts'
+import { type Rows, withTargetInMemory } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 
-/** Coefficients `[outputs, d]` (of values `[d]`) and intercepts `[outputs]`. */
-export interface Linear {
+/** Coefficients `[outputs, d]` (of values `[d]`) and intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
+export interface Linear extends State {
   readonly coef: NamedTensor
   readonly intercept: NamedTensor
 }
@@ -29,12 +33,22 @@ export const penaltyNames = ['l2', 'l1', 'elasticnet', 'none'] as const
 /** What the rows count against the penalty: with Infinity there is none. */
 export const strength: Kind = { expected: 'a number above 0', fits: (value) => value === Infinity || kinds.positive.fits(value) }
 
+const savedArrays = new Set(['coef', 'intercept', 'nextStep', 'lastCoef', 'lastIntercept', 'runningSums'])
+
+const usesProcesses = ({ fabric }: FitOptions): boolean => fabric === 'mpi' || fabric === 'hybrid'
+
+/** Whether several processes learn from a dataset that is too large for each of them to load. */
+export function isLargeOnProcesses({ features }: Dataset, how: FitOptions): boolean {
+  if (!usesProcesses(how) || (how.workers ?? 1) === 1) return false
+  return lazyOf(features) !== undefined || (sparseOf(features) ?? features).values.byteLength > mostBytesInMemory()
+}
+
 function linearForm(lower: (scores: string, graph: Graph, outputs: number) => Lowered): Form<Linear> {
   return defineForm(
     'linear',
     ['coef', 'intercept'],
-    ({ coef, intercept }) => ({ coef, intercept }) as Linear,
-    ({ coef, intercept }) => ({ coef, intercept }),
+    (state) => Object.fromEntries(Object.entries(state).filter(([name]) => savedArrays.has(name))) as Linear,
+    (model) => model,
     ({ coef, intercept }, graph) => {
       const { onnx, x, width, dtype } = graph
       const outputs = intercept.values.length
@@ -117,15 +131,13 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     requireTwoClasses(this.constructor.name, data)
     requireSquares(this.constructor.name, data)
     const { classWeight } = this.options as { readonly classWeight: ClassWeight }
-    const rows = how.fabric === 'mpi' || how.fabric === 'hybrid' ? data : thinRows(data)
-    const weighted = withClassWeight(this.constructor.name, data, classWeight, how, this.balances)
-    if (classWeight === 'none' || !this.isOneAgainstRest || data.classes!.length === 2) return super.learn(rows, plan, weighted)
-    const classWeights = weightsOfClasses(
-      this.constructor.name,
-      data,
-      classWeight,
-      this.balances === 'weights' ? how.sampleWeight : undefined,
-    )
+    const rows = usesProcesses(how) || how.passes ? data : thinRows(data)
+    if (classWeight === 'none') return super.learn(rows, plan, how)
+    const labelled = withTargetInMemory(data)
+    const weighted = withClassWeight(this.constructor.name, labelled, classWeight, how, this.balances)
+    if (!this.isOneAgainstRest || data.classes!.length === 2) return super.learn(rows, plan, weighted)
+    const sampleWeight = this.balances === 'weights' ? how.sampleWeight : undefined
+    const classWeights = weightsOfClasses(this.constructor.name, labelled, classWeight, sampleWeight)
     return super.learn(rows, { ...plan, extra: { ...plan.extra, classWeights } }, how)
   }
 
@@ -135,9 +147,22 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
   }
 
   protected classScores(x: Rows): Float64Array {
-    const scores = this.decisionFunction(x)
+    return this.#scoresOf(this.rowsOf(x))
+  }
+
+  protected override bestClasses(x: Rows): Int32Array {
+    return this.bestInBlocks(x, (block) => this.#scoresOf(block))
+  }
+
+  #scoresOf(rows: Dataset): Float64Array {
+    const scores = multiplyRows(rows, this.coef_, this.intercept_)
     if (this.intercept_.length > 1) return scores
-    return Float64Array.from({ length: 2 * scores.length }, (_, i) => (i % 2 === 0 ? -1 : 1) * scores[i >> 1]!)
+    const both = new Float64Array(2 * scores.length)
+    for (let row = 0; row < scores.length; row++) {
+      both[2 * row] = -scores[row]!
+      both[2 * row + 1] = scores[row]!
+    }
+    return both
   }
 
   /** Coefficients, float64 `[d]` for two classes, or `[classes, d]`. */

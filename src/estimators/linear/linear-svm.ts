@@ -1,14 +1,16 @@
 import type { Given } from '../given.ts'
 import type { FitRun } from '../../api/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { sparseOf, widthOf } from '../../data/sparse.ts'
+import { storedValues } from '../../data/disk/blocks.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
 import { kinds, oneOf } from '../../option-checks.ts'
 import { mostProducts, outputsOf } from '../../learners/linear/design.ts'
+import { readConfig } from '../../records/run-folder.ts'
 import { atMostWorkers } from '../at-most-workers.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import type { FitOptions, Plan } from '../estimator.ts'
-import { LinearClassifier, LinearRegressor } from './linear-model.ts'
+import { isLargeOnProcesses, LinearClassifier, LinearRegressor } from './linear-model.ts'
 
 interface LinearSVMOptions {
   /** What the rows count against the penalty (default 1). */
@@ -93,18 +95,26 @@ function withCorners(plan: Plan, data: Dataset): Plan {
 /** Entries of sparse rows that one worker visits as fast as several meet; and how long rows may be for their penalty, so that few visits are enough. */
 const [mostEntries, longestRows] = [2 ** 25, 1000]
 
-/** Entries that are looked at to find out how long rows are. */
+/** Entries of each block that are looked at to find out how long rows are. */
 const looks = 4096
 
 /** Whether rows are better learned one by one, by their dual. */
 function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean {
-  const sparse = sparseOf(data.features)
-  if (!sparse || widthOf(data) <= mostProducts || sparse.values.length > mostEntries) return false
-  const { values } = sparse
-  const stride = Math.ceil(values.length / looks)
-  let squares = 0
-  for (let at = 0; at < values.length; at += stride) squares += stride * values[at]! ** 2
+  if (!isSparse(data.features) || widthOf(data) <= mostProducts) return false
+  let [entries, squares] = [0, 0]
+  for (const values of storedValues(data.features)) {
+    entries += values.length
+    if (entries > mostEntries) return false
+    const stride = Math.ceil(values.length / looks)
+    for (let at = 0; at < values.length; at += stride) squares += stride * values[at]! ** 2
+  }
   return C * (squares / data.rows + interceptScaling ** 2) <= longestRows
+}
+
+/** Every process of `lin-dual` loads all rows. A run that began with it must resume with it. */
+function allowsDual(data: Dataset, how: FitOptions): boolean {
+  const first = how.resume === undefined ? undefined : readConfig(how.resume)
+  return first ? first.system === 'lin-dual' : !how.passes && !isLargeOnProcesses(data, how)
 }
 
 /** Classes by a linear support vector machine: of more than two, each against all others. @see Fan et al., LIBLINEAR, JMLR 9, 2008 */
@@ -116,28 +126,35 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
   }
 
   protected plan(data: Dataset): Plan {
-    const { loss, penalty, C, tol, interceptScaling } = this.options
+    const { loss, penalty, C, tol } = this.options
     if (penalty === 'l1' && loss === 'hinge')
       throw new ConfigError('LinearSVC: penalty l1 goes with squaredHinge alone — expected loss squaredHinge, got hinge')
     // As in LIBLINEAR: few rows of a class say little at the start.
     const counts = new Int32Array(data.classes!.length)
-    for (const each of data.target!.values) counts[each]!++
+    for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]!++
     const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...counts))) / data.rows })
     if (penalty === 'l1') {
       const systemOptions = { ...plan.systemOptions, l1: 1 / C, l2: 0, interceptL2: 0 }
       return { ...plan, system: 'lin-newton', systemOptions }
     }
-    if (suitsDual(data, C, interceptScaling)) return { ...plan, system: 'lin-dual' }
     return loss === 'hinge' ? withCorners(plan, data) : withColumns(plan, data)
   }
 
   /** A class is learned row by row on one worker: more than there are classes to learn would wait. */
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
-    if ((how.system ?? plan.system) !== 'lin-dual') return super.learn(data, withNewton(plan, data, this.options.C, how.sampleWeight), how)
+    const { C, penalty, interceptScaling } = this.options
+    const isDual = how.system
+      ? how.system === 'lin-dual'
+      : penalty === 'l2' && allowsDual(data, how) && suitsDual(data, C, interceptScaling)
+    if (!isDual) return super.learn(data, withNewton(plan, data, C, how.sampleWeight), how)
     const { outputs } = outputsOf({ classes: data.classes!.length })
     // Slopes of single rows do not grow with their number.
     const systemOptions = { ...plan.systemOptions, tol: this.options.tol }
-    return super.learn(data, { ...plan, systemOptions, seed: how.seed ?? this.options.seed }, atMostWorkers(outputs, how))
+    return super.learn(
+      data,
+      { ...plan, system: 'lin-dual', systemOptions, seed: how.seed ?? this.options.seed },
+      atMostWorkers(outputs, how),
+    )
   }
 }
 

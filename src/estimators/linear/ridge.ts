@@ -1,7 +1,7 @@
 import type { Given } from '../given.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
-import { LinearRegressor } from './linear-model.ts'
+import { LeastSquares } from './least-squares.ts'
 
 /** Options of {@link Ridge}, with scikit-learn's names and meanings. */
 export interface RidgeOptions {
@@ -20,7 +20,7 @@ export interface RidgeOptions {
 const known = { alpha: kinds.notNegative, fitIntercept: kinds.flag, maxIter: kinds.count, tol: kinds.notNegative, seed: kinds.wholeNumber }
 
 /** Least squares with a penalty on large weights, for dense and sparse rows with any number of columns. @see Hoerl, Kennard, Technometrics 12, 1970 */
-export class Ridge extends LinearRegressor<RidgeOptions> {
+export class Ridge extends LeastSquares<RidgeOptions> {
   constructor(options: Given<RidgeOptions> = {}) {
     super({ alpha: 1, fitIntercept: true, maxIter: 1000, tol: 1e-4, seed: 1 }, options, { known })
   }

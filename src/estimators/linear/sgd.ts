@@ -1,12 +1,22 @@
 import type { Given } from '../given.ts'
-import { schedules } from '../../kernels/sgd-rows.ts'
+import type { FitRun } from '../../api/fit.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { isSparse } from '../../data/sparse.ts'
+import { sgdBlock } from '../../learners/linear/sgd-block.ts'
+import type { SgdOptions } from '../../learners/linear/sgd-models.ts'
+import { resolveOptions } from '../../systems/define.ts'
+import { linSgd } from '../../systems/linear/lin-sgd.ts'
+import { schedules, sgdLosses } from '../../kernels/sgd-rows.ts'
 import { classShares } from '../../learners/class-shares.ts'
 import { ConfigError } from '../../errors.ts'
-import { type Kind, kinds, oneOf } from '../../option-checks.ts'
-import type { ClassWeight } from '../class-weight.ts'
-import type { Plan } from '../estimator.ts'
-import type { Rows } from '../matrix.ts'
-import { LinearClassifier, LinearRegressor, penaltyNames } from './linear-model.ts'
+import { type Kind, kinds, oneOf, shown } from '../../option-checks.ts'
+import { type ClassWeight, weightsOfLabels } from '../class-weight.ts'
+import { requireTwoClasses } from '../classifier.ts'
+import type { FitOptions, Plan } from '../estimator.ts'
+import type { Rows, Target } from '../matrix.ts'
+import { cannotContinue, type PartialFitOptions } from '../partial-fit.ts'
+import { requireSquares } from '../require-squares.ts'
+import { isLargeOnProcesses, type Linear, LinearClassifier, LinearRegressor, penaltyNames } from './linear-model.ts'
 
 /** Options of {@link SGDRegressor}, with scikit-learn's names and meanings. */
 export interface SGDRegressorOptions {
@@ -93,6 +103,28 @@ function planOf(who: string, options: Omit<Required<SGDRegressorOptions>, 'loss'
   return { system: 'lin-sgd', maxSteps, seed, systemOptions: { ...systemOptions, ...penalties, ...stops, average: Number(average) } }
 }
 
+/** Every process of `lin-sgd` visits all rows, so those of a large dataset stay on the disk. A resumed run reads its rows as before. */
+function withPasses(data: Dataset, how: FitOptions): FitOptions {
+  const isOpen = how.passes === undefined && how.resume === undefined && (how.system ?? linSgd.id) === linSgd.id
+  return isOpen && isLargeOnProcesses(data, how) && !isSparse(data.features) ? { ...how, passes: true } : how
+}
+
+/** The model after one epoch over a block. */
+function afterBlock(who: string, plan: Plan, data: Dataset, before: Linear | undefined, sampleWeight?: ArrayLike<number>): Linear {
+  const { classWeight = 'none', ...given } = plan.systemOptions as { readonly classWeight?: ClassWeight }
+  if (typeof classWeight === 'string' && classWeight !== 'none')
+    throw new ConfigError(
+      `${who}: partialFit cannot balance classes — expected a weight for each label as classWeight, got ${shown(classWeight)}`,
+    )
+  if (before && !before['nextStep']) throw cannotContinue(who)
+  requireSquares(who, data)
+  const options = resolveOptions(linSgd, given) as unknown as SgdOptions
+  if (!sgdLosses.includes(options.loss))
+    throw new ConfigError(`${who}: unknown loss ${shown(options.loss)} — expected ${sgdLosses.join(', ')}`)
+  const classWeights = classWeight === 'none' ? undefined : weightsOfLabels(who, classWeight, data)
+  return sgdBlock(data, before, { ...options, seed: plan.seed!, sampleWeight, classWeights }) as Linear
+}
+
 /**
  * Classes by linear models that are learned row by row: quick on many rows whose columns have similar sizes. Of more than two, each against all others.
  * @see Bottou, Large-scale machine learning with stochastic gradient descent, COMPSTAT 2010
@@ -106,6 +138,20 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
 
   protected plan(): Plan {
     return planOf('SGDClassifier', this.options)
+  }
+
+  protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    return super.learn(data, plan, withPasses(data, how))
+  }
+
+  /** Runs one epoch over a block of rows, from the weights and the step size so far. The first call needs `classes`. */
+  partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
+    return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => {
+      requireTwoClasses('SGDClassifier', data)
+      return { model: afterBlock('SGDClassifier', this.plan(), data, before, sampleWeight) }
+    })
   }
 
   /** Probability of every class, float64 `[rows, classes]`. @throws {ConfigError} for another loss than `logLoss` */
@@ -134,5 +180,18 @@ export class SGDRegressor extends LinearRegressor<SGDRegressorOptions> {
 
   protected plan(): Plan {
     return planOf('SGDRegressor', this.options)
+  }
+
+  protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    return super.learn(data, plan, withPasses(data, how))
+  }
+
+  /** Runs one epoch over a block of rows, from the weights and the step size so far. */
+  partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
+    return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => ({
+      model: afterBlock('SGDRegressor', this.plan(), data, before, sampleWeight),
+    }))
   }
 }

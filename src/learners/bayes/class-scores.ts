@@ -1,3 +1,4 @@
+import { DataError } from '../../errors.ts'
 import type { State } from '../../train/role.ts'
 import type { ClassMoments } from '../moments/class-moments.ts'
 
@@ -14,14 +15,18 @@ export interface ClassScores {
   readonly slope: Float64Array
   readonly center: Float64Array
   readonly curve: Float64Array
+  /** For counts: the sum of the smoothed counts of each class, `[classes]`. Older files do not have it. */
+  readonly totals?: Float64Array
 }
 
 export const classScoreArrays = ['prior', 'counts', 'offset', 'slope', 'center', 'curve'] as const
 
+const arraysIn = (of: object) => [...classScoreArrays, 'totals' as const].filter((name) => name in of)
+
 export function stateOfClassScores(model: ClassScores): State {
   const classes = model.prior.length
   return Object.fromEntries(
-    classScoreArrays.map((name) => {
+    arraysIn(model).map((name) => {
       const values = model[name] as Float64Array<ArrayBuffer>
       return [name, { shape: values.length === classes ? [classes] : [classes, values.length / classes], values }]
     }),
@@ -29,7 +34,7 @@ export function stateOfClassScores(model: ClassScores): State {
 }
 
 export function classScoresFrom(state: State): ClassScores {
-  return Object.fromEntries(classScoreArrays.map((name) => [name, state[name]!.values])) as unknown as ClassScores
+  return Object.fromEntries(arraysIn(state).map((name) => [name, state[name]!.values])) as unknown as ClassScores
 }
 
 /** Shares of the classes: as given, all alike, or as the rows have them. */
@@ -56,12 +61,25 @@ export function largestVariance({ all, squares }: ClassMoments): number {
 export function normalScores({ all, squares }: ClassMoments, smoothing: number, given: ArrayLike<number>): ClassScores {
   const d = squares.length / all.length
   const counts = Float64Array.from(all, ({ weight }) => weight)
-  const prior = priorOf(counts, given, true)
   const variances = squares.map((square, at) => {
     const count = counts[Math.floor(at / d)]!
-    // Where all columns are constant, none says anything.
-    return Math.max((count && square / count) + smoothing, 1e-300)
+    return (count && square / count) + smoothing
   })
+  const center = Float64Array.from(squares, (_, at) => all[Math.floor(at / d)]!.mean[at % d]!)
+  return scoresOfVariances(counts, center, variances, given)
+}
+
+/** Normal columns by their means and smoothed variances, both `[classes, d]`. */
+export function scoresOfVariances(
+  counts: Float64Array,
+  center: Float64Array,
+  smoothed: Float64Array,
+  given: ArrayLike<number>,
+): ClassScores {
+  const d = center.length / counts.length
+  const prior = priorOf(counts, given, true)
+  // Where all columns are constant, none says anything.
+  const variances = smoothed.map((variance) => Math.max(variance, 1e-300))
   return {
     prior,
     counts,
@@ -71,7 +89,7 @@ export function normalScores({ all, squares }: ClassMoments, smoothing: number, 
       return sum
     }),
     slope: new Float64Array(0),
-    center: Float64Array.from(squares, (_, at) => all[Math.floor(at / d)]!.mean[at % d]!),
+    center,
     curve: variances.map((variance) => 1 / (2 * variance)),
   }
 }
@@ -80,12 +98,23 @@ export function normalScores({ all, squares }: ClassMoments, smoothing: number, 
 export function countScores({ all }: ClassMoments, alpha: number, given: ArrayLike<number>, fitPrior: boolean): ClassScores {
   const counts = Float64Array.from(all, ({ weight }) => weight)
   const prior = priorOf(counts, given, fitPrior)
-  const slope = all.flatMap(({ weight, mean }) => {
-    const sum = mean.reduce((a, b) => a + b, 0) * weight + alpha * mean.length
-    return Array.from(mean, (value) => Math.log((value * weight + alpha) / sum))
-  })
+  const totals = Float64Array.from(all, ({ weight, mean }) => mean.reduce((a, b) => a + b, 0) * weight + alpha * mean.length)
+  const slope = all.flatMap(({ weight, mean }, c) => Array.from(mean, (value) => Math.log((value * weight + alpha) / totals[c]!)))
   const none = new Float64Array(0)
-  return { prior, counts, offset: prior.map((share) => Math.log(share)), slope: Float64Array.from(slope), center: none, curve: none }
+  return {
+    prior,
+    counts,
+    offset: prior.map((share) => Math.log(share)),
+    slope: Float64Array.from(slope),
+    center: none,
+    curve: none,
+    totals,
+  }
+}
+
+/** The error for a count below 0. */
+export function negativeCount(value: number): DataError {
+  return new DataError(`nb-sums: the rows cannot be counted — expected numbers from 0 on, got ${value} (use GaussianNB)`)
 }
 
 /** Mean score of the rows at their own classes, by what was summed of them. */

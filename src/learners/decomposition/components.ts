@@ -17,6 +17,8 @@ export interface Components {
   readonly mean: Float64Array
   /** What the rows weigh. */
   readonly weight: number
+  /** Present after `PCA.partialFit`, which continues from them. */
+  readonly runningSums?: Float64Array
 }
 
 /** What was found: directions and Σ w·((x − center)·v)² along each. */
@@ -92,5 +94,10 @@ export function stateOfComponents({ components, totalVariance, weight, ...rest }
 export function componentsFrom(state: State): Components {
   const arrays = Object.fromEntries(componentArrays.map((name) => [name, state[name]!.values as Float64Array]))
   const [weight, totalVariance] = arrays['totals']!
-  return { ...arrays, weight, totalVariance } as unknown as Components
+  return {
+    ...arrays,
+    ...(state['runningSums'] && { runningSums: state['runningSums'].values }),
+    weight,
+    totalVariance,
+  } as unknown as Components
 }

@@ -12,6 +12,7 @@ import { layOutMoments, type MomentMemory, momentsOfAll } from '../moments/class
 import { asComponents, type Components, countOf } from './components.ts'
 import { fillZeroRows, straighten } from './straighten.ts'
 import { type EigenMemory, layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 type F64 = Float64Array<ArrayBuffer>
 
@@ -69,7 +70,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   const { basis, weights, offsets, products, moments, eigen } = memory
   const l = widthOf(site)
   const wide = padded(l)
-  const kernels = productKernels(data)
+  const visible = visibleRows(data)
+  const kernels = productKernels(visible)
   const { all, own, squares } = yield* momentsOfAll(site, moments)
   const [mean, ownMean] = [all[0]!, own[0]!]
   const spread = squares.reduce((sum, square) => sum + square, 0)
@@ -94,7 +96,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
       }
     }
     products.fill(0)
-    kernels.power(range.start, range.end, moments.origin, data.weight, memory, products, memory.scratch)
+    for (const { start, end } of partsOf(data, range))
+      kernels.power(start, end, moments.origin, visible.weight, memory, products, memory.scratch)
     for (let a = 0; a < l; a++) {
       let sum = 0
       for (let j = 0; j < d; j++) sum += (ownMean.mean[j]! - center[j]!) * basis[a * d + j]!

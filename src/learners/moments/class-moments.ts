@@ -7,6 +7,7 @@ import type { Allocate } from '../../train/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 type F64 = Float64Array<ArrayBuffer>
 
@@ -39,7 +40,7 @@ export interface ClassMoments {
   readonly squares: F64
 }
 
-/** @param classes - Class of every row (absent: all are of one) */
+/** @param classes - The targets of `visibleRows(data)` (default: all rows are of one class) */
 export function* momentsOfAll(
   { data, range, width: d, rank, worldSize, sum }: Pick<Site, 'data' | 'range' | 'width' | 'rank' | 'worldSize' | 'sum'>,
   { origin, statistic, ...moments }: MomentMemory,
@@ -49,7 +50,10 @@ export function* momentsOfAll(
   const numClasses = counts.length
   setOrigin(data, d, range, origin)
   for (const array of [counts, sums, squares, statistic]) array.fill(0)
-  productKernels(data).moments(range.start, range.end, origin, data.weight, classes, moments)
+  const visible = visibleRows(data)
+  const kernels = productKernels(visible)
+  // The caller may have left out `data.weight`, although the window has weights.
+  for (const { start, end } of partsOf(data, range)) kernels.moments(start, end, origin, data.weight && visible.weight, classes, moments)
   const own = Array.from(counts, (weight, c) => ({
     weight,
     mean: origin.map((value, j) => value + data.shift + (weight && sums[c * d + j]! / weight)),

@@ -8,6 +8,8 @@ import { padded } from '../../kernels/products.ts'
 import { OnnxBuilder } from '../../runtime/onnx.ts'
 import { OrtSession } from '../../runtime/ort.ts'
 import type { Allocate } from '../../train/buffers.ts'
+import type { PlacedRows } from '../../train/batch-source.ts'
+import { placeOf } from '../../train/rows/row-window.ts'
 
 /** Columns that are multiplied with those up to the last of them: the products below the diagonal are mostly left out. */
 const stripColumns = 128
@@ -33,15 +35,17 @@ export function layOutBlocks(d: number, allocate: Allocate): ColumnMemory {
 
 /**
  * Adds up the whole blocks of rows `[start, end)`: gram `[padded(d), padded(d)]`, on and above its diagonal, and sums `[padded(d)]`, both about the origin.
+ * @param data - In passes, `features` are those of the window
  * @returns the first row that it leaves
  */
 export function addBlocks(
-  { features, width: d, scale }: { readonly features: Float32Array | Uint8Array; readonly width: number; readonly scale: number },
+  data: Pick<PlacedRows, 'width' | 'scale' | 'window'> & { readonly features: Float32Array | Uint8Array },
   memory: ColumnMemory,
   { start, end }: { readonly start: number; readonly end: number },
   gram: Float64Array,
   sums: Float64Array,
 ): number {
+  const { features, width: d, scale } = data
   const { columns, products } = memory
   const kernels = columnKernels(features, d, memory)
   const session = OrtSession.create(model(), { intraOpThreads: 1, arena: 'own' })
@@ -62,7 +66,7 @@ export function addBlocks(
     let row = start
     for (const rows of blockSizes(features)) {
       for (; row + rows <= end; row += rows) {
-        const count = kernels.lay({ row, rows }, scale, sums)
+        const count = kernels.lay({ row: placeOf(data, row, row + rows, end), rows }, scale, sums)
         const wide = Math.min(padded(d), Math.ceil(count / step) * step)
         columns.fill(0, count * rows, wide * rows)
         const kind = `${wide} × ${rows}`

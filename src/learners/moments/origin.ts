@@ -1,5 +1,6 @@
 import type { PlacedRows } from '../../train/batch-source.ts'
 import type { Site } from '../../train/role.ts'
+import { placeOf } from '../../train/rows/row-window.ts'
 
 /** Rows that show whether a column is far from 0. */
 const looks = 32
@@ -13,19 +14,25 @@ const farForMost = 1000
  * @param far - See {@link originOfColumn}
  */
 export function setOrigin(
-  { features, sparse, scale }: Pick<PlacedRows, 'features' | 'scale'> & { readonly sparse?: PlacedRows['sparse'] | undefined },
+  data: Pick<PlacedRows, 'features' | 'scale' | 'window'> & { readonly sparse?: PlacedRows['sparse'] | undefined },
   d: number,
   { start, end }: Site['range'],
   origin: Float64Array,
   far = 100,
 ): void {
+  const { sparse, scale, window } = data
+  const { features } = window?.data ?? data
   origin.fill(0)
   const count = sparse ? 0 : Math.min(looks, end - start)
-  const some = new Float64Array(count)
-  for (let j = 0; j < d && count > 0; j++) {
-    for (let i = 0; i < count; i++) some[i] = features[(start + Math.floor((i * (end - start)) / count)) * d + j]! * scale
-    origin[j] = originOfColumn(some, far)
+  if (count === 0) return
+  // A short range is read at once, and stays in the window for the caller.
+  if (window && end - start <= window.data.rows) window.show(start, end, end)
+  const some = new Float64Array(d * count)
+  for (let i = 0; i < count; i++) {
+    const place = placeOf(data, start + Math.floor((i * (end - start)) / count))
+    for (let j = 0; j < d; j++) some[j * count + i] = features[place * d + j]! * scale
   }
+  for (let j = 0; j < d; j++) origin[j] = originOfColumn(some.subarray(j * count, (j + 1) * count), far)
 }
 
 /**

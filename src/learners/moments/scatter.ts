@@ -12,6 +12,7 @@ import type { RoleShape, Site, Task } from '../../train/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { addBlocks, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 type F64 = Float64Array<ArrayBuffer>
 
@@ -116,8 +117,11 @@ function addRows({ data, width: d }: Rows, memory: ScatterMemory, start: number,
       kernels.scatter(0, last - first, origin, weights?.subarray(first, last), gram, sums, scratch)
     }
   } else {
+    const visible = visibleRows(data)
+    const kernels = productKernels(visible)
     const rest = addNatively(data, memory, { start, end }, digits)
-    productKernels(data).scatter(rest, end, origin, weights, gram, sums, scratch)
+    for (const part of partsOf(data, { start: rest, end }))
+      kernels.scatter(part.start, part.end, origin, visible.weight, gram, sums, scratch)
   }
   for (let j = 0; j < d; j++) origin[j] = origin[j]! + shift
   if (weights === undefined) return end - start
@@ -131,15 +135,16 @@ const nativeSize = 2 ** 31
 
 /** Adds the rows that ONNX Runtime multiplies sooner, where it can be had and has the digits. @returns the first row that is left */
 function addNatively(
-  { features, weight, width: d, scale }: Rows['data'],
+  data: Rows['data'],
   { gram, sums, origin, blocks }: ScatterMemory,
   range: Site['range'],
   digits: 'all' | 'few',
 ): number {
+  const { features, weight, width: d, scale } = visibleRows(data)
   const fits = features instanceof Uint8Array || (digits === 'few' && features instanceof Float32Array)
   if (!fits || weight || (range.end - range.start) * d ** 2 < nativeSize || !hasOrtLibrary()) return range.start
   for (let j = 0; j < d; j++) blocks.origin[j] = origin[j]! / scale
-  const rest = addBlocks({ features, width: d, scale }, blocks, range, gram, sums)
+  const rest = addBlocks({ ...data, features }, blocks, range, gram, sums)
   let most = 0
   for (let j = 0; j < d; j++) most = Math.max(most, gram[j * (padded(d) + 1)]! / scale ** 2)
   if (most > 1e-24 && most < Number.POSITIVE_INFINITY) return rest

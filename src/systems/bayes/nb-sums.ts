@@ -1,10 +1,18 @@
 import { DataError } from '../../errors.ts'
-import { countScores, largestVariance, meanScore, normalScores, stateOfClassScores } from '../../learners/bayes/class-scores.ts'
+import {
+  countScores,
+  largestVariance,
+  meanScore,
+  negativeCount,
+  normalScores,
+  stateOfClassScores,
+} from '../../learners/bayes/class-scores.ts'
 import { layOutMoments, momentsOfAll } from '../../learners/moments/class-moments.ts'
 import type { PlacedRows } from '../../train/batch-source.ts'
 import type { Site } from '../../train/role.ts'
 import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 /**
  * Naive Bayes by one all-reduce.
@@ -53,6 +61,7 @@ export const nbSums = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'ordered',
   options: {
     likelihood: option.choice(['gaussian', 'multinomial'], { default: 'gaussian', doc: 'what columns hold: measures, or counts' }),
     smoothing: option.number({ default: 1e-9, min: 0, doc: 'α of counts; of measures ε as a share of the largest variance' }),
@@ -64,11 +73,11 @@ export const nbSums = defineRoleSystem({
     *site(site) {
       if (site.firstStep > 0) return { state: site.resumed! }
       const { data, options, memory } = site
-      const { targets, targetWidth } = data
+      const { targets, targetWidth } = visibleRows(data)
       if (site.classes === 0 || targetWidth !== 1 || !(targets instanceof Int32Array))
         throw new DataError(`nb-sums: the target cannot be learned — expected a class a row, got ${targetWidth === 0 ? 'none' : 'values'}`)
       const isNormal = options.likelihood === 'gaussian'
-      if (!isNormal) requireCounts(data, site.range)
+      if (!isNormal) for (const part of partsOf(data, site.range)) requireCounts(visibleRows(data), part)
       const { weight, ...unweighted } = data
       // The smoothing does not depend on the weights of rows, as in scikit-learn.
       const spread = isNormal && weight ? largestVariance(yield* momentsOfAll({ ...site, data: unweighted }, memory, targets)) : undefined
@@ -88,9 +97,5 @@ export const nbSums = defineRoleSystem({
 /** @throws {DataError} for a value below 0 */
 function requireCounts({ features, sparse, width, scale, shift }: PlacedRows, { start, end }: Site['range']): void {
   const [values, from, to] = sparse ? [sparse.values, sparse.starts[start]!, sparse.starts[end]!] : [features, start * width, end * width]
-  for (let at = from; at < to; at++)
-    if (values[at]! * scale + shift < 0)
-      throw new DataError(
-        `nb-sums: the rows cannot be counted — expected numbers from 0 on, got ${values[at]! * scale + shift} (use GaussianNB)`,
-      )
+  for (let at = from; at < to; at++) if (values[at]! * scale + shift < 0) throw negativeCount(values[at]! * scale + shift)
 }

@@ -65,6 +65,7 @@ export const laRsvd = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'ordered',
   options: {
     components: option.number({ default: 30, min: 0, doc: 'how many; below 1 the share of the variance that they keep, 0 all' }),
     oversamples: option.integer({ default: 10, min: 0, doc: 'further columns of the thin matrix' }),

@@ -54,6 +54,7 @@ export const pcaDist = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'ordered',
   options: {
     components: option.number({ default: 0, min: 0, doc: 'how many; below 1 the share of the variance that they keep, 0 all' }),
     center: option.boolean({ default: true, doc: 'count rows from their mean' }),

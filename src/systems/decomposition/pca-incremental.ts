@@ -52,6 +52,7 @@ export const pcaIncremental = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'ordered',
   options: {
     components: option.number({
       default: 0,
@@ -70,11 +71,12 @@ export const pcaIncremental = defineRoleSystem({
       const size = options.batchRows || 5 * d
       // The last batch is never so small that it has fewer rows than there are components.
       const batches = Math.max(1, Math.floor((rows - Math.max(1, options.components)) / size) + 1)
+      const ownPlace = (row: number): number => Math.min(range.end, Math.max(range.start, row - (site.data.firstRow ?? 0)))
       let state = site.resumed ?? (options['before'] as State | undefined) ?? {}
       let before = 'totals' in state ? componentsFrom(state) : undefined
       for (let batch = site.firstStep, goesOn = batch < Math.min(site.maxSteps, batches); goesOn; ) {
         const [first, last] = [batch * size, batch + 1 === batches ? rows : (batch + 1) * size]
-        const own = { start: Math.min(range.end, Math.max(range.start, first)), end: Math.max(range.start, Math.min(range.end, last)) }
+        const own = { start: ownPlace(first), end: ownPlace(last) }
         const { weight, mean } = yield* scatterOfAll(site, memory.rows, own, matrix)
         let spread = 0
         for (let j = 0; j < d; j++) spread += matrix[j * d + j]!

@@ -2,8 +2,18 @@ import { type SgdKernels, type SgdOutput, schedules, settingWords, sgdKernels, s
 import { classWeightsOf, outputsOf } from '../../learners/linear/design.ts'
 import { copyFloats, rowsInPlace } from '../../learners/float-rows.ts'
 import { Segment } from '../../memory/segment.ts'
-import { DataError } from '../../errors.ts'
-import { permutation } from '../../rng.ts'
+import { drawnOrder } from '../../data/order.ts'
+import {
+  objectiveOf,
+  orderStream,
+  outputLength,
+  positiveClass,
+  sgdSettings,
+  startOutputs,
+  stateOfOutputs,
+} from '../../learners/linear/sgd-models.ts'
+import { ShuffledPasses } from '../../train/rows/shuffled-passes.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import type { Allocate } from '../../train/buffers.ts'
 import type { RoleShape, Site, State } from '../../train/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -24,16 +34,13 @@ interface Memory {
 }
 
 const blockRows = 256
-/** Words of an output beside its weights: what the kernel keeps, then the best objective, epochs without a better one, and whether it has ended. */
-const words = 16
+/** Words of an output after those of the kernel: the best objective, epochs without a better one, and whether it has ended. */
 const [best, idle, ended] = [8, 9, 10] as const
-
-/** Stream of the orders in which rows are visited. */
-const orderStream = 31
 
 /**
  * Linear models by stochastic gradient descent: w ← w − η·loss′(w·x_i, y_i)·x_i, row by row. Each class against all others is a model of its own, and ranks
  * share these out; all rows are on all ranks, so that the order of the rows, and with it every bit, does not depend on their number.
+ * In passes, the rows stay on the disk, and each epoch reads short blocks of them in random order.
  */
 export const linSgd = defineRoleSystem({
   id: 'lin-sgd',
@@ -62,6 +69,7 @@ export const linSgd = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'shuffled',
   rows: 'all',
   options: {
     loss: option.choice(['auto', ...sgdLosses], { default: 'auto', doc: 'auto: hinge for classes, squaredError for values' }),
@@ -80,74 +88,55 @@ export const linSgd = defineRoleSystem({
   },
   metric: { name: 'loss', better: 'lower' },
   layOut(shape: RoleShape, allocate: Allocate): Memory {
-    const { rows, width: d, options } = shape
+    const { width: d, options } = shape
+    const rows = shape.windowRows ?? shape.rows
     return {
       settings: allocate('float64', settingWords, 'settings'),
       targets: allocate('float64', rows, 'targets'),
       order: allocate('int32', rows, 'order of rows'),
       weights: allocate('float64', classWeightsOf(options) ? rows : 0, 'weights for an output'),
       block: {
-        values: allocate('float64', blockRows * d, 'block of rows'),
+        values: allocate('float64', shape.isSparse ? 0 : blockRows * d, 'block of rows'),
         targets: allocate('float64', blockRows, 'targets of a block'),
         weights: allocate('float64', blockRows, 'weights of a block'),
         order: allocate('int32', blockRows, 'rows of a block'),
       },
-      outputs: allocate('float64', outputsOf(shape).outputs * (words + 3 * d), 'models'),
+      outputs: allocate('float64', outputsOf(shape).outputs * outputLength(d), 'models'),
     }
   },
   roles: {
     *site(site) {
-      const { data, rows: n, width: d, classes, rank, worldSize, seed, memory, options } = site
-      const { alpha, penalised, l1Ratio, average, learningRate, eta0 } = options
+      const { data, rows: n, width: d, classes, rank, worldSize, memory } = site
+      const { loss, average, learningRate, eta0 } = site.options
+      const options = { ...site.options, loss: loss === 'auto' ? (classes > 0 ? 'hinge' : 'squaredError') : loss } as const
       const kernels = sgdKernels(Segment.of(memory.outputs) as Segment)
       const { outputs } = outputsOf(site)
-      const length = words + 3 * d
-      const models = Array.from({ length: outputs }, (_, k): SgdOutput => {
-        const own = memory.outputs.subarray(k * length, (k + 1) * length)
-        return { state: own.subarray(0, words), weights: own.subarray(words) }
-      })
-      const loss = options.loss === 'auto' ? (classes > 0 ? 'hinge' : 'squaredError') : options.loss
-      // The first step of `optimal` is as long as weights are typically large.
-      const first = learningRate === 'optimal' ? 1 / (Math.sqrt(1 / Math.sqrt(alpha)) * alpha) : eta0
-      const hasIntercept = options.fitIntercept ? 1 : 0
-      const numbered = [
-        sgdLosses.indexOf(loss),
-        options.epsilon,
-        alpha,
-        penalised ? l1Ratio : -1,
-        hasIntercept,
-        schedules.indexOf(learningRate),
-      ]
-      memory.settings.set([...numbered, options.powerT, first, average])
-      for (let row = 0; row < n; row++) {
-        memory.targets[row] = data.targets[row]!
-        memory.order[row] = row
-      }
+      const length = outputLength(d)
+      const models = startOutputs(memory.outputs, d, eta0)
+      for (const { state } of models) state[best] = Number.POSITIVE_INFINITY
       if (site.resumed) memory.outputs.set(site.resumed['sgd:models']!.values as F64)
-      else
-        for (const { state } of models) {
-          state.set([1, 0, 1, eta0, 0, 0, 1, 0, Number.POSITIVE_INFINITY])
-        }
+      memory.settings.set(sgdSettings(options))
       const classWeights = classWeightsOf(options)
-      const visit = visitorOf(site, kernels, classWeights ? memory.weights : data.weight)
+      const { targets, weight } = visibleRows(data)
+      const visit = visitorOf(site, kernels, classWeights ? memory.weights : weight)
+      const ordersOf = ordersFor(site, options.shuffle)
 
-      /** One epoch of one model. */
-      function learn(k: number, order: Int32Array): void {
-        const of = models[k]!
-        const { state, weights } = of
-        if (classWeights)
-          for (let row = 0; row < n; row++)
-            memory.weights[row] = (data.weight?.[row] ?? 1) * (memory.targets[row] === k ? classWeights[k]! : 1)
-        const sum = visit(order, classes === 0 ? Number.NaN : outputs === 1 ? 1 : k, of)
-        const scale = state[sgdState.scale]!
-        let [squares, sizes] = [0, 0]
-        for (let j = 0; j < d; j++) {
-          squares += (scale * weights[j]!) ** 2
-          sizes += Math.abs(scale * weights[j]!)
+      /** One epoch of some models. They share each window, so that the rows are read once. */
+      function learn(own: readonly number[], epoch: number): void {
+        const losses = new Float64Array(outputs)
+        for (const order of ordersOf(epoch)) {
+          for (let row = 0; row < memory.targets.length; row++) memory.targets[row] = targets[row]!
+          for (const k of own) {
+            for (let row = 0; row < memory.weights.length; row++)
+              memory.weights[row] = (weight?.[row] ?? 1) * (targets[row] === k ? classWeights![k]! : 1)
+            losses[k]! += visit(order, positiveClass(classes, k), models[k]!)
+          }
         }
-        const objective = sum / n + (penalised ? alpha : 0) * (((1 - l1Ratio) / 2) * squares + l1Ratio * sizes)
-        if (!Number.isFinite(objective))
-          throw new DataError(`lin-sgd: the weights grew without bound — expected columns of similar size (scale them, or lower eta0)`)
+        for (const k of own) judge(models[k]!, objectiveOf(models[k]!, losses[k]! / n, options))
+      }
+
+      /** Ends a model, or lowers its rate, if its objective no longer falls. */
+      function judge({ state }: SgdOutput, objective: number): void {
         state[idle] = objective > state[best]! - options.tol ? state[idle]! + 1 : 0
         state[best] = Math.min(state[best]!, objective)
         if (state[idle]! < options.patience) return
@@ -156,24 +145,12 @@ export const linSgd = defineRoleSystem({
         else state.set([state[sgdState.rate]! / 5], sgdState.rate)
         state[idle] = isSmall ? state[idle]! : 0
       }
-      const state = (): State => {
-        const coef = new Float64Array(outputs * d)
-        const intercept = new Float64Array(outputs)
-        for (const [k, { state, weights }] of models.entries()) {
-          const isAveraged = average > 0 && average < state[sgdState.step]!
-          const [scale, a, b] = [state[sgdState.scale]!, state[sgdState.averageA]!, state[sgdState.averageB]!]
-          for (let j = 0; j < d; j++) coef[k * d + j] = isAveraged ? (weights[2 * d + j]! + a * weights[j]!) / b : scale * weights[j]!
-          intercept[k] = state[isAveraged ? sgdState.averageIntercept : sgdState.intercept]!
-        }
-        return { coef: { shape: [outputs, d], values: coef }, intercept: { shape: [outputs], values: intercept } }
-      }
+      const state = (): State => stateOfOutputs(models, d, average)
 
       for (let step = site.firstStep, goesOn = step < site.maxSteps; goesOn; step++) {
-        if (options.shuffle) memory.order.set(permutation(seed, orderStream, n, step))
-        for (const [k, { state }] of models.entries()) {
-          if (k % worldSize !== rank) memory.outputs.fill(0, k * length, (k + 1) * length)
-          else if (state[ended] === 0) learn(k, memory.order)
-        }
+        const own = [...models.keys()].filter((k) => k % worldSize === rank && models[k]!.state[ended] === 0)
+        if (own.length > 0) learn(own, step)
+        for (const k of models.keys()) if (k % worldSize !== rank) memory.outputs.fill(0, k * length, (k + 1) * length)
         // Others have zeros where a rank has its models: their sum is all models, to the last bit.
         if (worldSize > 1) yield* site.sum(memory.outputs)
         const isOver = models.every(({ state }) => state[ended] === 1)
@@ -186,15 +163,37 @@ export const linSgd = defineRoleSystem({
   },
 })
 
+/** For each epoch: loads one window after the other, and gives the places of its rows in the order of their visits. */
+function ordersFor({ data, rows, seed, memory: { order } }: Site<Memory>, shuffle: boolean): (epoch: number) => Iterable<Int32Array> {
+  const all = { start: 0, end: rows }
+  for (let place = 0; place < order.length; place++) order[place] = place
+  if (!shuffle)
+    return function* () {
+      for (const { start, end } of partsOf(data, all)) yield order.subarray(start, end)
+    }
+  if (!data.window) return (epoch) => [drawnOrder(seed, orderStream, epoch, rows, order)]
+  const passes = new ShuffledPasses(data.window, all, seed)
+  const load = (epoch: number, first: number): Int32Array => {
+    const some = order.subarray(0, rows - first)
+    for (let i = 0; i < some.length; i++) some[i] = passes.placeAt(epoch, first + i)
+    return some
+  }
+  return function* (epoch) {
+    // The incomplete window comes first. It may hold a single class, and the last rows change the model most.
+    const windows = Math.ceil(rows / passes.windowRows)
+    for (let at = 0; at < windows; at++) yield load(epoch, ((at + windows - 1) % windows) * passes.windowRows)
+  }
+}
+
 /** Visits rows where they lie, or, where the kernel cannot read them there, copied as numbers, some at a time. */
 function visitorOf(
   { data, width: d, memory }: Site<Memory>,
   kernels: SgdKernels,
   weight: F64 | undefined,
 ): (order: Int32Array, positive: number, of: SgdOutput) => number {
-  const { features, scale, shift } = data
+  const { features, scale, shift } = visibleRows(data)
   const { settings, targets, block } = memory
-  const rows = rowsInPlace(data)
+  const rows = rowsInPlace(visibleRows(data))
   if (rows) return (order, positive, of) => kernels.visit(rows, order, targets, weight, positive, settings, of)
   const { values, targets: own, weights, order: places } = block
   return (order, positive, of) => {

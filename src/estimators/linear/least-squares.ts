@@ -1,0 +1,31 @@
+import { widthOf } from '../../data/sparse.ts'
+import { solveNormalEquations } from '../../systems/linear/normal-equations.ts'
+import type { Rows, Target } from '../matrix.ts'
+import type { PartialFitOptions } from '../partial-fit.ts'
+import { addToSums } from '../running-sums.ts'
+import { LinearRegressor } from './linear-model.ts'
+
+interface LeastSquaresOptions {
+  readonly alpha?: number
+  readonly fitIntercept?: boolean
+}
+
+/** A regressor whose exact solution follows from the products of its columns. */
+export abstract class LeastSquares<Options extends LeastSquaresOptions> extends LinearRegressor<Options> {
+  /**
+   * Adds a block of rows. The model is then the one that `fit` finds for all blocks together.
+   * @throws {ConfigError} after `fit`, or for more than 2048 columns
+   */
+  partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
+  partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
+    return this.learnBlock(x, second, third, (data, before, { sampleWeight }) => {
+      const { alpha: lambda, fitIntercept } = this.options as Required<LeastSquaresOptions>
+      const owner = { who: this.constructor.name, instead: 'SGDRegressor', withTarget: true }
+      const sums = addToSums(owner, before && { sums: before['runningSums']?.values }, data, sampleWeight)
+      const { coefficients, intercept } = solveNormalEquations(sums, widthOf(data), { lambda, fitIntercept })
+      const vector = (values: Float64Array<ArrayBuffer>) => ({ shape: [values.length], values })
+      return { model: { coef: vector(coefficients.slice()), intercept: vector(Float64Array.of(intercept)), runningSums: vector(sums) } }
+    })
+  }
+}
