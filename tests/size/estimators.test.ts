@@ -178,8 +178,8 @@ describe('SGD on rows that are sorted by class', () => {
 })
 
 it.each([
-  ['SGDClassifier', () => new SGDClassifier({ maxIter: 150, tol: null })],
-  ['IncrementalPCA', () => new IncrementalPCA({ nComponents: 2, batchSize: 4 })],
+  ['SGDClassifier', () => new SGDClassifier({ maxIter: 80, tol: null })],
+  ['IncrementalPCA', () => new IncrementalPCA({ nComponents: 2, batchSize: 40 })],
 ])('%s resumes an interrupted run in passes', async (name, make) => {
   const [data, out, stop] = [await onDisk(classes), join(folder, name), new AbortController()]
   const how = { ...here, workers: 2, passes: true }

@@ -1,5 +1,15 @@
 import type { Dataset } from '../../data/dataset.ts'
-import { classScoreArrays, type ClassScores, classScoresFrom, curvedScores, stateOfClassScores } from '../../learners/bayes/class-scores.ts'
+import { tensorBlocks } from '../../data/disk/blocks.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { sparseOf } from '../../data/sparse.ts'
+import {
+  classScoreArrays,
+  type ClassScores,
+  classScoresFrom,
+  curvedScores,
+  sparseScores,
+  stateOfClassScores,
+} from '../../learners/bayes/class-scores.ts'
 import { logSoftmax } from '../../learners/log-softmax.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
 import { softmax } from '../../learners/softmax.ts'
@@ -56,7 +66,15 @@ export abstract class NaiveBayes<Options extends object> extends Classifier<Opti
     const { slope, offset } = this.model
     if (slope.length > 0) return multiplyRows(rows, slope, offset)
     const scores = new Float64Array(rows.rows * offset.length)
-    for (const { first, values } of blocksOf(rows)) scores.set(curvedScores(this.model, values, this.nFeaturesIn_), first * offset.length)
+    const isPlain = rows.normalize.scale === 1 && rows.normalize.shift === 0
+    for (const { first, block: features } of tensorBlocks(rows.features)) {
+      const sparse = sparseOf(features)
+      const found = isPlain && sparse && sparseScores(this.model, sparse)
+      if (found) scores.set(found, first * offset.length)
+      else
+        for (const part of blocksOf(changeDataset(rows, { features })))
+          scores.set(curvedScores(this.model, part.values, this.nFeaturesIn_), (first + part.first) * offset.length)
+    }
     return scores
   }
 

@@ -1,3 +1,4 @@
+import type { SparseRows } from '../../data/sparse.ts'
 import { DataError } from '../../errors.ts'
 import type { State } from '../../train/role.ts'
 import type { ClassMoments } from '../moments/class-moments.ts'
@@ -149,6 +150,31 @@ export function curvedScores({ offset, center, curve }: ClassScores, x: Float64A
     }
     if (most === Number.NEGATIVE_INFINITY)
       scores[at - classes + nearestClass(center, curve, x.subarray(first, first + width), classes)] = -Number.MAX_VALUE
+  }
+  return scores
+}
+
+/** If a row of zeros is further from a class, corrections to its score lose too many digits. */
+const farFromZeros = 1e6
+
+/** {@link curvedScores} of sparse rows: the score of a row of zeros, corrected for each entry. Undefined if that would not be accurate. */
+export function sparseScores({ offset, center, curve }: ClassScores, { starts, columns, values }: SparseRows): Float64Array | undefined {
+  const [classes, rows] = [offset.length, starts.length - 1]
+  const d = center.length / classes
+  const scores = new Float64Array(rows * classes)
+  for (let c = 0; c < classes; c++) {
+    let ofZeros = 0
+    for (let of = c * d; of < (c + 1) * d; of++) ofZeros += curve[of]! * center[of]! ** 2
+    if (ofZeros > farFromZeros) return undefined
+    for (let row = 0; row < rows; row++) {
+      let sum = ofZeros
+      for (let at = starts[row]!; at < starts[row + 1]!; at++) {
+        const of = c * d + columns[at]!
+        sum += curve[of]! * values[at]! * (values[at]! - 2 * center[of]!)
+      }
+      if (!Number.isFinite(sum)) return undefined
+      scores[row * classes + c] = offset[c]! - sum
+    }
   }
   return scores
 }
