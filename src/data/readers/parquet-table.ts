@@ -6,7 +6,9 @@ import {
   parquetSchema,
   type SchemaElement,
 } from 'hyparquet'
-import { parquetReadColumn } from 'hyparquet/src/read.js'
+import { parquetReadAsync } from 'hyparquet/src/read.js'
+import { assembleAsync } from 'hyparquet/src/rowgroup.js'
+import { flatten } from 'hyparquet/src/utils.js'
 import { CellBlock } from '../../kernels/cell-block.ts'
 import type { DateOrder } from '../date-text.ts'
 import { dayColumn, daysIn, type TimeUnit } from '../day-count.ts'
@@ -154,13 +156,13 @@ export class ParquetTable {
     }
   }
 
-  /** Values of any type, as a table takes them: numbers, texts, and dates and times as days. */
+  /** Values of any type, as a table takes them: numbers, texts, and dates and times as days. The rows are of one row group. */
   async #values(
     { name, element, timeUnit: unit }: Column,
     rowStart: number,
     rowEnd: number,
   ): Promise<ArrayLike<unknown> & { slice(from: number, to: number): ArrayLike<unknown> }> {
-    const values = await parquetReadColumn({
+    const [group] = parquetReadAsync({
       file: this.#file,
       metadata: this.#metadata,
       columns: [name],
@@ -171,6 +173,10 @@ export class ParquetTable {
       utf8: false,
       parsers,
     })
+    const { data, skipped } = await assembleAsync(group!, parquetSchema(this.#metadata), parsers).asyncColumns[0]!.data
+    // Whole pages are decoded, so they may begin before the first row.
+    const first = group!.groupStart + skipped
+    const values = flatten(data).slice(rowStart - first, rowEnd - first)
     if (unit) return dayColumn(values, unit)
     const { type = '', converted_type: converted, logical_type: logical } = element
     const isMarked = (converted ?? logical?.type ?? 'ENUM') !== 'ENUM'

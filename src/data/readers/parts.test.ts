@@ -177,6 +177,23 @@ describe('large data', () => {
     expect(lazyOf(large.features)).toBeDefined()
   })
 
+  it('keeps the texts of a long row group of Parquet in their rows', async () => {
+    const { rows, features } = await readFile(
+      fileOf(
+        'a.parquet',
+        unpack(
+          'eNp9kcFKw0AQhiebZMmhaFsyIVsCyaWhSBuSpokXL948lFLEo5cQAhbUxrQq3nyEPkKewLNHH8Hn8BQvnp2tVC/Sw/wsM98/M7s7Pz2PUMMLPJviAUIX4MhkAJCHOoeI' +
+            'YkwR6zycbLPJVlPkaKJ5iZsZgpQ2JaDrpDBgeWSzPOx0iNvMFKUJoHYVKvew9z8fEx/tePZ+SBZSdd+ICVninUWtXbUJtH18SnzyyzeBXrscNTFMwOar/Kq4yZABtvrM' +
+            '1vLF+qkPU4dY6+2VCUc4PjjYEgnwtvipI5Ml60u1PlT/2jf+hsh7iyG9J8iGQEsYcGI9f2qCCx/IJNuSj06+QW4YeGVW3d0X61FelqOsqpaP3kNRrRbLW298HIRBKBy5' +
+            'ywvFnL7qG+4QTN8=',
+        ),
+      ),
+      { label: 'none' },
+    )
+    expect(rows).toBe(20_000)
+    expect(features.values.findIndex((code, row) => code !== Math.floor(row / 3000))).toBe(-1)
+  })
+
   it('is counted from the beginning of a compressed file', async () => {
     const path = fileOf(
       'a.csv.gz',
