@@ -193,7 +193,7 @@ function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes,
   const isPartitioned = rows > 0 && own.ranks !== undefined
   const fixes = [
     kind === 'option' && isOnlyLimit && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
-    isPartitioned && (kind === 'segment' ? 'use more workers with the fabric mpi' : 'use more hosts'),
+    isPartitioned && (kind === 'segment' ? 'use more workers with the option fabric mpi' : 'use more hosts'),
     rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
     rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
     rows > 0 && !takesPasses && `choose ${ableModels}`,

@@ -8,7 +8,7 @@
  * @packageDocumentation
  */
 import { CommanderError } from 'commander'
-import { AbortError, TuttiError } from '../errors.ts'
+import { AbortError, MemoryError, TuttiError } from '../errors.ts'
 
 /** Exit codes of every command. */
 export const exitCodes = { done: 0, failed: 1, usage: 2, interrupted: 130 } as const
@@ -26,6 +26,7 @@ export function exitCodeOf(thrown: unknown): number {
 /** What went wrong in one line without a stack. `TUTTI_DEBUG=1` adds the stack ({@link debugText}). */
 export function failureLine(thrown: unknown): string {
   if (thrown instanceof CommanderError) return oneLine(commanderMessage(thrown))
+  if (thrown instanceof MemoryError) return oneLine(thrown.message.replaceAll(/\bthe option (memory|rows|fabric)\b/g, '--$1'))
   if (thrown instanceof TuttiError || thrown instanceof ScriptError) return oneLine(thrown.message)
   if (isAbort(thrown)) return 'interrupted'
   const { code, message } = thrown as { code?: unknown; message?: unknown }

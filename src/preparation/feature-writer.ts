@@ -41,8 +41,8 @@ export function denseWriter({ rows, dtype, name }: Table, width: number): Featur
   }
 }
 
-/** Writes the rows of some pieces to the start of an array of zeros. */
-export function writeDense(pieces: readonly Piece[], width: number, values: NumericArray): void {
+/** Writes the rows of some pieces to the start of an array of zeros. Returns their number of columns. */
+export function writeDense(pieces: readonly Piece[], width: number, values: NumericArray): number {
   let to = 0
   for (const piece of pieces) {
     if ('places' in piece) {
@@ -58,6 +58,14 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
     }
     to += piece.width
   }
+  return to
+}
+
+/** The same for rows of `columns` values each. */
+export function writeRows(rows: Float32Array, columns: number, width: number, values: NumericArray): number {
+  if (columns === width) values.set(rows)
+  else for (let from = 0, to = 0; from < rows.length; to += width) for (let j = 0; j < columns; j++) values[to + j] = rows[from++]!
+  return columns
 }
 
 export function sparseWriter({ rows, dtype, name }: Table, width: number): FeatureWriter {

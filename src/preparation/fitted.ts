@@ -10,9 +10,12 @@ import type { Dataset } from '../data/dataset.ts'
 import { cutRange, denseRows, type LazyRows } from '../data/disk/lazy-tensor.ts'
 import { faultText } from '../data/fault-text.ts'
 import { DataError } from '../errors.ts'
-import { countFilled, denseWriter, type Piece, sparseWriter, writeDense } from './feature-writer.ts'
+import type { ScaledColumns } from '../kernels/scale-columns.ts'
+import type { NumericArray } from '../memory/dtype.ts'
+import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
 import { remembered } from './remembered.ts'
-import type { Rule } from './rule.ts'
+import { addBlock, type Pass, type Rule } from './rule.ts'
+import { scaledPart, sumByKernel } from './scaled-part.ts'
 import { type Column, type ColumnInfo, matchColumns, type Table } from './table.ts'
 
 /** A step and its options; `facts` is what it has learned, one for each column that reaches it. */
@@ -53,6 +56,23 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
   const learned = columns.map((): Step[] => [])
   const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
     applySteps([readColumn(table, columns[i]!, start, end, steps, into)], learned[i]!)
+  const makePass = (passes: readonly (readonly (Pass | undefined)[])[]): void => {
+    if (
+      sumByKernel(
+        table,
+        columns,
+        learned,
+        passes.map(([first]) => first),
+      )
+    )
+      return
+    for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
+      for (const [i, own] of passes.entries()) {
+        const made = read(i, start, end, scratch.subarray(0, end - start))
+        for (const [j, pass] of own.entries()) if (pass) addBlock(pass, made[j]!.values)
+      }
+    }
+  }
   for (const [at, step] of steps.entries()) {
     let place = 0
     const learners = columns.map((_, i) =>
@@ -63,12 +83,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
     )
     // All columns share each pass, so that rows on the disk are read once for all of them.
     while (learners.some((own) => own.some(({ state }) => !state.done))) {
-      for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
-        for (const [i, own] of learners.entries()) {
-          const made = read(i, start, end, scratch.subarray(0, end - start))
-          for (const [j, { state }] of own.entries()) if (!state.done) state.value(made[j]!.values)
-        }
-      }
+      makePass(learners.map((own) => own.map(({ state }) => (state.done ? undefined : state.value))))
       for (const learner of learners.flat()) if (!learner.state.done) learner.state = learner.learning.next()
     }
     for (const [i, own] of learners.entries()) learned[i]!.push({ ...step, facts: own.map(({ state }) => state.value) })
@@ -185,7 +200,8 @@ export class Transformation {
     const [table, width, blockRows] = [this.#table, this.#width, this.#blockRows]
     const type = { dtype: table.dtype, shape: [table.rows, width] }
     if (!isSparse) {
-      const rows = denseRows(type, (start, end, into) => writeDense(this.#pieces(start, end), width, into.fill(0)))
+      const kernels = this.#parts.map((part) => scaledPart(table, part))
+      const rows = denseRows(type, (start, end, into) => this.#writeBlock(start, end, into.fill(0), kernels))
       return { ...rows, blockRows: Math.min(rows.blockRows, blockRows) }
     }
     const read = (start: number, end: number): Dataset['features'] => {
@@ -196,10 +212,21 @@ export class Transformation {
     return { ...type, blockRows, isSparse, read }
   }
 
-  #pieces(start: number, end: number): readonly Piece[] {
+  #writeBlock(start: number, end: number, into: NumericArray, kernels: readonly (ScaledColumns | undefined)[]): void {
+    let column = 0
+    for (const [at, part] of this.#parts.entries()) {
+      const scaled = kernels[at]?.scale(this.#table.floats!.read(start, end))
+      const rest = into.subarray(column)
+      column += scaled
+        ? writeRows(scaled, part.columns.length, this.#width, rest)
+        : writeDense(this.#pieces(start, end, [part]), this.#width, rest)
+    }
+  }
+
+  #pieces(start: number, end: number, parts = this.#parts): readonly Piece[] {
     let used = 0
     const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
-    return this.#parts.flatMap(({ columns, steps }) =>
+    return parts.flatMap(({ columns, steps }) =>
       piecesOf(
         columns.map((at) => readColumn(this.#table, at, start, end, steps, room())),
         steps,

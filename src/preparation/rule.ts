@@ -1,4 +1,5 @@
 import { DataError } from '../errors.ts'
+import type { ColumnSums, Scaling } from '../kernels/scale-columns.ts'
 import type { OnnxBuilder } from '../runtime/onnx.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import type { Column, ColumnInfo } from './table.ts'
@@ -10,8 +11,11 @@ export interface LearnedColumn extends ColumnInfo {
   whole(): Column
 }
 
-/** Learns from a column in passes. It yields one function for each pass, which is then called with all values, block by block. */
-export type Learning<Fact> = Generator<(values: Float64Array) => void, Fact, void>
+/** One pass over a column: a function that is called with all values, block by block, or sums of x − origin that are filled in. */
+export type Pass = ((values: Float64Array) => void) | (ColumnSums & { readonly origin: number })
+
+/** Learns from a column, and yields each pass that it needs. */
+export type Learning<Fact> = Generator<Pass, Fact, void>
 
 /** `learn` for a step that needs all values at once. */
 export function atOnce<Options, Fact>(learn: (column: Column, options: Options, place: number) => Fact): Rule<Options, Fact>['learn'] {
@@ -36,6 +40,8 @@ export interface Rule<Options = object, Fact = unknown> {
   learn(column: LearnedColumn, options: Options, place: number): Learning<Fact>
   /** The columns that become of one. Of no rows: their names. */
   apply(column: Column, fact: Fact, options: Options): readonly Column[]
+  /** The same as `apply`, if it only fills or scales a column of numbers. */
+  scaling?(fact: Fact, options: Options): Scaling | undefined
   /** Where at most one of the columns that come out is not 0, but 1: how many there are, and which it is in each row, −1 for none. Far less than the columns. */
   places?(column: Column, fact: Fact, options: Options): { readonly width: number; readonly places: Int32Array }
   /** The columns that become of one by their values that are not 0, where most are. */
@@ -65,17 +71,30 @@ export function requireNumbers<Given extends ColumnInfo>(who: string, column: Gi
 /** A number that was learned: files have null for NaN. */
 export const numberOf = (learned: number | null): number => learned ?? Number.NaN
 
+/** Sums of x − origin over the values that are not missing. */
+export function* learnSums(origin: number): Learning<ColumnSums> {
+  const sums = { origin, count: 0, sum: 0, squares: 0 }
+  yield sums
+  return sums
+}
+
 /** Mean of the values that are not missing; null if all are. */
 export function* learnMean(): Learning<number | null> {
-  const totals = { sum: 0, count: 0 }
-  yield (values) => {
-    let { sum, count } = totals
-    for (let i = 0; i < values.length; i++) {
-      if (Number.isNaN(values[i])) continue
-      sum += values[i]!
-      count++
-    }
-    Object.assign(totals, { sum, count })
+  const { count, sum } = yield* learnSums(0)
+  return count === 0 ? null : sum / count
+}
+
+/** Shows one block of values to a pass. */
+export function addBlock(pass: Pass, values: Float64Array): void {
+  if (typeof pass === 'function') {
+    pass(values)
+    return
   }
-  return totals.count === 0 ? null : totals.sum / totals.count
+  for (let i = 0; i < values.length; i++) {
+    const distance = values[i]! - pass.origin
+    if (Number.isNaN(distance)) continue
+    pass.count++
+    pass.sum += distance
+    pass.squares += distance * distance
+  }
 }

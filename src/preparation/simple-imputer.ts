@@ -30,6 +30,8 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
     return mostFrequent(values, column.words)
   },
 
+  scaling: (filler) => (typeof filler === 'number' ? { filler } : undefined),
+
   apply(column, filler) {
     if (filler === null) return []
     const { words } = column

@@ -1,5 +1,5 @@
 import { kinds } from '../option-checks.ts'
-import { learnMean, numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
+import { learnMean, learnSums, numberOf, requireNumbers, resultOf, type Rule } from './rule.ts'
 import { Transformer } from './transformer.ts'
 
 /** Options of {@link StandardScaler}. */
@@ -25,30 +25,23 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
     const mean = yield* learnMean()
     // Nothing is known of a column without any value, so its later values are missing, too.
     if (mean === null) return { mean: Number.NaN, variance: Number.NaN, scale: Number.NaN }
-    const totals = { count: 0, squares: 0, rest: 0 }
-    yield (values) => {
-      let { count, squares, rest } = totals
-      for (let i = 0; i < values.length; i++) {
-        const distance = values[i]! - mean
-        if (Number.isNaN(values[i])) continue
-        count++
-        squares += distance * distance
-        rest += distance
-      }
-      Object.assign(totals, { count, squares, rest })
-    }
-    const { count, squares, rest } = totals
+    const { count, squares, sum: rest } = yield* learnSums(mean)
     const variance = (squares - rest ** 2 / count) / count
     // What rounding leaves in a constant column is no deviation.
     const isConstant = variance <= count * Number.EPSILON * variance + (count * mean * Number.EPSILON) ** 2
     return { mean, variance, scale: isConstant ? 1 : Math.sqrt(variance) }
   },
 
-  apply(column, { mean, scale }, { withMean = true, withStd = true }) {
-    const [shift, factor] = [withMean ? numberOf(mean) : 0, withStd ? numberOf(scale) : 1]
+  scaling: ({ mean, scale }, { withMean = true, withStd = true }) => ({
+    shift: withMean ? numberOf(mean) : 0,
+    divisor: withStd ? numberOf(scale) : 1,
+  }),
+
+  apply(column, fact, options) {
+    const { shift = 0, divisor = 1 } = this.scaling!(fact, options)!
     const result = resultOf(column)
     const [from, into] = [column.values, result.values]
-    for (let i = 0; i < from.length; i++) into[i] = (from[i]! - shift) / factor
+    for (let i = 0; i < from.length; i++) into[i] = (from[i]! - shift) / divisor
     return [result]
   },
 

@@ -48,6 +48,12 @@ export interface Table {
   readonly dtype: 'float32' | 'float64'
   /** Present if the rows are on the disk. Then it is fastest to read all columns of so many rows before the next ones. */
   readonly blockRows?: number | undefined
+  /** Blocks of whole rows, if they are float32 on the disk. A column has no place in them if `read` changes its values. */
+  readonly floats?: {
+    readonly width: number
+    readonly places: readonly (number | undefined)[]
+    read(start: number, end: number): Float32Array
+  }
   /** @param into - An array of `end − start` elements that may be used for the result */
   read(column: number, start: number, end: number, into?: Float64Array): Float64Array
 }
@@ -88,6 +94,11 @@ function tableOfDataset(dataset: Dataset): Table {
     isNamed: featureNames !== undefined,
     dtype: features.dtype === 'float64' ? 'float64' : 'float32',
     blockRows: lazy?.blockRows,
+    ...(lazy?.dtype === 'float32' &&
+      scale === 1 &&
+      shift === 0 && {
+        floats: { width, places: [...columns.keys()], read: (start, end) => lazy.read(start, end).values as Float32Array },
+      }),
     read(column, start, end, into = new Float64Array(end - start)) {
       if (!lazy) copyColumn(features.values, start * width + column, width, into, 0, end - start)
       for (let at = start; lazy && at < end; at += lazy.blockRows) {
@@ -199,6 +210,9 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
   return {
     ...table,
     isNamed: like.isNamed,
+    ...(table.floats && {
+      floats: { ...table.floats, places: readers.map(({ translate }, at) => (translate ? undefined : table.floats!.places[places[at]!])) },
+    }),
     columns: readers.map(({ translate: _, ...info }) => info),
     read(column, start, end, into) {
       const values = table.read(places[column]!, start, end, into)
