@@ -131,9 +131,8 @@ describe.each(cases)('%s', (name, make, data, wanted) => {
   it('learns from a sparse file without loading it', async () => {
     const thin = data.classes ? thinClasses : thinValues
     const sparse = await sparseOnDisk(thin)
-    const wasLazy = isLazy(sparse)
     expect(distance(answers(await make().fit(sparse, here), sparse), answers(await make().fit(thin, here), thin))).toBeLessThan(1e-6)
-    expect(isLazy(sparse)).toBe(wasLazy)
+    expect(isLazy(sparse)).toBe(true)
   })
 })
 
