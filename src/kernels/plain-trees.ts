@@ -7,6 +7,14 @@ export const plainTreeKernels: TreeKernels = {
       for (let f = 0; f < width; f++)
         for (const half of [0, 1]) into[2 * (f * numBins + values[row * width + f]!) + half]! += pairs[2 * row + half]!
   },
+  histogramCounts({ values, width }, rows, into) {
+    for (const row of rows) for (let f = 0; f < width; f++) into[2 * (f * numBins + values[row * width + f]!)]!++
+  },
+  listBySign(weights, rows) {
+    const [first, last] = [false, true].map((isLast) => [...rows.keys()].filter((row) => 1 / weights[row]! < 0 === isLast))
+    rows.set([...first!, ...last!])
+    return first!.length
+  },
   clear(x, used) {
     for (const [i] of x.entries()) if (isUsed(i, used)) x[i] = 0
   },

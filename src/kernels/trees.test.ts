@@ -54,6 +54,8 @@ test('histograms hold the sums of the rows named, exactly', () => {
       const [into, plainInto] = both('int32', new Int32Array(width * numBins * 2))
       fast.histogramPairs(own, rows, pairs, into)
       plain.histogramPairs(plainBins, plainRows, plainPairs, plainInto)
+      fast.histogramCounts(own, rows, into)
+      plain.histogramCounts(plainBins, plainRows, plainInto)
       expect(sameBytes(into, plainInto)).toBe(true)
     }),
     { seed: 1, numRuns: 50 },
@@ -99,10 +101,24 @@ test('the best bin is that of the plain search, and what is left of a leaf is th
   )
 })
 
-test('a split keeps the order of the rows on both sides, and sends missing values where it is told', () => {
+test('rows with the weight −0 are listed last', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(0, -0, 2), { maxLength: 30 }), (some) => {
+      const [[weights, plainWeights], [rows, plainRows]] = [both('float32', some), both('int32', some)]
+      expect(fast.listBySign(weights, rows, arena.allocate('int32', some.length))).toBe(
+        plain.listBySign(plainWeights, plainRows, plainRows),
+      )
+      expect(rows).toEqual(plainRows)
+    }),
+    { seed: 2, numRuns: 50 },
+  )
+})
+
+test.each([2, 1])('a split keeps the order of the rows, and sends missing values where it is told (%i copies of the bins)', (copies) => {
   fc.assert(
     fc.property(binned, fc.nat(3), fc.nat(5), fc.boolean(), ({ width, bins, rows: named }, feature, limit, missingLeft) => {
-      const [own, plainBins] = bothBins(bins, width)
+      const [twice, plainBins] = bothBins(bins, width)
+      const own = copies === 2 ? twice : { ...twice, columns: twice.columns.subarray(0, 0) }
       const [rows, plainRows] = both('int32', named)
       const left = fast.partition(own, feature, limit, missingLeft, rows, arena.allocate('int32', named.length))
       expect(left).toBe(plain.partition(plainBins, feature, limit, missingLeft, plainRows, plainRows))

@@ -1,6 +1,7 @@
 import type { Given } from '../given.ts'
 import type { FitRun } from '../../api/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { denseValues } from '../../data/disk/blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
 import { type Kind, kinds, oneOf, shown } from '../../option-checks.ts'
@@ -130,13 +131,14 @@ function categoriesOf(who: string, named: 'from_dtype' | readonly (number | stri
   if (named === 'from_dtype')
     return (data.categories ?? []).flatMap((words, column) => (words && words.length > 0 && words.length <= 255 ? [column] : []))
   const columns = Array.from(named, (name) => columnOf(who, name, data))
-  const [d, { values }, { scale, shift }] = [widthOf(data), data.features, data.normalize]
-  for (const column of columns)
-    for (let at = column; at < values.length; at += d) {
-      const value = (values[at] as number) * scale + shift
-      if (Number.isNaN(value) || (Number.isInteger(value) && value >= 0 && value < 255)) continue
-      throw new ConfigError(`${who}: column ${column} holds no categories — expected whole numbers from 0 to 254, got ${value}`)
-    }
+  const [d, { scale, shift }] = [widthOf(data), data.normalize]
+  for (const values of columns.length > 0 ? denseValues(data.features) : [])
+    for (const column of columns)
+      for (let at = column; at < values.length; at += d) {
+        const value = (values[at] as number) * scale + shift
+        if (Number.isNaN(value) || (Number.isInteger(value) && value >= 0 && value < 255)) continue
+        throw new ConfigError(`${who}: column ${column} holds no categories — expected whole numbers from 0 to 254, got ${value}`)
+      }
   return columns.sort((a, b) => a - b)
 }
 

@@ -24,28 +24,8 @@ export function* exactSums(
   return sums.map((each) => each / unit)
 }
 
-/** The same of terms that lie in arrays, one for each sum. @param areSizes - Whether signs do not count */
-export function* exactTotals(
-  site: Pick<Site, 'rows' | 'gather' | 'sum'>,
-  columns: readonly Float64Array[],
-  areSizes = false,
-): Task<Float64Array> {
-  let largest = 0
-  for (const terms of columns) for (let i = 0; i < terms.length; i++) largest = Math.max(largest, Math.abs(terms[i] as number))
-  const unit = yield* commonUnit(site, largest)
-  const sums = new Float64Array(columns.length)
-  if (unit === undefined) return sums
-  for (const [at, terms] of columns.entries()) {
-    let sum = 0
-    for (let i = 0; i < terms.length; i++) sum += Math.round((areSizes ? Math.abs(terms[i] as number) : (terms[i] as number)) * unit)
-    sums[at] = sum
-  }
-  yield* site.sum(sums)
-  return sums.map((each) => each / unit)
-}
-
 /** What terms are multiplied by before they are rounded, by the largest of all ranks; undefined where all are 0. */
-function* commonUnit({ rows, gather }: Pick<Site, 'rows' | 'gather'>, largest: number): Task<number | undefined> {
+export function* commonUnit({ rows, gather }: Pick<Site, 'rows' | 'gather'>, largest: number): Task<number | undefined> {
   const ofRanks = (yield* gather(new Uint8Array(Float64Array.of(largest).buffer))).map(
     (bytes) => new Float64Array(bytes.buffer)[0] as number,
   )

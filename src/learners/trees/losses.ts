@@ -3,7 +3,7 @@
  * ranks alone, as fine as their sums fit 31 bits.
  * @packageDocumentation
  */
-import type { Pair, TreeKernels, Units } from '../../kernels/trees.ts'
+import type { Pair, Scored, TreeKernels, Units } from '../../kernels/trees.ts'
 import { DataError } from '../../errors.ts'
 import { u } from '../../rng.ts'
 import type { Allocate } from '../../train/buffers.ts'
@@ -12,6 +12,7 @@ import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 
 type F32 = Float32Array<ArrayBuffer>
+type I32 = Int32Array<ArrayBuffer>
 
 /** Scores of own rows, and what their loss is taken from. */
 export interface LossMemory {
@@ -19,26 +20,58 @@ export interface LossMemory {
   readonly scores: F32
   /** `[outputs, stride, 2]` */
   readonly pairs: Int32Array<ArrayBuffer>
-  /** `[stride]`, of the rows that are learned from, and of those that are held out; in units of {@link Loss.weightUnit}. */
+  /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
   readonly learned: F32
-  readonly heldOut: F32
+  /** Row numbers, and room to reorder them. Every user lists the rows anew. */
+  readonly rows: I32
+  readonly spare: I32
+  /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
+  readonly targets: I32 | Float64Array<ArrayBuffer> | undefined
+  /** Room for a block of held-out rows. */
+  readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
 }
 
+/** Held-out rows that are scored at a time. */
+const blockRows = 512
+
 /** Scores that a row has: one for two classes or a value, else one for each class. */
-export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
+function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
   return classes > 2 ? classes : 1
 }
 
-/** Room for `rows` rows. */
-export function layOutLoss(rows: number, outputs: number, allocate: Allocate): LossMemory {
+/** Room for the rows of one worker. */
+export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate): LossMemory {
+  const { ownRows: rows, classes, windowRows, options } = shape
+  const outputs = outputsOf(shape)
+  const readsTargets = classes > 0 || options.loss === 'poisson' || options.loss === 'gamma'
   // Kernels look at four rows at a time.
   const stride = Math.ceil(rows / 4) * 4
   return {
     scores: allocate('float32', outputs * stride, 'scores'),
     pairs: allocate('int32', 2 * outputs * stride, 'gradients'),
     learned: allocate('float32', stride, 'weights'),
-    heldOut: allocate('float32', stride, 'weights of held-out rows'),
+    rows: allocate('int32', rows, 'row numbers'),
+    spare: allocate('int32', rows, 'spare row numbers'),
+    targets: windowRows && readsTargets ? allocate(classes > 0 ? 'int32' : 'float64', stride, 'targets') : undefined,
+    heldOut: {
+      scores: allocate('float32', outputs * blockRows, 'scores of held-out rows'),
+      targets: allocate('int32', blockRows, 'classes of held-out rows'),
+      weights: allocate('float32', blockRows, 'weights of held-out rows'),
+      pairs: allocate('int32', 2 * outputs * blockRows, 'gradients of held-out rows'),
+    },
   }
+}
+
+/**
+ * The array for the targets of own rows. In passes, fill it before {@link openLoss}. A loss of residuals reads the targets only at its start,
+ * so they borrow the memory of the gradients.
+ * @throws {DataError} unless each row has one target
+ */
+export function targetsOf({ data, range }: Site, { targets, pairs }: LossMemory): Site['data']['targets'] {
+  if (data.targetWidth !== 1)
+    throw new DataError(`boosting: the target cannot be learned — expected one class or value a row, got ${data.targetWidth}`)
+  if (!data.window) return data.targets.subarray(range.start, range.end)
+  return targets ?? new Float64Array(pairs.buffer, pairs.byteOffset, range.end - range.start)
 }
 
 /** A loss at the present scores. */
@@ -84,22 +117,27 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const { heldOut: share } = options
   const isEven = options.splits === 'rows'
   const { data, range, classes, rows: n } = site
-  if (data.targetWidth !== 1)
-    throw new DataError(`boosting: the target cannot be learned — expected one class or value a row, got ${data.targetWidth}`)
   const { scores, learned, heldOut, pairs } = memory
   const rows = range.end - range.start
-  const targets = data.targets.subarray(range.start, range.end)
+  const targets = targetsOf(site, memory)
   const { weightUnit, areEqual } = yield* weightsOfAll(site)
+  const weightOf = (i: number): number => Math.fround((data.weight?.[range.start + i] ?? 1) * weightUnit)
+  const heldOutWeight = (i: number): number => weightOf(i) - (learned[i] as number)
+  const firstRow = range.start + (data.firstRow ?? 0)
   for (let i = 0; i < rows; i++) {
-    const isHeldOut = share > 0 && u(site.seed, heldOutStream, range.start + i, 0) < share
-    const weight = (data.weight?.[range.start + i] ?? 1) * weightUnit
-    learned[i] = isHeldOut ? 0 : weight
-    heldOut[i] = isHeldOut ? weight : 0
+    const weight = weightOf(i)
+    // The trees of scikit-learn leave out rows without weight, but its histograms count them.
+    if (weight === 0) learned[i] = isEven ? -0 : 0
+    else learned[i] = share > 0 && u(site.seed, heldOutStream, firstRow + i, 0) < share ? -0 : weight
+  }
+  function listRows(): { readonly used: I32; readonly leftOut: I32 } {
+    const end = kernels.listBySign(learned, memory.rows.subarray(0, rows), memory.spare)
+    return { used: memory.rows.subarray(0, end), leftOut: memory.rows.subarray(end, rows) }
   }
   const [sumLearned, sumHeldOut] = (yield* exactSums(site, 2, (add) => {
     for (let i = 0; i < rows; i++) {
       add(0, learned[i] as number)
-      add(1, heldOut[i] as number)
+      add(1, heldOutWeight(i))
     }
   })) as unknown as [number, number]
   if (sumLearned === 0)
@@ -115,6 +153,8 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     return yield* openRowLoss(site, options.loss, options.quantile, {
       memory,
       targets,
+      heldOutWeight,
+      usedRows: () => listRows().used,
       sums: [sumLearned, sumHeldOut],
       weightUnit,
       areEqual,
@@ -123,14 +163,29 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
 
   const finest = (bound: number): number => finestUnit(bound, n)
-  const run = (weights: Float32Array, units: Units): number => {
-    const scored = { scores, targets: targets as Int32Array, weights, rows, pairs }
+  const ownRows: Scored = { scores, targets: targets as Int32Array, weights: learned, rows, pairs }
+  const run = (scored: Scored): number => {
     if (classes === 0) return kernels.squared(scored, units)
     return classes > 2 ? kernels.softmax(scored, classes, units) : kernels.logistic(scored, units)
   }
+  function runHeldOut(): number {
+    const { leftOut } = listRows()
+    let loss = 0
+    for (let first = 0; first < leftOut.length; first += blockRows) {
+      const count = Math.min(blockRows, leftOut.length - first)
+      for (let i = 0; i < count; i++) {
+        const row = leftOut[first + i] as number
+        heldOut.weights[i] = weightOf(row)
+        if (classes > 0) heldOut.targets[i] = targets[row] as number
+        for (let from = row, to = i; from < scores.length; from += stride, to += blockRows) heldOut.scores[to] = scores[from] as number
+      }
+      loss += run({ ...heldOut, rows: count })
+    }
+    return loss
+  }
   /** Mean loss over all ranks, of weights that add up to `sum`. */
-  function* mean(weights: Float32Array, sum: number, units: Units): Task<number> {
-    const loss = Float64Array.of(run(weights, units))
+  function* mean(ownLoss: number, sum: number): Task<number> {
+    const loss = Float64Array.of(ownLoss)
     yield* site.sum(loss)
     return (loss[0] as number) / units.loss / sum
   }
@@ -162,11 +217,11 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     *gradients() {
       if (classes === 0) {
         // Σ|r| ≤ √(n Σr²): the gradients become finer as the residuals become smaller.
-        const squares = (yield* mean(learned, 1, units)) * sumLearned
+        const squares = (yield* mean(run(ownRows), 1)) * sumLearned
         units = { ...units, gradient: finest(Math.sqrt(squares)) }
       }
-      const ofHeldOut = sumHeldOut > 0 ? yield* mean(heldOut, sumHeldOut, units) : undefined
-      const ofLearned = yield* mean(learned, sumLearned, units)
+      const ofHeldOut = sumHeldOut > 0 ? yield* mean(runHeldOut(), sumHeldOut) : undefined
+      const ofLearned = yield* mean(run(ownRows), sumLearned)
       for (let k = 0; own && k < start.prior.length; k++)
         kernels.evenHessians(learned.subarray(0, rows), units.gradient, pairs.subarray(2 * k * stride, 2 * (k + 1) * stride))
       return ofHeldOut ?? ofLearned

@@ -2,13 +2,14 @@ import { type Bins, missingBin, numBins, type TreeKernels, treeKernels } from '.
 import { Segment } from '../../memory/segment.ts'
 import type { Allocate } from '../../train/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/role.ts'
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { u } from '../../rng.ts'
 import { rowsAs } from '../float-rows.ts'
-import { type BinEnds, type BinMemory, binRows, cutsOf, layOutBins, narrowed } from './bins.ts'
+import { type BinEnds, type BinMemory, cutsOf, layOutBins, narrowed, valueBlocks } from './bins.ts'
 import { addTrees } from './boosted-trees.ts'
 import { type GrowLimits, growPairTree, type PairRows, type Together } from './grow-pairs.ts'
 import type { SearchLimits } from './find-split.ts'
-import { type Loss, type LossMemory, type LossOptions, layOutLoss, openLoss, outputsOf } from './losses.ts'
+import { type Loss, type LossMemory, type LossOptions, layOutLoss, openLoss, targetsOf } from './losses.ts'
 import { type Groups, groupsOf, partClashing, type PlacedColumns, placeColumns } from './placed-columns.ts'
 import type { Tree } from './tree.ts'
 import { type ValueKind, valueKindOf, type Values, valuesIn } from './value-kind.ts'
@@ -25,22 +26,16 @@ export interface PairTreeOptions extends LossOptions {
 }
 
 /** What a rank keeps beside its rows to boost regression trees. */
-export interface PairMemory
-  extends BinMemory,
-    LossMemory,
-    Pick<PairRows, 'rows' | 'spare' | 'ones' | 'histogram' | 'searched' | 'counts' | 'sides' | 'used'> {}
+export interface PairMemory extends BinMemory, LossMemory, Pick<PairRows, 'histogram' | 'searched' | 'counts' | 'sides' | 'used'> {}
 
 /** Room for the rows of one rank, and for the features that it searches. */
 export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptions }, allocate: Allocate): PairMemory {
-  const { ownRows: rows, width: d, worldSize, options } = shape
-  const bins = layOutBins(rows, d, shape.featureDtype, allocate)
+  const { worldSize, options } = shape
+  const bins = layOutBins(shape, allocate)
   const block = 512 * Math.ceil(bins.bins.width / worldSize)
   return {
     ...bins,
-    ...layOutLoss(rows, outputsOf(shape), allocate),
-    rows: allocate('int32', rows, 'row numbers'),
-    spare: allocate('int32', rows, 'spare row numbers'),
-    ones: allocate('int32', 2 * rows, 'ones'),
+    ...layOutLoss(shape, allocate),
     histogram: allocate('int32', block * worldSize, 'histogram'),
     used: allocate('int32', (block / 512) * worldSize, 'numbers of bins'),
     sides: allocate('uint8', 256, 'sides of bins'),
@@ -72,6 +67,7 @@ export function* openPairs(
   const kernels = treeKernels(Segment.of(data.features) as Segment)
   const count = range.end - range.start
   const { categorical = [], monotonic } = options as { readonly categorical?: readonly number[]; readonly monotonic?: readonly number[] }
+  const targets = targetsOf(site, site.memory)
   const sample = yield* sampleOf(site)
   const Kind = sample.constructor as ValueKind
   const memory = { ...site.memory, cuts: valuesIn(Kind, site.memory.cuts), block: valuesIn(Kind, site.memory.block) }
@@ -80,13 +76,14 @@ export function* openPairs(
   const ends = isFriedman ? endsOfBins() : undefined
   cutsOf(sample, d, options.bins, memory.cuts, ends)
   for (const f of categorical) for (let c = 0; c < 255; c++) memory.cuts[f * 256 + c] = c < 254 ? c + 0.5 : Number.POSITIVE_INFINITY
+  const isApart = (f: number): boolean => monotonic !== undefined || categorical.includes(f)
+  const groups = groupsOf(sample, d, memory.cuts, isApart)
+  const { bins, columns } = yield* binTogether({ ...site, memory }, kernels, groups, targets)
   const loss = yield* openLoss(site, kernels, memory, options)
   const outputs = loss.prior.length
   const stride = memory.scores.length / outputs
   const scores = Array.from({ length: outputs }, (_, k) => memory.scores.subarray(k * stride, (k + 1) * stride))
-  const isApart = (f: number): boolean => monotonic !== undefined || categorical.includes(f)
-  const groups = groupsOf(sample, d, memory.cuts, isApart)
-  const { bins, columns } = yield* binTogether({ ...site, memory }, kernels, groups, (x, first) => addTrees(before, x, d, scores, first))
+  if (before.length > 0) for (const { first, values } of valueBlocks(site, memory.block)) addTrees(before, values, d, scores, first)
   const block = Math.ceil(bins.width / worldSize)
   const used = memory.used.subarray(0, block * worldSize).fill(1)
   used.set(columns.used)
@@ -101,30 +98,31 @@ export function* openPairs(
     histogram: memory.histogram.subarray(0, 512 * used.length),
     searched: memory.searched.map((each) => each.subarray(0, 512 * block)),
   }
-  const ofCategories = categorical.map((f) => columnOf(bins, (memory.places.of[f] as number) >> 8))
+  const all = memory.rows.subarray(0, count)
+  kernels.listBySign(memory.learned, all, memory.spare)
+  kernels.histogramCounts(bins, all, memory.histogram.fill(0))
+  const ofCategories = categorical.map((f) => countsOf(memory.histogram, (memory.places.of[f] as number) >> 8))
   const kinds = { categories: new Map(yield* unseenCategories(site, categorical, ofCategories)), ...(monotonic && { monotonic }) }
   const gains = new Float64Array(d)
   const misses = Float64Array.from(memory.places.of, (place) =>
-    Number((place & 255) === 0 && columnOf(bins, place >> 8).includes(missingBin)),
+    Number((place & 255) === 0 && memory.histogram[2 * (place + missingBin)] !== 0),
   )
+  memory.histogram.fill(0)
   yield* site.sum(misses)
   const l2 = options.l2 * loss.weightUnit
   // No leaf takes a step of 1000.
   const leastHessian = isFriedman ? 0 : 1e-3 * loss.weightUnit
   let numTrees = before.length
-  const inOrder = new Int32Array(count).map((_, row) => row)
-  // Trees of scikit-learn leave out rows without weight, its histograms count them.
-  const isLearned = (row: number): boolean => (isFriedman ? (memory.learned[row] as number) > 0 : memory.heldOut[row] === 0)
-  const [learned, idle] = [inOrder.filter(isLearned), inOrder.filter((row) => !isLearned(row))]
+  const firstRow = range.start + (data.firstRow ?? 0)
   /** Those that the trees of a round learn from, and others. */
   function rowsOfRound(round: number): Pick<PairRows, 'rows' | 'others'> {
-    const all = memory.rows.subarray(0, count)
-    all.set(learned)
-    all.set(idle, learned.length)
-    let [end, next] = [learned.length, learned.length]
+    let end = kernels.listBySign(memory.learned, all, memory.spare)
     if (drawn < 1) {
+      const learned = memory.spare.subarray(0, end)
+      learned.set(all.subarray(0, end))
+      let next = end
       end = 0
-      for (const row of learned) all[u(site.seed, drawnStream, range.start + row, round) > drawn ? --next : end++] = row
+      for (const row of learned) all[u(site.seed, drawnStream, firstRow + row, round) > drawn ? --next : end++] = row
     }
     return { rows: all.subarray(0, end), others: all.subarray(end) }
   }
@@ -179,14 +177,14 @@ export function* openPairs(
   }
 }
 
-/** For each of some columns the categories 0 to 254 that no row of any rank has, a bit each. @param bins - Of own rows, by column */
+/** For each of some columns the categories 0 to 254 that no row of any rank has, a bit each. @param counts - Own rows in each bin, by column */
 function* unseenCategories(
   { sum }: Pick<Site, 'sum'>,
   columns: readonly number[],
-  bins: readonly Uint8Array[],
+  counts: readonly Int32Array[],
 ): Task<[number, Int32Array][]> {
   const rows = new Float64Array(columns.length * numBins)
-  for (const [i, own] of bins.entries()) for (const bin of own) rows[i * numBins + bin] = 1
+  for (const [i, own] of counts.entries()) rows.set(own, i * numBins)
   if (columns.length > 0) yield* sum(rows)
   return columns.map((column, i) => {
     const unseen = new Int32Array(8)
@@ -195,25 +193,27 @@ function* unseenCategories(
   })
 }
 
-function columnOf({ columns, width }: Bins, column: number): Uint8Array {
-  const rows = columns.length / width
-  return columns.subarray(column * rows, (column + 1) * rows)
+function countsOf(histogram: Int32Array, column: number): Int32Array {
+  return Int32Array.from({ length: numBins }, (_, bin) => histogram[2 * (column * numBins + bin)] as number)
 }
 
-/** Bins own rows. Features stay together that no row of any rank has at once. */
+/** Bins own rows, and fills `targets` if the rows are on the disk. Features stay together that no row of any rank has at once. */
 function* binTogether(
   { data, range, memory, sum }: Site<PairMemory>,
   kernels: TreeKernels,
   groups: Groups,
-  visit: (rows: Values, first: number) => void,
+  targets: Site['data']['targets'],
 ): Task<{ readonly bins: Bins; readonly columns: PlacedColumns }> {
   const { places, cuts } = memory
   const columns = placeColumns(groups, cuts, places)
   const bins = narrowed(memory.bins, columns.count)
-  binRows(kernels, data, range.start, range.end, { ...memory, bins }, visit)
+  for (const block of valueBlocks({ data, range }, memory.block)) {
+    kernels.bin(block.values, places, cuts, bins, block.first)
+    if (data.window) targets.set(block.targets, block.first)
+  }
   if (columns.alone < columns.count) yield* sum(places.clashes)
   if (places.clashes.every((each) => each === 0)) return { bins, columns }
-  return yield* binTogether({ data, range, memory, sum } as Site<PairMemory>, kernels, partClashing(groups, places), () => {})
+  return yield* binTogether({ data, range, memory, sum } as Site<PairMemory>, kernels, partClashing(groups, places), targets)
 }
 
 /** Rows that cuts are made from, at most. */
@@ -224,16 +224,20 @@ function* sampleOf({ data, range, rows: n, width: d, seed, gather }: Site): Task
   const counts = (row: number): boolean => data.weight?.[row] !== 0
   const size = Math.min(n, sampleRows)
   const own: number[] = []
-  for (let i = Math.floor((range.start * size) / n); i < size; i++) {
+  const { firstRow = 0 } = data
+  for (let i = Math.floor(((firstRow + range.start) * size) / n); i < size; i++) {
     const [start, end] = [Math.floor((i * n) / size), Math.floor(((i + 1) * n) / size)]
-    const row = start + Math.floor(u(seed, sampleStream, i, 0) * (end - start))
+    const row = start - firstRow + Math.floor(u(seed, sampleStream, i, 0) * (end - start))
     if (row >= range.end) break
     if (row >= range.start && counts(row)) own.push(row)
   }
   // Rows that are stored as float32 need no more; of others the whole sample tells.
   const Stored = data.features instanceof Float32Array || data.features instanceof Uint8Array ? Float32Array : Float64Array
   const rows = new Stored(own.length * d)
-  for (const [i, row] of own.entries()) rows.set(rowsAs<Values>(Stored, data, row, row + 1), i * d)
+  for (const [i, row] of own.entries()) {
+    const place = placeOf(data, row)
+    rows.set(rowsAs<Values>(Stored, visibleRows(data), place, place + 1), i * d)
+  }
   const parts = yield* gather(new Uint8Array(rows.buffer))
   const features = new Stored(parts.reduce((sum, { length }) => sum + length, 0) / Stored.BYTES_PER_ELEMENT)
   let at = 0

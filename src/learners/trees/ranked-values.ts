@@ -12,24 +12,28 @@ export interface RankedValues {
   readonly weights?: Values
 }
 
-/** Values of groups of rows of all ranks, by group. Rows that weigh nothing are left out. @param Kind - How exact they are */
+/**
+ * Values of groups of rows of all ranks, by group. Rows that weigh nothing are left out.
+ * @param weights - Undefined if the listed rows of all workers weigh 1
+ * @param Kind - How exact the values are
+ */
 export function* rankValues(
   { gather }: Pick<Site, 'gather'>,
   groups: readonly Int32Array[],
   valueAt: (row: number) => number,
-  weights: Float32Array,
+  weights: Float32Array | undefined,
   Kind: ValueKind = Float32Array,
 ): Task<readonly RankedValues[]> {
   // By group how many there are, then all values, then all weights.
-  const own = new Kind(groups.length + 2 * groups.reduce((sum, { length }) => sum + length, 0))
+  const own = new Kind(groups.length + (weights ? 2 : 1) * groups.reduce((sum, { length }) => sum + length, 0))
   const lengths = new Int32Array(own.buffer, 0, groups.length)
   let end = groups.length
   for (const [g, rows] of groups.entries()) {
     const start = end
-    for (const row of rows) if ((weights[row] as number) > 0) own[end++] = valueAt(row)
+    for (const row of rows) if (!weights || (weights[row] as number) > 0) own[end++] = valueAt(row)
     lengths[g] = end - start
   }
-  for (const rows of groups) for (const row of rows) if ((weights[row] as number) > 0) own[end++] = weights[row] as number
+  if (weights) for (const rows of groups) for (const row of rows) if ((weights[row] as number) > 0) own[end++] = weights[row] as number
   const parts = (yield* gather(new Uint8Array(own.buffer, 0, Kind.BYTES_PER_ELEMENT * end))).map(({ buffer }) => new Kind(buffer))
   const from = parts.map(() => groups.length)
   return groups.map((_, g) => {
@@ -40,11 +44,13 @@ export function* rankValues(
       const behind = start + (part.length - groups.length) / 2
       return [part.subarray(start, start + length), part.subarray(behind, behind + length)] as const
     })
-    return inOrder(joined(ofRanks.map(([values]) => values)), joined(ofRanks.map(([, each]) => each)))
+    const values = joined(ofRanks.map(([each]) => each))
+    return weights ? inOrder(values, joined(ofRanks.map(([, each]) => each))) : { values }
   })
 }
 
 function joined(parts: readonly Values[]): Values {
+  if (parts.length === 1) return parts[0]!
   const whole = new (parts[0]!.constructor as ValueKind)(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
   for (const part of parts) {

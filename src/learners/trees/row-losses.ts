@@ -6,12 +6,12 @@
  */
 import { DataError } from '../../errors.ts'
 import type { Site, Task } from '../../train/role.ts'
-import { exactSums, exactTotals, finestUnit } from './exact-sums.ts'
+import { commonUnit, exactSums, finestUnit } from './exact-sums.ts'
 import type { FinishedLeaf, Loss, LossMemory } from './losses.ts'
 import { quantileOf, type RankedValues, rankValues } from './ranked-values.ts'
 
 /** At a score F of a row with target y: the loss, its slope and its curvature, written to `into`. */
-type Bend = (score: number, target: number, into: Float64Array) => void
+type Bend = (score: number, target: number, into: Float64Array, power: number) => void
 
 interface RowLoss {
   /** What targets must be. */
@@ -19,6 +19,8 @@ interface RowLoss {
   /** F₀ by the mean target; absent where a quantile is learned: scores then are residuals F − y, and know of no target. */
   readonly prior?: (mean: number) => number
   readonly isLog?: true
+  /** The expensive term of `bend`, which is computed once per round. */
+  readonly power?: (score: number, target: number) => number
   readonly bend: Bend
 }
 
@@ -26,8 +28,8 @@ const smooth = {
   exponential: {
     // Scores are log-odds, twice what AdaBoost adds up.
     prior: (mean) => Math.log(Math.max(mean, 1e-9) / Math.max(1 - mean, 1e-9)),
-    bend(score, target, into) {
-      const loss = Math.exp(target > 0 ? -score / 2 : score / 2)
+    power: (score, target) => Math.exp(target > 0 ? -score / 2 : score / 2),
+    bend(_, target, into, loss) {
       into[0] = loss
       into[1] = target > 0 ? -loss / 2 : loss / 2
       into[2] = loss / 4
@@ -37,8 +39,8 @@ const smooth = {
     fits: { expected: 'counts, 0 or more', test: (target) => target >= 0 },
     prior: (mean) => Math.log(Math.max(mean, 1e-9)),
     isLog: true,
-    bend(score, target, into) {
-      const mean = Math.exp(score)
+    power: (score) => Math.exp(score),
+    bend(score, target, into, mean) {
       into[0] = mean - target * score
       into[1] = mean - target
       into[2] = mean
@@ -48,8 +50,8 @@ const smooth = {
     fits: { expected: 'amounts above 0', test: (target) => target > 0 },
     prior: Math.log,
     isLog: true,
-    bend(score, target, into) {
-      const ratio = target * Math.exp(-score)
+    power: (score, target) => target * Math.exp(-score),
+    bend(score, _, into, ratio) {
       into[0] = score + ratio
       into[1] = 1 - ratio
       into[2] = ratio
@@ -65,6 +67,10 @@ export type RowLossName = (typeof rowLosses)[number]
 export interface Weighed {
   readonly memory: LossMemory
   readonly targets: ArrayLike<number>
+  /** 0 for a row that is not held out. */
+  readonly heldOutWeight: (row: number) => number
+  /** Lists the rows that the trees learn from. Do not call it while a tree grows. */
+  readonly usedRows: () => Int32Array
   /** Σ of the weights of all rows that are learned from, and of those held out. */
   readonly sums: readonly [learned: number, heldOut: number]
   readonly weightUnit: number
@@ -79,9 +85,9 @@ export function* openRowLoss(
   site: Site,
   name: RowLossName,
   quantile: number,
-  { memory, targets, sums, weightUnit, areEqual, isEven }: Weighed,
+  { memory, targets, heldOutWeight, usedRows, sums, weightUnit, areEqual, isEven }: Weighed,
 ): Task<Loss> {
-  const { scores, pairs, learned, heldOut } = memory
+  const { scores, pairs, learned } = memory
   const { start, end } = site.range
   const isWeighted = site.data.weight !== undefined
   const rows = end - start
@@ -94,7 +100,7 @@ export function* openRowLoss(
         `boosting: the target does not fit the loss ${name} — expected ${loss.fits.expected}, got ${target} (leave out such rows, or take another loss)`,
       )
   }
-  const all = Int32Array.from({ length: rows }, (_, i) => i)
+  const weights = areEqual ? undefined : learned
   const targetOf = (i: number): number => targets[i] as number
 
   let prior: number
@@ -105,18 +111,55 @@ export function* openRowLoss(
     prior = loss.prior((sum as number) / sumLearned)
     scores.fill(prior)
   } else {
-    const [values] = yield* rankValues(site, [all], targetOf, learned, Float64Array)
+    const [values] = yield* rankValues(site, [usedRows()], targetOf, weights, Float64Array)
     prior = quantileOf(values as RankedValues, name === 'huber' ? 0.5 : quantile, isWeighted)
     for (let i = 0; i < rows; i++) scores[i] = prior - targetOf(i)
   }
 
-  /** Of own rows, times their weights. */
-  const [losses, slopes, curvatures] = [new Float64Array(rows), new Float64Array(rows), new Float64Array(rows)]
-  const lossesHeldOut = new Float64Array(sumHeldOut > 0 ? rows : 0)
+  /** One number for each row, in the memory of the gradients while no tree needs them. */
+  const cached = new Float64Array(pairs.buffer, pairs.byteOffset, rows)
+  const { power } = loss
   const ofRow = new Float64Array(3)
   const units = { gradient: 1, hessian: 1 }
   let limit = 0
   const rowsOf = ({ rows }: FinishedLeaf): Int32Array => rows
+
+  /** Caches the powers. Returns the largest weighted loss, and the largest weighted slope or curvature. */
+  function largestTerms(bend: Bend): readonly [number, number] {
+    let ofLosses = 0
+    let ofSlopes = 0
+    for (let i = 0; i < rows; i++) {
+      if (power) cached[i] = power(scores[i]!, targets[i]!)
+      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
+      const weight = learned[i]!
+      ofLosses = Math.max(ofLosses, Math.abs((weight || heldOutWeight(i)) * ofRow[0]!))
+      ofSlopes = Math.max(ofSlopes, Math.abs(weight * ofRow[1]!), weight * ofRow[2]!)
+    }
+    return [ofLosses, ofSlopes]
+  }
+
+  /** Sums of whole numbers, as in {@link exactSums}: the loss that is reported, the sizes of the slopes, and the curvatures. */
+  function totalsOf(bend: Bend, lossUnit: number, slopeUnit: number): Float64Array<ArrayBuffer> {
+    const totals = new Float64Array(3)
+    for (let i = 0; i < rows; i++) {
+      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
+      const weight = learned[i]!
+      totals[0]! += Math.round((sumHeldOut > 0 ? heldOutWeight(i) : weight) * ofRow[0]! * lossUnit)
+      totals[1]! += Math.round(Math.abs(weight * ofRow[1]!) * slopeUnit)
+      totals[2]! += Math.round(weight * ofRow[2]! * slopeUnit)
+    }
+    return totals
+  }
+
+  function fillPairs(bend: Bend): void {
+    for (let i = 0; i < rows; i++) {
+      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
+      const weight = learned[i]!
+      pairs[2 * i] = Math.round((isEven ? weight : weight * ofRow[2]!) * units.hessian)
+      pairs[2 * i + 1] = Math.round(weight * ofRow[1]! * units.gradient)
+    }
+  }
+
   return {
     prior: Float64Array.of(prior),
     weightUnit,
@@ -131,43 +174,38 @@ export function* openRowLoss(
     *gradients() {
       let { bend } = loss
       if (name === 'huber') {
-        const [distances] = yield* rankValues(site, [all], (i) => Math.abs(scores[i] as number), learned)
+        const [distances] = yield* rankValues(site, [usedRows()], (i) => Math.abs(scores[i] as number), weights)
         limit = quantileOf(distances as RankedValues, quantile, true)
         bend = bendWithin(limit)
       }
-      for (let i = 0; i < rows; i++) {
-        bend(scores[i] as number, targetOf(i), ofRow)
-        const [loss, slope, curvature] = [ofRow[0] as number, ofRow[1] as number, ofRow[2] as number]
-        const weight = learned[i] as number
-        losses[i] = weight * loss
-        slopes[i] = weight * slope
-        curvatures[i] = weight * curvature
-        if (sumHeldOut > 0) lossesHeldOut[i] = (heldOut[i] as number) * loss
-      }
-      const [ofLearned, ofHeldOut] = (yield* exactTotals(site, [losses, lossesHeldOut])) as unknown as [number, number]
-      const [sizes, hessians] = (yield* exactTotals(site, [slopes, curvatures], true)) as unknown as [number, number]
-      units.gradient = finestUnit(sizes, site.rows)
-      units.hessian = finestUnit(isEven ? sumLearned : hessians, site.rows)
-      for (let i = 0; i < rows; i++) {
-        pairs[2 * i] = Math.round(((isEven ? learned : curvatures)[i] as number) * units.hessian)
-        pairs[2 * i + 1] = Math.round((slopes[i] as number) * units.gradient)
-      }
-      return sumHeldOut > 0 ? ofHeldOut / sumHeldOut : ofLearned / sumLearned
+      const [largestLoss, largestSlope] = largestTerms(bend)
+      const lossUnit = (yield* commonUnit(site, largestLoss)) ?? 0
+      const slopeUnit = (yield* commonUnit(site, largestSlope)) ?? 0
+      const totals = totalsOf(bend, lossUnit, slopeUnit)
+      yield* site.sum(totals)
+      units.gradient = finestUnit(slopeUnit && totals[1]! / slopeUnit, site.rows)
+      units.hessian = finestUnit(isEven ? sumLearned : slopeUnit && totals[2]! / slopeUnit, site.rows)
+      fillPairs(bend)
+      return totals[0]! / (lossUnit || 1) / (sumHeldOut > 0 ? sumHeldOut : sumLearned)
     },
     newton: ({ gradient, hessian }, l2) =>
       gradient === 0 || hessian === 0 ? 0 : -gradient / units.gradient / (hessian / units.hessian + l2),
-    ...(loss.prior
+    ...(power
       ? isEven && {
           *steps(leaves, l2) {
+            for (let i = 0; i < rows; i++) {
+              loss.bend(scores[i]!, targets[i]!, ofRow, power(scores[i]!, targets[i]!))
+              cached[i] = learned[i]! * ofRow[2]!
+            }
             const hessians = yield* exactSums(site, leaves.length, (add) => {
-              for (const [leaf, own] of leaves.map(rowsOf).entries()) for (const i of own) add(leaf, curvatures[i] as number)
+              for (const [leaf, own] of leaves.map(rowsOf).entries()) for (const i of own) add(leaf, cached[i]!)
             })
             return hessians.map((hessian, leaf) => (hessian > 0 ? -leaves[leaf]!.gradient / units.gradient / (hessian + l2) : 0))
           },
         }
       : {
           *steps(leaves) {
-            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -(scores[i] as number), learned)
+            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -(scores[i] as number), weights)
             return Float64Array.from(ofLeaves, (left) =>
               name === 'huber' ? huberStep(left, limit) : quantileOf(left, quantile, isWeighted || isEven),
             )

@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest'
+import { changeDataset } from '../../src/data/make-dataset.ts'
+import {
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
+  HistGradientBoostingClassifier,
+  HistGradientBoostingRegressor,
+} from '../../dist/estimators/index.js'
+import { layOutPairs } from '../../src/learners/trees/pair-site.ts'
+import { countBytes } from '../../src/train/buffers.ts'
+import { hasMpi } from '../contracts/built.ts'
+import { asLazy, groupedRows, isLazy, resumed } from './grouped-rows.ts'
+
+// Each of two workers has several windows. Column 0 holds categories, and some rows are held out.
+const classes = groupedRows(12_003, 18, (value, at) => (at % 31 === 0 ? Number.NaN : at % 18 === 0 ? Math.floor(8 * value) : value))
+const amounts = Float64Array.from(classes.target!.values, (label, row) => label + (row % 11) / 7)
+const values = changeDataset(classes, { classes: undefined, target: { dtype: 'float64', shape: [classes.rows], values: amounts } })
+const weighted = { sampleWeight: amounts.map((_, row) => (row % 7) / 3) }
+const alone = { fabric: 'virtual', workers: 1 } as const
+const mpi = hasMpi() ? 'mpi' : 'threads'
+
+it.each([
+  ['categories', mpi, new HistGradientBoostingClassifier({ maxIter: 3, categoricalFeatures: [0] }), classes, weighted],
+  ['squared error', 'threads', new HistGradientBoostingRegressor({ maxIter: 3 }), values, {}],
+  ['poisson', 'virtual', new HistGradientBoostingRegressor({ maxIter: 3, loss: 'poisson' }), values, weighted],
+  ['subsample', mpi, new GradientBoostingClassifier({ nEstimators: 3, subsample: 0.5 }), classes, {}],
+  ['huber', 'virtual', new GradientBoostingRegressor({ nEstimators: 3, loss: 'huber' }), values, weighted],
+] as const)('%s on %s: a lazy dataset stays lazy, and gives the same trees', async (_, fabric, estimator, data, how) => {
+  const lazy = await asLazy(data)
+  const expected = await estimator.clone().fit(data, { ...how, ...alone })
+  await estimator.fit(lazy, { ...how, fabric, workers: 2 })
+  expect(estimator.toBytes()).toEqual(expected.toBytes())
+  expect(estimator.predict(lazy)).toEqual(expected.predict(data))
+  expect([isLazy(lazy), isLazy(data)]).toEqual([true, false])
+})
+
+it('an interrupted run in passes resumes', async () => {
+  const create = () => new HistGradientBoostingRegressor({ maxIter: 30, earlyStopping: false })
+  const model = await resumed((how) => create().fit(values, how))
+  expect(model.toBytes()).toEqual((await create().fit(values, alone)).toBytes())
+})
+
+it('a row of 20 columns takes 48 bytes', () => {
+  const options = {
+    leaves: 31,
+    depth: 64,
+    learningRate: 0.1,
+    l2: 0,
+    minRows: 20,
+    bins: 255,
+    drawn: 1,
+    loss: 'auto',
+    quantile: 0.5,
+    heldOut: 0.1,
+    splits: 'hessian',
+  } as const
+  const shape = { rows: 1e7, ownRows: 1e7, width: 20, classes: 2, worldSize: 1, maxSteps: 1, windowRows: 512, isSparse: false, options }
+  expect(countBytes((allocate) => layOutPairs(shape, allocate)) / 1e7).toBeCloseTo(48, 0)
+})
