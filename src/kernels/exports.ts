@@ -90,6 +90,7 @@ export interface KernelExports {
     bytes: number,
     margins: number,
     losses: number,
+    isStale: number,
   ): void
   lloydBytes(scratch: number, rows: number, start: number, end: number): void
   lloydFloats(scratch: number, rows: number, start: number, end: number): void

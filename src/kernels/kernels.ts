@@ -28,6 +28,8 @@ export interface RowSurvey {
   readonly records: U8
   /** Σ|x|² over the rows, in units of the stored values. */
   readonly squares: number
+  /** Set it if `records` was overwritten. `lloyd` then surveys the rows that it scores again (default: false). */
+  readonly isStale?: boolean
 }
 
 /**

@@ -234,7 +234,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
       requireRoom('lloyd', 'scratch', scratch, lloydScratchBytes(k, d))
       requireShape(k > 0, 'lloyd', () => `expected at least one centre, got ${k}`)
       const bytes = rows instanceof Uint8Array
-      if (!isReadable(rows, scale) || centers instanceof Float64Array || d > widestRow || !(scale !== 0 && Number.isFinite(scale))) {
+      if (!usesMargins(rows, scale, d) || centers instanceof Float64Array) {
         return plainKernels.lloyd(rows, scale, survey, centers, k, sums, counts, labels, scratch, kept)
       }
       if (labels.length > 0) {
@@ -263,6 +263,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
         bytes ? 1 : 0,
         kept?.margins.byteOffset ?? 0,
         kept?.losses.byteOffset ?? 0,
+        survey.isStale ? 1 : 0,
       )
       const kernel = bytes ? wasm.lloydBytes : wasm.lloydFloats
       for (let row = start; row < end; row += rowsPerCall) kernel(at, rows.byteOffset, row, Math.min(end, row + rowsPerCall))
@@ -312,4 +313,9 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
       }
     },
   }
+}
+
+/** Whether `lloyd` skips such rows by their margins, given float32 centres. Otherwise a plain loop adds up all rows anew. */
+export function usesMargins(rows: Rows, scale: number, d: number): boolean {
+  return isReadable(rows, scale) && d <= widestRow && scale !== 0 && Number.isFinite(scale)
 }

@@ -2,23 +2,36 @@ import type { Dataset } from '../../data/dataset.ts'
 import { flatten, isListOfRows, type Numbers, storedNumbers } from '../../data/numbers.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, ShapeError } from '../../errors.ts'
-import { highestClass } from '../../learners/highest-class.ts'
-import { multiplyRows } from '../../learners/multiply-rows.ts'
+import { middleOf } from '../../learners/clustering/middle-of.ts'
 import type { NamedTensor } from '../../train/safetensors.ts'
 import { Estimator } from '../estimator.ts'
 import { defineForm } from '../form.ts'
 import type { Rows } from '../matrix.ts'
+import { inertiaOf, nearestCentres } from './nearest-centres.ts'
 
 /** Centres `[k, d]`. */
-const centres = defineForm(
+export interface Centres extends NamedTensor {
+  /** For mini-batch k-means: how many rows each centre is the mean of. */
+  readonly counts?: Float64Array<ArrayBuffer>
+  /** The results for the last block of `partialFit`. They are not saved. */
+  readonly lastBlock?: { readonly labels: Int32Array; readonly inertia: number }
+}
+
+const centres = defineForm<Centres>(
   'centres',
   ['centers'],
-  ({ centers, exactCenters }) => (exactCenters ?? centers) as NamedTensor,
-  (centers) => ({ centers }),
+  ({ centers, exactCenters, 'batch:seen': seen }) => ({
+    ...((exactCenters ?? centers) as NamedTensor),
+    ...(seen && { counts: new Float64Array(seen.values.subarray(0, centers!.shape[0])) }),
+  }),
+  ({ shape, values, counts }) => ({
+    centers: { shape, values },
+    ...(counts && { 'batch:seen': { shape: [counts.length], values: counts } }),
+  }),
   // −|x − c|² + |x|² = 2x·c − |c|², counted from the middle of the centres, because far from 0 the squares would lose digits.
   ({ values, shape: [k = 0, d = 0] }, { onnx, x, dtype }) => {
     if (dtype === 'float32') requireApart(values, k, d)
-    const origin = middleOf(values, k, d).map((value) => (dtype === 'float32' ? Math.fround(value) : value))
+    const origin = Array.from(middleOf(values, k, d, 0), (value) => (dtype === 'float32' ? Math.fround(value) : value))
     const at = (c: number, j: number): number => values[c * d + j]! - origin[j]!
     const twice = Array.from({ length: d * k }, (_, i) => 2 * at(i % k, Math.floor(i / k)))
     const squares = Array.from({ length: k }, (_, c) => Array.from({ length: d }, (_, j) => at(c, j) ** 2).reduce((a, b) => a + b, 0))
@@ -45,24 +58,11 @@ function requireApart(values: ArrayLike<number>, k: number, d: number): void {
     }
 }
 
-/**
- * Median of the centres in each column. Unlike a mean, it stays near time stamps if the centre of an outlier is 0.
- * @param far - the origin is 0 unless the median is `far` times as far from 0 as from the nearest other centre
- */
-function middleOf(values: ArrayLike<number>, k: number, d: number, far = 0): number[] {
-  return Array.from({ length: d }, (_, j) => {
-    const column = Float64Array.from({ length: k }, (_center, c) => values[c * d + j]!).sort()
-    const middle = column[k >> 1]!
-    const others = column.map((value) => Math.abs(value - middle)).filter((apart) => apart > 0)
-    return Math.abs(middle) >= far * (others.length === 0 ? 0 : Math.min(...others)) ? middle : 0
-  })
-}
-
 /** Where centres start. */
 export type Init = 'k-means++' | Numbers | readonly Numbers[]
 
 /** What estimators share that answer with the nearest of their centres. */
-export abstract class Clusters<Options extends object> extends Estimator<Options, NamedTensor> {
+export abstract class Clusters<Options extends object> extends Estimator<Options, Centres> {
   protected readonly form = centres
   protected readonly task = 'nothing'
 
@@ -86,37 +86,17 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
 
   /** Nearest centre of every row, int32 `[rows]`. */
   predict(x: Rows): Int32Array {
-    const { values, shape } = this.model
-    const [k = 0, d = 0] = shape
-    const rows = this.rowsOf(x)
-    // 2x·c − |c|² would lose the digits of time stamps, so both are measured from an origin. Other columns have the origin 0, which is faster for zeros.
-    const origin = middleOf(values, k, d, 10_000)
-    const apart = Float64Array.from(values, (value, at) => value - origin[at % d]!)
-    const squares = Float64Array.from(
-      { length: k },
-      (_, c) => -apart.subarray(c * d, (c + 1) * d).reduce((sum, value) => sum + value * value, 0),
-    )
-    const twice = apart.map((value) => 2 * value)
-    return highestClass(multiplyRows(rows, twice, squares, origin), k)
+    return nearestCentres(this.model, this.rowsOf(x))
   }
 
   /** −Σ of squared distances of the rows to their nearest centres. */
   score(x: Rows): number {
-    const { values } = this.model
-    const labels = this.predict(x)
-    let row = 0
-    const distances = this.eachBlock(x, 1, (rows, width) => {
-      const own = new Float64Array(rows.length / width)
-      for (let i = 0, at = 0; i < own.length; i++)
-        for (let j = 0, of = labels[row++]! * width; j < width; j++) own[i]! += (rows[at++]! - values[of++]!) ** 2
-      return own
-    })
-    return -distances.reduce((a, b) => a + b, 0)
+    return -inertiaOf(this.model, this.rowsOf(x))
   }
 
-  /** Cluster of every fitted row. */
+  /** Cluster of every fitted row; after `partialFit`, of the rows of the last block. */
   get labels_(): Int32Array {
-    return this.run_.ofRows.labels as Int32Array
+    return this.model.lastBlock?.labels ?? (this.run_.ofRows.labels as Int32Array)
   }
 
   /** Iterations of the kept start. */

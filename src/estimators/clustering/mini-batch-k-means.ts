@@ -1,8 +1,12 @@
 import type { Given } from '../given.ts'
 import type { Dataset } from '../../data/dataset.ts'
+import { ConfigError } from '../../errors.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
+import type { Rows } from '../matrix.ts'
+import type { PartialFitOptions } from '../partial-fit.ts'
 import { Clusters, type Init } from './clusters.ts'
+import { seedFromBlock, updateCentres } from './update-centres.ts'
 
 /** Options of {@link MiniBatchKMeans}, with scikit-learn's names and meanings. */
 export interface MiniBatchKMeansOptions {
@@ -44,13 +48,31 @@ export class MiniBatchKMeans extends Clusters<MiniBatchKMeansOptions> {
     }
   }
 
+  /**
+   * Moves the centres by one step, with all these rows as the batch. It starts no workers, and also continues after `fit` or `load`.
+   * @param x - The first block chooses the initial centres, so it needs at least `nClusters` rows
+   */
+  partialFit(x: Rows, how?: Pick<PartialFitOptions, 'sampleWeight'>): Promise<this> {
+    return this.learnBlock(x, undefined, how, (data, before, { sampleWeight }) => {
+      const { nClusters: k, init, seed } = this.options
+      const weights = sampleWeight && Float64Array.from(sampleWeight)
+      if (before?.counts) return { model: updateCentres(before.values, before.counts, data, weights) }
+      if (before)
+        throw new ConfigError(
+          'MiniBatchKMeans: partialFit cannot continue this model — expected the sizes of its clusters, got only centres (give clusterCenters_ as init to a new estimator)',
+        )
+      const centres = this.startFrom(init, 'nClusters', k, data).extra?.initialCenters ?? seedFromBlock(data, weights, k, seed)
+      return { model: updateCentres(centres, new Float64Array(k), data, weights) }
+    })
+  }
+
   /** Centres, float64 `[nClusters, d]`. */
   get clusterCenters_(): Float64Array {
     return this.model.values as Float64Array
   }
 
-  /** Σ of squared distances of the rows to their centres. */
+  /** Σ of squared distances of the rows to their centres; after `partialFit`, of the rows of the last block. */
   get inertia_(): number {
-    return this.run_.state['inertia']!.values[0] as number
+    return this.model.lastBlock?.inertia ?? (this.run_.state['inertia']!.values[0] as number)
   }
 }

@@ -34,6 +34,7 @@ export class Pass {
   margins: usize // by row from `first` on: see margins.ts; 0: none are kept
   losses: usize // by centre: what a margin has lost since
   changed: u32 // rows that have another centre than before
+  isStale: bool // the records of the survey were overwritten, so a row is surveyed again when it is scored
 }
 
 // Of float32.
@@ -250,12 +251,13 @@ export function tabulate(p: Pass, mean: usize, bytes: bool): void {
 
 export function lloydPrepare(
   scratch: usize, centers: usize, k: usize, d: usize, sums: usize, counts: usize, labels: usize, survey: usize, first: usize, scale: f64,
-  bytes: bool, margins: usize, losses: usize,
+  bytes: bool, margins: usize, losses: usize, isStale: bool,
 ): void {
   const p = changetype<Pass>(scratch)
   p.margins = margins
   p.losses = losses
   p.changed = 0
+  p.isStale = isStale
   p.centers = centers
   p.sums = sums
   p.counts = counts

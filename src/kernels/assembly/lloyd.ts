@@ -16,6 +16,7 @@ import { scoreFour } from './four-rows'
 import { centreTerms, HUGE, LENGTH, padded, Pass, UNIT } from './lloyd-pass'
 import { keepMargin, moveBytes, moveFloats, relabel, stays } from './margins'
 import { apartBytes, apartFloats } from './nearer'
+import { surveyBytes, surveyFloats, surveyFullRow } from './survey'
 
 export { lloydPrepare } from './lloyd-pass'
 
@@ -214,6 +215,7 @@ export function lloydBytes(scratch: usize, rows: usize, start: usize, end: usize
   let record = p.survey + (start - p.first) * p.record
   for (let i = start; i < end; i++, record += p.record) {
     if (stays(p, i)) continue
+    if (p.isStale) surveyBytes(rows, i, i + 1, p.d, record)
     const row = rows + i * p.d
     let count: usize = 0
     for (let word = record + 8, first: usize = 0; word < record + p.record; word += 8, first += 64) {
@@ -364,10 +366,13 @@ export function lloydFloats(scratch: usize, rows: usize, start: usize, end: usiz
   const p = changetype<Pass>(scratch)
   let record = p.survey + (start - p.first) * p.record
   let row = rows + ((start * p.d) << 2)
+  if (p.isStale) surveyFloats(rows, start, start + 1, p.d, record)
   const byFour = isFull(p, row, record)
   let waiting: usize = 0
   for (let i = start; i < end; i++, record += p.record, row += p.d << 2) {
     if (stays(p, i)) continue
+    if (p.isStale && byFour) surveyFullRow(row, p.d, record)
+    else if (p.isStale) surveyFloats(rows, i, i + 1, p.d, record)
     if (byFour && canBeListed(load<f64>(record))) {
       store<u32>(p.lanes + (waiting << 2), i as u32)
       waiting = (waiting + 1) & 3

@@ -14,6 +14,20 @@ function squareFloats(sum: v128, x: v128): v128 {
   return f64x2.add(sum, f64x2.add(f64x2.mul(low, low), f64x2.mul(high, high)))
 }
 
+// A quick record for a row with few zeros: every block counts as filled.
+@inline
+export function surveyFullRow(row: usize, d: usize, record: usize): void {
+  let sum = f64x2.splat(0)
+  let rest: f64 = 0
+  const end = row + (d << 2)
+  for (; row + 16 <= end; row += 16) sum = squareFloats(sum, v128.load(row))
+  for (; row < end; row += 4) rest += (load<f32>(row) as f64) * (load<f32>(row) as f64)
+  store<f64>(record, f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1) + rest)
+  let blocks = (d + 7) >> 3
+  for (; blocks > 64; blocks -= 64, record += 8) store<i64>(record, -1, 8)
+  store<u64>(record, u64.MAX_VALUE >> ((64 - blocks) as u64), 8)
+}
+
 // Returns Σ|x|² of the rows [start, end).
 export function surveyFloats(rows: usize, start: usize, end: usize, d: usize, records: usize): f64 {
   let total: f64 = 0

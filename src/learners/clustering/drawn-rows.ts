@@ -4,8 +4,9 @@
  */
 import { rng, u } from '../../rng.ts'
 import type { Site, Task } from '../../train/role.ts'
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { setOrigin } from '../moments/origin.ts'
-import { seedCentres } from './seed-centres.ts'
+import { seedCentres, seedSparseCentres } from './seed-centres.ts'
 
 /** Some of the rows of a draw. */
 export interface Drawn {
@@ -22,10 +23,15 @@ export function drawing({
   blocks,
   rank,
   seed,
-}: Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed'>): (step: number, count: number) => Drawn {
+}: Pick<Site, 'range' | 'blocks' | 'rank' | 'seed'> & { readonly data: { readonly weight?: Float64Array | undefined } }): (
+  step: number,
+  count: number,
+) => Drawn {
   const own = range.end - range.start
-  const ends = data.weight && new Float64Array(own)
-  for (let row = 0, sum = 0; ends && row < own; row++) ends[row] = sum += data.weight![range.start + row]!
+  const weights = data.weight?.subarray(range.start, range.end)
+  /** Cumulative weight at the end of each group of rows. */
+  const ends = new Float64Array(weights ? Math.ceil(own / groupRows) : 0)
+  for (let row = 0, sum = 0; weights && row < own; row++) ends[Math.floor(row / groupRows)] = sum += weights[row]!
   const [all, before] = [
     blocks.reduce((sum, { weight }) => sum + weight, 0),
     blocks.slice(0, rank).reduce((sum, { weight }) => sum + weight, 0),
@@ -33,14 +39,16 @@ export function drawing({
   const here = blocks[rank]!.weight
   /** The row on whose weight a number falls. */
   const rowAt = (target: number): number => {
-    if (!ends) return Math.floor(target)
-    let [first, last] = [0, own - 1]
+    if (!weights) return Math.floor(target)
+    let [first, last] = [0, ends.length - 1]
     while (first < last) {
       const middle = (first + last) >> 1
       if (ends[middle]! > target) last = middle
       else first = middle + 1
     }
-    return first
+    let row = first * groupRows
+    for (let sum = (ends[first - 1] ?? 0) + weights[row]!; sum <= target && row < own - 1; ) sum += weights[++row]!
+    return row
   }
   return (step, count) => {
     const places: number[] = []
@@ -55,6 +63,8 @@ export function drawing({
   }
 }
 
+const groupRows = 32
+
 /** Stream of the draws. */
 const drawStream = 7
 
@@ -65,13 +75,14 @@ export interface Start {
   readonly centres: Float64Array<ArrayBuffer>
 }
 
+type StartingSite = Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | 'width' | 'rows' | 'sum' | 'options'>
+
+const sampleSize = (rows: number, k: number): number => Math.min(rows, Math.max(2000, 3 * k))
+
 /** Centres as given with the job (`initialCenters`), or by k-means++ on some rows of all ranks. One exchange. */
-export function* startingCentres(
-  site: Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | 'width' | 'rows' | 'sum' | 'options'>,
-  k: number,
-): Task<Start> {
+export function* startingCentres(site: StartingSite, k: number): Task<Start> {
   const { data, width: d, options, rows: n } = site
-  const count = Math.min(n, Math.max(2000, 3 * k))
+  const count = sampleSize(n, k)
   const { places, rows } = drawing(site)(0, count)
   const sample = new Float64Array(count * d)
   for (const [i, row] of rows.entries()) {
@@ -79,7 +90,7 @@ export function* startingCentres(
     if (data.sparse) {
       const { starts, columns, values } = data.sparse
       for (let at = starts[row]!; at < starts[row + 1]!; at++) sample[to + columns[at]!] = values[at]! * data.scale
-    } else for (let j = 0; j < d; j++) sample[to + j] = data.features[row * d + j]! * data.scale
+    } else for (let j = 0, from = placeOf(data, row) * d; j < d; j++) sample[to + j] = visibleRows(data).features[from + j]! * data.scale
   }
   yield* site.sum(sample)
   const origin = new Float64Array(d)
@@ -89,4 +100,27 @@ export function* startingCentres(
   const features = Float32Array.from(sample, (value, at) => value - origin[at % d]!)
   const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d }
   return { origin, centres: Float64Array.from(seedCentres(some, k, rng(site.seed, drawStream))) }
+}
+
+/** {@link startingCentres} for sparse rows, without a dense sample. The origin is 0. */
+export function* startingSparseCentres(site: StartingSite, k: number): Task<Start> {
+  const { data, width: d, options } = site
+  const origin = new Float64Array(d)
+  const given = options['initialCenters'] as ArrayLike<number> | undefined
+  if (given) return { origin, centres: Float64Array.from(given, (value) => value - data.shift) }
+  const own = data.sparse!
+  const count = sampleSize(site.rows, k)
+  const { places, rows } = drawing(site)(0, count)
+  const starts = new Int32Array(count + 1)
+  for (const [i, row] of rows.entries()) starts[places[i]! + 1] = own.starts[row + 1]! - own.starts[row]!
+  yield* site.sum(starts)
+  for (let i = 0; i < count; i++) starts[i + 1]! += starts[i]!
+  const [columns, values] = [new Int32Array(starts[count]!), new Float64Array(starts[count]!)]
+  for (const [i, row] of rows.entries()) {
+    columns.set(own.columns.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]!])
+    values.set(own.values.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]!])
+  }
+  yield* site.sum(columns)
+  yield* site.sum(values)
+  return { origin, centres: seedSparseCentres({ starts, columns, values, scale: data.scale }, d, k, rng(site.seed, drawStream)) }
 }

@@ -1,6 +1,7 @@
 import type { Rng } from '../../rng.ts'
 import type { PlacedRows } from '../../train/batch-source.ts'
 import type { Site } from '../../train/role.ts'
+import { addSparseRow, type ScaledRows, SparseCentres } from './sparse-centres.ts'
 
 /** Most rows that are looked at, or three for each cluster: with fifty clusters there are still forty of each. */
 const mostRows = 2000
@@ -23,19 +24,37 @@ export function seedCentres(
   const centres = new Float32Array(k * d)
   for (let c = 0, chosen = random.integer(count); c < k; c++) {
     for (let j = 0; j < d; j++) centres[c * d + j] = (data.features[rowOf(chosen) + j] as number) * data.scale
-    let sum = 0
     for (let n = 0; n < count; n++) {
       const at = rowOf(n)
       let squared = 0
       for (let j = 0; j < d; j++) squared += ((data.features[at + j] as number) * data.scale - (centres[c * d + j] as number)) ** 2
       distances[n] = Math.min(distances[n] as number, squared)
-      sum += distances[n] as number
     }
-    chosen = 0
-    for (let left = random.uniform() * sum; chosen < count - 1; chosen++) {
-      left -= distances[chosen] as number
-      if (left < 0) break
-    }
+    chosen = drawRow(distances, random)
   }
   return centres
+}
+
+/** {@link seedCentres} on all rows of a sparse sample. */
+export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random: Rng): Float64Array<ArrayBuffer> {
+  const distances = new Float64Array(rows.starts.length - 1).fill(Number.POSITIVE_INFINITY)
+  const centres = new Float64Array(k * d)
+  const latest = new SparseCentres(1, d)
+  for (let c = 0, chosen = random.integer(distances.length); c < k; c++) {
+    addSparseRow(rows, chosen, 1, centres, c * d)
+    latest.set(centres.subarray(c * d))
+    for (let row = 0; row < distances.length; row++) distances[row] = Math.min(distances[row]!, latest.distance(rows, row, 0))
+    chosen = drawRow(distances, random)
+  }
+  return centres
+}
+
+/** Draws a row with a probability proportional to its squared distance. */
+function drawRow(distances: Float64Array, random: Rng): number {
+  let left = random.uniform() * distances.reduce((a, b) => a + b, 0)
+  for (let row = 0; row < distances.length; row++) {
+    left -= distances[row]!
+    if (left < 0) return row
+  }
+  return distances.length - 1
 }

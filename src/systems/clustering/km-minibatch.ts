@@ -1,8 +1,9 @@
-import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
-import { drawing, startingCentres } from '../../learners/clustering/drawn-rows.ts'
-import { nearRows } from '../../learners/near-rows.ts'
-import type { RowNumbers } from '../../data/row-numbers.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import { batchesAhead, layOutAhead } from '../../learners/clustering/batches-ahead.ts'
+import { drawing, startingCentres, startingSparseCentres } from '../../learners/clustering/drawn-rows.ts'
+import { layOutBatch, moveCentres, openBatches } from '../../learners/clustering/mini-batch.ts'
 import type { State } from '../../train/role.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { finalScore } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
@@ -50,6 +51,7 @@ export const kmMinibatch = defineRoleSystem({
   replicated: true,
   takesWeights: true,
   takesSparse: true,
+  takesPasses: 'ordered',
   epochsPerStep: () => 0,
   options: {
     k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
@@ -57,22 +59,18 @@ export const kmMinibatch = defineRoleSystem({
     patience: option.integer({ default: 10, min: 0, doc: 'stop after so many batches without a better mean score (0: go on to the last)' }),
   },
   metric: { name: 'inertia', better: 'lower' },
-  layOut: ({ width: d, options: { k, batchRows } }, allocate) => ({
-    block: allocate('float32', batchRows * d, 'rows of a batch'),
-    centers: allocate('float32', k * d, 'centres'),
-    sums: allocate('float64', k * d, 'sums'),
-    counts: allocate('float64', k, 'counts'),
-    labels: allocate('int32', batchRows, 'labels'),
-    survey: allocate('uint8', surveyBytes(batchRows, d), 'row survey'),
-    scratch: allocate('uint8', lloydScratchBytes(k, d), 'kernel scratch'),
-    statistic: allocate('float64', k * (d + 1) + 1, 'statistic'),
+  layOut: (shape, allocate) => ({
+    ...layOutBatch({ ...shape.options, ...shape }, allocate),
+    ahead: layOutAhead(shape, shape.options.batchRows, allocate),
   }),
   roles: {
     *site(site) {
-      const { data, range, memory, kernels, width: d, options, resumed, rows } = site
+      const { data, range, memory, width: d, options, resumed, rows } = site
       const { k, batchRows, patience } = options
-      const { centers, sums, counts, labels, statistic } = memory
-      const { origin, centres } = yield* startingCentres(site, k)
+      const { labels, statistic } = memory
+      const start = yield* (data.sparse ? startingSparseCentres : startingCentres)(site, k)
+      const { origin, centres } = start
+      const batches = openBatches(memory, start)
       const shift = (at: number): number => origin[at % d]! + data.shift
       if (resumed) for (const [at, value] of (resumed['centers']!.values as Float64Array).entries()) centres[at] = value - shift(at)
       const seen = new Float64Array(k + 3)
@@ -84,43 +82,29 @@ export const kmMinibatch = defineRoleSystem({
         'batch:seen': { shape: [k + 3], values: seen },
       })
 
-      /** Sums, counts and labels of some rows at the present centres; returns their inertia. */
-      const assign = (numbers: RowNumbers): number => {
-        sums.fill(0)
-        counts.fill(0)
-        const block = nearRows(data, numbers, origin, memory.block)
-        if (block.length === 0) return 0
-        const survey = kernels.survey(block, 0, block.length / d, d, memory.survey)
-        return kernels.lloyd(block, 1, survey, centers, k, sums, counts, labels, memory.scratch)
-      }
-
       const size = Math.min(batchRows, rows)
-      for (let step = site.firstStep, goesOn = step < site.maxSteps; goesOn; ) {
-        centers.set(centres)
-        statistic[k * (d + 1)] = assign(draw(++step, size).rows)
-        statistic.set(sums)
-        statistic.set(counts, k * d)
+      let step = site.firstStep
+      const drawNext = (): Int32Array => draw(++step, size).rows
+      const ahead = data.window && batchesAhead(data.window, memory.ahead, drawNext)
+      const drawnRows = ahead ? { features: memory.ahead, scale: data.scale } : data
+      for (let goesOn = step < site.maxSteps; goesOn; ) {
+        batches.begin()
+        statistic[k * (d + 1)] = batches.add(drawnRows, ahead ? ahead.next().value : drawNext())
         yield* site.sum(statistic)
-        for (let c = 0; c < k; c++) {
-          const count = statistic[k * d + c]!
-          if (count === 0) continue
-          seen[c]! += count
-          for (let at = c * d; at < (c + 1) * d; at++) centres[at]! += (statistic[at]! - count * centres[at]!) / seen[c]!
-        }
+        moveCentres(centres, seen.subarray(0, k), statistic)
         const inertia = statistic[k * (d + 1)]! / size
         const isDone = hasSettled(seen.subarray(k), inertia, Math.min(1, (2 * size) / (rows + 1)), patience)
         goesOn = (yield* site.step(inertia * all, state)) && !isDone
       }
 
-      centers.set(centres)
+      batches.begin()
       const ofRows = new Int32Array(range.end - range.start)
       let inertia = 0
-      for (let start = range.start; start < range.end; start += batchRows) {
-        const some = { start, end: Math.min(range.end, start + batchRows) }
-        const own = assign(some)
-        ofRows.set(labels.subarray(0, some.end - start), start - range.start)
-        inertia += data.weight === undefined ? own : weighted(memory.block, centers, labels, data.weight.subarray(start, some.end), d)
-      }
+      for (const part of partsOf(data, range))
+        for (const some of cutRange(part, batchRows)) {
+          inertia += batches.add(visibleRows(data), some, visibleRows(data).weight?.subarray(some.start, some.end))
+          ofRows.set(labels.subarray(0, some.end - some.start), part.offset + some.start - range.start)
+        }
       const total = yield* site.sumOf(inertia)
       return { state: { ...state(), inertia: { shape: [1], values: Float64Array.of(total) } }, ofRows: { labels: ofRows } }
     },
@@ -134,15 +118,4 @@ function hasSettled(means: Float64Array, inertia: number, share: number, patienc
   if (means[1] === 0 || mean < means[1]!) means.set([mean, 0], 1)
   else means[2]! += 1
   return patience > 0 && means[2]! >= patience
-}
-
-/** Σ w·|x − m|² */
-function weighted(rows: Float32Array, centers: Float32Array, labels: Int32Array, weights: Float64Array, d: number): number {
-  let sum = 0
-  for (let row = 0; row < weights.length; row++) {
-    let squares = 0
-    for (let j = 0; j < d; j++) squares += (rows[row * d + j]! - centers[labels[row]! * d + j]!) ** 2
-    sum += weights[row]! * squares
-  }
-  return sum
 }

@@ -3,7 +3,7 @@ import { shifted } from '../../learners/clustering/shifted.ts'
 import { u } from '../../rng.ts'
 import type { RowBlock } from '../../train/row-plan.ts'
 import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic.ts'
-import { type Centers, denseRows, type LloydRows, sparseRows } from './lloyd-rows.ts'
+import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
 
 type F32 = Float32Array<ArrayBuffer>
 type F64 = Float64Array<ArrayBuffer>
@@ -16,14 +16,15 @@ export interface LloydMemory {
   readonly exactCenters: F64
   readonly sums: F64
   readonly counts: F64
-  /** Sums and counts of own rows as the last pass left them, and by row how safely it has its centre. */
+  /** Sums and counts of own rows as the last pass left them. */
   readonly ownSums: F64
   readonly ownCounts: F64
-  readonly margins: F32
   readonly losses: F32
-  readonly labels: I32
-  /** Squared distance of each own row to the nearest centre so far (k-means++). */
+  /** Squared distance of each own row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
   readonly distances: F64
+  /** For one block of rows: their distances, their labels of the last pass, and their survey. */
+  readonly blockDistances: F64
+  readonly previous: I32
   readonly survey: Uint8Array<ArrayBuffer>
   readonly scratch: Uint8Array<ArrayBuffer>
 }
@@ -55,8 +56,10 @@ class Lloyd implements Learner {
   readonly #centers: Centers
   /** All of them, given or of a checkpoint: none are looked for. */
   #hasCenters: boolean
+  #labels: Int32Array | undefined
+  /** Of own rows. This class numbers them from the start of its range. */
+  readonly #weights: Float64Array | undefined
   score = Number.NaN
-  readonly ofRows: { readonly labels: Int32Array }
 
   constructor(context: LearnerContext<LloydMemory>) {
     this.#c = context
@@ -64,8 +67,7 @@ class Lloyd implements Learner {
     this.#k = context.options.k as number
     this.#tol = context.options.tol as number
     const { memory, range } = context
-    this.ofRows = { labels: memory.labels.subarray(range.start, range.end) }
-    memory.distances.fill(Number.POSITIVE_INFINITY)
+    this.#weights = context.data.weight?.subarray(range.start, range.end)
     const { sparse, features, shift } = context.data
     const values = sparse ? sparse.values : features
     this.#centers = values instanceof Float64Array || values instanceof Int32Array ? memory.exactCenters : memory.centers
@@ -74,6 +76,11 @@ class Lloyd implements Learner {
     this.#hasCenters = given !== undefined
     if (given !== undefined) shifted(given, -shift, this.#centers)
     this.#phase = given === undefined ? this.#firstRow() : this.#tol > 0 ? { kind: 'variance' } : { kind: 'lloyd' }
+  }
+
+  get ofRows(): { readonly labels: Int32Array } {
+    const { start, end } = this.#c.range
+    return { labels: this.#labels ?? new Int32Array(end - start).fill(-1) }
   }
 
   get state(): Learner['state'] {
@@ -100,7 +107,7 @@ class Lloyd implements Learner {
         statistic[2 * this.#d] = (blocks[rank] as RowBlock).weight
         break
       case 'mass':
-        statistic[rank] = this.#rows.approach(this.#centerAt(this.#phase.center - 1))
+        statistic[rank] = this.#approach(this.#phase.center - 1)
         break
       case 'farthest':
         statistic[rank] = this.#findFarthest()
@@ -112,6 +119,7 @@ class Lloyd implements Learner {
         }
         break
       case 'lloyd': {
+        this.#labels ??= labelsAndMargins(this.#c).labels.fill(-1)
         const { inertia, changed } = this.#rows.assign()
         statistic.set(memory.sums)
         statistic.set(memory.counts, this.#k * this.#d)
@@ -176,7 +184,8 @@ class Lloyd implements Learner {
       return { kind: 'row', center: 0, row: -1, owner: this.#drawOwner(0, masses), then: 'mass' }
     }
     const row = Math.floor(rows * u(this.#c.seed, seedingStream, 0, 0))
-    return { kind: 'row', center: 0, row, owner: blocks.findIndex(({ end }) => row < end), then: 'mass' }
+    const owner = blocks.findIndex(({ end }) => row < end)
+    return { kind: 'row', center: 0, row: row - (blocks[owner] as RowBlock).start, owner, then: 'mass' }
   }
 
   /** Where in the cumulated masses of all ranks the draw of this centre falls. */
@@ -195,14 +204,14 @@ class Lloyd implements Learner {
 
   /** The row of this rank on which the draw falls: by w·D², for the first centre by w alone. */
   #drawOwnRow(center: number): number {
-    const { range, memory, data } = this.#c
+    const { range, memory } = this.#c
     let left = this.#target
-    let last = range.end - 1
-    for (let row = range.start; row < range.end; row++) {
-      const weight = data.weight === undefined ? 1 : (data.weight[row] as number)
+    let last = range.end - range.start - 1
+    for (let row = 0; row < range.end - range.start; row++) {
+      const weight = this.#weights?.[row] ?? 1
       if (weight === 0) continue
       last = row
-      left -= center === 0 ? weight : weight * (memory.distances[row - range.start] as number)
+      left -= center === 0 ? weight : weight * (memory.distances[row] as number)
       if (left < 0) return row
     }
     return last
@@ -212,16 +221,31 @@ class Lloyd implements Learner {
     return this.#centers.subarray(c * this.#d, (c + 1) * this.#d)
   }
 
+  /** Lowers the distances of own rows by a new centre of k-means++. Returns Σ w·D². */
+  #approach(center: number): number {
+    const [{ distances }, weights] = [this.#c.memory, this.#weights]
+    if (center === 0) distances.fill(Number.POSITIVE_INFINITY)
+    let sum = 0
+    for (const block of ownBlocks(this.#c)) {
+      const unweighted = this.#rows.approach(block, this.#centerAt(center), distances.subarray(block.start))
+      if (weights) for (let row = block.start; row < block.end; row++) sum += weights[row]! * distances[row]!
+      else sum += unweighted
+    }
+    return sum
+  }
+
   #findFarthest(): number {
-    const { data, range, memory } = this.#c
-    memory.distances.fill(Number.POSITIVE_INFINITY)
+    const { blockDistances, counts } = this.#c.memory
     let farthest = -1
-    for (let c = 0; c < this.#k; c++) if ((memory.counts[c] as number) > 0) this.#rows.approach(this.#centerAt(c))
-    for (let row = range.start; row < range.end; row++) {
-      const distance = memory.distances[row - range.start] as number
-      if (data.weight?.[row] !== 0 && distance > farthest) {
-        farthest = distance
-        this.#farthestRow = row
+    for (const block of ownBlocks(this.#c)) {
+      blockDistances.fill(Number.POSITIVE_INFINITY)
+      for (let c = 0; c < this.#k; c++) if ((counts[c] as number) > 0) this.#rows.approach(block, this.#centerAt(c), blockDistances)
+      for (let row = block.start; row < block.end; row++) {
+        const distance = blockDistances[row - block.start] as number
+        if (this.#weights?.[row] !== 0 && distance > farthest) {
+          farthest = distance
+          this.#farthestRow = row
+        }
       }
     }
     return farthest
@@ -264,7 +288,10 @@ export const lloydLearner: StatisticLearner<LloydMemory> = {
   rows: 'own',
   takesWeights: true,
   takesSparse: true,
-  layOut: ({ rows, ownRows, width, options }, allocate) => {
+  takesPasses: 'ordered',
+  layOut: (shape, allocate) => {
+    const { ownRows, width, options } = shape
+    const blockRows = rowsPerBlock(shape)
     const k = options.k as number
     return {
       centers: allocate('float32', k * width, 'centres'),
@@ -273,11 +300,11 @@ export const lloydLearner: StatisticLearner<LloydMemory> = {
       counts: allocate('float64', k, 'counts'),
       ownSums: allocate('float64', k * width, 'sums of own rows'),
       ownCounts: allocate('float64', k, 'counts of own rows'),
-      margins: allocate('float32', ownRows, 'margins'),
       losses: allocate('float32', k, 'losses of margins'),
-      labels: allocate('int32', rows, 'labels'),
       distances: allocate('float64', ownRows, 'distances'),
-      survey: allocate('uint8', surveyBytes(ownRows, width), 'row survey'),
+      blockDistances: allocate('float64', blockRows, 'distances of a block'),
+      previous: allocate('int32', blockRows, 'labels of a block'),
+      survey: allocate('uint8', surveyBytes(blockRows, width), 'row survey'),
       scratch: allocate('uint8', lloydScratchBytes(k, width), 'kernel scratch'),
     }
   },

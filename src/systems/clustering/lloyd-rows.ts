@@ -1,17 +1,22 @@
-import type { RowSurvey } from '../../kernels/kernels.ts'
+import { cutRange } from '../../data/disk/lazy-tensor.ts'
+import type { RowRange } from '../../data/row-numbers.ts'
+import type { Rows, RowSurvey } from '../../kernels/kernels.ts'
 import { surveyBytes } from '../../kernels/scratch.ts'
-import type { LearnerContext } from '../../train/statistic.ts'
+import { usesMargins } from '../../kernels/segment-kernels.ts'
+import { addSparseRow, nearerSparse, SparseCentres } from '../../learners/clustering/sparse-centres.ts'
+import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
+import type { LearnerContext, LearnerShape } from '../../train/statistic.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 
 /** Centres `[k, d]`, or one of them. */
 export type Centers = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
 
-/** What Lloyd's step asks of a rank's rows, however they are held. Weights are counted. */
+/** What Lloyd's step asks of a worker's rows, however they are held. Rows are numbered from the start of its range. Weights are counted. */
 export interface LloydRows {
-  /** Labels of own rows by the nearest centre (ties: the lowest), and their sums and counts by cluster. */
+  /** Labels of own rows by the nearest centre (ties: the lowest), and their sums and counts by cluster. Labels are −1 before the first call. */
   assign(): { readonly inertia: number; readonly changed: number }
-  /** Lowers the squared distances of own rows to that of a centre where it is nearer; returns Σ w·D². */
-  approach(center: Centers): number
+  /** Lowers the squared distances of a block of rows to those from a centre, where it is nearer. Returns their sum, without weights. */
+  approach(block: RowRange, center: Centers, distances: Float64Array): number
   /** Writes the values of a row to the beginning of an array that is 0. */
   copy(row: number, into: Float64Array): void
   /** Adds Σ w·(x − o) and behind it Σ w·(x − o)² of own rows, by column. Sparse rows are counted from 0. */
@@ -20,50 +25,73 @@ export interface LloydRows {
 
 type Context = LearnerContext<LloydMemory>
 
-/** Counts rows that weigh something and have got another label since the last call. */
-function changesOf({ data, range, memory }: Context): () => number {
-  const { weight: weights } = data
-  const previous = new Int32Array(range.end - range.start).fill(-1)
-  return () => {
-    let changed = 0
-    for (let row = range.start; row < range.end; row++) {
-      const label = memory.labels[row] as number
-      if (label !== previous[row - range.start] && weights?.[row] !== 0) changed++
-      previous[row - range.start] = label
+/** Rows that a worker processes at a time. Few rows in memory are a single block, whose survey then serves all passes. */
+export function rowsPerBlock({ ownRows, width, windowRows }: LearnerShape): number {
+  return windowRows ?? (surveyBytes(ownRows, width) <= 2 ** 22 ? Math.max(1, ownRows) : Math.min(ownRows, 2 ** 13))
+}
+
+/** The blocks of one pass over own rows. */
+export function ownBlocks(context: Context): Iterable<RowRange> {
+  return cutRange({ start: 0, end: context.range.end - context.range.start }, rowsPerBlock(context))
+}
+
+/** The arrays that take over the memory of `distances` after seeding. A margin says how safely a row has its centre. */
+export function labelsAndMargins({ memory, range }: Context): { readonly labels: Int32Array; readonly margins: Float32Array } {
+  const [{ buffer, byteOffset }, rows] = [memory.distances, range.end - range.start]
+  return { labels: new Int32Array(buffer, byteOffset, rows), margins: new Float32Array(buffer, byteOffset + 4 * rows, rows) }
+}
+
+/** Collects the binary exponents of |x|² of surveyed rows. */
+class RowLengths {
+  #highest = 0
+  #sum = 0
+  #count = 0
+
+  add({ records, start, end, d }: RowSurvey): void {
+    // A record begins with |x|² as float64.
+    const step = surveyBytes(1, d) / 4
+    const words = new Int32Array(records.buffer, records.byteOffset, (end - start) * step)
+    for (let at = 1; at < words.length; at += step) {
+      const exponent = words[at]! >> 20
+      if (exponent <= 0) continue
+      this.#highest = Math.max(this.#highest, exponent)
+      this.#sum += exponent
+      this.#count++
     }
-    return changed
+  }
+
+  /** Whether no row is so much longer than the others that a sum would lose their digits when it leaves. */
+  get areAlike(): boolean {
+    return this.#count === 0 || this.#highest < this.#sum / this.#count + 40
   }
 }
 
-/** Whether no row is so long beside the others that a sum would lose digits of theirs when it leaves. */
-function areAlike({ records, start, end, d }: RowSurvey, rows: unknown): boolean {
-  if (!(rows instanceof Float32Array)) return true
-  // The first number of a record is |x|².
-  const [squares, step] = [new Float64Array(records.buffer, records.byteOffset), surveyBytes(1, d) / 8]
-  let [longest, logs, count] = [0, 0, 0]
-  for (let at = 0; at < (end - start) * step; at += step) {
-    const square = squares[at] as number
-    if (!(square > 0)) continue
-    longest = Math.max(longest, square)
-    logs += Math.log2(square)
-    count++
-  }
-  return count === 0 || Math.log2(longest) < logs / count + 40
-}
-
-/** Rows in memory, one after another: the kernels do the work. */
+/** Dense rows, in memory or on the disk: the kernels do the work. */
 export function denseRows(context: Context, centers: Centers): LloydRows {
   const { kernels, data, range, memory, width: d, options } = context
-  const rows = data.features
-  const { scale, weight: weights } = data
-  const { sums, counts, labels, distances } = memory
+  const { features, scale } = visibleRows(data)
+  const weights = data.weight?.subarray(range.start, range.end)
+  const { sums, counts, ownSums, ownCounts, losses, previous, scratch } = memory
+  const { labels, margins } = labelsAndMargins(context)
   const k = options.k as number
-  let survey: RowSurvey | undefined
-  const kept = { margins: memory.margins, losses: memory.losses, changed: 0 }
-  labels.fill(-1, range.start, range.end)
-  /** For passes that add up all rows anew. */
-  let changes: (() => number) | undefined
   const before = centers.slice()
+  /** Σ|x|² of each block, from the first pass. */
+  const squares: number[] = []
+  const lengths = new RowLengths()
+
+  function rowsOf({ start, end }: RowRange): Rows {
+    const place = placeOf(data, range.start + start, range.start + end)
+    return features.subarray(place * d, (place + end - start) * d)
+  }
+
+  function surveyOf(rows: Rows, index: number): RowSurvey {
+    const end = rows.length / d
+    if (index < squares.length) return { start: 0, end, d, records: memory.survey, squares: squares[index]!, isStale: squares.length > 1 }
+    const survey = kernels.survey(rows, 0, end, d, memory.survey)
+    squares.push(survey.squares)
+    if (rows instanceof Float32Array) lengths.add(survey)
+    return survey
+  }
 
   /** What margins lose by the moves of the centres since the last pass: of their own, and of the other that has moved most. */
   function measureMoves(): void {
@@ -73,160 +101,132 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
       return Math.sqrt(square)
     })
     const [most, next = 0] = moves.toSorted((a, b) => b - a)
-    for (const [c, move] of moves.entries()) kept.losses[c] = 1.000001 * (move + (move === most ? next : (most as number)))
+    for (const [c, move] of moves.entries()) losses[c] = 1.000001 * (move + (move === most ? next : (most as number)))
     before.set(centers)
   }
 
-  /** Sums and counts anew, each row as often as it counts. */
-  function weigh(weights: Float64Array): number {
-    sums.fill(0)
-    counts.fill(0)
+  /** Adds a block to the sums and counts, each row as often as it counts. Returns its inertia. */
+  function weigh(rows: Rows, { start, end }: RowRange, weights: Float64Array): number {
     let inertia = 0
-    for (let row = range.start; row < range.end; row++) {
-      const weight = weights[row] as number
+    for (let row = start; row < end; row++) {
+      const weight = weights[row]!
       if (weight === 0) continue
-      const label = labels[row] as number
+      const label = labels[row]!
       let distance = 0
-      for (let j = 0, from = row * d, to = label * d; j < d; j++, from++, to++) {
-        const value = (rows[from] as number) * scale
-        sums[to] = (sums[to] as number) + weight * value
-        distance += (value - (centers[to] as number)) ** 2
+      for (let j = 0, from = (row - start) * d, to = label * d; j < d; j++, from++, to++) {
+        const value = rows[from]! * scale
+        sums[to]! += weight * value
+        distance += (value - centers[to]!) ** 2
       }
-      counts[label] = (counts[label] as number) + weight
+      counts[label]! += weight
       inertia += weight * distance
     }
     return inertia
   }
 
+  /** Corrects the sums of the last pass where rows change their centre. */
+  function correctSums(): ReturnType<LloydRows['assign']> {
+    let [inertia, changed, index, squaresSoFar] = [0, 0, 0, 0]
+    for (const block of ownBlocks(context)) {
+      const rows = rowsOf(block)
+      const survey = surveyOf(rows, index++)
+      const kept = { margins: margins.subarray(block.start), losses, changed: 0 }
+      // The kernel derives the inertia from the sums of all rows, so the last call returns that of the whole pass.
+      squaresSoFar += survey.squares
+      const soFar = { ...survey, squares: squaresSoFar }
+      inertia = kernels.lloyd(rows, scale, soFar, centers, k, ownSums, ownCounts, labels.subarray(block.start), scratch, kept)
+      changed += kept.changed
+    }
+    sums.set(ownSums)
+    counts.set(ownCounts)
+    return { inertia, changed }
+  }
+
+  function sumAnew(): ReturnType<LloydRows['assign']> {
+    sums.fill(0)
+    counts.fill(0)
+    let [inertia, changed, index] = [0, 0, 0]
+    for (const block of ownBlocks(context)) {
+      const rows = rowsOf(block)
+      const survey = surveyOf(rows, index++)
+      const own = labels.subarray(block.start, block.end)
+      previous.set(own)
+      if (weights) {
+        const kept = { margins: margins.subarray(block.start), losses, changed: 0 }
+        kernels.lloyd(rows, scale, survey, centers, k, ownSums, ownCounts, own, scratch, kept)
+        inertia += weigh(rows, block, weights)
+      } else inertia += kernels.lloyd(rows, scale, survey, centers, k, sums, counts, own, scratch)
+      for (let i = 0; i < own.length; i++) if (own[i] !== previous[i] && weights?.[block.start + i] !== 0) changed++
+    }
+    return { inertia, changed }
+  }
+
+  ownSums.fill(0)
+  ownCounts.fill(0)
   return {
     assign() {
-      const { ownSums, ownCounts } = memory
-      if (!survey) {
-        survey = kernels.survey(rows, range.start, range.end, d, memory.survey)
-        ownSums.fill(0)
-        ownCounts.fill(0)
-        if (weights || !areAlike(survey, rows)) changes = changesOf(context)
-      }
-      if (changes && !weights) {
-        sums.fill(0)
-        counts.fill(0)
-        return { inertia: kernels.lloyd(rows, scale, survey, centers, k, sums, counts, labels, memory.scratch), changed: changes() }
-      }
       measureMoves()
-      const inertia = kernels.lloyd(rows, scale, survey, centers, k, ownSums, ownCounts, labels, memory.scratch, kept)
-      if (weights) return { inertia: weigh(weights), changed: changes?.() ?? 0 }
-      // The others are summed over the ranks in place.
-      sums.set(ownSums)
-      counts.set(ownCounts)
-      return { inertia, changed: kept.changed }
+      return !weights && usesMargins(features, scale, d) && lengths.areAlike ? correctSums() : sumAnew()
     },
-    approach(center) {
-      const sum = kernels.nearer(rows, scale, range.start, range.end, center, d, distances)
-      return weights === undefined ? sum : weighted(distances, weights, range.start, range.end)
-    },
+    approach: (block, center, distances) => kernels.nearer(rowsOf(block), scale, 0, block.end - block.start, center, d, distances),
     copy(row, into) {
-      for (let j = 0; j < d; j++) into[j] = (rows[row * d + j] as number) * scale
+      const values = rowsOf({ start: row, end: row + 1 })
+      for (let j = 0; j < d; j++) into[j] = values[j]! * scale
     },
     addMoments(into, origin) {
-      for (let row = range.start; row < range.end; row++) {
-        const weight = weights === undefined ? 1 : (weights[row] as number)
-        for (let j = 0; j < d; j++) {
-          const value = (rows[row * d + j] as number) * scale - (origin[j] as number)
-          into[j] = (into[j] as number) + weight * value
-          into[d + j] = (into[d + j] as number) + weight * value * value
-        }
-      }
+      for (const block of ownBlocks(context)) addMoments(rowsOf(block), d, scale, weights?.subarray(block.start), origin, into)
     },
   }
 }
 
-/** Rows without their zeros: |x − m|² = |x|² − 2·x·m + |m|², where x·m takes as many products as x has values. */
+function addMoments(rows: Rows, d: number, scale: number, weights: Float64Array | undefined, origin: Centers, into: Float64Array): void {
+  for (let row = 0, at = 0; at < rows.length; row++) {
+    const weight = weights ? weights[row]! : 1
+    for (let j = 0; j < d; j++) {
+      const value = rows[at++]! * scale - origin[j]!
+      into[j]! += weight * value
+      into[d + j]! += weight * value * value
+    }
+  }
+}
+
+/** Rows without their zeros. */
 export function sparseRows(context: Context, centers: Centers): LloydRows {
   const { data, range, memory, width: d, options } = context
-  const changes = changesOf(context)
-  const { starts, columns, values } = data.sparse as NonNullable<Context['data']['sparse']>
-  const { scale, weight: weights } = data
-  const { sums, counts, labels, distances } = memory
-  const k = options.k as number
-  const lengths = new Float64Array(range.end - range.start)
-  for (let row = range.start; row < range.end; row++) {
-    for (let at = starts[row] as number; at < (starts[row + 1] as number); at++)
-      lengths[row - range.start] = (lengths[row - range.start] as number) + ((values[at] as number) * scale) ** 2
-  }
-  /** Centres by column, so that the k products of a value stand side by side. */
-  const byColumn = new Float64Array(d * k)
-  const ofCenters = new Float64Array(k)
-  const products = new Float64Array(k)
+  const rows = { ...data.sparse!, starts: data.sparse!.starts.subarray(range.start), scale: data.scale }
+  const weights = data.weight?.subarray(range.start, range.end)
+  const { sums, counts } = memory
+  const { labels } = labelsAndMargins(context)
+  const table = new SparseCentres(options.k as number, d)
   return {
     assign() {
       sums.fill(0)
       counts.fill(0)
-      ofCenters.fill(0)
-      for (let c = 0, at = 0; c < k; c++) {
-        for (let j = 0; j < d; j++, at++) {
-          const value = centers[at] as number
-          byColumn[j * k + c] = value
-          ofCenters[c] = (ofCenters[c] as number) + value * value
-        }
-      }
-      let inertia = 0
-      for (let row = range.start; row < range.end; row++) {
-        const [start, end] = [starts[row] as number, starts[row + 1] as number]
-        products.fill(0)
-        for (let at = start; at < end; at++) {
-          const value = (values[at] as number) * scale
-          for (let c = 0, of = (columns[at] as number) * k; c < k; c++, of++)
-            products[c] = (products[c] as number) + value * (byColumn[of] as number)
-        }
-        let label = 0
-        let least = Number.POSITIVE_INFINITY
-        for (let c = 0; c < k; c++) {
-          const distance = (ofCenters[c] as number) - 2 * (products[c] as number)
-          if (distance < least) [least, label] = [distance, c]
-        }
+      table.set(centers)
+      let [inertia, changed] = [0, 0]
+      for (let row = 0; row < labels.length; row++) {
+        const label = table.nearest(rows, row)
+        const weight = weights ? weights[row]! : 1
+        if (label !== labels[row] && weight !== 0) changed++
         labels[row] = label
-        const weight = weights === undefined ? 1 : (weights[row] as number)
-        counts[label] = (counts[label] as number) + weight
-        inertia += weight * Math.max(0, (lengths[row - range.start] as number) + least)
-        for (let at = start; at < end; at++) {
-          const to = label * d + (columns[at] as number)
-          sums[to] = (sums[to] as number) + weight * (values[at] as number) * scale
-        }
+        counts[label]! += weight
+        inertia += weight * table.distance(rows, row, label)
+        addSparseRow(rows, row, weight, sums, label * d)
       }
-      return { inertia, changed: changes() }
+      return { inertia, changed }
     },
-    approach(center) {
-      let ofCenter = 0
-      for (let j = 0; j < d; j++) ofCenter += (center[j] as number) ** 2
-      for (let row = range.start; row < range.end; row++) {
-        let product = 0
-        for (let at = starts[row] as number; at < (starts[row + 1] as number); at++)
-          product += (values[at] as number) * scale * (center[columns[at] as number] as number)
-        const own = row - range.start
-        distances[own] = Math.min(distances[own] as number, Math.max(0, (lengths[own] as number) - 2 * product + ofCenter))
-      }
-      return weighted(distances, weights, range.start, range.end)
-    },
-    copy(row, into) {
-      for (let at = starts[row] as number; at < (starts[row + 1] as number); at++)
-        into[columns[at] as number] = (values[at] as number) * scale
-    },
+    approach: (block, center, distances) => nearerSparse(rows, block, center, distances),
+    copy: (row, into) => addSparseRow(rows, row, 1, into, 0),
     addMoments(into) {
-      for (let row = range.start; row < range.end; row++) {
-        const weight = weights === undefined ? 1 : (weights[row] as number)
-        for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
-          const j = columns[at] as number
-          const value = (values[at] as number) * scale
-          into[j] = (into[j] as number) + weight * value
-          into[d + j] = (into[d + j] as number) + weight * value * value
+      const { starts, columns, values, scale } = rows
+      for (let row = 0; row < labels.length; row++) {
+        const weight = weights ? weights[row]! : 1
+        for (let at = starts[row]!; at < starts[row + 1]!; at++) {
+          const value = values[at]! * scale
+          into[columns[at]!]! += weight * value
+          into[d + columns[at]!]! += weight * value * value
         }
       }
     },
   }
-}
-
-function weighted(distances: Float64Array, weights: Float64Array | undefined, start: number, end: number): number {
-  let sum = 0
-  for (let row = start; row < end; row++) sum += (weights === undefined ? 1 : (weights[row] as number)) * (distances[row - start] as number)
-  return sum
 }

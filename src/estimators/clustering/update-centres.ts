@@ -1,0 +1,87 @@
+/**
+ * The steps of `MiniBatchKMeans.partialFit`, computed in the calling thread.
+ * @packageDocumentation
+ */
+import type { Dataset } from '../../data/dataset.ts'
+import { copiedRows, sparseBlocks, tensorBlocks } from '../../data/disk/blocks.ts'
+import { cutRange, lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { isSparse, sparseOf, type SparseRows, widthOf } from '../../data/sparse.ts'
+import { drawing } from '../../learners/clustering/drawn-rows.ts'
+import { middleOf } from '../../learners/clustering/middle-of.ts'
+import { type BatchRows, layOutBatch, moveCentres, openBatches } from '../../learners/clustering/mini-batch.ts'
+import { seedCentres, seedSparseCentres } from '../../learners/clustering/seed-centres.ts'
+import { shifted } from '../../learners/clustering/shifted.ts'
+import { setOrigin } from '../../learners/moments/origin.ts'
+import { nearRows } from '../../learners/near-rows.ts'
+import { workbench } from '../../learners/workbench.ts'
+import { Segment } from '../../memory/segment.ts'
+import { rng } from '../../rng.ts'
+import { type Allocate, countBytes } from '../../train/buffers.ts'
+import type { Centres } from './clusters.ts'
+
+/** Initial centres by k-means++ on a sample of the rows. */
+export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k: number, seed: number): Float64Array {
+  const { scale, shift } = data.normalize
+  const [d, numbers] = [widthOf(data), sampleOf(data.rows, weight, Math.max(2000, 3 * k), seed)]
+  if (isSparse(data.features))
+    return seedSparseCentres({ ...sparseSample(data, numbers), scale }, d, k, rng(seed, 0)).map((value) => value + shift)
+  const sample = { features: copiedRows(data.features, numbers).values as BatchRows['features'], scale }
+  const [range, origin] = [{ start: 0, end: numbers.length }, new Float64Array(d)]
+  setOrigin(sample, d, range, origin)
+  const features = nearRows(sample, range, origin, new Float32Array(numbers.length * d))
+  const centres = seedCentres({ data: { features, scale: 1 }, range, width: d }, k, rng(seed, 0))
+  return Float64Array.from(centres, (value, at) => value + origin[at % d]! + shift)
+}
+
+/** Rising row numbers: all of them, or `size` draws by weight. */
+function sampleOf(rows: number, weight: Float64Array | undefined, size: number, seed: number): Int32Array {
+  if (!weight && rows <= size) return new Int32Array(rows).map((_, row) => row)
+  const range = { start: 0, end: rows, weight: weight?.reduce((a, b) => a + b, 0) ?? rows }
+  return drawing({ data: { weight }, range, blocks: [range], rank: 0, seed })(0, size).rows.sort()
+}
+
+function sparseSample({ features }: Dataset, numbers: Int32Array): SparseRows {
+  const [starts, columns, values]: [number[], number[], number[]] = [[0], [], []]
+  for (const block of sparseBlocks(features, numbers)) {
+    for (const end of block.starts.subarray(1)) starts.push(columns.length + end)
+    for (const column of block.columns) columns.push(column)
+    for (const value of block.values) values.push(value)
+  }
+  return { starts: Int32Array.from(starts), columns: Int32Array.from(columns), values: Float64Array.from(values) }
+}
+
+/** Returns the centres after one step on all rows. @param counts - How many rows each centre is the mean of so far */
+export function updateCentres(before: ArrayLike<number>, counts: Float64Array, data: Dataset, weights: Float64Array | undefined): Centres {
+  const [k, d, { scale, shift }] = [counts.length, widthOf(data), data.normalize]
+  const shape = { k, width: d, batchRows: Math.min(data.rows, 1024), isSparse: isSparse(data.features) }
+  const centres = shifted(before, -shift, new Float64Array(k * d))
+  const origin = shape.isSparse ? new Float64Array(d) : middleOf(centres, k, d, 100)
+  for (let at = 0; at < centres.length; at++) centres[at]! -= origin[at % d]!
+  const layOut = (allocate: Allocate) => layOutBatch(shape, allocate)
+  // Lazy rows may be computed with the workbench while they are read.
+  const own = lazyOf(data.features) && Segment.create(countBytes(layOut), 'mini-batch')
+  const memory = own ? layOut((...of) => own.allocate(...of)) : workbench(layOut)
+  const batches = openBatches(memory, { origin, centres })
+  const labels = new Int32Array(data.rows)
+
+  function assignAll(): number {
+    let inertia = 0
+    batches.begin()
+    for (const { first, block } of tensorBlocks(data.features)) {
+      const sparse = sparseOf(block)
+      const rows = { features: (sparse ?? block).values as BatchRows['features'], ...(sparse && { sparse }), scale }
+      for (const { start, end } of cutRange({ start: 0, end: block.shape[0]! }, shape.batchRows)) {
+        inertia += batches.add(rows, { start, end }, weights?.subarray(first + start, first + end))
+        labels.set(memory.labels.subarray(0, end - start), first + start)
+      }
+    }
+    return inertia
+  }
+
+  const seen = counts.slice()
+  assignAll()
+  moveCentres(centres, seen, memory.statistic)
+  const inertia = assignAll()
+  for (let at = 0; at < centres.length; at++) centres[at]! += origin[at % d]! + shift
+  return { shape: [k, d], values: centres, counts: seen, lastBlock: { labels, inertia } }
+}
