@@ -94,7 +94,7 @@ export interface TrainSpec extends SpreadOptions {
   readonly globalBatchSize?: number
   /** What becomes of an epoch's last, partial batch (default `drop`). */
   readonly lastBatch?: 'drop' | 'pad'
-  /** How rows are dealt out (default: one shuffle for all). */
+  /** How rows are dealt out (default: one shuffle for all; several processes divide large data into contiguous blocks). */
   readonly partition?: PartitionSpec
   /** Parts of each rank's batch that are computed one after another (default 1). */
   readonly microBatches?: number

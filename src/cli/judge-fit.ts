@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import * as charts from '../charts/index.ts'
 import type { Dataset } from '../data/dataset.ts'
-import { datasetBlocks } from '../data/disk/blocks.ts'
+import { datasetBlocks } from '../data/disk/dataset-blocks.ts'
 import { columnMoments } from '../data/standardise.ts'
 import type { Importance, Pipeline } from '../estimators/index.ts'
 import type { Task } from '../estimators/matrix.ts'

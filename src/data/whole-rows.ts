@@ -1,5 +1,5 @@
 import type { Dataset } from './dataset.ts'
-import { datasetBlocks } from './disk/blocks.ts'
+import { datasetBlocks } from './disk/dataset-blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
 import { RowWriter } from './disk/row-writer.ts'
 import { makeDataset } from './make-dataset.ts'

@@ -41,6 +41,8 @@ function writeTables(): void {
   const measured = Array.from({ length: 60 }, (_, i) => [5 + (i % 7) / 4, 3 + (i % 5) / 4, i % 2 ? 'virginica' : 'setosa'])
   writeFileSync('measured.csv', `length,width,species\n${measured.join('\n')}\n`)
   writeFileSync('wines.csv', `acid,sugar,quality\n${Array.from({ length: 60 }, (_, i) => [i % 9, (i * 7) % 11, 3 + (i % 4)]).join('\n')}\n`)
+  mkdirSync('sales')
+  for (const part of [1, 2]) writeFileSync(`sales/part-${part}.csv.gz`, gzipSync(`price,stock,sold\n${measured.join('\n')}\n`))
   writeFileSync('news.libsvm.gz', gzipSync('1 1:0.5 7:1\n0 2:0.25 3:1\n1 1:1\n'))
   for (const name of ['prices.parquet', 'measured.parquet']) copyFileSync(join(root, 'tests/docs/prices.parquet'), name)
 }

@@ -26,7 +26,7 @@ Examples:
   tutti fit --estimator random-forest --data adult.csv --target income
   tutti fit --estimator gradient-boosting --data prices.parquet --target price --set n-estimators=300
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
-  tutti fit --estimator logistic-regression --data 'sales/*.parquet' --target sold --memory 2GB
+  tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
 
 Words, gaps and scales are prepared as the estimator takes them, and that is kept with the model.

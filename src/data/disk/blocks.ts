@@ -1,11 +1,10 @@
 /**
- * Reads tensors and datasets in blocks of consecutive rows, whether they are lazy or in memory. A block is in memory, and the next
+ * Reads tensors in blocks of consecutive rows, whether they are lazy or in memory. A block is in memory, and the next
  * block may overwrite it.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
-import { changeDataset } from '../make-dataset.ts'
 import { sortByKey } from '../order.ts'
 import { countOf, partOf, type RowNumbers, type RowRange } from '../row-numbers.ts'
 import { copySparse, denseBlocks, sparseOf, type SparseRows, takeSparse, withoutZeros } from '../sparse.ts'
@@ -124,16 +123,6 @@ export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers
 
 /** Rows of a block of sparse rows. */
 export const sparseBlockRows = 1024
-
-/** A dataset as consecutive datasets in memory, without its test rows. A dataset in memory is one block. */
-export function* datasetBlocks(dataset: Dataset): Generator<{ readonly first: number; readonly block: Dataset }> {
-  const { target } = dataset
-  if (!lazyOf(dataset.features)) return yield { first: 0, block: dataset }
-  for (const { first, block: features } of tensorBlocks(dataset.features)) {
-    const some = target && copiedRows(target, { start: first, end: first + features.shape[0]! })
-    yield { first, block: changeDataset(dataset, { features, target: some, source: undefined, test: undefined }) }
-  }
-}
 
 /** A dense copy of some rows. @throws {MemoryError} if it does not fit */
 export function copiedRows<T extends Tensor>(tensor: T, numbers: RowNumbers): T {

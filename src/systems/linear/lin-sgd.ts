@@ -174,14 +174,12 @@ function ordersFor({ data, rows, seed, memory: { order } }: Site<Memory>, shuffl
   if (!data.window) return (epoch) => [drawnOrder(seed, orderStream, epoch, rows, order)]
   const passes = new ShuffledPasses(data.window, all, seed)
   const load = (epoch: number, first: number): Int32Array => {
-    const some = order.subarray(0, rows - first)
+    const some = order.subarray(0, passes.endOf(first) - first)
     for (let i = 0; i < some.length; i++) some[i] = passes.placeAt(epoch, first + i)
     return some
   }
   return function* (epoch) {
-    // The incomplete window comes first. It may hold a single class, and the last rows change the model most.
-    const windows = Math.ceil(rows / passes.windowRows)
-    for (let at = 0; at < windows; at++) yield load(epoch, ((at + windows - 1) % windows) * passes.windowRows)
+    for (let first = 0; first < rows; first = passes.endOf(first)) yield load(epoch, first)
   }
 }
 

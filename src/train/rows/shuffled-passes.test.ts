@@ -36,12 +36,12 @@ it('every epoch has its own order, which can be resumed anywhere', () => {
   expect(visited(0, 10_000, 1, 4321)).toEqual(visited(0, 10_000, 1).slice(4321))
 })
 
-it('a hundred consecutive rows come from all parts of the file', () => {
+it('the last hundred rows of an epoch come from all parts of the file', () => {
   expect(
     new Set(
-      visited(0, 10_000, 0)
-        .slice(0, 100)
-        .map((row) => Math.floor(row / 1000)),
+      visited(0, 9190, 0)
+        .slice(-100)
+        .map((row) => Math.floor(row / 919)),
     ).size,
   ).toBe(10)
 })

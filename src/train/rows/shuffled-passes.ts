@@ -21,8 +21,9 @@ const blocksInWindow = 256
 
 /** Visits a range of rows in a new random order in every epoch. */
 export class ShuffledPasses {
-  /** Rows that are in memory together. Position p belongs to window ⌊p / windowRows⌋. */
-  readonly windowRows: number
+  readonly #windowRows: number
+  /** The first window is this much shorter than the others. It mixes the fewest blocks, and early rows change the final model least. */
+  readonly #lack: number
   readonly #window: RowWindow
   readonly #start: number
   readonly #rows: number
@@ -35,26 +36,28 @@ export class ShuffledPasses {
 
   /** @param batchSize - No batch of this size lies in two windows */
   constructor(window: RowWindow, { start, end }: RowRange, seed: number, batchSize = 1) {
-    this.windowRows = Math.floor(window.data.rows / batchSize) * batchSize
+    this.#windowRows = Math.floor(window.data.rows / batchSize) * batchSize
+    const batched = Math.ceil((end - start) / batchSize) * batchSize
+    this.#lack = (this.#windowRows - (batched % this.#windowRows)) % this.#windowRows
     this.#window = window
     this.#start = start
     this.#rows = end - start
     this.#seed = seed
-    this.#blockRows = Math.ceil(this.windowRows / blocksInWindow)
+    this.#blockRows = Math.ceil(this.#windowRows / blocksInWindow)
     this.#blocks = new Int32Array(Math.floor(this.#rows / this.#blockRows))
-    this.#places = new Int32Array(this.windowRows)
+    this.#places = new Int32Array(this.#windowRows)
   }
 
   /** Loads the row that an epoch visits at a position (from 0), and returns its place in the window. */
   placeAt(epoch: number, position: number): number {
-    const first = position - (position % this.windowRows)
+    const first = Math.max(0, position - ((position + this.#lack) % this.#windowRows))
     if (epoch !== this.#epoch || first !== this.#first) this.#load(epoch, first)
     return this.#places[position - first]!
   }
 
-  /** Call this after other code has moved the window. */
-  forget(): void {
-    this.#first = -1
+  /** The position after the last one of the window that starts at `first`. */
+  endOf(first: number): number {
+    return Math.min(this.#rows, first + this.#windowRows - (first === 0 ? this.#lack : 0))
   }
 
   #load(epoch: number, first: number): void {
@@ -62,11 +65,11 @@ export class ShuffledPasses {
     this.#epoch = epoch
     this.#first = first
     this.#eachBlock(first, (start, end, place) => this.#window.read(start, end, place))
-    this.#eachBlock(first + this.windowRows, (start, end) => this.#window.expect(start, end))
+    this.#eachBlock(this.endOf(first), (start, end) => this.#window.expect(start, end))
     // Fisher and Yates, with a xorshift generator: a counter-based draw for each row would cost more than reading the row.
     const places = this.#places
     let state = word(this.#seed, rowStream, first, epoch) | 1
-    for (let i = 0; i < Math.min(this.windowRows, this.#rows - first); i++) {
+    for (let i = 0, count = this.endOf(first) - first; i < count; i++) {
       state ^= state << 13
       state ^= state >>> 17
       state ^= state << 5
@@ -81,7 +84,7 @@ export class ShuffledPasses {
     const [rows, size] = [this.#rows, this.#blockRows]
     // The incomplete block comes last. Every epoch starts its blocks at another row, so that this block has other rows each time.
     const turn = word(this.#seed, turnStream, 0, this.#epoch) % rows
-    const last = Math.min(rows, first + this.windowRows)
+    const last = this.endOf(first)
     for (let position = first; position < last; ) {
       const block = Math.floor(position / size)
       const row = ((this.#blocks[block] ?? block) * size + (position % size) + turn) % rows
