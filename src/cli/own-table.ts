@@ -1,8 +1,9 @@
-import { basename, dirname, resolve } from 'node:path'
+import { basename } from 'node:path'
 import { ownDefaults } from '../api/workloads/own-defaults.ts'
 import type { OwnWorkload } from '../api/workloads/workload.ts'
 import type { TrainSpec } from '../api/spec.ts'
 import type { Dataset } from '../data/dataset.ts'
+import { sourceName } from '../data/files/part-files.ts'
 import { ConfigError } from '../errors.ts'
 import { showLoading } from './data-progress.ts'
 import { checkEarly, type RoomCheck } from './early-check.ts'
@@ -23,8 +24,7 @@ export function nameOfOwn({ data = '', model = usualModel }: RunSettings): strin
 
 /** The name of a file without its endings. For a pattern such as `sales/*.csv`, the name of its folder. */
 export function nameOfData(path: string): string {
-  const name = basename(resolve(path))
-  return /[*?]/.test(name) ? nameOfData(dirname(path)) : name.replace(/(\.[a-z]+)+$/i, '')
+  return sourceName(path).replace(/(\.[a-z]+)+$/i, '')
 }
 
 /** Smaller files are read so quickly that no early check is needed. */

@@ -46,7 +46,7 @@ export function spanOf(numbers: RowNumbers): RowRange {
 }
 
 /** Lists one behind the other. */
-export function joined(lists: readonly Int32Array[]): Int32Array<ArrayBuffer> {
+export function joined(lists: readonly ArrayLike<number>[]): Int32Array<ArrayBuffer> {
   const whole = new Int32Array(lists.reduce((sum, list) => sum + list.length, 0))
   let at = 0
   for (const list of lists) {

@@ -35,7 +35,7 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
 export function takeSet(dataset: Dataset, rows: RowSet): Dataset {
   return withRows(dataset, (tensor) => {
     const lazy = lazyOf(tensor)
-    return lazy && !lazy.isSparse ? lazyTensor<typeof tensor>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
+    return lazy ? lazyTensor<typeof tensor>(rows.of(lazy)) : takeOf(tensor, rows.numbers())
   })
 }
 

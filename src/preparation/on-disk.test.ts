@@ -5,6 +5,7 @@ import { RowWriter } from '../data/disk/row-writer.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { isSparse } from '../data/sparse.ts'
+import { split } from '../data/split.ts'
 import { z } from '../rng.ts'
 import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OneHotEncoder, SimpleImputer, StandardScaler } from './index.ts'
 
@@ -43,7 +44,7 @@ it.each([
   const [inMemory, onDisk] = tables()
   const [expected, got] = [inMemory, onDisk].map((rows) => {
     const made = transformer.fitTransform(rows)
-    return [transformer.toJSON(), made.hash, isSparse(made.features)]
+    return [transformer.toJSON(), made.hash, split(made)[1].hash, isSparse(made.features)]
   })
   expect(got).toEqual(expected)
   expect(lazyOf(onDisk.features)).toBeDefined()

@@ -12,7 +12,7 @@ import { execute, wait } from './executor.ts'
 import type { CodeReference, FitJob } from './job.ts'
 import { programHash } from './program.ts'
 import { attachRows, type PlacedInfo, placedRange, placeRows } from './rank-rows.ts'
-import { copiedState, type RankResult } from './rank-result.ts'
+import { copiedOfRows, copiedState, type RankResult } from './rank-result.ts'
 import { largestBlock, type RowBlock } from './row-plan.ts'
 import type { ProcessNeeds } from './rows/row-layout.ts'
 import type { LearnerShape, StatisticLearner } from './statistic.ts'
@@ -82,7 +82,7 @@ export function* runFit(rank: RankEnvironment<FitJob>, findLearner: FindLearner)
     stepTimes: clock.samples,
     trace: clock.trace,
     ...(rank.rank === 0 ? { state: copiedState(opened.state) } : {}),
-    ...(opened.ofRows ? { ofRows: Object.fromEntries(Object.entries(opened.ofRows).map(([name, values]) => [name, values.slice()])) } : {}),
+    ...(opened.ofRows ? { ofRows: copiedOfRows(opened.ofRows) } : {}),
   }
 }
 

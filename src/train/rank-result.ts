@@ -27,10 +27,16 @@ export interface RankResult {
   /** Learned state of a classical learner; rank 0. */
   readonly state?: Readonly<Record<string, NamedTensor>>
   /** One value a row of this rank's range. */
-  readonly ofRows?: Readonly<Record<string, Int32Array>>
+  readonly ofRows?: Readonly<Record<string, Int32Array | Uint8Array>>
 }
 
 /** Learned state in arrays of its own, which outlive the segment of the run. */
 export function copiedState(state: NonNullable<RankResult['state']>): NonNullable<RankResult['state']> {
   return Object.fromEntries(Object.entries(state).map(([name, { shape, values }]) => [name, { shape, values: values.slice() }]))
+}
+
+/** A copy of values for each row, as bytes if they fit. A result is copied several times on its way to the driver. */
+export function copiedOfRows(ofRows: Readonly<Record<string, Int32Array>>): NonNullable<RankResult['ofRows']> {
+  const copied = (values: Int32Array) => (values.every((value) => value >>> 8 === 0) ? new Uint8Array(values) : values.slice())
+  return Object.fromEntries(Object.entries(ofRows).map(([name, values]) => [name, copied(values)]))
 }

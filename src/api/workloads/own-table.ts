@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { fewRows } from '../../data/row-id.ts'
-import { sparseOf } from '../../data/sparse.ts'
+import { isSparse } from '../../data/sparse.ts'
 import { split } from '../../data/split.ts'
 import { ConfigError } from '../../errors.ts'
 import { optim } from '../../nn/optim.ts'
@@ -29,7 +29,7 @@ export function ownTable(
   const [data] = rows.test || rows.rows < 5 ? [rows] : split(rows, { test: testShare, stratify, seed })
   const globalBatchSize = Math.min(batchRows.most, data.rows, Math.max(batchRows.least, Math.round(data.rows / batches)))
   const { features } = data
-  const isTable = features.shape.length === 2 && features.dtype !== 'int32' && sparseOf(features) === undefined
+  const isTable = features.shape.length === 2 && features.dtype !== 'int32' && !isSparse(features)
   const workload: OwnWorkload = {
     kind: 'deep',
     id,

@@ -99,7 +99,7 @@ function startOf(flags: FitFlags, command: Command): FitState<FitFlags> {
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 function portable(flags: FitFlags): FitFlags {
   const { data = '', save } = flags
-  const isPath = existsSync(data) || /[*?[]/.test(data)
+  const isPath = existsSync(data) || /[*?[{]/.test(data)
   return { ...flags, ...(isPath && { data: resolve(data) }), ...(save !== undefined && { save: resolve(save) }) }
 }
 

@@ -1,5 +1,6 @@
-import { copyLazy } from './blocks.ts'
-import { denseRows, type LazyRows } from './lazy-tensor.ts'
+import { joinSparse, sparseFeatures } from '../sparse.ts'
+import { copyLazy, sparseBlocks } from './blocks.ts'
+import { denseRows, type LazyRows, lazyTensor } from './lazy-tensor.ts'
 
 /** Words of `bits` between two entries of the index. */
 const indexWords = 32
@@ -45,10 +46,16 @@ export class RowSet {
     return into.subarray(0, end - start)
   }
 
-  /** These rows of a dense lazy tensor, without a copy. */
+  /** These rows of a lazy tensor, without a copy. */
   of(all: LazyRows): LazyRows {
     const type = { dtype: all.dtype, shape: [this.size, ...all.shape.slice(1)] }
     const recipe = all.recipe && { ...type, kind: 'subset' as const, of: all.recipe, bits: this.bits }
+    if (all.isSparse) {
+      const blocksOf = (start: number, end: number) => sparseBlocks(lazyTensor(all), this.numbers(start, end))
+      const read = (start: number, end: number) =>
+        sparseFeatures(joinSparse(blocksOf(start, end), all.dtype as 'float32'), all.shape[1]!, 'these rows')
+      return { ...all, ...type, recipe, read }
+    }
     const rows = denseRows(type, (start, end, into) => copyLazy(all, this.numbers(start, end, numbers), into), recipe)
     const numbers = new Int32Array(rows.blockRows)
     return rows
