@@ -50,10 +50,15 @@ function bundleOnnxProto() {
   const { resolve } = createRequire(join(resolveDir, 'package.json'))
   const licenceOf = (name) => `${name}\n\n${readFileSync(join(dirname(resolve(`${name}/package.json`)), 'LICENSE'), 'utf8')}`
   // protobufjs looks for `long` at run time, where a bundler cannot see it. Without it, large int64 values lose digits.
+  // For empty bytes it calls `new Buffer`, of which Node warns outside node_modules.
   const contents = `
     const protobuf = require('protobufjs/minimal')
     protobuf.util.Long = require('long')
     protobuf.configure()
+    const { bytes } = protobuf.Reader.prototype
+    protobuf.Reader.prototype.bytes = function () {
+      return this.buf[this.pos] === 0 ? this.buf.subarray(++this.pos, this.pos) : bytes.call(this)
+    }
     module.exports = require('onnx-proto')`
   const outfile = join(vendorFolder, 'onnx-proto/index.cjs')
   buildSync({ stdin: { contents, resolveDir }, outfile, bundle: true, platform: 'node', target: 'node20', minifyWhitespace: true })

@@ -6,9 +6,9 @@ import { readConfig } from '../records/run-folder.ts'
 import type { PartitionSpec } from '../train/job.ts'
 
 /** The fingerprint of training and test rows before preprocessing, for the configuration of a run. */
-export function givenHashOf(data: Dataset | undefined): Pick<RunConfig, 'givenHash'> {
+export function givenHashOf(data: Dataset | undefined, hashOf = fingerprintOf): Pick<RunConfig, 'givenHash'> {
   if (data === undefined) return {}
-  return { givenHash: data.test ? `${fingerprintOf(data)} ${fingerprintOf(data.test)}` : fingerprintOf(data) }
+  return { givenHash: data.test ? `${hashOf(data)} ${hashOf(data.test)}` : hashOf(data) }
 }
 
 /**
@@ -16,10 +16,12 @@ export function givenHashOf(data: Dataset | undefined): Pick<RunConfig, 'givenHa
  * @param dir - Folder of the first part. Older records have no fingerprint, so they are not checked.
  * @throws {CheckpointError} if the rows differ
  */
-export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfig): void {
+export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfig, data: Dataset | undefined): void {
   const first = readConfig(dir)
   // The seed may decide which rows are held out. The workers refuse another one, and name it.
   if (first?.givenHash === undefined || first.givenHash === givenHash || first.seed !== seed) return
+  // Older records hash the zeros of large sparse rows, too.
+  if (first.givenHash === givenHashOf(data, ({ hash }) => hash).givenHash) return
   const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
   throw new CheckpointError(
     `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run)`,

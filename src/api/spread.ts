@@ -106,7 +106,8 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   }
 }
 
-function memoryOf({ memory }: SpreadOptions): number | undefined {
+/** The option `memory` in bytes. @throws {ConfigError} if it is no size */
+export function memoryOf({ memory }: SpreadOptions): number | undefined {
   const bytes = typeof memory === 'string' ? bytesInText(memory) : memory
   if (memory === undefined || (typeof bytes === 'number' && bytes > 0)) return bytes
   throw new ConfigError(`memory: expected bytes above 0, or a size such as '2GB', got ${shown(memory)}`, { option: 'memory' })

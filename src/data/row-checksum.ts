@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import type { Dataset, Tensor } from './dataset.ts'
-import { copyTensor, sparseBlocks } from './disk/blocks.ts'
+import { copyTensor, sparseArrays } from './disk/blocks.ts'
 import { blockRowsOf, cutRange, emptyArray, rowLength } from './disk/lazy-tensor.ts'
 import { countOf, partOf, type RowNumbers } from './row-numbers.ts'
 
@@ -34,10 +34,8 @@ function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, befor
 /** Each array has a checksum of its own, so the size of the blocks does not matter. */
 function sparseChecksum(features: Dataset['features'], numbers: RowNumbers, first: number): number {
   const checksums = new Uint32Array(3)
-  for (const { starts, columns, values } of sparseBlocks(features, numbers, first)) {
-    const lengths = starts.subarray(1).map((end, row) => end - starts[row]!)
-    for (const [at, array] of [lengths, columns, values].entries()) checksums[at] = updated(checksums[at]!, array)
-  }
+  for (const arrays of sparseArrays(features, numbers, first))
+    for (const [at, array] of arrays.entries()) checksums[at] = updated(checksums[at]!, array)
   return updated(0, checksums)
 }
 

@@ -2,6 +2,7 @@ import { DataError, DTypeError, ShapeError } from '../errors.ts'
 import type { Dataset } from './dataset.ts'
 import { denseValues } from './disk/blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
+import { RowWriter } from './disk/row-writer.ts'
 import { changeDataset } from './make-dataset.ts'
 import { derived } from './take.ts'
 import { faultText } from './fault-text.ts'
@@ -72,15 +73,16 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
     )
   }
   const dtype = features.dtype === 'float64' || features.dtype === 'int32' ? 'float64' : 'float32'
-  const scaled = dtype === 'float64' ? new Float64Array(features.values.length) : new Float32Array(features.values.length)
-  for (let i = 0, column = 0; i < scaled.length; i++, column = column + 1 === width ? 0 : column + 1) {
-    const input = features.values[i]! * normalize.scale + normalize.shift
-    if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(i / width), column, input)
-    scaled[i] = std[column]! > 0 ? (input - mean[column]!) / std[column]! : input - mean[column]!
-  }
+  const scaled = new RowWriter(dtype, dataset.rows * width)
+  for (const values of denseValues(features))
+    for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
+      const input = values[i]! * normalize.scale + normalize.shift
+      if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(scaled.length / width), column, input)
+      scaled.push(std[column]! > 0 ? (input - mean[column]!) / std[column]! : input - mean[column]!)
+    }
   const used = moments ?? { mean, std }
   return changeDataset(dataset, {
-    features: { dtype, shape: features.shape, values: scaled } as Dataset['features'],
+    features: scaled.finish(features.shape.slice(1)),
     normalize: { scale: 1, shift: 0 },
     scaled: after(dataset.scaled, { mean: [...mean], std: [...std] }),
     source: moments ? undefined : derived(dataset.source, 'standardise', {}),

@@ -1,15 +1,15 @@
 import { ConfigError } from '../errors.ts'
 import type { Dataset, DatasetSource, Tensor } from './dataset.ts'
-import { copiedRows, storedValues } from './disk/blocks.ts'
+import { copiedRows, sparseBlocks, storedValues } from './disk/blocks.ts'
 import { lazyOf, lazyTensor } from './disk/lazy-tensor.ts'
-import type { RowSet } from './disk/row-set.ts'
+import { RowSet } from './disk/row-set.ts'
 import { changeDataset } from './make-dataset.ts'
 import { faultText } from './fault-text.ts'
-import { sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
+import { joinSparse, sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
 
 /**
  * A data set of some rows, copied: the first n, or those of a list in its order (a row may come twice).
- * Evaluation rows (`test`) stay as they are.
+ * A large part of a dataset on the disk stays there, if its row numbers rise. Evaluation rows (`test`) stay as they are.
  * @throws {ConfigError} when there are not so many rows.
  */
 export function take(dataset: Dataset, rows: number | ArrayLike<number>): Dataset {
@@ -28,7 +28,8 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
     if (!(Number.isInteger(row) && row >= 0 && row < dataset.rows))
       check(false, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
   }
-  return withRows(dataset, (tensor) => takeOf(tensor, rows))
+  const set = lazyOf(dataset.features) && rows.length > dataset.rows / 16 ? RowSet.from(rows, dataset.rows) : undefined
+  return set ? takeSet(dataset, set) : withRows(dataset, (tensor) => takeOf(tensor, rows))
 }
 
 /** {@link take} for a set of rows. Rows on the disk stay there. */
@@ -70,6 +71,10 @@ function firstRows<T extends Tensor>(tensor: T, rows: number): T {
 
 /** Some rows of a tensor, copied; sparse ones stay sparse. */
 export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T {
+  if (lazyOf(tensor)?.isSparse) {
+    const blocks = sparseBlocks(tensor as Dataset['features'], Int32Array.from(rows))
+    return sparseFeatures(joinSparse(blocks, tensor.dtype as 'float32'), tensor.shape[1]!, 'these rows') as unknown as T
+  }
   const sparse = sparseOf(tensor as Dataset['features'])
   if (sparse) return sparseFeatures(takeSparse(sparse, Int32Array.from(rows)), tensor.shape[1]!, 'these rows') as unknown as T
   return copiedRows(tensor, rows instanceof Int32Array ? rows : Int32Array.from(rows))

@@ -2,13 +2,13 @@ import { datasetArrays, datasetFromArrays } from '../data/dataset-arrays.ts'
 import type { Dataset, DatasetSource } from '../data/dataset.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { mostBytesInMemory } from '../data/disk/row-writer.ts'
-import { freeScratchBytes } from '../data/disk/scratch-file.ts'
-import { type KeptRecipe, recipeOf } from '../data/disk/to-disk.ts'
+import { freeScratchBytes, type ScratchFile } from '../data/disk/scratch-file.ts'
+import { recipeOf } from '../data/disk/to-disk.ts'
 import { fingerprintOf } from '../data/fingerprint.ts'
 import { resolveSource } from '../data/resolve-source.ts'
 import { sparseOf } from '../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../errors.ts'
-import type { DataReference } from './job.ts'
+import type { DataReference, Job } from './job.ts'
 
 /** Data sets that this process holds already, by hash: ranks in the driver's own process need no second copy. */
 const known = new Map<string, WeakRef<Dataset>>()
@@ -34,8 +34,14 @@ export function referenceTo(dataset: Dataset, sameProcess: boolean): DataReferen
 /** Every process makes several copies of rows that come with the job, so only a small part of what may stay in memory does. */
 const sentShare = 1 / 8
 
-/** The scratch files of a recipe stay open as long as its dataset exists. */
-const recipes = new WeakMap<Dataset, readonly [KeptRecipe, KeptRecipe | undefined]>()
+/** Copies of arrays in scratch files. Each run makes its own, because the caller may change the arrays between runs. */
+const copies = new WeakMap<DataReference, readonly ScratchFile[]>()
+
+/** Frees the disk space of the copies that were made for a job. */
+export function closeCopies(job: Job): void {
+  const scored = job.kind === 'train' ? [job.validation, job.test] : job.kind === 'roles' ? [job.judged] : []
+  for (const set of [job, ...scored]) for (const file of (set && copies.get(set.data)) ?? []) file.close()
+}
 
 /** Like {@link referenceTo}, but a large dataset goes by recipe, so that no process loads more than its own rows. */
 export function referenceForWorkers(dataset: Dataset, sameProcess: boolean): DataReference {
@@ -47,9 +53,11 @@ export function referenceForWorkers(dataset: Dataset, sameProcess: boolean): Dat
     if (isRegistered || byteLength <= sentShare * mostBytesInMemory() || 4 * byteLength > freeScratchBytes())
       return referenceTo(dataset, false)
   }
-  const made = recipes.get(dataset) ?? ([recipeOf(features), target && recipeOf(target)] as const)
-  recipes.set(dataset, made)
-  return { by: 'recipe', features: made[0].recipe, ...(made[1] && { target: made[1].recipe }), hash: referenceTo(dataset, true).hash }
+  const [ofFeatures, ofTarget] = [recipeOf(features), target && recipeOf(target)]
+  const { hash } = referenceTo(dataset, true)
+  const reference: DataReference = { by: 'recipe', features: ofFeatures.recipe, ...(ofTarget && { target: ofTarget.recipe }), hash }
+  copies.set(reference, [...ofFeatures.files, ...(ofTarget?.files ?? [])])
+  return reference
 }
 
 /** Of rows that only the driver's process has: never read, `known` answers first. */

@@ -1,5 +1,5 @@
 /** What goes wrong on one of several hosts is said clearly, and nothing stays behind. */
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -31,7 +31,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
 
   it('a host with another version is named', { timeout: 120_000 }, async () => {
     const [own, other] = [fileURLToPath(new URL('../../package.json', import.meta.url)), join(tmpdir(), `${hosts.names[1]}.json`)]
-    writeFileSync(other, JSON.stringify({ version: '0.0.1' }))
+    writeFileSync(other, JSON.stringify({ ...JSON.parse(readFileSync(own, 'utf8')), version: '0.0.1' }))
     hosts.before(`mount --bind ${other} ${own}`)
     const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
     hosts.before('')

@@ -4,7 +4,17 @@ import { join } from 'node:path'
 import { serialize } from 'node:v8'
 import { afterAll, describe, expect, it } from 'vitest'
 import { planTraining } from '../../dist/api/train-plan.js'
-import { data, LogisticRegression, nn, optim, Pipeline, RandomForestClassifier, train } from '../../dist/index.js'
+import {
+  data,
+  KNeighborsClassifier,
+  LinearRegression,
+  LogisticRegression,
+  nn,
+  optim,
+  Pipeline,
+  RandomForestClassifier,
+  train,
+} from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { writeSales } from './sales.ts'
 
@@ -86,5 +96,15 @@ it('wrong limits are rejected with one line', async () => {
   await expect(forest.fit(onDisk.dense, { memory: '1MB' })).rejects.toThrow(
     /expected at most 977 KiB .* \(raise the option memory to \d+MB/,
   )
+  await expect(new KNeighborsClassifier().fit(onDisk.dense, { memory: '1MB' })).rejects.toThrow(/does not fit .* raise the option memory/)
   await expect(forest.fit(onDisk.dense, { passes: true })).rejects.toThrow(/^passes: rf-dist .* cannot train in passes/)
+})
+
+it.skipIf(!hasMpi())('processes see changes to the arrays between two fits', async () => {
+  const features = Float32Array.from({ length: 1000 }, (_, row) => row / 8)
+  const rows = data.fromArrays({ features, shape: [1000, 1], target: features.map((x) => 2 * x) })
+  const slope = async () => (await new LinearRegression().fit(rows, { workers: 2, fabric: 'mpi' })).coef_[0]
+  expect(await slope()).toBeCloseTo(2, 6)
+  rows.target!.values.reverse()
+  expect(await slope()).toBeCloseTo(-2, 6)
 })

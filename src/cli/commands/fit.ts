@@ -143,7 +143,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   const isLarge = lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
   const [rows, test] = await heldOut(data, task, flags.test, settings.seed ?? 1)
-  if (fitted && fitted.rows !== fingerprintOf(rows))
+  if (fitted && fitted.rows !== fingerprintOf(data))
     throw new CheckpointError(
       `resume: the data has changed since ${dir} was written — expected the same rows, got others (start a new fit)`,
     )
@@ -184,7 +184,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   const seconds = fitted?.seconds ?? (performance.now() - started) / 1000
   display.close()
   file.save(model)
-  writeFitState(dir, { flags: portable(flags), fitted: { seconds, rows: fingerprintOf(rows) } })
+  writeFitState(dir, { flags: portable(flags), fitted: { seconds, rows: fingerprintOf(data) } })
   // The scores can be computed again from the saved model, so an interrupt may now end the command at once, without another word.
   if (!output.json) output.note(`saved ${file.path}, fitted on ${formatCount(rows.rows)} rows; scoring it`)
   await stop.close()

@@ -121,6 +121,16 @@ export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers
   for (const range of cutRange({ start: 0, end: countOf(numbers) }, sparseBlockRows)) yield takeSparse(all, partOf(numbers, range), first)
 }
 
+/** Row lengths, columns and values of {@link sparseBlocks}. Each of the three sequences is the same for any size of the blocks. */
+export function* sparseArrays(
+  features: Dataset['features'],
+  numbers: RowNumbers,
+  first = 0,
+): Generator<readonly [Int32Array, Int32Array, SparseRows['values']]> {
+  for (const { starts, columns, values } of sparseBlocks(features, numbers, first))
+    yield [starts.subarray(1).map((end, row) => end - starts[row]!), columns, values]
+}
+
 /** Rows of a block of sparse rows. */
 export const sparseBlockRows = 1024
 

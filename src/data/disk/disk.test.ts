@@ -10,6 +10,7 @@ import { load } from '../load.ts'
 import { readCsv } from '../readers/read-file.ts'
 import { requireFinite } from '../require-finite.ts'
 import { split } from '../split.ts'
+import { standardise } from '../standardise.ts'
 import { take } from '../take.ts'
 import { lazyOf } from './lazy-tensor.ts'
 
@@ -32,7 +33,17 @@ it.each(['0', '400000'])('a table on the disk equals the table in memory, with a
   const table = await onDisk(above)
   expect([table.hash, table.categories, table.classes]).toEqual([inMemory.hash, inMemory.categories, ['a', 'b']])
   const picked = [49_999, 3, 3, 21_845, 21_844, 0]
-  const views = (rows: Dataset) => [...split(rows, { stratify: true }), ...split(split(rows)[0]), take(rows, 30_000), take(rows, picked)]
+  const views = (rows: Dataset) => [
+    ...split(rows, { stratify: true }),
+    ...split(split(rows)[0]),
+    take(rows, 30_000),
+    take(rows, picked),
+    take(
+      rows,
+      Int32Array.from({ length: 9000 }, (_, at) => 5 * at),
+    ),
+    standardise(rows),
+  ]
   const facts = ({ hash, missingValues }: Dataset) => [hash, missingValues]
   expect(views(table).map(facts)).toEqual(views(inMemory).map(facts))
   expect(() => requireFinite(table)).toThrow('NaN in row 40000, column 0 (x)')
@@ -84,4 +95,12 @@ it('drawRows takes the smallest keys of each group', () => {
     },
   )
   fc.assert(property, { seed: 1, numRuns: 25 })
+})
+
+it('a folder with training and test rows is not joined', async () => {
+  const both = mkdtempSync(join(folder, 'both-'))
+  for (const name of ['train.csv', 'test.csv']) writeFileSync(join(both, name), 'x,y\n1,a\n2,b\n')
+  await expect(readCsv(both)).rejects.toThrow('training and test rows')
+  expect((await readCsv(join(both, '*.csv'))).rows).toBe(4)
+  rmSync(both, { recursive: true })
 })

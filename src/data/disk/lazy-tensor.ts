@@ -46,7 +46,14 @@ export function lazyTensor<T extends Tensor = Dataset['features']>(rows: LazyRow
     return whole
   }
   const tensor = { dtype: rows.dtype, shape: rows.shape }
-  Object.defineProperty(tensor, 'values', { get: () => loaded().values, enumerable: rows.isSparse !== true })
+  const enumerable = rows.isSparse !== true
+  // A plain property takes the place of the accessors, which would slow down loops over `features.values[i]`.
+  const set = (value: NumericArray): NumericArray => {
+    lazyRows.delete(tensor)
+    Reflect.defineProperty(tensor, 'values', { value, writable: true, enumerable })
+    return value
+  }
+  Object.defineProperty(tensor, 'values', { get: () => set(loaded().values), set, enumerable, configurable: true })
   if (rows.isSparse) Object.defineProperty(tensor, 'sparse', { get: () => sparseOf(loaded() as Dataset['features']) })
   lazyRows.set(tensor, rows)
   return tensor as T

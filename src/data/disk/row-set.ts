@@ -24,6 +24,16 @@ export class RowSet {
     this.size = size
   }
 
+  /** The listed rows of a dataset with `rows` rows; undefined unless their numbers rise. */
+  static from(numbers: ArrayLike<number>, rows: number): RowSet | undefined {
+    const bits = new Uint32Array(Math.ceil(rows / 32))
+    for (let i = 0; i < numbers.length; i++) {
+      if (i > 0 && numbers[i]! <= numbers[i - 1]!) return undefined
+      bits[numbers[i]! >> 5]! |= 1 << (numbers[i]! & 31)
+    }
+    return new RowSet(bits)
+  }
+
   /** The other rows of a dataset with `rows` rows. */
   complement(rows: number): RowSet {
     const bits = this.bits.map((word) => ~word)

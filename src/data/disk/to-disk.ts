@@ -5,23 +5,23 @@ import { lazyOf } from './lazy-tensor.ts'
 import type { Recipe } from './recipe.ts'
 import { ScratchFile } from './scratch-file.ts'
 
-/** A recipe, and the objects that keep its scratch files open. */
-export interface KeptRecipe {
+/** A recipe, and the scratch files that were written for it. */
+interface WrittenRecipe {
   readonly recipe: Recipe
-  readonly kept: unknown
+  readonly files: readonly ScratchFile[]
 }
 
 /** The recipe of any tensor. A tensor that has none is written to scratch files first. @throws {MemoryError} if the disk is full */
-export function recipeOf(tensor: Tensor): KeptRecipe {
+export function recipeOf(tensor: Tensor): WrittenRecipe {
   const lazy = lazyOf(tensor)
-  if (lazy?.recipe) return { recipe: lazy.recipe, kept: lazy }
+  if (lazy?.recipe) return { recipe: lazy.recipe, files: [] }
   if (isSparse(tensor as Dataset['features'])) return sparseRecipe(tensor as Dataset['features'])
   const file = ScratchFile.create()
   for (const values of storedValues(tensor)) file.write(values)
-  return { recipe: { kind: 'stored', dtype: tensor.dtype, shape: tensor.shape, file: file.ref }, kept: file }
+  return { recipe: { kind: 'stored', dtype: tensor.dtype, shape: tensor.shape, file: file.ref }, files: [file] }
 }
 
-function sparseRecipe(features: Dataset['features']): KeptRecipe {
+function sparseRecipe(features: Dataset['features']): WrittenRecipe {
   const { dtype, shape } = features
   const [starts, columns, values] = [ScratchFile.create(), ScratchFile.create(), ScratchFile.create()]
   let entries = 0
@@ -43,5 +43,5 @@ function sparseRecipe(features: Dataset['features']): KeptRecipe {
     columns: stored(columns, 'int32', entries),
     values: stored(values, dtype, entries),
   }
-  return { recipe: { kind: 'sparse', dtype, shape, ...arrays }, kept: [starts, columns, values] }
+  return { recipe: { kind: 'sparse', dtype, shape, ...arrays }, files: [starts, columns, values] }
 }

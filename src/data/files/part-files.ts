@@ -1,5 +1,5 @@
 import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
-import { basename, dirname, join, resolve, sep } from 'node:path'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { fileFault, openFault } from './file-fault.ts'
 
 /** Names of image files. */
@@ -33,12 +33,31 @@ export function partFiles(path: string): readonly string[] | undefined {
       }
     if (!hasWildcards && found.size === 0) return undefined
     const files = naturalOrder([...found].filter((file) => sizeOf(file) > 0))
+    if (!hasWildcards) refuseTestRows(path, files)
     if (files.length > 0) return sameFormat(path, files)
     const got = found.size > 0 ? 'only empty files' : 'no file that matches'
     throw fileFault({ area: 'data', path, what: 'there are no parts', expected: 'at least one file', got, mend: 'check the path' })
   } catch (error) {
     throw openFault((error as NodeJS.ErrnoException).path ?? path, error)
   }
+}
+
+/** Joining `train.csv` and `test.csv` would make a model learn from its test rows. */
+function refuseTestRows(path: string, files: readonly string[]): void {
+  const names = files.map((file) => relative(path, file))
+  const [train, test] = [/(?<![a-z])train(ing)?(?![a-z])/i, /(?<![a-z])(test|valid(ation)?)(?![a-z])/i].map((word) =>
+    names.find((name) => word.test(name)),
+  )
+  if (train === undefined || test === undefined || train === test) return
+  const mend = 'name the training file, or a pattern for the files to join'
+  throw fileFault({
+    area: 'data',
+    path,
+    what: 'the folder has training and test rows',
+    expected: 'parts of one table',
+    got: `${train} and ${test}`,
+    mend,
+  })
 }
 
 /** Bytes on disk of a file, of all parts, or of a folder of images. @throws {DataError} if the path does not exist */

@@ -1,3 +1,6 @@
+import { memoryOf } from '../../api/spread.ts'
+import { denseBytes, requireLoadable } from '../../data/disk/lazy-tensor.ts'
+import { requireMemory } from '../../memory/machine.ts'
 import type { Given } from '../given.ts'
 import { availableParallelism } from 'node:os'
 import { fit, type FitRun } from '../../api/fit.ts'
@@ -80,8 +83,19 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     return { system: 'knn-search', systemOptions: { neighbours: this.options.nNeighbors, questions }, maxSteps: 1 }
   }
 
+  /** The dataset and the model hold all rows, and a prediction makes two more copies. The run of `fit` has only a few rows, so it cannot tell. @internal */
+  override async requireRoom({ features, rows, name }: Dataset, factor: number, how: FitOptions): Promise<void> {
+    const all = { dtype: features.dtype, shape: [Math.ceil(factor * rows), widthOf({ features })] }
+    requireLoadable(all)
+    const [needBytes, limit] = [4 * denseBytes(all), memoryOf(how)]
+    const given = limit === undefined ? undefined : { totalBytes: limit, freeBytes: limit }
+    const mend = `ask for fewer rows with the option rows${given ? ', or raise the option memory' : ''}`
+    requireMemory(needBytes, `${this.constructor.name} on ${name}`, given, mend)
+  }
+
   /** Remembers the rows; the record is that of a look at some of them. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
+    await this.requireRoom(data, 1, how)
     const run = await super.learn(data.rows > triedRows && how.sampleWeight === undefined ? take(data, triedRows) : data, plan, how)
     const shape = [data.rows, widthOf(data)]
     // The caller may fill its arrays with other rows afterwards.
