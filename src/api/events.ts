@@ -45,7 +45,7 @@ export function memoryNotes({ memoryBytes, inMemoryBytes, limitBytes = Infinity 
     inMemoryBytes !== undefined &&
       `training in passes: the rows do not fit into memory (${formatBytes(inMemoryBytes)} needed), so they are read from the disk in blocks`,
     memoryBytes > limitBytes &&
-      `the run needs ${formatBytes(memoryBytes)}, more than its limit of ${formatBytes(limitBytes)}, because Node and the idle workers take most of that`,
+      `the run needs ${formatBytes(memoryBytes)}, more than its limit of ${formatBytes(limitBytes)}, because Node, idle workers and the names of categories need memory, too`,
   ]
   return notes.filter((note) => note !== false)
 }

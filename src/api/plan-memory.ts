@@ -46,13 +46,18 @@ const MiB = 2 ** 20
 /** Resident memory without any rows, measured with Node 20 on Linux. */
 const idleBytes = { thread: 22 * MiB, process: 85 * MiB, mpirun: 15 * MiB, backend: 30 * MiB } as const
 
+const littleBytes = 100e6
+
+/** The garbage of a process grows with the rows that it has read, up to a limit. */
+const garbageBytes = { perRow: 100, most: 20 * MiB } as const
+
 /** A window for passes in order stays in the processor's cache. A shuffled window is larger, so that it mixes many parts of the file. */
 const windowBytes = { ordered: MiB / 4, shuffled: 8 * MiB } as const
 
 /** A run that could train in passes loads its rows only if it stays below this share of the limit. */
 const safeShare = 0.9
 
-const ableModels = 'a system that trains in passes, such as those of linear models, histogram boosting or bsp'
+const ableModels = 'a method that trains in passes, such as logistic-regression, hist-gradient-boosting, or bsp for networks'
 
 interface Usage {
   /** Of all processes of this host, without and with the memory of idle workers. */
@@ -100,12 +105,11 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
 }
 
 /**
- * What a run needs of the option `memory`. No choice makes idle processes smaller, so they do not count while they need more than the data
- * does. The run then says that it exceeds the limit.
+ * What a run needs of the option `memory`. No choice makes idle processes smaller, so they do not count if the data needs little. The run
+ * then says that it exceeds the limit.
  */
 function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {
-  const allBytes = driverBytes + workerBytes
-  return 2 * dataBytes < allBytes ? dataBytes : allBytes
+  return dataBytes < littleBytes ? dataBytes : driverBytes + workerBytes
 }
 
 function usageOf<J extends Job>({ spread, needsOf, heapBytes }: MemoryQuestion<J>, job: J): Usage {
@@ -121,25 +125,26 @@ function usageOf<J extends Job>({ spread, needsOf, heapBytes }: MemoryQuestion<J
   const ofBackends = job.kind === 'train' || 'learning' in job.options ? processesOnHost * idleBytes.backend : 0
   return {
     dataBytes,
-    workerBytes: dataBytes + ofThreads + ofProcesses + ofBackends,
+    workerBytes:
+      dataBytes + ofThreads + ofProcesses + ofBackends + processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows),
     diskBytes: layouts.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
     segmentBytes: Math.max(...layouts.map(({ segmentBytes }) => segmentBytes)),
   }
 }
 
-/** Rows are dense on the disk. Sparse rows that would grow by more than this factor stay in memory. */
+/** For most systems, rows are dense on the disk. Sparse rows that would grow by more than this factor stay in memory. */
 const mostGrowth = 32
 
 /** The same job in passes; undefined if its system or its rows do not allow that. */
 function inPasses<J extends Job>({ job, takesPasses }: MemoryQuestion<J>): J | undefined {
-  const dense = ({ entries: _, ...plan }: RowPlan): RowPlan => plan
-  if (!takesPasses || rowBytesOf(dense(job.rows)) > mostGrowth * rowBytesOf(job.rows)) return undefined
+  const stored = ({ entries, ...plan }: RowPlan): RowPlan => (entries && takesPasses === 'sparse' ? { ...plan, entries } : plan)
+  if (!takesPasses || rowBytesOf(stored(job.rows)) > mostGrowth * rowBytesOf(job.rows)) return undefined
   return withPlans(job, (plan) => {
     if (plan.visits || plan.units instanceof Int32Array) return plan
     const bytes = windowBytes[takesPasses === 'shuffled' && plan === job.rows ? 'shuffled' : 'ordered']
     const batchRows = job.kind !== 'train' ? 1 : plan === job.rows ? job.globalBatchSize : evaluationBatchSize(job, Infinity, 1)
-    const rows = Math.max(batchRows, Math.min(plan.rows, bytes / rowBytesOf(dense(plan))))
-    return { ...dense(plan), windowRows: Math.ceil(rows / windowStep) * windowStep }
+    const rows = Math.max(batchRows, Math.min(plan.rows, bytes / rowBytesOf(stored(plan))))
+    return { ...stored(plan), windowRows: Math.ceil(rows / windowStep) * windowStep }
   })
 }
 

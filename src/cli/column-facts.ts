@@ -93,11 +93,14 @@ export function namesInFile({ featureNames, columnNumbers = [] }: Dataset): (nam
   return (name) => numbered.get(name) ?? name
 }
 
+const manyRows = 100_000
+
 /** What is said of columns that are not learned, or undefined where there are none. */
 export function leftOut(names: readonly string[], dataset: Dataset): string | undefined {
   const ids = names.map(namesInFile(dataset))
   if (ids.length === 0) return undefined
-  return `left out of learning, because ${ids.length === 1 ? 'it only tells' : 'they only tell'} the rows apart: ${ids.join(', ')}`
+  const advice = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
+  return `left out of learning, because ${ids.length === 1 ? 'it only tells' : 'they only tell'} the rows apart: ${ids.join(', ')}${advice}`
 }
 
 /** The columns of a data set as a table for people. */

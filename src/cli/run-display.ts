@@ -138,13 +138,17 @@ function whatIsLeft(preflight: Preflight, stepsDone: number): Preflight {
 
 /** Ranks, threads, memory needed and free, bytes per step, expected time: all in one line. */
 export function preflightLine(
-  { ranks, threads, memoryBytes, freeBytes, bytesPerStep, steps, expectedSeconds = 0 }: Preflight,
+  { ranks, threads, memoryBytes, freeBytes, limitBytes = Infinity, bytesPerStep, steps, expectedSeconds = 0 }: Preflight,
   goesOn = false,
 ): string {
   const parts = [
     `${ranks} ${ranks === 1 ? 'rank' : 'ranks'}, ${threads} ${threads === 1 ? 'thread' : 'threads'}`,
     // An agent's rows come into being as it acts.
-    ...(memoryBytes === 0 ? [] : [`${formatBytes(memoryBytes)} needed of ${formatBytes(freeBytes)} free`]),
+    ...(memoryBytes === 0
+      ? []
+      : [
+          `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}`,
+        ]),
     // What roles tell each other is known once they have.
     ...(bytesPerStep === 0 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per rank and step`]),
     ...(steps >= anySteps ? [] : [`${steps.toLocaleString('en-US')} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),

@@ -104,14 +104,6 @@ export function widthOf({ features }: Pick<Dataset, 'features'>): number {
   return features.shape.slice(1).reduce((a, b) => a * b, 1)
 }
 
-/** How many values rows have that are not 0. */
-export function countEntries({ starts }: SparseRows, numbers: RowNumbers): number {
-  if (!(numbers instanceof Int32Array)) return starts[numbers.end]! - starts[numbers.start]!
-  let count = 0
-  for (const row of numbers) count += starts[row + 1]! - starts[row]!
-  return count
-}
-
 /** Some rows, still sparse. @param first - Number of the first row that there is. */
 export function takeSparse({ starts, columns, values }: SparseRows, numbers: RowNumbers, first = 0): SparseRows {
   const rows = countOf(numbers)

@@ -37,14 +37,17 @@ export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
   readonly parts: readonly Part[]
 }
 
+const mostUnusedWords = 10_000
+
 /** Learns the steps of every part. @throws {DataError} for a step that cannot learn from a column */
 export function learn(table: Table, parts: readonly Part[]): Fitted {
   const { isNamed, dtype } = table
   const placesOf = (takesTexts: boolean): ReadonlySet<number> =>
     new Set(parts.filter(({ steps }) => (steps[0]?.rule.takesTexts ?? false) === takesTexts).flatMap((part) => part.columns))
   const [texts, others] = [placesOf(true), placesOf(false)]
-  // Texts that were only read are not kept.
-  const columns = table.columns.map((column, at) => (column.words && texts.has(at) && !others.has(at) ? { ...column, words: [] } : column))
+  // Texts that were only read are not kept, nor the many ids of a column that is left out.
+  const isDropped = ({ words }: ColumnInfo, at: number) => words && !others.has(at) && (texts.has(at) || words.length > mostUnusedWords)
+  const columns = table.columns.map((column, at) => (isDropped(column, at) ? { ...column, words: [] } : column))
   return { columns, isNamed, dtype, parts: parts.map((part) => learnPart(table, part)) }
 }
 

@@ -201,7 +201,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     throw new ShapeError(faultText(what, like.columns.length, table.columns.length, 'columns without names go by their places'))
   }
   const readers = like.columns.map((column, at) => {
-    const own = table.columns[places[at]!] ?? { name: column.name }
+    const own = (needed?.has(at) === false ? undefined : table.columns[places[at]!]) ?? { name: column.name }
     return {
       ...column,
       ...(column.words ? asWords(own, column.words, missingTexts([column])) : { translate: asNumbers(table.name, own, column) }),

@@ -94,7 +94,12 @@ export abstract class Transformer {
     const isSparse = transformation.isSparse(this.sparseThreshold)
     const lazy = transformation.lazy(isSparse)
     const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
-    const table = { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize }
+    // A column that is left out may have an id for every row, which the workers do not need.
+    const { columns, parts, isNamed } = this.fitted
+    const used = new Set(parts.flatMap((part) => part.columns))
+    const isUnused = (at: number): boolean => !used.has(at) && (isNamed ? columns[at]?.name === featureNames?.[at] : !featureNames)
+    const needed = categories?.map((words, at) => (words && isUnused(at) ? [] : words))
+    const table = { name, featureNames, categories: needed, dates, amounts, missingTexts, decimal, normalize }
     const made = { kind: 'prepared', dtype: lazy.dtype, shape: lazy.shape, table, preparation: this.toJSON(), isSparse } as const
     return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, of: raw.recipe } })
   }

@@ -29,11 +29,11 @@ interface HeldArrays {
   readonly features: Handle
   readonly targets: Handle
   readonly weight?: Handle
+  readonly sparse?: { readonly starts: Handle; readonly columns: Handle; readonly values: Handle }
 }
 
 /** Rows by handles: plain data for the threads of the process. */
-export interface HeldRows extends Omit<PlacedRows, keyof HeldArrays | 'sparse' | 'window'>, HeldArrays {
-  readonly sparse?: { readonly starts: Handle; readonly columns: Handle; readonly values: Handle }
+export interface HeldRows extends Omit<PlacedRows, keyof HeldArrays | 'window'>, HeldArrays {
   /** For training in passes. The windows are listed by world rank. */
   readonly disk?: { readonly files: RowFiles; readonly windowRows: number; readonly windows: Readonly<Record<number, HeldArrays>> }
 }
@@ -78,11 +78,13 @@ export async function placeRows<Sets extends object>(
 async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): Promise<HeldRows> {
   const { rows: plan, span } = set
   const { rows, width, targetWidth, units = 1, windowRows = 0 } = plan
-  const { sparse, windows, ...arrays } = layOutRows(set, process.ranks.length, (dtype, length, label) =>
+  const { windows, ...arrays } = layOutRows(set, process.ranks.length, (dtype, length, label) =>
     segment.allocate(dtype, length, label, label !== 'features'),
   )
   const files = windows && { features: fileOfRun(process), targets: fileOfRun(process) }
   const into = files ?? arrays
+  const sparseFiles = files && plan.entries && { starts: fileOfRun(process), columns: fileOfRun(process), values: files.features }
+  const sparse = sparseFiles ?? arrays.sparse
   let entries = 0
   for (const range of set.ranges) {
     const { dataset, first } = await openRange(set, range, process)
@@ -92,10 +94,17 @@ async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): 
     if (dataset.target) await fill(dataset.target, into.targets, copy)
     arrays.weight?.set(plan.weight!.subarray(range.start, range.end), copy.place)
   }
-  const handles = ({ features, targets, weight }: typeof arrays): HeldArrays => ({
+  const handles = ({ features, targets, weight, sparse }: typeof arrays): HeldArrays => ({
     features: segment.handleOf(features),
     targets: segment.handleOf(targets),
     ...(weight && { weight: segment.handleOf(weight) }),
+    ...(sparse && {
+      sparse: {
+        starts: segment.handleOf(sparse.starts),
+        columns: segment.handleOf(sparse.columns),
+        values: segment.handleOf(sparse.values as NumericArray),
+      },
+    }),
   })
   return {
     rows,
@@ -105,16 +114,14 @@ async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): 
     units: typeof units === 'number' ? units : units.subarray(span.start, span.end),
     ...plan.normalize,
     ...handles(arrays),
-    ...(sparse && {
-      sparse: {
-        starts: segment.handleOf(sparse.starts),
-        columns: segment.handleOf(sparse.columns),
-        values: segment.handleOf(sparse.values as NumericArray),
-      },
-    }),
     ...(files && {
       disk: {
-        files: { features: files.features.ref, targets: files.targets.ref, rows: countOf(span) },
+        files: {
+          features: files.features.ref,
+          targets: files.targets.ref,
+          rows: countOf(span),
+          ...(sparseFiles && { sparse: { starts: sparseFiles.starts.ref, columns: sparseFiles.columns.ref } }),
+        },
         windowRows,
         windows: Object.fromEntries(process.ranks.map((rank, index) => [rank, handles(windows[index]!)])),
       },
@@ -129,17 +136,12 @@ function fileOfRun({ closed }: ProcessInfo): ScratchFile {
 }
 
 /** The rows as the learner of one rank sees them, in its own thread. */
-export function attachRows({ features, targets, weight, sparse, disk, ...rest }: HeldRows, segment: Segment, rank: number): PlacedRows {
-  const viewed = (held: HeldArrays): PlacedRows => ({
+export function attachRows({ disk, ...held }: HeldRows, segment: Segment, rank: number): PlacedRows {
+  const viewed = ({ features, targets, weight, sparse, ...rest }: typeof held): PlacedRows => ({
     ...rest,
-    features: segment.view(held.features) as PlacedRows['features'],
-    targets: segment.view(held.targets) as PlacedRows['targets'],
-    ...(held.weight && { weight: segment.view(held.weight) as Float64Array<ArrayBuffer> }),
-  })
-  const all = viewed({ features, targets, ...(weight && { weight }) })
-  return {
-    ...all,
-    ...(disk && { window: new RowWindow({ ...viewed(disk.windows[rank]!), rows: disk.windowRows }, disk.files, all.weight) }),
+    features: segment.view(features) as PlacedRows['features'],
+    targets: segment.view(targets) as PlacedRows['targets'],
+    ...(weight && { weight: segment.view(weight) as Float64Array<ArrayBuffer> }),
     ...(sparse && {
       sparse: {
         starts: segment.view(sparse.starts) as Int32Array,
@@ -147,7 +149,10 @@ export function attachRows({ features, targets, weight, sparse, disk, ...rest }:
         values: segment.view(sparse.values) as SparseRows['values'],
       },
     }),
-  }
+  })
+  const all = viewed(held)
+  if (!disk) return all
+  return { ...all, window: new RowWindow(viewed({ ...held, ...disk.windows[rank], rows: disk.windowRows }), disk.files, all.weight) }
 }
 
 /** Where a rank finds its block among the rows of its process. */
@@ -226,18 +231,30 @@ async function fill(tensor: Tensor, into: NumericArray | ScratchFile, { plan, ra
 /** Puts the entries of a range behind the `before` earlier ones. Returns how many there are then. */
 async function fillSparse(
   features: Dataset['features'],
-  into: SparseRows,
+  into: SparseRows | Readonly<Record<keyof SparseRows, ScratchFile>>,
   before: number,
   { plan, range, first, place, pause }: Copy,
 ): Promise<number> {
   let [row, filled] = [place, before]
   for (const { starts, columns, values } of sparseBlocks(features, numbersIn(plan, range), first)) {
-    for (let i = 0; i < starts.length; i++) into.starts[row + i] = filled + starts[i]!
-    into.columns.set(columns, filled)
-    into.values.set(values, filled)
+    // A file may have more entries than int32 counts.
+    put(
+      into.starts,
+      new Float64Array(starts).map((at) => filled + at),
+      row,
+    )
+    put(into.columns, columns, filled)
+    put(into.values, values, filled)
     row += starts.length - 1
     filled += columns.length
     await pause()
   }
   return filled
+}
+
+type SparseArray = SparseRows[keyof SparseRows]
+
+function put(into: SparseArray | ScratchFile, values: SparseArray, place: number): void {
+  if (into instanceof ScratchFile) into.write(values, place * values.BYTES_PER_ELEMENT)
+  else into.set(values, place)
 }

@@ -9,12 +9,12 @@
  */
 import type { Dataset, FeatureDType, RowOrder, TargetDType } from '../data/dataset.ts'
 import { sparseBlocks } from '../data/disk/blocks.ts'
-import { lazyOf, rowLength } from '../data/disk/lazy-tensor.ts'
+import { rowLength } from '../data/disk/lazy-tensor.ts'
 import { partition } from '../data/partition.ts'
 import type { KnownRows } from '../data/read-rows.ts'
 import { checksumOfRows } from '../data/row-checksum.ts'
 import { joined, type RowNumbers, type RowRange } from '../data/row-numbers.ts'
-import { countEntries, isSparse, sparseOf, widthOf } from '../data/sparse.ts'
+import { isSparse, widthOf } from '../data/sparse.ts'
 import { blockRange } from '../fabric/communicator.ts'
 import { bytesPerElement } from '../memory/dtype.ts'
 import type { PartitionSpec } from './job.ts'
@@ -24,9 +24,9 @@ export type RowsNeeded = 'own' | 'all' | 'none'
 
 /**
  * How a learner reads rows that stay on the disk: in their `ordered` sequence, `shuffled` in every epoch, or only `once` to make a smaller
- * copy of its own. In the last case, large datasets are never loaded.
+ * copy of its own. In the last case, large datasets are never loaded. Sparse rows become dense, except with `sparse`, which is also in order.
  */
-export type TakesPasses = 'ordered' | 'shuffled' | 'once'
+export type TakesPasses = 'ordered' | 'sparse' | 'shuffled' | 'once'
 
 /** Rows of one rank, and what they weigh together (without weights: their number). */
 export interface RowBlock extends RowRange {
@@ -53,6 +53,8 @@ export interface RowPlan extends KnownRows {
   readonly visits?: RowOrder
   /** Values of every block that are not 0, where ranks take the rows without the others. */
   readonly entries?: readonly number[]
+  /** The most of them in one row. */
+  readonly longestRow?: number
   /** Of every block, where processes read the rows for themselves. */
   readonly checksums?: readonly number[]
   /** Whether the dataset is sparse, so that its checksums leave out zeros. */
@@ -112,16 +114,22 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(positions > 1 && { units: countedPositions(data, positions, order) }),
     ...(data.order && { visits: data.order }),
     ...(sparse && { isSparse: true }),
-    ...(sparse && takesSparse && { entries: blocks.map((block) => entriesOf(features, numbersOf(block))) }),
+    ...(sparse && takesSparse && entriesOf(features, blocks.map(numbersOf))),
     ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), sparse)) }),
   }
 }
 
-function entriesOf(features: Dataset['features'], numbers: RowNumbers): number {
-  if (!lazyOf(features)) return countEntries(sparseOf(features)!, numbers)
-  let entries = 0
-  for (const { columns } of sparseBlocks(features, numbers)) entries += columns.length
-  return entries
+function entriesOf(features: Dataset['features'], parts: readonly RowNumbers[]): Pick<RowPlan, 'entries' | 'longestRow'> {
+  let longestRow = 0
+  const entries = parts.map((numbers) => {
+    let count = 0
+    for (const { starts, columns } of sparseBlocks(features, numbers)) {
+      count += columns.length
+      for (let row = 1; row < starts.length; row++) longestRow = Math.max(longestRow, starts[row]! - starts[row - 1]!)
+    }
+    return count
+  })
+  return { entries, longestRow }
 }
 
 /** The plan of a system that learns from no rows. */

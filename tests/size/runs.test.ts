@@ -40,6 +40,7 @@ describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s
   it('fit the same pipeline as threads do in memory', async () => {
     const pipeline = new Pipeline(['auto', new LogisticRegression()])
     const expected = (await pipeline.fit(inMemory[kind], { workers: 2 })).toBytes()
+    expect((await pipeline.fit(onDisk[kind], { workers: 2, fabric: 'mpi', passes: true })).toBytes()).toEqual(expected)
     for (const rows of [onDisk[kind], inMemory[kind]])
       expect((await pipeline.fit(rows, { workers: 2, fabric: 'mpi' })).toBytes()).toEqual(expected)
   })

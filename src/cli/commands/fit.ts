@@ -122,6 +122,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${name}`, new Date())
   forgetUnbegunRun(dir)
   if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir)
+  if (flags.resume !== undefined && !output.json) output.note(`resuming ${dir}: reading the data again`)
   const howToRun = settingsOf(flags, ofRun) as RunSettings
   const { workers = 1, fabric, fault, mpirunArg, ...others } = howToRun
   const spread = {

@@ -120,9 +120,13 @@ export function storedRows({ dtype, shape }: TensorType, file: ScratchFile, firs
   return denseRows({ dtype, shape }, fill, { kind: 'stored', dtype, shape, file: file.ref })
 }
 
+const mostSentWords = 100_000
+
 /** Notes where the stored rows of a dataset came from, so that workers on other hosts can read their rows from there. */
 export function withOrigin(dataset: Dataset, source: DatasetSource): Dataset {
   const { features, target, classes, categories, dates } = dataset
+  // Workers would need all categories to read the file. If those are very many, it costs less to send them their rows.
+  if (categories?.some((words) => words && words.length > mostSentWords)) return dataset
   const names = { ...(classes && { classes }), ...(categories && { categories }), ...(dates && { dates }) }
   const known = { ...names, width: rowLength(features), targetDtype: target?.dtype }
   const noted = <T extends Tensor>(tensor: T, part: 'features' | 'target'): T => {

@@ -3,6 +3,7 @@ import { TuttiError } from '../../errors.ts'
 import type { Dataset } from '../dataset.ts'
 import { openFileBytes } from '../files/file-bytes.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { totalBytes } from '../files/part-files.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { indexNames, indexNote } from './pandas-index.ts'
@@ -51,6 +52,8 @@ async function readParquet(
   const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
   const buffers = new ParquetBuffers()
   const check = (): void => throwIfAborted(context.signal, `reading ${basename(path)}`)
+  const progress = { phase: 'read', name: basename(path), unit: 'bytes', total: totalBytes(parts.files) } as const
+  let done = 0
   const open = async (part: string): Promise<ColumnFile> => {
     const file = await openFileBytes(part, context)
     try {
@@ -66,7 +69,12 @@ async function readParquet(
         async *blocks(order, wanted) {
           const ordered = order.map((place) => names[place]!)
           try {
-            yield* table.blocks(ordered, wanted, buffers, check)
+            const rowBytes = totalBytes([part]) / table.rows
+            for await (const block of table.blocks(ordered, wanted, buffers, check)) {
+              yield block
+              done += block.rows * rowBytes
+              context.onProgress?.({ ...progress, done: Math.round(done) })
+            }
           } catch (error) {
             throw unreadable(part, error)
           }

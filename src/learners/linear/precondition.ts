@@ -1,4 +1,5 @@
 import type { Site, Task } from '../../train/role.ts'
+import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { type CurvatureOf, type DesignMemory, mostProducts } from './design.ts'
 import type { Objective } from './objective.ts'
 
@@ -27,7 +28,10 @@ export function* preconditioner(
       for (let row = start; row < end; row++)
         into[row - start] = (firstRow + row) % every === 0 ? ((data.weight?.[row] ?? 1) * every * curvature) / weight : 0
     }
-  const entries = yield* site.sumOf(data.sparse ? data.sparse.starts[site.range.end]! - data.sparse.starts[site.range.start]! : 0)
+  const { sparse } = visibleRows(data)
+  let ownEntries = 0
+  if (sparse) for (const { start, end } of partsOf(data, site.range)) ownEntries += sparse.starts[end]! - sparse.starts[start]!
+  const entries = yield* site.sumOf(ownEntries)
   const perRow = data.sparse ? entries / n : d
   // Products of some rows tell as much, where there are many for each column, and each takes long.
   const { farColumns } = design

@@ -62,7 +62,7 @@ export const linLbfgs = defineRoleSystem({
     'Lower tol when the loss still falls at the end. Steps are few where rows are many for each column: more ranks help while a pass takes longer than a sum.',
   replicated: true,
   takesWeights: true,
-  takesPasses: 'ordered',
+  takesPasses: 'sparse',
   takesSparse: true,
   options: {
     ...objectiveOptions,

@@ -73,7 +73,7 @@ export const linNewtonCg = defineRoleSystem({
   tuning: 'For many columns and a loss that most rows have behind them, such as squaredHinge; lin-lbfgs is quicker for few columns.',
   replicated: true,
   takesWeights: true,
-  takesPasses: 'ordered',
+  takesPasses: 'sparse',
   takesSparse: true,
   options: {
     ...objectiveOptions,

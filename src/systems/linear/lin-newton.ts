@@ -65,7 +65,7 @@ export const linNewton = defineRoleSystem({
     'Raise l1 for fewer weights that are not 0. A step costs the square of the columns: where neither penalty nor loss has corners, lin-lbfgs is quicker.',
   replicated: true,
   takesWeights: true,
-  takesPasses: 'ordered',
+  takesPasses: 'sparse',
   takesSparse: true,
   options: {
     ...objectiveOptions,

@@ -76,24 +76,20 @@ export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPe
 export function layOutRows({ rows: plan, ranks, span }: PlacedSet, numRanks: number, allocate: Allocate) {
   const { width, targetWidth, featureDtype, targetDtype = 'int32', weight, windowRows } = plan
   const rows = countOf(span)
-  const entries = plan.entries && sum(ranks.map((rank) => plan.entries![rank]!))
-  const arrays = (count: number, weighted = count) => ({
-    features: allocate(featureDtype, entries === undefined ? count * width : 0, 'features') as NumericArray,
+  const entries = sum(ranks.map((rank) => plan.entries?.[rank] ?? 0))
+  const arrays = (count: number, filled: number, weighted = count) => ({
+    features: allocate(featureDtype, plan.entries ? 0 : count * width, 'features') as NumericArray,
     targets: allocate(targetDtype, count * targetWidth, 'target') as NumericArray,
     weight: weight && allocate('float64', weighted, 'weights'),
+    sparse: plan.entries && {
+      starts: allocate('int32', count + 1, 'starts of rows'),
+      columns: allocate('int32', filled, 'columns'),
+      values: allocate(featureDtype, filled, 'values') as SparseRows['values'],
+    },
   })
-  return {
-    ...arrays(windowRows ? 0 : rows, rows),
-    windows: windowRows ? Array.from({ length: numRanks }, () => arrays(windowRows)) : undefined,
-    sparse:
-      entries === undefined
-        ? undefined
-        : {
-            starts: allocate('int32', rows + 1, 'starts of rows'),
-            columns: allocate('int32', entries, 'columns'),
-            values: allocate(featureDtype, entries, 'values') as SparseRows['values'],
-          },
-  }
+  if (!windowRows) return { ...arrays(rows, entries), windows: undefined }
+  const windows = Array.from({ length: numRanks }, () => arrays(windowRows, Math.min(entries, windowRows * (plan.longestRow ?? 0))))
+  return { ...arrays(0, 0, rows), windows }
 }
 
 /** Blocks of these ranks; neighbours are read as one. */

@@ -9,6 +9,7 @@
  */
 import { readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { RowRange } from '../../data/row-numbers.ts'
+import type { SparseRows } from '../../data/sparse.ts'
 import type { PlacedRows } from '../batch-source.ts'
 import { readAhead } from './read-ahead.ts'
 
@@ -16,6 +17,8 @@ import { readAhead } from './read-ahead.ts'
 export interface RowFiles {
   readonly features: ScratchRef
   readonly targets: ScratchRef
+  /** For sparse rows, whose values are in `features`. The starts are float64. */
+  readonly sparse?: { readonly starts: ScratchRef; readonly columns: ScratchRef }
   /** Number of rows in them. */
   readonly rows: number
 }
@@ -35,6 +38,7 @@ export class RowWindow {
   readonly data: PlacedRows
   readonly #files: RowFiles
   readonly #weight: Float64Array | undefined
+  readonly #starts: Float64Array
   #start = 0
   #end = 0
 
@@ -43,6 +47,7 @@ export class RowWindow {
     this.data = data
     this.#files = files
     this.#weight = weight
+    this.#starts = new Float64Array(data.sparse ? data.rows + 1 : 0)
   }
 
   /** Moves the window to `[start, limit)`, unless it has rows `[start, end)`. Returns the place of row `start`. */
@@ -56,19 +61,30 @@ export class RowWindow {
     return start - this.#start
   }
 
-  /** Reads rows `[start, end)` to a place in the window. */
+  /** Reads rows `[start, end)` to a place in the window, which must be 0 for sparse rows. */
   read(start: number, end: number, place: number): void {
     const { features, targets, weight, width, targetWidth, rows } = this.data
     const last = place + end - start
     if (last > rows) throw new RangeError(`a window of ${rows} rows has no room for ${last}`)
     this.#end = this.#start
-    readScratch(this.#files.features, features.subarray(place * width, last * width), start * width * features.BYTES_PER_ELEMENT)
+    if (this.data.sparse) this.#readSparse(start, end, this.data.sparse)
+    else readScratch(this.#files.features, features.subarray(place * width, last * width), start * width * features.BYTES_PER_ELEMENT)
     readScratch(
       this.#files.targets,
       targets.subarray(place * targetWidth, last * targetWidth),
       start * targetWidth * targets.BYTES_PER_ELEMENT,
     )
     weight?.set(this.#weight!.subarray(start, end), place)
+  }
+
+  #readSparse(start: number, end: number, { starts, columns, values }: SparseRows): void {
+    const { features, sparse } = this.#files
+    const inFile = this.#starts.subarray(0, end - start + 1)
+    readScratch(sparse!.starts, inFile, start * inFile.BYTES_PER_ELEMENT)
+    const first = inFile[0]!
+    for (let row = 0; row < inFile.length; row++) starts[row] = inFile[row]! - first
+    readScratch(sparse!.columns, columns.subarray(0, starts[end - start]), first * columns.BYTES_PER_ELEMENT)
+    readScratch(features, values.subarray(0, starts[end - start]), first * values.BYTES_PER_ELEMENT)
   }
 
   /** Lets the system fetch rows from the disk while the worker computes. It does so by itself for rows that are read in order. */
