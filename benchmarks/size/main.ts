@@ -97,7 +97,7 @@ async function* cases(context: BenchContext, folder: string): AsyncGenerator<Cas
       const usage = await measure(python, [script, model, path, spread === '1 worker' ? '1' : '2'])
       return { ...usage, ...JSON.parse(usage.stdout) }
     }
-    const peer = !converted ? install : 4.5 * rowMiB * MiB > freemem() ? 'the other library would not fit into memory' : library
+    const peer = !converted ? install : 6 * rowMiB * MiB > freemem() ? 'the other library would not fit into memory' : library
     const title = `${model}, ${count / 1e6}M rows, ${name}, ${spread}`
     const made: Case = {
       title,

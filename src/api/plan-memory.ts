@@ -105,7 +105,7 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
 }
 
 /**
- * What a run needs of the option `memory`. No choice makes idle processes smaller, so they do not count if the data needs little. The run
+ * The bytes that count against the option `memory`. No choice makes idle processes smaller, so they do not count if the data needs little. The run
  * then says that it exceeds the limit.
  */
 function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {

@@ -8,7 +8,7 @@ import type { Part, Step } from './fitted.ts'
 import type { Pass } from './rule.ts'
 import type { Table } from './table.ts'
 
-/** What some steps do to the column with fact number `at`; undefined unless they first fill and then scale it. */
+/** The effect of some steps on the column with fact number `at`; undefined unless they first fill and then scale it. */
 function scalingOf(steps: readonly Step[], at: number): Scaling | undefined {
   let all: Scaling = {}
   for (const { rule, facts, options } of steps) {
