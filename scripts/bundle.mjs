@@ -9,8 +9,8 @@ import { at, filesBelow, root } from './project.mjs'
 /** Modules that only tests and scripts load, beside those that the package names by itself. */
 const inner = [
   'cli/program.js',
-  'api/train-plan.js',
-  'api/workloads/run.js',
+  'run/prepare/train-plan.js',
+  'workloads/run.js',
   'data/batches.js',
   'fabric/launchers/native-exit.js',
   'fabric/mpi/resident.js',
@@ -23,17 +23,17 @@ const inner = [
   'nn/initialise.js',
   'records/record.js',
   'rng.js',
-  'runtime/drivers/onednn/rules/table.js',
-  'train/overlay.js',
-  'train/simulate.js',
-  'train/store.js',
+  'runtime/onednn/rules/table.js',
+  'train/program/overlay.js',
+  'train/dry-run/simulate.js',
+  'train/parameter-server/store.js',
 ]
 
 /** What is loaded most, and where it begins. */
 const programs = {
   cli: ['cli/program.js'],
   api: ['index.js'],
-  ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'api/rank-module.js'],
+  ranks: ['fabric/mpi/process-entry.js', 'fabric/launchers/rank-thread.js', 'run/launch/rank-module.js'],
 }
 
 /** Files that say `module: import.meta.url`: ranks load them by that address. */
@@ -43,7 +43,7 @@ const ownCode = (files) => files.filter((file) => /^ +module: import\.meta\.url,
 export const publishedModules = () => Object.values(manifest.exports).flatMap((entry) => (entry.default ? [named(entry.default)] : []))
 
 /** Modules that a rank loads by their address, in a thread of its own or, with the fabric `virtual`, in the caller's. */
-export const loadedByAddress = () => [...ownCode(modules()), sourceOf('api/rank-module.js')]
+export const loadedByAddress = () => [...ownCode(modules()), sourceOf('run/launch/rank-module.js')]
 
 /** Files that are started by their address. */
 const started = (files) =>

@@ -88,7 +88,7 @@ function cell(text) {
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const { ops } = await import(pathToFileURL(at('dist/graph/ops/table.js')).href)
-  const { dnnRules } = await import(pathToFileURL(at('dist/runtime/drivers/onednn/rules/table.js')).href)
+  const { dnnRules } = await import(pathToFileURL(at('dist/runtime/onednn/rules/table.js')).href)
   const { cases } = await tsImport('../src/graph/ops/cases/index.ts', import.meta.url)
   const page = operatorsPage(ops, Object.keys(dnnRules), cases)
   if (!process.argv.includes('--check')) writeFileSync(target, page)

@@ -1,5 +1,5 @@
 import type { DriverName } from '../../src/runtime/compile.ts'
-import { hasLibrary } from '../../src/runtime/drivers/onednn/library.ts'
+import { hasLibrary } from '../../src/runtime/onednn/library.ts'
 
 /** What rows are measured with: the faster of both drivers where oneDNN is installed, and ONNX Runtime alone. */
 export const drivers: readonly DriverName[] = hasLibrary() ? ['auto', 'onnxruntime'] : ['onnxruntime']

@@ -3,12 +3,12 @@
  * See README.md.
  * @packageDocumentation
  */
-import type { BenchContext, BenchRow } from '../../src/compare/bench.ts'
-import { interleave, mean, timePerIteration } from '../../src/compare/bench.ts'
+import type { BenchContext, BenchRow } from '../../src/bench/bench.ts'
+import { interleave, mean, timePerIteration } from '../../src/bench/bench.ts'
 import { GraphBuilder } from '../../src/graph/builder.ts'
 import { compile } from '../../src/runtime/compile.ts'
 import type { DriverName } from '../../src/runtime/compile.ts'
-import { hasLibrary } from '../../src/runtime/drivers/onednn/library.ts'
+import { hasLibrary } from '../../src/runtime/onednn/library.ts'
 import { cases, type ModelCase } from './cases.ts'
 import { cutRows } from './cut-rows.ts'
 import { drivers, suffix } from './drivers.ts'

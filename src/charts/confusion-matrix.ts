@@ -1,4 +1,4 @@
-import { html } from '../compare/report/html.ts'
+import { html } from './html.ts'
 import { confusionMatrix as count, type ConfusionOptions } from '../metrics/classification.ts'
 import { type Label, pairsOf, type Truth } from '../metrics/labels.ts'
 import { image, roomFor, shortened } from './svg.ts'

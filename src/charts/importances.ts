@@ -1,4 +1,4 @@
-import { html } from '../compare/report/html.ts'
+import { html } from './html.ts'
 import { ShapeError } from '../errors.ts'
 import { colours, image, roomFor, shortened } from './svg.ts'
 

@@ -1,4 +1,4 @@
-import { html } from '../compare/report/html.ts'
+import { html } from './html.ts'
 import type { Truth } from '../metrics/labels.ts'
 import { positive } from '../metrics/precision-recall.ts'
 import { scoredRows, type Scores } from '../metrics/probabilities.ts'

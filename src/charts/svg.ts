@@ -1,4 +1,4 @@
-import { html, type Markup } from '../compare/report/html.ts'
+import { html, type Markup } from './html.ts'
 
 /** Width of a character of the small text, about. */
 export const characterWidth = 8.2

@@ -5,9 +5,9 @@ import { isatty } from 'node:tty'
 
 const terminals = [0, 1, 2].filter(isatty)
 
-const { guardOutput } = await import('./closed-output.ts')
+const { guardOutput } = await import('./terminal/closed-output.ts')
 const { asksForJson, runCli } = await import('./program.ts')
-const { exitCodes } = await import('./failure.ts')
+const { exitCodes } = await import('./terminal/failure.ts')
 
 const args = process.argv.slice(2)
 const stdout = guardOutput(args[0])

@@ -1,4 +1,4 @@
-import { workersOf } from '../api/spread.ts'
+import { workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { CheckpointError } from '../errors.ts'
 import type { OnnxBuilder } from '../runtime/onnx.ts'
-import { decodeSafetensors, encodeSafetensors } from '../train/safetensors.ts'
-import type { State } from '../train/role.ts'
+import { decodeSafetensors, encodeSafetensors } from '../train/checkpoint/safetensors.ts'
+import type { State } from '../train/roles/role.ts'
 
 /** What a system learns, as something that answers. Systems name the form that they learn (`learns`), estimators the form that they answer with. */
 export interface Form<Model> {

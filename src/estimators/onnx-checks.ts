@@ -5,7 +5,7 @@
  */
 import { faultText, listed } from '../data/fault-text.ts'
 import { DataError } from '../errors.ts'
-import type { Taken } from '../preparation/automatic.ts'
+import type { Taken } from '../preprocessing/automatic.ts'
 import type { OnnxBuilder } from '../runtime/onnx.ts'
 import type { OnnxMessage } from './onnx-file.ts'
 

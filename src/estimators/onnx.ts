@@ -1,4 +1,4 @@
-import { elementKinds } from '../preparation/rule.ts'
+import { elementKinds } from '../preprocessing/rule.ts'
 import { OnnxBuilder } from '../runtime/onnx.ts'
 import type { Lowered } from './form.ts'
 import type { Seen } from './seen.ts'

@@ -2,7 +2,7 @@
  * Checks the blocks of `partialFit`, and gives them the columns and class numbers of the earlier blocks.
  * @packageDocumentation
  */
-import type { FitRun } from '../api/fit.ts'
+import type { FitRun } from '../run/fit.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { copiedRows } from '../data/disk/blocks.ts'
 import { rowLength } from '../data/disk/lazy-tensor.ts'

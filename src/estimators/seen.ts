@@ -7,8 +7,8 @@ import { losesRange, rowsNeedFloat64 } from '../data/needs-float64.ts'
 import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { NumericArray } from '../memory/dtype.ts'
-import { isAlike } from '../preparation/align-columns.ts'
-import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preparation/table.ts'
+import { isAlike } from '../preprocessing/align-columns.ts'
+import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
 
 /** What `fit` has seen of its rows; plain data. */

@@ -3,7 +3,7 @@
  * @packageDocumentation
  */
 import { CheckpointError } from '../errors.ts'
-import { decodeSafetensors } from '../train/safetensors.ts'
+import { decodeSafetensors } from '../train/checkpoint/safetensors.ts'
 import { GaussianNB } from './bayes/gaussian-nb.ts'
 import { MultinomialNB } from './bayes/multinomial-nb.ts'
 import { FuzzyCMeans } from './clustering/fuzzy-c-means.ts'

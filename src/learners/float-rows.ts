@@ -1,5 +1,5 @@
 import type { DesignRows } from '../kernels/linear.ts'
-import type { PlacedRows } from '../train/batch-source.ts'
+import type { PlacedRows } from '../train/rows/batch-source.ts'
 
 /** Rows [start, end) as models know them, as float32. See {@link rowsAs}. */
 export function floatRows(data: PlacedRows, start: number, end: number, into?: Float32Array<ArrayBuffer>): Float32Array<ArrayBuffer> {

@@ -1,7 +1,7 @@
 import { copyDense } from '../data/disk/blocks.ts'
 import { countOf, numberAt, type RowNumbers } from '../data/row-numbers.ts'
 import { copySparse } from '../data/sparse.ts'
-import type { PlacedRows } from '../train/batch-source.ts'
+import type { PlacedRows } from '../train/rows/batch-source.ts'
 
 type F32 = Float32Array<ArrayBuffer>
 

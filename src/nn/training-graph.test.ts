@@ -4,7 +4,7 @@ import { bindBatch } from '../graph/bind.ts'
 import { elementCount } from '../graph/graph.ts'
 import type { Graph } from '../graph/graph.ts'
 import { u } from '../rng.ts'
-import { evaluate } from '../runtime/drivers/reference.ts'
+import { evaluate } from '../runtime/reference.ts'
 import * as nn from './index.ts'
 
 const withOutputs = (outputs: number) =>

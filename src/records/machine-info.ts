@@ -1,6 +1,6 @@
 import { arch, availableParallelism, cpus, platform, release } from 'node:os'
 import { machineMemory, readText } from '../memory/machine.ts'
-import type { MachineInfo } from '../records/record.ts'
+import type { MachineInfo } from './record.ts'
 
 /** Instruction sets that decide how fast the native parts run, widest first, as /proc/cpuinfo calls them → as people do. */
 const instructionSets: readonly (readonly [flag: string, name: string])[] = [

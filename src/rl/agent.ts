@@ -5,7 +5,7 @@
 import { ConfigError } from '../errors.ts'
 import { type Model, type ModelJSON, modelFromJSON } from '../nn/model.ts'
 import type { Bound } from '../runtime/executable.ts'
-import type { Site, Task } from '../train/role.ts'
+import type { Site, Task } from '../train/roles/role.ts'
 import type { EnvironmentSpec } from './environment.ts'
 import { type EnvironmentReference, findEnvironment } from './environments/index.ts'
 

@@ -1,6 +1,6 @@
 import type { OptimizerSpec } from '../nn/optimizer-spec.ts'
-import type { Network } from '../train/network.ts'
-import type { Site, Task } from '../train/role.ts'
+import type { Network } from '../train/roles/network.ts'
+import type { Site, Task } from '../train/roles/role.ts'
 import { timed } from './agent.ts'
 import { bestAction } from './choose.ts'
 import { readTransition } from './n-step.ts'

@@ -1,12 +1,12 @@
 import { outputNamed } from '../graph/graph.ts'
-import type { Network } from '../train/network.ts'
-import type { Site, Task } from '../train/role.ts'
+import type { Network } from '../train/roles/network.ts'
+import type { Site, Task } from '../train/roles/role.ts'
 import { rng } from '../rng.ts'
 import type { Bound } from '../runtime/executable.ts'
 import { agentOptions } from './agent.ts'
 import { bestAction } from './choose.ts'
 import { type EnvironmentSpec, widthOf } from './environment.ts'
-import { learned } from '../train/learned.ts'
+import { learned } from '../train/roles/learned.ts'
 
 /** Episodes of an exam, all at once. */
 const episodes = 100

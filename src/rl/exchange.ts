@@ -2,7 +2,7 @@
  * Letters between a learner and its actors: experience goes up, parameters come down.
  * @packageDocumentation
  */
-import type { Site, Task } from '../train/role.ts'
+import type { Site, Task } from '../train/roles/role.ts'
 
 type Post = Pick<Site, 'send' | 'receive' | 'poll' | 'ranksOf'>
 

@@ -1,5 +1,5 @@
 import type { Rng } from '../rng.ts'
-import type { Task } from '../train/role.ts'
+import type { Task } from '../train/roles/role.ts'
 import { drawAction, logProbability } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import type { Unrolls } from './unrolls.ts'

@@ -1,5 +1,5 @@
 import type { Rng } from '../rng.ts'
-import type { Task } from '../train/role.ts'
+import type { Task } from '../train/roles/role.ts'
 import { bestAction } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import { NStep, transitionWidth } from './n-step.ts'

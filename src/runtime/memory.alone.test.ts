@@ -11,7 +11,7 @@ import { lenet5 } from '../nn/models/lenet5.ts'
 import { trainingGraph } from '../nn/training-graph.ts'
 import { u } from '../rng.ts'
 import { compile } from './compile.ts'
-import { hasLibrary } from './drivers/onednn/library.ts'
+import { hasLibrary } from './onednn/library.ts'
 import type { Bound, Executable } from './executable.ts'
 import type { ArenaKind } from './ort.ts'
 

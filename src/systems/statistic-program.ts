@@ -1,6 +1,6 @@
 import type { AllReduceAlgorithm } from '../fabric/communicator.ts'
-import { type Instruction, type Program, repeat } from '../train/program.ts'
-import type { Stage } from '../train/statistic.ts'
+import { type Instruction, type Program, repeat } from '../train/program/program.ts'
+import type { Stage } from '../train/statistic/statistic.ts'
 
 /** localStat → merge → nextState. */
 function learningStep(stage: Stage, algorithm: AllReduceAlgorithm): Instruction[] {

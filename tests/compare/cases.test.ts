@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import type { CompareCase, CompareProgress, CompareSpec } from '../../src/api/compare.ts'
+import type { CompareCase, CompareProgress, CompareSpec } from '../../src/compare/compare.ts'
 import { runCommand, startCommand } from '../cli/start-command.ts'
 import { dist } from '../contracts/built.ts'
 

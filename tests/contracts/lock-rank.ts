@@ -3,7 +3,7 @@ import type { RankEnvironment, RankModule } from '../../src/fabric/launch.ts'
 
 /** What the test passes. */
 export interface LockJob {
-  /** The built `train/store.js`, and the built kernels. */
+  /** The built `train/parameter-server/store.js`, and the built kernels. */
   readonly store: string
   readonly kernels: string
 }
@@ -13,7 +13,7 @@ const length = 64
 export const rankModule: RankModule<LockJob, number> = {
   prepare: async () => ({ sharedBytes: 8192, bytesPerRank: 4096 }),
   *run(env) {
-    const { PassiveStore, passiveStoreMemory } = (yield import(env.job.store)) as typeof import('../../src/train/store.ts')
+    const { PassiveStore, passiveStoreMemory } = (yield import(env.job.store)) as typeof import('../../src/train/parameter-server/store.ts')
     const { kernelsFor } = (yield import(env.job.kernels)) as typeof import('../../src/kernels/load.ts')
     const spec = { shards: 1, admission: { kind: 'asp' } } as const
     const layout = { length, ranges: [], buckets: [{ start: 0, end: length }] }

@@ -6,7 +6,7 @@ import type { LockJob } from './lock-rank.ts'
 
 const module = await rankModule('lock-rank.ts')
 const job: LockJob = {
-  store: pathToFileURL(join(dist, 'train/store.js')).href,
+  store: pathToFileURL(join(dist, 'train/parameter-server/store.js')).href,
   kernels: pathToFileURL(join(dist, 'kernels/load.js')).href,
 }
 

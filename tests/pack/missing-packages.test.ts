@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import sharp from 'sharp'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Check } from '../../src/cli/doctor/check.ts'
+import type { Check } from '../../src/cli/commands/doctor/check.ts'
 import { type Ended, run } from './run.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))

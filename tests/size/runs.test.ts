@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serialize } from 'node:v8'
 import { afterAll, describe, expect, it } from 'vitest'
-import { planTraining } from '../../dist/api/train-plan.js'
+import { planTraining } from '../../dist/run/prepare/train-plan.js'
 import {
   data,
   KNeighborsClassifier,

@@ -1,8 +1,8 @@
 /** K-means: central, and peer to peer, with who talks to whom. */
 import { describe, expect, it } from 'vitest'
 import { KMeans } from '../../dist/index.js'
-import { runWhole, type WholeRun } from '../../dist/api/workloads/run.js'
-import { overlay } from '../../dist/train/overlay.js'
+import { runWhole, type WholeRun } from '../../dist/workloads/run.js'
+import { overlay } from '../../dist/train/program/overlay.js'
 
 const [peers, seed] = [12, 5]
 const central = { system: 'km-lloyd', workers: 1, rows: 3000, seed } as const

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { nn, optim, schedule, train, type TrainSpec } from '../../dist/index.js'
-import { runWorkload } from '../../dist/api/workloads/run.js'
+import { runWorkload } from '../../dist/workloads/run.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run, waveform } from './small-run.ts'
 

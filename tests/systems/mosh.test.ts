@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { fit as learn, nn, optim, type RunEvent, type RunOptions, train, type TrainRun, type TrainSpec } from '../../dist/index.js'
-import { runWorkload } from '../../dist/api/workloads/run.js'
+import { runWorkload } from '../../dist/workloads/run.js'
 import grid, { numbersOf } from './grid-system.ts'
 import { distance, perceptron, waveform } from './small-run.ts'
 

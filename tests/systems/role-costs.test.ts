@@ -1,6 +1,6 @@
 /** What roles cost on the clocks of `virtual`. */
 import { expect, it } from 'vitest'
-import { runWhole } from '../../dist/api/workloads/run.js'
+import { runWhole } from '../../dist/workloads/run.js'
 import { fit as learn } from '../../dist/index.js'
 import slow from './slow-system.ts'
 

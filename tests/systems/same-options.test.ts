@@ -1,7 +1,7 @@
 /** Systems of roles and classical ones take the options of those for networks, or refuse them before the start. */
 import { expect, it } from 'vitest'
 import { compare, fit as learn, nn, optim } from '../../dist/index.js'
-import { runWorkload, type WorkloadOptions } from '../../dist/api/workloads/run.js'
+import { runWorkload, type WorkloadOptions } from '../../dist/workloads/run.js'
 import gossip from '../../examples/my-roles.ts'
 import judged from './judged-system.ts'
 import { run, waveform } from './small-run.ts'

@@ -1,8 +1,8 @@
 /** The simulator runs the Programs of systems, so it knows the formulas of their papers without having been told. */
 import { expect, it } from 'vitest'
-import { planTraining } from '../../dist/api/train-plan.js'
+import { planTraining } from '../../dist/run/prepare/train-plan.js'
 import { nn, optim } from '../../dist/index.js'
-import { simulate } from '../../dist/train/simulate.js'
+import { simulate } from '../../dist/train/dry-run/simulate.js'
 import { waveform } from './small-run.ts'
 
 const steps = 3

@@ -4,13 +4,13 @@ import type { Command } from 'commander'
 import type { Dataset, DatasetId } from '../../data/index.ts'
 import { ConfigError } from '../../errors.ts'
 import { didYouMean } from '../../nearest-name.ts'
-import type { AddCommand, CommandContext } from '../context.ts'
-import { showLoading } from '../data-progress.ts'
-import { listDatasets } from '../dataset-list.ts'
-import { formatCount } from '../format.ts'
-import { readOwn } from '../own-table.ts'
-import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../run-options.ts'
-import { formatFacts, formatTable } from '../table.ts'
+import type { AddCommand, CommandContext } from '../terminal/context.ts'
+import { showLoading } from '../files/data-progress.ts'
+import { listDatasets } from '../files/dataset-list.ts'
+import { formatCount } from '../terminal/format.ts'
+import { readOwn } from '../files/own-table.ts'
+import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../options/run-options.ts'
+import { formatFacts, formatTable } from '../terminal/table.ts'
 
 /** `tutti data list | show ID|FILE | fetch ID`: the data sets, where they lie, what is in them, and in files of one's own. */
 export const addData: AddCommand = (program, context) => {
@@ -53,7 +53,7 @@ type ShowFlags = ReadingSettings & { readonly target?: string }
 
 /** Imported when it is needed. */
 const dataLayer = () => import('../../data/index.ts')
-const columnLayer = () => import('../column-facts.ts')
+const columnLayer = () => import('../files/column-facts.ts')
 
 async function list({ output }: CommandContext): Promise<void> {
   const listed = await listDatasets()

@@ -1,9 +1,9 @@
 import { basename, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { importUserModule } from '../../api/user-module.ts'
+import { importUserModule } from '../../user-code/user-module.ts'
 import { ConfigError, TuttiError } from '../../errors.ts'
-import type { AddCommand } from '../context.ts'
-import { ScriptError } from '../failure.ts'
+import type { AddCommand } from '../terminal/context.ts'
+import { ScriptError } from '../terminal/failure.ts'
 
 /** `tutti exec script.ts`: a script of the user's, alone or as rank 0 of a job that mpirun or Slurm started. */
 export const addExec: AddCommand = (program) => {

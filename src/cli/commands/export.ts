@@ -2,10 +2,10 @@ import { extname, resolve } from 'node:path'
 import { Option } from 'commander'
 import { ConfigError } from '../../errors.ts'
 import type { TensorNaming } from '../../nn/tensor-names.ts'
-import type { AddCommand } from '../context.ts'
-import { formatBytes, formatCount } from '../format.ts'
+import type { AddCommand } from '../terminal/context.ts'
+import { formatBytes, formatCount } from '../terminal/format.ts'
 import { replaceFile } from '../../records/replace-file.ts'
-import { findModelFile, requireOtherFile } from '../model-file.ts'
+import { findModelFile, requireOtherFile } from '../files/model-file.ts'
 
 interface ExportOptions {
   readonly output: string
@@ -58,12 +58,12 @@ function requireFormat(target: string): Format {
 }
 
 async function convert(source: string, format: Format, names: TensorNaming): Promise<{ bytes: Uint8Array; parameters: number }> {
-  const { loadModel } = await import('../../api/trained-model.ts')
+  const { loadModel } = await import('../../inference/trained-model.ts')
   const { exportOnnx } = await import('../../nn/onnx/write.ts')
   const { model, values, table } = loadModel(source)
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
   if (format === '.onnx') return { bytes: exportOnnx(model, values, table), parameters }
-  const { encodeSafetensors } = await import('../../train/safetensors.ts')
+  const { encodeSafetensors } = await import('../../train/checkpoint/safetensors.ts')
   const { namedTensors } = await import('../../nn/tensor-names.ts')
   const tensors = namedTensors(model, values, names) as Parameters<typeof encodeSafetensors>[0]
   // PyTorch's loader asks for the format that the tensors came from: theirs are laid out as ours.

@@ -1,8 +1,8 @@
 import type { AnySystem, OptionSpec } from '../../systems/define.ts'
-import type { AddCommand } from '../context.ts'
-import { kebabCase } from '../parse.ts'
-import { formatFacts, formatTable, wrapText } from '../table.ts'
-import { systemNamed } from '../user-system.ts'
+import type { AddCommand } from '../terminal/context.ts'
+import { kebabCase } from '../terminal/parse.ts'
+import { formatFacts, formatTable, wrapText } from '../terminal/table.ts'
+import { systemNamed } from '../options/user-system.ts'
 
 /** `tutti systems [id]`: the table of systems, or everything about one. */
 export const addSystems: AddCommand = (program, { output }) => {

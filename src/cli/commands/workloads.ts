@@ -1,6 +1,6 @@
-import type { Workload } from '../../api/workloads/workload.ts'
-import type { AddCommand } from '../context.ts'
-import { formatFacts, formatTable } from '../table.ts'
+import type { Workload } from '../../workloads/workload.ts'
+import type { AddCommand } from '../terminal/context.ts'
+import { formatFacts, formatTable } from '../terminal/table.ts'
 
 /** `tutti workloads [id]`: model × data × recipe. */
 export const addWorkloads: AddCommand = (program, { output }) => {
@@ -14,7 +14,7 @@ export const addWorkloads: AddCommand = (program, { output }) => {
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti workloads\n  tutti workloads lenet-5/mnist')
     .action(async (id: string | undefined) => {
-      const { findWorkload, workloads } = await import('../../api/workloads/index.ts')
+      const { findWorkload, workloads } = await import('../../workloads/index.ts')
       if (id === undefined) {
         const all = Object.values(workloads)
         output.result(all.map(withoutCode), () => `${formatWorkloads(all)}\n\ntutti workloads ID shows the recipe.`)

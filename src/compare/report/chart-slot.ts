@@ -1,4 +1,4 @@
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 
 /** Place of a chart: the script draws into it. Without script a sentence says so. */
 export function chart(

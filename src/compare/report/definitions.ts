@@ -1,7 +1,7 @@
 import { formatFactor } from '../verdict/format-quantity.ts'
 import { usefulEfficiency } from '../verdict/scalability.ts'
-import { equalBand, singleRunBand, tieBand } from '../verdict/statistics.ts'
-import { html } from './html.ts'
+import { equalBand, singleRunBand, tieBand } from '../../statistics.ts'
+import { html } from '../../charts/html.ts'
 
 const percent = (part: number) => `${Math.round(part * 100)}\u00a0%`
 

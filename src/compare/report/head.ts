@@ -1,6 +1,6 @@
 import type { MachineInfo, RunRecord } from '../../records/record.ts'
 import { count, formatBytes, formatRows, joinWords } from '../verdict/format-quantity.ts'
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 import { uniqueMachines } from './results.ts'
 
 /** Head of the page: what was compared, when, on which machine, with which versions. */

@@ -3,7 +3,7 @@ import type { JudgedCase } from '../verdict/judge.ts'
 import type { OverallVerdict } from '../verdict/overall.ts'
 import { type Verdict, dimensionTitles, dimensions } from '../verdict/verdict.ts'
 import { chart } from './chart-slot.ts'
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 import { scrollFrame } from './scroll-frame.ts'
 import { sideName, verdictChip } from './verdict-chip.ts'
 

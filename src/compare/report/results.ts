@@ -1,5 +1,5 @@
 import type { MachineInfo, RunRecord } from '../../records/record.ts'
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import type { Case, Cell, ComparedParadigm } from '../verdict/case.ts'
 import { comparedParadigms, paradigms } from '../verdict/case.ts'
 import { type Skipped, whyMissing } from '../verdict/missing.ts'

@@ -1,4 +1,4 @@
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 
 /** A table that scrolls in its frame where it does not fit; the page's script shows by a shadow on which side there is more. */
 export function scrollFrame(table: Markup, tall = false): Markup {

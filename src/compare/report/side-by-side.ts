@@ -1,4 +1,4 @@
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import type { Case, Cell } from '../verdict/case.ts'
 import {
   formatBytes,
@@ -11,9 +11,9 @@ import {
 } from '../verdict/format-quantity.ts'
 import type { JudgedContest } from '../verdict/judge.ts'
 import { efficiencyOf } from '../verdict/scalability.ts'
-import { median } from '../verdict/statistics.ts'
+import { median } from '../../statistics.ts'
 import type { Dimension } from '../verdict/verdict.ts'
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 import { scrollFrame } from './scroll-frame.ts'
 import { sideName } from './verdict-chip.ts'
 

@@ -1,6 +1,6 @@
 import type { Case, Cell } from '../verdict/case.ts'
 import { formatSeconds, formatShare } from '../verdict/format-quantity.ts'
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 import { scrollFrame } from './scroll-frame.ts'
 import { sideName } from './verdict-chip.ts'
 import { shownRun } from './view.ts'

@@ -1,4 +1,4 @@
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import type { Case, Cell } from '../verdict/case.ts'
 import {
   formatBytes,
@@ -9,8 +9,8 @@ import {
   formatShare,
   isShareMetric,
 } from '../verdict/format-quantity.ts'
-import type { Spread } from '../verdict/statistics.ts'
-import { type Markup, html } from './html.ts'
+import type { Spread } from '../../statistics.ts'
+import { type Markup, html } from '../../charts/html.ts'
 import { scrollFrame } from './scroll-frame.ts'
 import { sideName } from './verdict-chip.ts'
 

@@ -1,6 +1,6 @@
 import { paradigms } from '../verdict/case.ts'
 import type { Verdict } from '../verdict/verdict.ts'
-import { type Markup, html } from './html.ts'
+import { type Markup, html } from '../../charts/html.ts'
 
 /**
  * A verdict in one or two words: who wins, who ties, what is open. Colour is never alone: a shape, and as a rule the name, stands with

@@ -3,11 +3,11 @@
  * @packageDocumentation
  */
 import type { RunRecord } from '../../records/record.ts'
-import type { Paradigm, RunRow } from '../summary.ts'
+import type { Paradigm, RunRow } from '../../records/summary.ts'
 import type { Case, Cell } from '../verdict/case.ts'
 import { isShareMetric } from '../verdict/format-quantity.ts'
 import { efficiencyOf } from '../verdict/scalability.ts'
-import type { Spread } from '../verdict/statistics.ts'
+import type { Spread } from '../../statistics.ts'
 import { type Timeline, timelineOf } from './timeline.ts'
 
 /** A configuration as charts and legend know it. */

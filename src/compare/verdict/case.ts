@@ -3,10 +3,10 @@
  * Time, quality and memory are only ever compared inside a case.
  * @packageDocumentation
  */
-import type { Paradigm, RunRow } from '../summary.ts'
+import type { Paradigm, RunRow } from '../../records/summary.ts'
 import { cellLabels } from './cell-label.ts'
 import { formatRows, metricTitle } from './format-quantity.ts'
-import { type Sample, type Spread, median, spreadOf } from './statistics.ts'
+import { type Sample, type Spread, median, spreadOf } from '../../statistics.ts'
 
 /** Order of columns, legends and sentences. */
 export const paradigms = ['solo', 'parallel', 'distributed', 'hybrid', 'virtual'] as const satisfies readonly Paradigm[]

@@ -1,4 +1,4 @@
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 
 /** Shortest names that tell the configurations of a case apart: `solo`, `bsp · threads × 2`, `ssp · mpi × 4 · staleness 3`. */
 export function cellLabels(rows: readonly RunRow[]): string[] {

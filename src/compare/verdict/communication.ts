@@ -4,11 +4,11 @@
  * Ahead in both, or in one while the other is not decided, wins; one each is a trade-off.
  * @packageDocumentation
  */
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import type { Case } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, formatNumber, formatShare, joinWords } from './format-quantity.ts'
-import { median, singleRunBand } from './statistics.ts'
+import { median, singleRunBand } from '../../statistics.ts'
 import {
   type Contender,
   type Ranking,

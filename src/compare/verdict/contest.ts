@@ -4,7 +4,7 @@
  * configuration there; where a case ran in one way only, that is its main question. Solo takes part in both.
  * @packageDocumentation
  */
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import { type Case, type Cell, comparedParadigms, fastest, paradigms } from './case.ts'
 
 /** Name → the configuration that stands for it, in the order of the report. */

@@ -3,7 +3,7 @@
  * not, or the runs name a target, the time until the target is first reached (linear between snapshots).
  * @packageDocumentation
  */
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import { accuracyBand } from './accuracy.ts'
 import { type Case, type Cell, samples, secondsPerEpoch } from './case.ts'
 import type { Contest } from './contest.ts'

@@ -3,8 +3,8 @@
  * ended with an error that says why (1). The worst outcome of a paradigm counts.
  * @packageDocumentation
  */
-import type { RankLoss } from '../run-outcome.ts'
-import type { RunRow } from '../summary.ts'
+import type { RankLoss } from '../../records/run-outcome.ts'
+import type { RunRow } from '../../records/summary.ts'
 import type { Case } from './case.ts'
 import { type Contest, inOrder } from './contest.ts'
 import { capital, joinWords } from './format-quantity.ts'

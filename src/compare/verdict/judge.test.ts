@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { syntheticRecord, type SyntheticOptions } from '../../../tests/compare/synthetic-record.ts'
-import { summarizeRun } from '../summary.ts'
+import { summarizeRun } from '../../records/summary.ts'
 import { type Case, groupCases } from './case.ts'
 import { timeToReach } from './cost.ts'
 import { judge } from './judge.ts'

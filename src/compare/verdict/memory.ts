@@ -6,7 +6,7 @@ import type { Case } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, joinWords } from './format-quantity.ts'
 import { rankingSentence } from './ranking-words.ts'
-import { equalBand, median } from './statistics.ts'
+import { equalBand, median } from '../../statistics.ts'
 import { type Contender, type Verdict, contendersOf, noContest, notMeasured, rankByRatio, valuesOf } from './verdict.ts'
 
 /** The verdict on peak memory. Memory hardly varies between repeats, so a single run decides beyond 5 %. */

@@ -1,5 +1,5 @@
 import type { MachineInfo } from '../../records/record.ts'
-import type { Paradigm } from '../summary.ts'
+import type { Paradigm } from '../../records/summary.ts'
 import type { Case, ComparedParadigm } from './case.ts'
 import { capital, count } from './format-quantity.ts'
 

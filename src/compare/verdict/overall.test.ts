@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { defaultComparison } from '../../../tests/compare/synthetic-comparison.ts'
 import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
-import { summarizeRun } from '../summary.ts'
+import { summarizeRun } from '../../records/summary.ts'
 import { type Case, type ComparedParadigm, groupCases } from './case.ts'
 import { type JudgedCase, judge } from './judge.ts'
 import { whyMissing } from './missing.ts'

@@ -1,5 +1,5 @@
 import { capital, formatFactor, joinWords } from './format-quantity.ts'
-import { type RatioTest, singleRunBand } from './statistics.ts'
+import { type RatioTest, singleRunBand } from '../../statistics.ts'
 import type { Contender, Ranking } from './verdict.ts'
 
 /** How a ranked quantity is spoken of. */

@@ -3,10 +3,10 @@
  * told apart from it ties with it or leaves it unclear.
  * @packageDocumentation
  */
-import type { RunRow } from '../summary.ts'
+import type { RunRow } from '../../records/summary.ts'
 import { type Cell, samples } from './case.ts'
 import type { Chosen } from './contest.ts'
-import { type RatioTest, type Sample, compareRatio, median } from './statistics.ts'
+import { type RatioTest, type Sample, compareRatio, median } from '../../statistics.ts'
 
 /** What is judged, in the order of the report. */
 export const dimensions = ['cost', 'scalability', 'accuracy', 'communication', 'memory', 'faults'] as const

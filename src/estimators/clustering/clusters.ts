@@ -3,7 +3,7 @@ import { flatten, isListOfRows, type Numbers, storedNumbers } from '../../data/n
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, ShapeError } from '../../errors.ts'
 import { middleOf } from '../../learners/clustering/middle-of.ts'
-import type { NamedTensor } from '../../train/safetensors.ts'
+import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { Estimator } from '../estimator.ts'
 import { defineForm } from '../form.ts'
 import type { Rows } from '../matrix.ts'

@@ -11,7 +11,7 @@ import { shifted } from '../../learners/clustering/shifted.ts'
 import { SparseCentres } from '../../learners/clustering/sparse-centres.ts'
 import { highestClass } from '../../learners/highest-class.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
-import type { NamedTensor } from '../../train/safetensors.ts'
+import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 
 /** The nearest centre of every row. */
 export function nearestCentres(centres: NamedTensor, data: Dataset): Int32Array {

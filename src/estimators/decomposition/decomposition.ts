@@ -1,4 +1,4 @@
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'

@@ -1,5 +1,5 @@
 import type { Given } from '../given.ts'
-import { fitOptions } from '../../api/known-options.ts'
+import { fitOptions } from '../../run/options/known-options.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'

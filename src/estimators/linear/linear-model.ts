@@ -2,7 +2,7 @@
  * What linear models share: scores w·x + b, one a row, or one for each of more than two classes.
  * @packageDocumentation
  */
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'
 import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
@@ -11,8 +11,8 @@ import { thinRows } from '../../data/thin-rows.ts'
 import { balanceClasses } from '../../learners/balance-classes.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
 import { type Kind, kinds } from '../../option-checks.ts'
-import type { State } from '../../train/role.ts'
-import type { NamedTensor } from '../../train/safetensors.ts'
+import type { State } from '../../train/roles/role.ts'
+import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { type ClassWeight, weightsOfLabels, withClassWeight } from '../class-weight.ts'
 import { Classifier, requireTwoClasses } from '../classifier.ts'
 import type { FitOptions, Plan } from '../estimator.ts'

@@ -1,5 +1,5 @@
 import type { Given } from '../given.ts'
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'

@@ -1,5 +1,5 @@
 import type { NeighbourWeights } from '../../learners/neighbours/answers.ts'
-import { elementKinds } from '../../preparation/rule.ts'
+import { elementKinds } from '../../preprocessing/rule.ts'
 import type { Graph, Lowered } from '../form.ts'
 
 /** What answers, and how it is asked. */

@@ -1,4 +1,4 @@
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { kernelNames } from '../../learners/svm/kernel.ts'

@@ -1,5 +1,5 @@
 import type { Given } from '../given.ts'
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { deciderOf, type KernelMachine } from '../../learners/svm/kernel-machine.ts'
 import { kinds } from '../../option-checks.ts'

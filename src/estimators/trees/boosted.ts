@@ -2,7 +2,7 @@
  * What estimators share that answer with a sum of trees.
  * @packageDocumentation
  */
-import type { FitRun } from '../../api/fit.ts'
+import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { classShares } from '../../learners/class-shares.ts'
 import { type BoostedTrees, boostedTreesFrom, GrowingTrees, scoresOf } from '../../learners/trees/boosted-trees.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ShapeError } from '../../errors.ts'
 import { u } from '../../rng.ts'
-import { evaluate } from '../../runtime/drivers/reference.ts'
+import { evaluate } from '../../runtime/reference.ts'
 import { lowerGraph } from '../../runtime/lower.ts'
 import { OrtSession } from '../../runtime/ort.ts'
 import { bindBatch } from '../bind.ts'

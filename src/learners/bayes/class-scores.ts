@@ -1,6 +1,6 @@
 import type { SparseRows } from '../../data/sparse.ts'
 import { DataError } from '../../errors.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import type { ClassMoments } from '../moments/class-moments.ts'
 
 /**

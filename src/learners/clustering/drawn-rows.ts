@@ -3,7 +3,7 @@
  * @packageDocumentation
  */
 import { rng, u } from '../../rng.ts'
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { seedCentres, seedSparseCentres } from './seed-centres.ts'

@@ -5,8 +5,8 @@
  */
 import type { RowSurvey } from '../../kernels/kernels.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, State } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { seedCentres } from './seed-centres.ts'
 import { shifted } from './shifted.ts'
 

@@ -1,6 +1,6 @@
 import type { Rng } from '../../rng.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
-import type { Site } from '../../train/role.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
+import type { Site } from '../../train/roles/role.ts'
 import { addSparseRow, type ScaledRows, SparseCentres } from './sparse-centres.ts'
 
 /** Most rows that are looked at, or three for each cluster: with fifty clusters there are still forty of each. */

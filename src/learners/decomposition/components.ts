@@ -1,4 +1,4 @@
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import type { Mean } from '../moments/merged-mean.ts'
 import { largestEigen } from './largest-eigen.ts'
 import { type Eigen, type EigenMemory, symmetricEigen } from './symmetric-eigen.ts'

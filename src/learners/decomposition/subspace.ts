@@ -5,9 +5,9 @@
  */
 import { padded, powerBytes, productKernels } from '../../kernels/products.ts'
 import { rng } from '../../rng.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, Task } from '../../train/role.ts'
-import type { NamedTensor } from '../../train/safetensors.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
+import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { layOutMoments, type MomentMemory, momentsOfAll } from '../moments/class-moments.ts'
 import { asComponents, type Components, countOf } from './components.ts'
 import { fillZeroRows, straighten } from './straighten.ts'

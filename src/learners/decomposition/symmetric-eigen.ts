@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import { type EigenKernels, eigenKernels, type Reflection } from '../../kernels/eigen.ts'
-import type { Allocate } from '../../train/buffers.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
 import { jacobiEigen } from './jacobi-eigen.ts'
 import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
 

@@ -1,4 +1,4 @@
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 
 /** Biased factors of users and items: a rating is mean + b_u + b_i + p_u·q_i. Rows of the tables are factors, then the bias. */
 export interface Factors {

@@ -1,5 +1,5 @@
 import { DataError } from '../../errors.ts'
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 
 /** Ratings by user, or by item. */
 export interface Grouped {

@@ -1,7 +1,7 @@
 import { type DualMachine, dualWords } from '../../kernels/dual-rows.ts'
 import { DataError } from '../../errors.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, State, Task } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { classWeightsOf, outputsOf } from './design.ts'
 
 type F64 = Float64Array<ArrayBuffer>

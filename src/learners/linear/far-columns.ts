@@ -1,4 +1,4 @@
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 
 type F64 = Float64Array<ArrayBuffer>

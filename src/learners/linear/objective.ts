@@ -1,6 +1,6 @@
 import type { LinearLoss, LossShape } from '../../kernels/linear.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, State, Task } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
 
 type F64 = Float64Array<ArrayBuffer>

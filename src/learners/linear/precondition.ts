@@ -1,4 +1,4 @@
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { type CurvatureOf, type DesignMemory, mostProducts } from './design.ts'
 import type { Objective } from './objective.ts'

@@ -4,7 +4,7 @@
  */
 import { DataError } from '../../errors.ts'
 import { type SgdOutput, schedules, sgdLosses, sgdState } from '../../kernels/sgd-rows.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 
 /** The options of `lin-sgd` that decide its steps. */
 export interface SgdOptions {

@@ -3,8 +3,8 @@
  * @packageDocumentation
  */
 import { type Moments, productKernels } from '../../kernels/products.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, Task } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'

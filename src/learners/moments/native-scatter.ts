@@ -7,8 +7,8 @@ import { blockSizes, columnKernels, type ColumnMemory, mostBlockRows } from '../
 import { padded } from '../../kernels/products.ts'
 import { OnnxBuilder } from '../../runtime/onnx.ts'
 import { OrtSession } from '../../runtime/ort.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 
 /** Columns that are multiplied with those up to the last of them: the products below the diagonal are mostly left out. */

@@ -1,5 +1,5 @@
-import type { PlacedRows } from '../../train/batch-source.ts'
-import type { Site } from '../../train/role.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
+import type { Site } from '../../train/roles/role.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 
 /** Rows that show whether a column is far from 0. */

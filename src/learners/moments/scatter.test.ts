@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Segment } from '../../memory/segment.ts'
 import { rng } from '../../rng.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { layOutScatter, scatterOfAll } from './scatter.ts'
 
 const [rows, width] = [2200, 1000]

@@ -1,4 +1,4 @@
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import { ComparedRows, type Kernel, kernelNames, lighter } from './kernel.ts'
 
 /**

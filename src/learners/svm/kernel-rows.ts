@@ -1,4 +1,4 @@
-import type { Task } from '../../train/role.ts'
+import type { Task } from '../../train/roles/role.ts'
 import type { KernelValues } from './kernel.ts'
 
 /** Bytes that rows of one matrix may take, as scikit-learn has it. */

@@ -1,7 +1,7 @@
 import { blockRange } from '../../fabric/communicator.ts'
 import { takeOf } from '../../data/take.ts'
 import { DataError } from '../../errors.ts'
-import type { Site, State, Task } from '../../train/role.ts'
+import type { Site, State, Task } from '../../train/roles/role.ts'
 import { ComparedRows, type HeldRows, type Kernel, type KernelValues, readRows, valuesLike } from './kernel.ts'
 import { machineState, pairsOf } from './kernel-machine.ts'
 import { KernelRows } from './kernel-rows.ts'

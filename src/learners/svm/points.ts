@@ -1,5 +1,5 @@
 import { DataError } from '../../errors.ts'
-import type { Site, State } from '../../train/role.ts'
+import type { Site, State } from '../../train/roles/role.ts'
 import { floatRows } from '../float-rows.ts'
 
 /** Points of a kernel machine with their multipliers: what SMO solves for, and what sites send each other. */

@@ -1,4 +1,4 @@
-import type { Task } from '../../train/role.ts'
+import type { Task } from '../../train/roles/role.ts'
 import { ComparedRows, readRows } from './kernel.ts'
 import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'

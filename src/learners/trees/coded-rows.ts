@@ -5,9 +5,9 @@
  */
 import { type Codes, type Growth, type GrowthKernels, mostCodes } from '../../kernels/impurity.ts'
 import { DataError } from '../../errors.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape } from '../../train/role.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape } from '../../train/roles/role.ts'
 import { type ValueKind, valuesIn, widestKind } from './value-kind.ts'
 
 /** Rows that trees grow on. */

@@ -1,4 +1,4 @@
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 
 /**
  * Sums over the rows of all ranks with the same bits for any number of ranks: terms are rounded to whole numbers of one unit, of which float64 adds up 2⁵²

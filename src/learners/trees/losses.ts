@@ -6,8 +6,8 @@
 import type { Pair, Scored, TreeKernels, Units } from '../../kernels/trees.ts'
 import { DataError } from '../../errors.ts'
 import { u } from '../../rng.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, Task } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 

@@ -3,7 +3,7 @@
  * @packageDocumentation
  */
 import { ofUnsorted } from '../../quantile.ts'
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 import type { ValueKind, Values } from './value-kind.ts'
 
 /** Values with their weights, in rising order; in any order where all weigh 1 and there are no weights. */

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import { DataError } from '../../errors.ts'
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 import { commonUnit, exactSums, finestUnit } from './exact-sums.ts'
 import type { FinishedLeaf, Loss, LossMemory } from './losses.ts'
 import { quantileOf, type RankedValues, rankValues } from './ranked-values.ts'

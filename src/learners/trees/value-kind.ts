@@ -1,7 +1,7 @@
 import { rowsNeedFloat64 } from '../../data/needs-float64.ts'
 import type { FeatureDType } from '../../data/dataset.ts'
 import { dtypeOf } from '../../memory/dtype.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
 
 /** Values of rows, and thresholds between them. */
 export type Values = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { ConfigError, ShapeError } from '../../errors.ts'
 import { bindBatch } from '../../graph/bind.ts'
 import { elementCount } from '../../graph/graph.ts'
-import { evaluate } from '../../runtime/drivers/reference.ts'
+import { evaluate } from '../../runtime/reference.ts'
 import * as nn from '../index.ts'
 import type { LossName } from '../losses.ts'
 

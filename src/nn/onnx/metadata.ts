@@ -2,8 +2,8 @@
  * What a file of ours says beside its graph. The graph is what every program runs; the description lets training go on.
  * @packageDocumentation
  */
-import type { ColumnInfo } from '../../preparation/table.ts'
-import type { TransformerJSON } from '../../preparation/transformer.ts'
+import type { ColumnInfo } from '../../preprocessing/table.ts'
+import type { TransformerJSON } from '../../preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../runtime/onnx.ts'
 
 /** Keys of a file's metadata. */

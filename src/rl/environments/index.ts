@@ -1,5 +1,5 @@
 import { ConfigError } from '../../errors.ts'
-import { type WorkerExport, workerFile } from '../../train/worker-file.ts'
+import { type WorkerExport, workerFile } from '../../train/job/worker-file.ts'
 import type { EnvironmentSpec } from '../environment.ts'
 import { cartPole } from './cart-pole.ts'
 import { cliffWalk } from './cliff-walk.ts'

@@ -3,8 +3,8 @@ import { elementCount, valueTypes } from '../../graph/graph.ts'
 import type { Graph, TensorType } from '../../graph/graph.ts'
 import { bytesPerElement } from '../../memory/dtype.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
-import type { ArgumentName, Descriptor } from '../drivers/onednn/operations.ts'
-import type { Primitive, Resources } from '../drivers/onednn/resources.ts'
+import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
+import type { Primitive, Resources } from '../onednn/resources.ts'
 import type { LoopOperand, Operand, Slot, Step } from './step.ts'
 
 /** Where a value lies: as the rest of the library stores it, and in the orders that kernels have chosen. */

@@ -1,7 +1,7 @@
 import type { Graph, TensorType } from '../../graph/graph.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
-import type { ArgumentName, Descriptor } from '../drivers/onednn/operations.ts'
-import type { Primitive } from '../drivers/onednn/resources.ts'
+import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
+import type { Primitive } from '../onednn/resources.ts'
 
 /** A piece of memory: an array that the caller binds, or a part of the executable's own block. Two slots are the same when they are one object. */
 export interface Slot {

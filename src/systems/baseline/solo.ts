@@ -1,4 +1,4 @@
-import { applyUpdate, computeGradients, trainingProgram } from '../../train/parts.ts'
+import { applyUpdate, computeGradients, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem } from '../define.ts'
 
 /** Serial SGD: what every other system is compared with. With `microBatches: N` it is the bit-exact reference of N ranks that add in rank order. */

@@ -8,8 +8,8 @@ import {
   stateOfClassScores,
 } from '../../learners/bayes/class-scores.ts'
 import { layOutMoments, momentsOfAll } from '../../learners/moments/class-moments.ts'
-import type { PlacedRows } from '../../train/batch-source.ts'
-import type { Site } from '../../train/role.ts'
+import type { PlacedRows } from '../../train/rows/batch-source.ts'
+import type { Site } from '../../train/roles/role.ts'
 import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'

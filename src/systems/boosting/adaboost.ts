@@ -2,7 +2,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { highestClass } from '../../learners/highest-class.ts'
 import { committeeFrom, committeeShares } from '../../learners/trees/committee.ts'
 import { openRounds, layOutRounds } from '../../learners/trees/adaboost-site.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import type { Tried } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

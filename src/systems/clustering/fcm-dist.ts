@@ -1,7 +1,7 @@
 import { addFuzzily } from '../../kernels/fuzzy.ts'
 import { startingCentres } from '../../learners/clustering/drawn-rows.ts'
 import { nearRows } from '../../learners/near-rows.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

@@ -1,5 +1,5 @@
 import { learnedDistance } from '../claim.ts'
-import type { StatisticLearner } from '../../train/statistic.ts'
+import type { StatisticLearner } from '../../train/statistic/statistic.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/all-reduce-option.ts'
 import { defineStatisticSystem, option } from '../define.ts'
 import { statisticProgram } from '../statistic-program.ts'

@@ -1,6 +1,6 @@
 import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/clustering/peer-means.ts'
-import { overlay } from '../../train/overlay.ts'
-import type { Task } from '../../train/role.ts'
+import { overlay } from '../../train/program/overlay.ts'
+import type { Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { agreementWithCentral } from './agreement.ts'
 

@@ -1,5 +1,5 @@
 import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/clustering/peer-means.ts'
-import { overlay } from '../../train/overlay.ts'
+import { overlay } from '../../train/program/overlay.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { agreementWithCentral } from './agreement.ts'
 

@@ -1,7 +1,7 @@
 import { layOutMeans, PeerMeans } from '../../learners/clustering/peer-means.ts'
-import { Consensus } from '../../train/consensus.ts'
-import { overlay } from '../../train/overlay.ts'
-import type { Task } from '../../train/role.ts'
+import { Consensus } from '../../train/roles/consensus.ts'
+import { overlay } from '../../train/program/overlay.ts'
+import type { Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { agreementWithCentral } from './agreement.ts'
 

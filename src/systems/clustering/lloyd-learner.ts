@@ -1,8 +1,8 @@
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
 import { shifted } from '../../learners/clustering/shifted.ts'
 import { u } from '../../rng.ts'
-import type { RowBlock } from '../../train/row-plan.ts'
-import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic.ts'
+import type { RowBlock } from '../../train/rows/row-plan.ts'
+import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic/statistic.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
 
 type F32 = Float32Array<ArrayBuffer>

@@ -5,7 +5,7 @@ import { surveyBytes } from '../../kernels/scratch.ts'
 import { usesMargins } from '../../kernels/segment-kernels.ts'
 import { addSparseRow, nearerSparse, SparseCentres } from '../../learners/clustering/sparse-centres.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
-import type { LearnerContext, LearnerShape } from '../../train/statistic.ts'
+import type { LearnerContext, LearnerShape } from '../../train/statistic/statistic.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 
 /** Centres `[k, d]`, or one of them. */

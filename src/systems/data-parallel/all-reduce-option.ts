@@ -1,5 +1,5 @@
 import type { AllReduceAlgorithm } from '../../fabric/communicator.ts'
-import { ownAllReduce } from '../../train/parts.ts'
+import { ownAllReduce } from '../../train/program/parts.ts'
 import { option } from '../define.ts'
 
 /** Which all-reduce a system uses; `auto`: see {@link ownAllReduce}. */

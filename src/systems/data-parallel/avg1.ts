@@ -1,5 +1,5 @@
-import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../train/parts.ts'
-import { every } from '../../train/program.ts'
+import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../train/program/parts.ts'
+import { every } from '../../train/program/program.ts'
 import { defineSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 

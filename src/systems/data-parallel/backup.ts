@@ -1,4 +1,4 @@
-import { computeGradients, pushAndPull, trainingProgram } from '../../train/parts.ts'
+import { computeGradients, pushAndPull, trainingProgram } from '../../train/program/parts.ts'
 import { finalScore, type Trial } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 

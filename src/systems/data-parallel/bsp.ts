@@ -1,5 +1,5 @@
 import { learnedDistance } from '../claim.ts'
-import { applyUpdate, computeGradients, pushAndPull, sumGradients, trainingProgram } from '../../train/parts.ts'
+import { applyUpdate, computeGradients, pushAndPull, sumGradients, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 

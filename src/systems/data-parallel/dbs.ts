@@ -1,5 +1,5 @@
-import { applyUpdate, sumGradients, trainingProgram } from '../../train/parts.ts'
-import { every, type Instruction } from '../../train/program.ts'
+import { applyUpdate, sumGradients, trainingProgram } from '../../train/program/parts.ts'
+import { every, type Instruction } from '../../train/program/program.ts'
 import { finalScore, type Trial } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'

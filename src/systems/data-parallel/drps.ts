@@ -1,6 +1,6 @@
-import { dealTables, denseBucket } from '../../train/deal-tables.ts'
-import { onDisk } from '../../train/disk/tables-on-disk.ts'
-import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../train/parts.ts'
+import { dealTables, denseBucket } from '../../train/sharding/deal-tables.ts'
+import { onDisk } from '../../train/sharding/tables-on-disk.ts'
+import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../train/program/parts.ts'
 import { learnedDistance, type Tried } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 

@@ -1,5 +1,5 @@
 import { learnedDistance } from '../claim.ts'
-import { bucketParameters } from '../../train/layout.ts'
+import { bucketParameters } from '../../train/parameters/layout.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './sum-while-backward.ts'

@@ -1,7 +1,7 @@
 import { optim } from '../../nn/optim.ts'
 import { learnedDistance } from '../claim.ts'
-import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../train/parts.ts'
-import { every } from '../../train/program.ts'
+import { applyUpdate, averageParameters, computeGradients, trainingProgram } from '../../train/program/parts.ts'
+import { every } from '../../train/program/program.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 

@@ -1,12 +1,12 @@
 import { ConfigError } from '../../errors.ts'
 import { optim } from '../../nn/optim.ts'
 import { type LbfgsSpec, slotsOf } from '../../nn/optimizer-spec.ts'
-import { unitsOf } from '../../train/batch-source.ts'
-import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../train/lbfgs.ts'
-import { type Learning, learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../train/local-training.ts'
-import { layoutParameters } from '../../train/layout.ts'
-import { Portions, type PortionWork, workOnPortions } from '../../train/portions.ts'
-import type { Judged, RoleShape, Site, State, Task } from '../../train/role.ts'
+import { unitsOf } from '../../train/rows/batch-source.ts'
+import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../train/parameters/lbfgs.ts'
+import { type Learning, learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../train/roles/local-training.ts'
+import { layoutParameters } from '../../train/parameters/layout.ts'
+import { Portions, type PortionWork, workOnPortions } from '../../train/roles/portions.ts'
+import type { Judged, RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 type F64 = Float64Array<ArrayBuffer>

@@ -1,5 +1,5 @@
 import type { Tried } from '../claim.ts'
-import { computeGradients, pushAndPull, trainingProgram } from '../../train/parts.ts'
+import { computeGradients, pushAndPull, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**

@@ -1,5 +1,5 @@
-import { applyUpdate, type BuildContext, trainingProgram } from '../../train/parts.ts'
-import type { Instruction, Program } from '../../train/program.ts'
+import { applyUpdate, type BuildContext, trainingProgram } from '../../train/program/parts.ts'
+import type { Instruction, Program } from '../../train/program/program.ts'
 import { chooseAllReduce } from './all-reduce-option.ts'
 
 /** For the `deviations` of systems that do so. */

@@ -1,7 +1,7 @@
 import { asComponents, componentsFrom, findDirections, keptShare, stateOfComponents } from '../../learners/decomposition/components.ts'
 import { layOutEigen } from '../../learners/decomposition/symmetric-eigen.ts'
 import { layOutScatter, scatterOfAll } from '../../learners/moments/scatter.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import { finalScore } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

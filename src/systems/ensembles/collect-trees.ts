@@ -1,5 +1,5 @@
 import type { Grown } from '../../learners/trees/forest-site.ts'
-import type { Site, Task } from '../../train/role.ts'
+import type { Site, Task } from '../../train/roles/role.ts'
 
 const treeTag = 1
 

@@ -8,8 +8,8 @@ import {
   weightsOf,
 } from '../../learners/linear/objective.ts'
 import { descendCoordinates } from '../../learners/linear/penalised-quadratic.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, State, Task } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
 import { sameWeights } from './same-weights.ts'

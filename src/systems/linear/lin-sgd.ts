@@ -14,8 +14,8 @@ import {
 } from '../../learners/linear/sgd-models.ts'
 import { ShuffledPasses } from '../../train/rows/shuffled-passes.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
-import type { Allocate } from '../../train/buffers.ts'
-import type { RoleShape, Site, State } from '../../train/role.ts'
+import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { sameWeights } from './same-weights.ts'
 

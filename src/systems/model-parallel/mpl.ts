@@ -1,6 +1,6 @@
-import { applyUpdate, trainingProgram } from '../../train/parts.ts'
-import { on } from '../../train/program.ts'
-import { stagesOf } from '../../train/stages.ts'
+import { applyUpdate, trainingProgram } from '../../train/program/parts.ts'
+import { on } from '../../train/program/program.ts'
+import { stagesOf } from '../../train/sharding/stages.ts'
 import { asOne } from '../as-one.ts'
 import { defineSystem } from '../define.ts'
 

@@ -1,4 +1,4 @@
-import { sharedLayersProgram } from '../../train/tensor-parallel.ts'
+import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
 import { asOne } from '../as-one.ts'
 import { bytesSent } from '../claim.ts'
 import { defineSystem } from '../define.ts'

@@ -6,7 +6,7 @@ import { sharesOf, valuesOf } from '../../learners/neighbours/answers.ts'
 import { layOutSearch, search, type SearchMemory } from '../../learners/neighbours/search.ts'
 import { accuracyScore } from '../../metrics/classification.ts'
 import { r2Score } from '../../metrics/regression.ts'
-import type { RoleShape } from '../../train/role.ts'
+import type { RoleShape } from '../../train/roles/role.ts'
 import { largestDifference } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

@@ -1,6 +1,6 @@
-import { combine, streamingProgram } from '../../train/parts.ts'
-import { stagesOf } from '../../train/stages.ts'
-import { oneForwardOneBackward } from '../../train/stream.ts'
+import { combine, streamingProgram } from '../../train/program/parts.ts'
+import { stagesOf } from '../../train/sharding/stages.ts'
+import { oneForwardOneBackward } from '../../train/sharding/stream.ts'
 import { besideSolo } from '../as-one.ts'
 import { defineSystem, option } from '../define.ts'
 

@@ -1,7 +1,7 @@
 import { type AlternateOptions, openAlternation, shareOf } from '../../learners/factors/alternate.ts'
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from '../../learners/factors/ratings.ts'
 import { rng } from '../../rng.ts'
-import type { State } from '../../train/role.ts'
+import type { State } from '../../train/roles/role.ts'
 import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

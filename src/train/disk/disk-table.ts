@@ -12,8 +12,8 @@
  */
 import { tmpdir } from 'node:os'
 import { permutation } from '../../rng.ts'
-import type { ParameterRange } from '../layout.ts'
-import { distinct, firstNotBelow, roomFor } from '../sorted-numbers.ts'
+import type { ParameterRange } from '../parameters/layout.ts'
+import { distinct, firstNotBelow, roomFor } from './sorted-numbers.ts'
 import { BlockCache } from './block-cache.ts'
 import { BlockFile } from './block-file.ts'
 import { rowsTogether } from './rows-together.ts'

@@ -20,7 +20,7 @@ import type { RowRange } from '../../data/row-numbers.ts'
 import { type SparseRows, sparseFeatures } from '../../data/sparse.ts'
 import { DataError, ProtocolError } from '../../errors.ts'
 import type { ProcessInfo } from '../../fabric/launch.ts'
-import type { TransformerJSON } from '../../preparation/transformer.ts'
+import type { TransformerJSON } from '../../preprocessing/transformer.ts'
 
 /** Asks for bytes `[start, end)` of a scratch file. */
 interface Question extends RowRange {
@@ -121,9 +121,9 @@ export class RecipeFollower {
 
 async function prepared({ table, preparation, isSparse }: PreparedRecipe, raw: LazyRows): Promise<LazyRows> {
   // Most workers need no preprocessing, and start faster without its code.
-  const { transformerFrom } = await import('../../preparation/column-transformer.ts')
-  const { Transformation } = await import('../../preparation/fitted.ts')
-  const { tableOf } = await import('../../preparation/table.ts')
+  const { transformerFrom } = await import('../../preprocessing/column-transformer.ts')
+  const { Transformation } = await import('../../preprocessing/fitted.ts')
+  const { tableOf } = await import('../../preprocessing/table.ts')
   const rows: Dataset = makeDataset({ ...table, features: lazyTensor(raw) })
   return new Transformation(tableOf(rows), transformerFrom(preparation as TransformerJSON).fitted).lazy(isSparse)
 }

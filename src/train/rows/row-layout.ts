@@ -6,9 +6,9 @@ import { countOf, type RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 import { maximumSegmentBytes } from '../../memory/segment.ts'
-import { type Allocate, countBytes } from '../buffers.ts'
-import type { JobRows } from '../job.ts'
-import { rowBytesOf, type RowPlan } from '../row-plan.ts'
+import { type Allocate, countBytes } from '../buffers/buffers.ts'
+import type { JobRows } from '../job/job.ts'
+import { rowBytesOf, type RowPlan } from './row-plan.ts'
 
 /** Rows to place, and the ranks whose blocks of them this process needs (absent: all). */
 export interface NeededRows extends JobRows {

@@ -10,7 +10,7 @@
 import { readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
-import type { PlacedRows } from '../batch-source.ts'
+import type { PlacedRows } from './batch-source.ts'
 import { readAhead } from './read-ahead.ts'
 
 /** The scratch files with the rows of a process. Plain data. */

@@ -1,0 +1,25 @@
+/**
+ * The entry of a process that measures the claims of one system: `node claims-process.js SYSTEM`. Planning and simulating keep a thread busy for seconds, and a busy
+ * thread hears no Ctrl-C, so the command itself only waits and prints.
+ * @packageDocumentation
+ */
+import { measureClaims } from '../../../claims/claims.ts'
+import { errorToJSON } from '../../../errors.ts'
+import { exitNow } from '../../../fabric/launchers/native-exit.ts'
+import type { FromClaims } from './measured-claims.ts'
+import { systemNamed } from '../../options/user-system.ts'
+
+const say = (message: FromClaims): Promise<void> => new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()))
+
+// Ctrl-C reaches every process of the terminal. The command decides, and then disconnects.
+for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
+process.on('disconnect', () => exitNow(1))
+try {
+  const system = await systemNamed(process.argv[2] as string)
+  for await (const claim of measureClaims(system, { onTrial: (what) => void say({ type: 'trial', what }) }))
+    await say({ type: 'claim', claim })
+  await say({ type: 'end' })
+} catch (error) {
+  await say({ type: 'end', error: errorToJSON(error) })
+}
+exitNow(0)

@@ -1,0 +1,42 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import type { MeasuredClaim } from '../../../claims/claims.ts'
+import { ClaimsTable } from './claims-table.ts'
+
+const home = mkdtempSync(join(tmpdir(), 'tutti-claims-'))
+afterAll(() => rmSync(home, { recursive: true }))
+
+const found = (system: string, measured: string): MeasuredClaim => ({
+  ...{
+    system,
+    claim: 'a | b',
+    source: 'abstract',
+    outcome: 'fails',
+    baseline: 'solo',
+    measured,
+    expected: '2',
+    measuredOn: ['2 ranks on virtual'],
+  },
+  seconds: 1,
+})
+
+it('replaces the rows of what is measured again, and keeps all others', () => {
+  const file = join(home, 'claims.md')
+  const first = new ClaimsTable(file)
+  first.write('natc', [found('natc', '1 byte'), found('natc', '2 bytes')])
+  first.write('bsp', [found('bsp', '3 bytes')])
+  new ClaimsTable(file).write('natc', [found('natc', '4 bytes')])
+  expect(readFileSync(file, 'utf8').split('\n').slice(-3)).toEqual([
+    '| bsp | a \\| b (abstract) | 3 bytes (against solo) | 2 | 2 ranks on virtual | FAILS |',
+    '| natc | a \\| b (abstract) | 4 bytes (against solo) | 2 | 2 ranks on virtual | FAILS |',
+    '',
+  ])
+})
+
+it('leaves a file alone that is no such table', () => {
+  const file = join(home, 'notes.md')
+  writeFileSync(file, '# Notes\n')
+  expect(() => new ClaimsTable(file)).toThrow(/notes.md is something else — expected a table that --out wrote/)
+})

@@ -1,0 +1,61 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+import type { MeasuredClaim } from '../../../claims/claims.ts'
+import { ConfigError } from '../../../errors.ts'
+
+/** How a claim came out, in one or two words. */
+export const outcomes: Readonly<Record<MeasuredClaim['outcome'], string>> = {
+  holds: 'holds',
+  fails: 'FAILS',
+  quoted: 'not measured',
+  missing: 'not measured',
+  broken: 'BROKEN',
+}
+
+const note = 'Written by `tutti claims --out FILE`; do not edit.'
+const titles = '| system | claim | measured | expected | on | outcome |'
+const firstCell = /^\| ([^ |]+) \|/
+
+/** A Markdown table of claims in a file. Systems that are measured again get new rows, those of all others stay. */
+export class ClaimsTable {
+  readonly #file: string
+  readonly #rows = new Map<string, readonly string[]>()
+
+  /** @throws {ConfigError} when the file is there and holds something else */
+  constructor(file: string) {
+    this.#file = file
+    if (!existsSync(file)) return
+    const lines = readFileSync(file, 'utf8').split('\n')
+    if (!lines.includes(titles))
+      throw new ConfigError(`claims: ${file} is something else — expected a table that --out wrote (name another file)`)
+    for (const line of lines.slice(lines.indexOf(titles) + 2)) {
+      const system = firstCell.exec(line)?.[1]
+      if (system !== undefined) this.#rows.set(system, [...(this.#rows.get(system) ?? []), line])
+    }
+  }
+
+  /** Writes all claims of a system. */
+  write(system: string, claims: readonly MeasuredClaim[]): void {
+    if (claims.length > 0) this.#rows.set(system, claims.map(rowOf))
+    const rows = [...this.#rows].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, lines]) => lines)
+    const text = [
+      '# Claims',
+      '',
+      note,
+      '',
+      'What the papers claim, measured here at a small scale.',
+      '',
+      titles,
+      '| --- | --- | --- | --- | --- | --- |',
+    ]
+    writeFileSync(this.#file, `${[...text, ...rows].join('\n')}\n`)
+  }
+}
+
+function rowOf({ system, claim, source, outcome, baseline, measured, expected, measuredOn, error }: MeasuredClaim): string {
+  const isTimed = measuredOn.some((on) => !/virtual|simulated/.test(on))
+  const on = [...measuredOn, ...(isTimed ? [`${availableParallelism()} cores`] : [])].join('; ')
+  const found = measured === undefined ? error : `${measured} (against ${baseline})`
+  const cells = [system, `${claim} (${source})`, found, expected, on, outcomes[outcome]]
+  return `| ${cells.map((cell) => (cell || '–').replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`
+}

@@ -1,0 +1,77 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { sendNoTelemetry } from '../../../runtime/ort-library.ts'
+import { type Check, installHint } from './check.ts'
+import { installOnnxruntime, loadOnnxruntime, nativeFolder } from '../../../runtime/ort-package.ts'
+import { koffiCheck } from './package-checks.ts'
+
+/** The native parts: koffi, ONNX Runtime and our kernels, without which nothing runs; oneDNN and Open MPI, which are optional. */
+export async function nativeChecks(): Promise<Check[]> {
+  const koffi = await koffiCheck()
+  if (koffi.status === 'ok') return [onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck(), koffi]
+  const unchecked = (name: string): Check => ({ name, status: 'missing', detail: 'cannot be checked without koffi', mend: 'install koffi' })
+  return [unchecked('ONNX Runtime'), kernelsCheck(), unchecked('oneDNN'), unchecked('MPI'), koffi]
+}
+
+function onnxruntimeCheck(): Check {
+  const name = 'ONNX Runtime'
+  try {
+    sendNoTelemetry()
+    const { env, listSupportedBackends } = loadOnnxruntime()
+    const providers = listSupportedBackends().filter((backend) => backend.bundled || hasProvider(backend.name))
+    return {
+      name,
+      status: 'ok',
+      detail: `${env.versions.node}, execution providers: ${providers.map((backend) => backend.name).join(', ')}`,
+    }
+  } catch (error) {
+    return { name, status: 'problem', detail: (error as Error).message.split('\n')[0]!, mend: installOnnxruntime }
+  }
+}
+
+/** CUDA and TensorRT lie beside the library as files of their own once they are installed. */
+function hasProvider(name: string): boolean {
+  return readdirSync(nativeFolder()).some((file) => file.includes(`providers_${name}`))
+}
+
+function kernelsCheck(): Check {
+  const file = new URL('../../../kernels/kernels.wasm', import.meta.url)
+  if (existsSync(file)) return { name: 'kernels', status: 'ok', detail: 'WebAssembly SIMD' }
+  return {
+    name: 'kernels',
+    status: 'problem',
+    detail: 'kernels.wasm is missing',
+    mend: 'npm run build in a clone; otherwise install the package again',
+  }
+}
+
+async function onednnCheck(): Promise<Check> {
+  const name = 'oneDNN'
+  const { findLibrary } = await import('../../../runtime/onednn/library.ts')
+  const library = findLibrary()
+  if (!('problem' in library)) {
+    return {
+      name,
+      status: 'ok',
+      detail: `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it where that is faster`,
+    }
+  }
+  return {
+    name,
+    status: 'missing',
+    detail: `everything runs on ONNX Runtime: ${library.problem}`,
+    mend: installHint('libdnnl3.6 (or libdnnl3, libdnnl2: what the release has)', 'onednn'),
+  }
+}
+
+async function mpiCheck(): Promise<Check> {
+  const name = 'MPI'
+  const { fabricRequirements } = await import('../../../fabric/requirements.ts')
+  const { mpirun, libmpi, mpiProblem } = await fabricRequirements()
+  if (mpiProblem === undefined) return { name, status: 'ok', detail: `${libmpi}, ${mpirun}` }
+  return {
+    name,
+    status: 'missing',
+    detail: `--fabric mpi and hybrid cannot run: ${mpiProblem}`,
+    mend: mpirun && libmpi ? 'put the bin of one first on PATH, its lib on LD_LIBRARY_PATH' : installHint('openmpi-bin', 'open-mpi'),
+  }
+}

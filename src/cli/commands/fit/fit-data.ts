@@ -1,0 +1,72 @@
+import { existsSync } from 'node:fs'
+import type { Dataset } from '../../../data/dataset.ts'
+import { isSparse } from '../../../data/sparse.ts'
+import { ConfigError } from '../../../errors.ts'
+import { showLoading } from '../../files/data-progress.ts'
+import { checkEarly, type RoomCheck } from '../../files/early-check.ts'
+import type { Output } from '../../terminal/output.ts'
+import { readOwn } from '../../files/own-table.ts'
+import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
+
+/** Loads the rows of `tutti fit`. @param needsNoTarget - Without `--target`, all columns of a file are learned. */
+export async function loadForFit(
+  from: string,
+  settings: RunSettings,
+  needsNoTarget: boolean,
+  output: Output,
+  check: RoomCheck,
+): Promise<Dataset> {
+  const { datasetIds, load: loadListed } = await import('../../../data/index.ts')
+  const id = existsSync(from) ? undefined : datasetIds.find((known) => known === from)
+  if (id) {
+    refuseForListed('fit', settings)
+    const limit = settings.rows === undefined ? {} : { rows: settings.rows }
+    await checkEarly(
+      () => settings.rows,
+      (rows) => loadListed(id, { rows, offline: true }),
+      check,
+    )
+    const listed = await showLoading(output, id, (onProgress) => loadListed(id, { ...limit, onProgress }))
+    requireSettled(listed, settings)
+    return listed
+  }
+  const { assumptions, leftOut, numbersAsClasses } = await import('../../files/column-facts.ts')
+  const { idColumns } = await import('../../../preprocessing/automatic.ts')
+  const { tableOf } = await import('../../../preprocessing/table.ts')
+  const data = await readOwn(from, needsNoTarget ? { target: 'none', ...settings } : settings, output, check)
+  for (const text of [...assumptions(data), ...numbersAsClasses(data, settings.task)]) output.note(text)
+  const omitted = isTable(data) ? leftOut(idColumns(tableOf(data)), data) : undefined
+  if (omitted !== undefined) output.note(omitted)
+  if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
+  return data
+}
+
+/** Of a listed data set `--target` and `--task` may say what is so. @throws {ConfigError} for anything else */
+function requireSettled({ name, targetName = 'settled', classes }: Dataset, settings: RunSettings): void {
+  const settled = { target: targetName, task: classes ? 'classes' : 'values' }
+  for (const option of ['target', 'task'] as const) {
+    const [given, is] = [settings[option], settled[option]]
+    if (given === undefined || given === is) continue
+    const why = `the ${option} of ${name} is ${is}`
+    throw new ConfigError(`fit: --${option} ${given} is for files of yours: ${why} — expected one, such as my.csv`)
+  }
+}
+
+/** The rows to fit, and those to score on. */
+export async function heldOut(data: Dataset, task: string, share: number, seed: number): Promise<readonly [Dataset, Dataset?]> {
+  if (task === 'nothing' || share === 0 || data.rows < 5) return [data]
+  if (data.test) return [data, data.test]
+  const { split } = await import('../../../data/split.ts')
+  const [rows, test] = split(data, { test: share, stratify: task === 'classes', seed })
+  return [rows, test]
+}
+
+/** Sparse rows up to this size are treated like any other table. Scaling makes them dense. */
+const smallSparse = { columns: 1000, values: 2 ** 24 } as const
+
+/** Whether the columns are preprocessed and ranked. @param factor - How many times as many rows there are, if these are a sample */
+export function isTable({ features }: Dataset, factor = 1): boolean {
+  const [rows = 0, width = 0] = features.shape
+  if (features.shape.length !== 2 || features.dtype === 'int32') return false
+  return !isSparse(features) || (width <= smallSparse.columns && factor * rows * width <= smallSparse.values)
+}

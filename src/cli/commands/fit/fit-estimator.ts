@@ -1,0 +1,53 @@
+import type { Dataset } from '../../../data/dataset.ts'
+import { ConfigError } from '../../../errors.ts'
+import { type AnyEstimator, estimators } from '../../../estimators/index.ts'
+import type { Task } from '../../../estimators/matrix.ts'
+import { didYouMean } from '../../../nearest-name.ts'
+import { isNumber } from '../../files/column-facts.ts'
+
+/** The classes behind an id of `--estimator`, by task. @throws {ConfigError} for an unknown id */
+export function estimatorClasses(id: string): (typeof estimators)[string] {
+  const answers = (row: object): boolean => Object.values(row).some(({ prototype }: { prototype: object }) => 'predict' in prototype)
+  const classes = estimators[id]
+  if (classes === undefined || !answers(classes)) {
+    // Those that answer nothing give rows other columns.
+    const ids = Object.keys(estimators).filter((other) => answers(estimators[other]!))
+    throw new ConfigError(`--estimator: there is no ${id}${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
+  }
+  return classes
+}
+
+/** The estimator that learns the target of the data. @throws {ConfigError} if the id or the options do not fit the target */
+export function chooseEstimator(
+  id: string,
+  data: Dataset,
+  set: readonly (readonly [string, unknown])[] = [],
+  seed?: number,
+): { readonly estimator: AnyEstimator; readonly task: Task } {
+  const classes = estimatorClasses(id)
+  const task = 'nothing' in classes ? 'nothing' : data.classes ? 'classes' : 'values'
+  const mayBeValues = task === 'classes' && data.source?.kind !== 'registry' && data.classes!.every(isNumber)
+  const Estimator = classes[task]
+  if (Estimator === undefined) {
+    const others = Object.entries(estimators).flatMap(([other, row]) => (task in row ? [other] : []))
+    const target = data.targetName ?? 'the target'
+    const other = mayBeValues ? ' (--task values learns its numbers)' : ''
+    throw new ConfigError(`--estimator: ${id} does not learn ${task}, which ${target} holds — expected one of ${others.join(', ')}${other}`)
+  }
+  const takesSeed = seed !== undefined && 'seed' in (new Estimator() as AnyEstimator).options
+  const options = { ...(takesSeed && { seed }), ...Object.fromEntries(set) }
+  if (mayBeValues && classes.values && !takes(Estimator, options) && takes(classes.values, options)) {
+    const what = `${data.targetName ?? 'the target'} has few different numbers and was taken for classes`
+    throw new ConfigError(`--set: ${what}, which ${id} learns without these options — expected values (--task values learns its numbers)`)
+  }
+  return { estimator: new Estimator(options) as AnyEstimator, task }
+}
+
+/** Whether an estimator can be made with these options. */
+function takes(Estimator: new (options: object) => unknown, options: object): boolean {
+  try {
+    return new Estimator(options) !== undefined
+  } catch {
+    return false
+  }
+}

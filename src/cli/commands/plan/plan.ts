@@ -1,0 +1,126 @@
+import { availableParallelism } from 'node:os'
+import type { Plan, Way } from '../../../run/plan/plan.ts'
+import { ConfigError } from '../../../errors.ts'
+import { type PlannerName, plannerNames } from '../../../planners/table.ts'
+import { requirePlannable, showMeasuring } from '../../options/chosen-system.ts'
+import type { AddCommand, CommandContext } from '../../terminal/context.ts'
+import { showLoading } from '../../files/data-progress.ts'
+import { formatBytes, formatCount, formatPercent, formatSeconds } from '../../terminal/format.ts'
+import { formatLayers } from './layer-plan.ts'
+import { flagOf } from '../../terminal/output.ts'
+import { networkText } from '../../options/parse-experiment.ts'
+import { parseOneOf } from '../../terminal/parse.ts'
+import { addOptions, planOptions, type PlanSettings, type RunOption, settingsOf } from '../../options/run-options.ts'
+import { type Column, formatTable, wrapText } from '../../terminal/table.ts'
+import { workloadOptions } from '../../options/workload-options.ts'
+
+const examples = `
+Examples:
+  tutti plan --workload lenet-5/mnist --workers 2
+  tutti plan --workload vgg-a-n/cifar10 --workers 4 --network lan
+  tutti plan --workload resnet-20/cifar10 --workers 8 --network 5ms:12.5mb --all
+  tutti plan --workload vgg-a-n/cifar10 --workers 4 --planner hypar`
+
+const plannerOption: RunOption = {
+  name: 'planner',
+  value: 'name',
+  doc: `instead of comparing systems, spread the network layer by layer as a published planner does: ${plannerNames.join(', ')}`,
+  parse: parseOneOf(plannerNames),
+  group: 'What to plan:',
+}
+
+/** What is asked beside the settings that `tutti run` has too. */
+interface Asked {
+  readonly all: boolean
+  readonly planner: PlannerName | undefined
+}
+
+/** `tutti plan`: every way to spread a training, and what it will cost. */
+export const addPlan: AddCommand = (program, context) => {
+  const command = program
+    .command('plan')
+    .summary('which way of spreading a network is best here, and what it will cost')
+    .description(
+      'Predicts what a step takes with every system for networks, without training anything: parts of steps are measured on this machine once, then the ' +
+        'systems run on virtual clocks. Systems that learn what one worker learns come first; a step of the others may be worth less.',
+    )
+  addOptions(command, [...planOptions, plannerOption])
+    .optionsGroup('Output:')
+    .option('--all', 'all systems, and why others cannot train this')
+    .option('--json', 'print one JSON document')
+    .addHelpText('after', examples)
+    .action(async (parsed: Readonly<Record<string, unknown>>) => {
+      await showPlan(settingsOf(parsed, planOptions), { all: parsed['all'] === true, planner: parsed['planner'] as PlannerName }, context)
+    })
+}
+
+async function showPlan(given: PlanSettings, { all, planner }: Asked, { output }: CommandContext): Promise<void> {
+  if (given.workload === undefined)
+    throw new ConfigError('plan: there is nothing to plan — expected --workload, such as lenet-5/mnist (tutti workloads lists them)')
+  const unread = [...(all ? ['--all'] : []), ...(given.fabric === undefined ? [] : ['--fabric'])]
+  if (planner !== undefined && unread.length > 0)
+    throw new ConfigError(`plan: --planner compares no systems — expected it without ${unread.join(' and ')}`)
+  const { findWorkload } = await import('../../../workloads/index.ts')
+  const { trainSpec, workloadData } = await import('../../../workloads/run.ts')
+  const { plan } = await import('../../../run/plan/plan.ts')
+  const workload = findWorkload(given.workload)
+  requirePlannable(workload)
+  const settings = { ...given, workers: given.workers ?? Math.max(2, availableParallelism()) }
+  const data = await showLoading(output, workload.data, (onProgress) => workloadData(workload, given.rows, { onProgress }))
+  const { system: _, ...spec } = trainSpec(workload, { ...workloadOptions(settings, workload), system: 'solo' }, data)
+  if (planner !== undefined) {
+    const { planLayers } = await import('../../../run/plan/plan-layers.ts')
+    const layers = await showMeasuring(output, (onProgress) => planLayers({ ...spec, planner }, { onProgress }))
+    const command = layers.system && commandFor(layers.system, settings, layers.systemOptions)
+    output.result({ workload: workload.id, ...settings, command, ...layers }, () => formatLayers(layers, workload.id, command))
+    return
+  }
+  const found = await showMeasuring(output, (onProgress) => plan(spec, { onProgress }))
+  const command = found.ways[0] && commandFor(found.ways[0].system, settings)
+  output.result({ workload: workload.id, ...settings, command, ...found }, () => formatPlan(found, settings, command, all))
+}
+
+/** The command that runs a system with the options that it was planned with. */
+function commandFor(system: string, { network, ...settings }: PlanSettings, systemOptions: object = {}): string {
+  const options = Object.entries({ system, ...settings, ...(network ? { network: networkText(network) } : {}) })
+  const own = Object.entries(systemOptions).map(([name, value]) => `--set ${name}=${String(value)}`)
+  return ['tutti run', ...options.map(([name, value]) => `${flagOf(name)} ${String(value)}`), ...own].join(' ')
+}
+
+/** Ways that are shown of each kind, unless all are asked for. */
+const shownWays = 5
+
+const columns: readonly Column<Way>[] = [
+  { title: 'system', value: ({ system }) => system },
+  { title: 'step', value: ({ secondsPerStep }) => formatSeconds(secondsPerStep), align: 'right' },
+  { title: 'speed', value: ({ speedup }) => `${speedup.toFixed(2)}×`, align: 'right' },
+  { title: 'busy', value: ({ busy }) => formatPercent(busy).replace(/\.\d+/, ''), align: 'right' },
+  { title: 'memory', value: ({ memoryBytes }) => formatBytes(memoryBytes), align: 'right' },
+  { title: 'sent a step', value: ({ bytesPerStep }) => formatBytes(bytesPerStep), align: 'right' },
+]
+
+function formatPlan(
+  { workers, alone, ways, others, leftOut }: Plan,
+  { workload, network }: PlanSettings,
+  command: string | undefined,
+  all: boolean,
+): string {
+  const most = all ? undefined : shownWays
+  const place = network ? `${workers} machines like this one, linked by ${networkText(network)}` : `${workers} threads of this machine`
+  const table = (title: string, rows: readonly Way[]): string[] =>
+    rows.length === 0 ? [] : ['', wrapText(title), '', formatTable(rows, columns)]
+  const hidden = Math.max(0, ways.length - shownWays) + Math.max(0, others.length - shownWays) + leftOut.length
+  const isSlower = ways[0] !== undefined && ways[0].speedup < 1
+  return [
+    wrapText(`${workload} on ${place}; speed is against one worker, memory that of the fullest`),
+    ...table(
+      'Learns what one worker learns:',
+      [...ways.slice(0, most), alone].sort((a, b) => a.secondsPerStep - b.secondsPerStep),
+    ),
+    ...table('On another path to a score, so that a step may be worth less:', others.slice(0, most)),
+    ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
+    ...(isSlower ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')] : []),
+    ...(command === undefined ? [] : ['', isSlower ? `tutti run --system solo --workload ${workload}` : command]),
+    ...(all || hidden === 0 ? [] : [`(--all shows ${formatCount(hidden)} more)`]),
+  ].join('\n')
+}

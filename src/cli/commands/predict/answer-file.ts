@@ -1,0 +1,38 @@
+import { existsSync, realpathSync, statSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { Replacement, requireWritable, writeError } from '../../../records/replace-file.ts'
+
+/** The file of `--output`. Without `finish`, an older file stays as it was. */
+export interface AnswerFile extends AsyncDisposable {
+  write(text: string): Promise<void>
+  finish(): Promise<void>
+}
+
+/**
+ * Opens the file for predictions. Pipes and devices such as `/dev/stdout` are written directly, because they cannot be replaced.
+ * @throws {ConfigError} {@link StorageError} if the file cannot be written
+ */
+export async function openAnswerFile(path: string): Promise<AnswerFile> {
+  requireWritable(path)
+  const isThere = existsSync(path)
+  if (isThere && !statSync(path).isFile()) return openDevice(path)
+  // A link stays, and the file that it refers to is replaced.
+  const file = new Replacement(isThere ? realpathSync(path) : path)
+  return {
+    write: async (text) => file.write(Buffer.from(text)),
+    finish: async () => file.finish(),
+    [Symbol.asyncDispose]: async () => file[Symbol.dispose](),
+  }
+}
+
+async function openDevice(path: string): Promise<AnswerFile> {
+  const fail = (cause: unknown): never => {
+    throw writeError(path, cause)
+  }
+  const file = await open(path, 'w').catch(fail)
+  return {
+    write: (text) => file.writeFile(text).catch(fail),
+    finish: () => Promise.resolve(),
+    [Symbol.asyncDispose]: () => file.close(),
+  }
+}

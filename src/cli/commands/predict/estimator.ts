@@ -1,0 +1,59 @@
+import { type Dataset, isDataset } from '../../../data/dataset.ts'
+import { ConfigError } from '../../../errors.ts'
+import { type AnyEstimator, loadEstimator, Pipeline } from '../../../estimators/index.ts'
+import { Transformer } from '../../../preprocessing/transformer.ts'
+import type { Answering, Asked } from './answering.ts'
+import { type Answer, mostLikely } from './answers.ts'
+
+/** What only classifiers have. */
+interface Classifying {
+  readonly classes_: readonly (number | string)[]
+  predictProba?(rows: unknown): Float64Array | Promise<Float64Array>
+}
+
+/** A fitted estimator, or a pipeline that ends in one, from its file. */
+export function openEstimator(path: string, { top, values: asValues }: Asked): Answering {
+  const model = loadEstimator(path)
+  const [first] = model instanceof Pipeline ? model.steps_ : [model]
+  const preparation = first instanceof Transformer ? first : undefined
+  const last: AnyEstimator = model instanceof Pipeline ? model.estimator_ : model
+  const classifier = 'classes_' in last ? (last as unknown as Classifying) : undefined
+  const names = classifier?.classes_
+  if (names && top > names.length)
+    throw new ConfigError(`predict: there are not so many classes — expected --top up to ${names.length}, got ${top}`)
+  let hasProbabilities = classifier !== undefined && 'predictProba' in classifier
+  return {
+    name: last.constructor.name,
+    table: preparation ? { preparation } : {},
+    input: { name: 'x', width: first!.nFeaturesIn_, dtype: first instanceof Transformer ? first.fitted.dtype : first!.exportsAs },
+    async answer(rows, count) {
+      const x = (isDataset(rows) ? rows : { values: rows, rows: count }) as Dataset
+      if (hasProbabilities && asValues !== true) {
+        const shares = await probabilitiesOf(model as unknown as Required<Classifying>, x)
+        const width = names!.length
+        if (shares)
+          return Array.from({ length: count }, (_, i) =>
+            mostLikely(shares.subarray(i * width, (i + 1) * width), 'probabilities', top, names),
+          )
+        hasProbabilities = false
+      }
+      const found = Array.from(await model.predict(x))
+      return found.map((value): Answer => {
+        if (!names || asValues === true) return { values: [value] }
+        // Labels that are numbers are answered as they are, others by their places.
+        return { classes: [{ class: typeof names[0] === 'number' ? value : names[value]! }] }
+      })
+    },
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  }
+}
+
+/** Undefined where the options of the estimator leave it without, as a hinge loss does. */
+async function probabilitiesOf(model: Required<Classifying>, rows: Dataset): Promise<Float64Array | undefined> {
+  try {
+    return await model.predictProba(rows)
+  } catch (error) {
+    if (error instanceof ConfigError) return undefined
+    throw error
+  }
+}

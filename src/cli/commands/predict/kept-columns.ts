@@ -1,0 +1,71 @@
+import { csvColumns } from '../../../data/readers/csv-blocks.ts'
+import { csvRecords } from '../../../data/readers/csv-records.ts'
+import type { CsvOptions } from '../../../data/readers/csv.ts'
+import { findReader, readFile } from '../../../data/readers/read-file.ts'
+import { columnIndex } from '../../../data/readers/table-columns.ts'
+import type { ReadContext } from '../../../data/read-context.ts'
+import { ConfigError } from '../../../errors.ts'
+import type { Fitted } from '../../../preprocessing/fitted.ts'
+import { isSeparatedText, type RowOptions } from './row-blocks.ts'
+
+/** Rows of a file whose texts are in memory at once. */
+const windowRows = 2 ** 19
+
+/** Rows by column name, letter for letter: `{ customer_id: '0017' }`. */
+export type KeptRow = Readonly<Record<string, string>>
+
+/**
+ * Columns by which the rows of a file are known again, read beside what the model gets of it.
+ * @param keep - Names, or numbers from 0
+ * @throws {ConfigError} for a column that is not there, and a file that has none
+ */
+export async function* keptRows(
+  path: string,
+  keep: readonly string[],
+  { header, delimiter }: RowOptions,
+  context: ReadContext,
+): AsyncGenerator<KeptRow> {
+  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context)
+  const options = { label: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
+  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, { keepsEmpty: true })) {
+    const { names, roles } = columns
+    const places = keep.map((column) => columnIndex('--keep', column, roles.length, names))
+    for (let row = at; row < at + (end - first) * layout.width; row += layout.width)
+      yield Object.fromEntries(
+        places.map((place) => [names?.[place] ?? `column${place}`, texts.at(parser.block.words[2 * (row + place)]!)]),
+      )
+  }
+}
+
+/** The next so many of the rows. */
+export async function nextRows(rows: AsyncGenerator<KeptRow>, count: number): Promise<readonly KeptRow[]> {
+  const next: KeptRow[] = []
+  while (next.length < count) next.push((await rows.next()).value as KeptRow)
+  return next
+}
+
+/** The first column of a file that a model was told of and does not use: one that tells rows apart. */
+export async function idColumn(path: string, { columns, parts }: Fitted, { label, ...options }: RowOptions): Promise<string | undefined> {
+  if (!(await isSeparatedText(path))) return undefined
+  const used = new Set(parts.flatMap((part) => part.columns))
+  const unused = new Set(columns.flatMap(({ name }, at) => (used.has(at) ? [] : [name])))
+  return (await csvColumns(path, { ...options, label: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
+}
+
+async function* keptOfFile(path: string, keep: readonly string[], context: ReadContext): AsyncGenerator<KeptRow> {
+  const { options } = await findReader(path)
+  if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
+  const all: CsvOptions = { label: 'none', dtype: 'float64' }
+  const { featureNames: names = [] } = await readFile(path, { ...all, rows: 1 }, context)
+  const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
+  // No text stands for a missing value here.
+  const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }
+  for (let skipRows = 0; ; skipRows += windowRows) {
+    const { rows, features, featureNames = [], categories = [] } = await readFile(path, { ...asText, skipRows, rows: windowRows }, context)
+    const { values } = features
+    const places = Array.from(kept, (name) => [name, featureNames.indexOf(name)] as const)
+    for (let row = 0; row < rows; row++)
+      yield Object.fromEntries(places.map(([name, at]) => [name, categories[at]![values[row * featureNames.length + at]!]!]))
+    if (rows < windowRows) return
+  }
+}

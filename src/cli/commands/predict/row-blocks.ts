@@ -1,0 +1,123 @@
+import { basename } from 'node:path'
+import { blocks } from '../../../data/blocks.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import { partFiles } from '../../../data/files/part-files.ts'
+import { csvBlocks } from '../../../data/readers/csv-blocks.ts'
+import { csvRows } from '../../../data/readers/csv-rows.ts'
+import type { CsvRowOptions } from '../../../data/readers/csv-rows.ts'
+import { findReader, readFile } from '../../../data/readers/read-file.ts'
+import type { ReadContext } from '../../../data/read-context.ts'
+import { isSparse } from '../../../data/sparse.ts'
+import { ShapeError } from '../../../errors.ts'
+import { commandFault } from './command-fault.ts'
+import { readForModel } from './read-libsvm.ts'
+
+/** Rows as the model takes them, one block after the other. */
+export interface Rows {
+  readonly count: number
+  /** Row after row, used again for the next block; or a dataset, whose rows may be sparse. */
+  readonly values: ArrayLike<number> | Dataset
+}
+
+/** How files are read. */
+export interface RowOptions extends CsvRowOptions {
+  /** What turns an element into the model's input: value·scale + shift (default what the file's format says: bytes of images / 255). */
+  readonly scale?: number
+  readonly shift?: number
+  /** The number of the first column of a LIBSVM file. */
+  readonly indexBase?: 0 | 1
+}
+
+/** The input of the model that gets the rows. */
+export interface InputWidth {
+  readonly name: string
+  readonly width: number
+  /** Element kind in which rows are read (default `float32`). */
+  readonly dtype?: 'float32' | 'float64'
+}
+
+const textFile = /\.(csv|tsv|tab|data|txt|dat)(\.(gz|zst|zip))?$/i
+
+/** Whether a file or its parts are separated text, which is read line by line. */
+export async function isSeparatedText(path: string): Promise<boolean> {
+  if (partFiles(path)) return 'delimiter' in (await findReader(path)).options
+  // The reader of text reports what is wrong with a file.
+  return textFile.test(path) && (await findReader(path).catch(() => undefined))?.id !== 'libsvm'
+}
+
+/**
+ * The rows of a file in blocks: separated text line by line, other large files through a scratch file.
+ * @throws {ShapeError} when a row has another number of elements than the model takes
+ */
+export async function* rowBlocks(
+  path: string,
+  input: InputWidth,
+  blockRows: number,
+  { scale, shift, indexBase, ...options }: RowOptions,
+  context: ReadContext,
+): AsyncGenerator<Rows> {
+  const { dtype = 'float32' } = input
+  if (await isSeparatedText(path)) {
+    const delimiter = options.delimiter ?? (/\.(tsv|tab)(\.(gz|zst|zip))?$/i.test(partFiles(path)?.[0] ?? path) ? '\t' : 'auto')
+    if (dtype === 'float64') {
+      yield* exactBlocks(path, input, { ...options, delimiter, scale: scale ?? 1, shift: shift ?? 0 }, context)
+      return
+    }
+    for await (const { rows, values } of csvRows(path, input.width, blockRows, { ...options, delimiter }, context)) {
+      const block = values.subarray(0, rows * input.width)
+      yield { count: rows, values: scaled(block, dtype, scale ?? 1, shift ?? 0) }
+    }
+    return
+  }
+  const reader = await findReader(path)
+  if (reader.id === 'libsvm') {
+    const normalize = { scale: scale ?? 1, shift: shift ?? 0 }
+    const dataset = await readForModel(
+      path,
+      { dims: input.width, dtype, normalize, ...(indexBase !== undefined && { indexBase }) },
+      context,
+    )
+    for (const values of blocks(dataset, { rows: blockRows })) yield { count: values.rows, values }
+    return
+  }
+  const dataset = await readFile(path, 'dtype' in reader.options ? { dtype } : undefined, context)
+  requireWidth(path, dataset.features, input)
+  const staysSparse = isSparse(dataset.features) && scale === undefined && shift === undefined
+  for (const block of blocks(dataset, { rows: blockRows })) {
+    const { rows: count, features, normalize } = block
+    yield { count, values: staysSparse ? block : scaled(features.values, dtype, scale ?? normalize.scale, shift ?? normalize.shift) }
+  }
+}
+
+/** The same for a table of text whose numbers float32 would round. */
+async function* exactBlocks(
+  path: string,
+  input: InputWidth,
+  { scale = 1, shift = 0, label = 'none', ...options }: RowOptions,
+  context: ReadContext,
+): AsyncGenerator<Rows> {
+  const numbers = { ...options, label, categorical: [], dates: [], missing: 'error', dtype: 'float64' } as const
+  try {
+    for await (const { rows, features } of csvBlocks(path, numbers, context)) {
+      requireWidth(path, features, input)
+      yield { count: rows, values: scaled(features.values, 'float64', scale, shift) }
+    }
+  } catch (error) {
+    throw commandFault(error)
+  }
+}
+
+/** @throws {ShapeError} when rows have another number of elements than the model takes */
+function requireWidth(path: string, { shape }: Dataset['features'], { name, width }: InputWidth): void {
+  const [, ...ofRow] = shape
+  const got = ofRow.reduce((product, extent) => product * extent, 1)
+  if (got === width) return
+  const what = `predict: the rows of ${basename(path)} do not fit`
+  throw new ShapeError(`${what} — expected ${width} elements for the input ${name}, got [${ofRow.join(', ')}] = ${got}`)
+}
+
+function scaled(values: ArrayLike<number>, dtype: 'float32' | 'float64', scale: number, shift: number): ArrayLike<number> {
+  if (scale === 1 && shift === 0) return values
+  const moved = (value: number): number => value * scale + shift
+  return dtype === 'float64' ? Float64Array.from(values, moved) : Float32Array.from(values, moved)
+}

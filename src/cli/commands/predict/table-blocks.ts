@@ -1,0 +1,150 @@
+import { basename } from 'node:path'
+import type { ModelTable } from '../../../inference/model-rows.ts'
+import { blocks } from '../../../data/blocks.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import { dateExamples } from '../../../data/date-text.ts'
+import { cutRange } from '../../../data/disk/lazy-tensor.ts'
+import type { ReadContext } from '../../../data/read-context.ts'
+import { faultText } from '../../../data/fault-text.ts'
+import type { FileFault } from '../../../data/files/file-fault.ts'
+import { sourceBytes } from '../../../data/files/part-files.ts'
+import { csvBlocks, csvColumns } from '../../../data/readers/csv-blocks.ts'
+import type { CsvOptions } from '../../../data/readers/csv.ts'
+import { findReader, readFile } from '../../../data/readers/read-file.ts'
+import { widthOf } from '../../../data/sparse.ts'
+import { DataError, ShapeError } from '../../../errors.ts'
+import { type ColumnInfo, matchColumns, missingTexts, type Table, tableOf, uniqueNames } from '../../../preprocessing/table.ts'
+import { commandFault } from './command-fault.ts'
+import { readForModel } from './read-libsvm.ts'
+import { type InputWidth, isSeparatedText, type RowOptions } from './row-blocks.ts'
+
+/** Rows that are prepared at once. */
+const blockRows = 4096
+/** Wide rows come in shorter blocks, because preprocessing may make them dense. */
+const blockValues = 2 ** 22
+
+/** Whether a model knows what raw rows are. What scales them by hand goes without that. */
+export function knowsTables({ preparation, columns, scaled }: ModelTable, { scale, shift }: RowOptions): boolean {
+  return preparation !== undefined || ((columns ?? scaled) !== undefined && scale === undefined && shift === undefined)
+}
+
+/**
+ * The rows of a file in blocks, each column read as in training.
+ * @throws {DataError} naming a column that is not there, or column, word and line of what does not fit
+ */
+export async function* tableBlocks(
+  path: string,
+  { preparation, columns }: ModelTable,
+  input: InputWidth,
+  { scale: _, shift: __, indexBase, missingValues = [], ...given }: RowOptions & Pick<CsvOptions, 'missingValues'>,
+  context: ReadContext,
+): AsyncGenerator<{ readonly count: number; readonly values: Dataset }> {
+  const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
+  const options: CsvOptions = {
+    ...given,
+    label: given.label ?? 'none',
+    ...(preparation ? { dtype: preparation.fitted.dtype } : { missing: 'error' }),
+    ...(like ? { missingValues: [...missingTexts(like.columns), ...missingValues] } : {}),
+    ...(like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
+  }
+  const used = preparation && new Set(preparation.fitted.parts.flatMap((part) => part.columns))
+  const libsvm = { dims: like?.columns.length ?? input.width, ...(indexBase !== undefined && { indexBase }) }
+  const datasets = (await isSeparatedText(path))
+    ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used)) }, context)
+    : [
+        await ((await findReader(path)).id === 'libsvm'
+          ? readForModel(path, libsvm, context)
+          : readWhole(path, like, used, options, context)),
+      ]
+  try {
+    for await (const dataset of datasets) {
+      const rows = Math.min(blockRows, Math.ceil(blockValues / widthOf(dataset)))
+      for (const values of dataset.rows <= rows ? [dataset] : blocks(dataset, { rows })) yield { count: values.rows, values }
+    }
+  } catch (error) {
+    throw commandFault(error)
+  }
+}
+
+/** A file that is not read line by line. If it is large, its rows go to a scratch file. */
+async function readWhole(
+  path: string,
+  like: Pick<Table, 'columns' | 'isNamed'> | undefined,
+  used: ReadonlySet<number> | undefined,
+  options: CsvOptions,
+  context: ReadContext,
+): Promise<Dataset> {
+  if (!('dates' in (await findReader(path)).options)) return readFile(path, {}, context)
+  const read = async (): Promise<Dataset> => {
+    const unused = like?.isNamed && sourceBytes(path) > 2 ** 20 ? await unusedTexts(path, like, used, options) : []
+    return await readFile(path, unused.length > 0 ? { ...options, ignore: [...(options.ignore ?? []), ...unused] } : options, context)
+  }
+  const dataset = await read().catch((error: unknown) => {
+    // Lists and objects that the model does not ask for.
+    const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable : undefined
+    const isAsked = like?.columns.some(({ name }, at) => used?.has(at) !== false && unreadable?.includes(name)) !== false
+    if (!unreadable || isAsked) throw error
+    return readWhole(path, like, used, { ...options, ignore: [...(options.ignore ?? []), ...unreadable] }, context)
+  })
+  const table = tableOf(dataset)
+  for (const { name, date } of like?.columns ?? []) {
+    const at = date === undefined ? -1 : table.columns.findIndex((column) => column.name === name && !column.date && !column.words)
+    if (at < 0) continue
+    const ranges = [...cutRange({ start: 0, end: table.rows }, blockRows)]
+    if (ranges.every(({ start, end }) => table.read(at, start, end).every(Number.isNaN))) continue
+    const what = `predict: column ${name} of ${basename(path)} does not fit`
+    throw new DataError(faultText(what, `${dateExamples[date!]}, as in training`, 'numbers', 'save the column as dates'))
+  }
+  return dataset
+}
+
+/** Columns of texts that the model does not use. They may be ids, which are too many to keep. */
+async function unusedTexts(
+  path: string,
+  like: Pick<Table, 'columns'>,
+  used: ReadonlySet<number> | undefined,
+  options: CsvOptions,
+): Promise<readonly string[]> {
+  const { featureNames: names = [], categories = [] } = await readFile(path, { ...options, rows: 1 })
+  const asked = new Set(like.columns.flatMap(({ name }, at) => (used?.has(at) === false ? [] : [name])))
+  // The error about an absent column lists all columns of the file.
+  if (new Set(names).size < names.length || [...asked].some((name) => !names.includes(name))) return []
+  return names.filter((name, at) => categories[at] && !asked.has(name))
+}
+
+/** Which columns of a file are asked for, and which of them hold words. */
+async function columnOptions(
+  path: string,
+  like: Pick<Table, 'columns' | 'isNamed'> | undefined,
+  options: CsvOptions,
+  used: ReadonlySet<number> | undefined,
+): Promise<CsvOptions> {
+  if (!like) return { categorical: [] }
+  const found = await csvColumns(path, options)
+  const names = uniqueNames(found.map(({ name = '' }) => name))
+  const there = found.map(({ column }, at) => ({ column, name: names[at]! }))
+  const isNamed = found.some(({ name }) => name !== undefined) && like.isNamed
+  if (!isNamed && there.length === like.columns.length + 1) {
+    const what = `predict: ${basename(path)} has a column more than was learned`
+    throw new ShapeError(
+      faultText(what, like.columns.length, there.length, 'if one is the label, --label leaves it out: last, first, or its number from 0'),
+    )
+  }
+  const table = { name: basename(path), rows: 0, isNamed, dtype: 'float32', columns: there } as const
+  matchColumns({ ...table, read: () => new Float64Array(0) }, like, used)
+  const asked = like.columns.map((column, at) => (used?.has(at) === false ? undefined : column))
+  const known = there.map(({ name }, at) => (isNamed ? asked.find((column) => column?.name === name) : asked[at]))
+  const columnsOf = (fits: (column: ColumnInfo | undefined) => boolean): number[] =>
+    there.flatMap(({ column }, at) => (fits(known[at]) ? [column] : []))
+  const features = isNamed ? known.filter((column) => column !== undefined) : known
+  const words = features.map((column) => column?.words ?? null)
+  return {
+    categorical: columnsOf((column) => column?.words !== undefined),
+    // By their places columns are found only where all are there.
+    ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
+    numeric: columnsOf((column) => column?.isAmount === true),
+    dates: features.map((column) => column?.date ?? null),
+    // Without a preparation a word is nothing but its number.
+    ...(used || words.every((each) => each === null) ? {} : { categories: words }),
+  }
+}

@@ -1,0 +1,67 @@
+import { excerpt } from '../../../data/files/file-fault.ts'
+import type { Dataset } from '../../../data/dataset.ts'
+import { applySteps, type Fitted } from '../../../preprocessing/fitted.ts'
+import { type ColumnInfo, matchColumns, tableOf } from '../../../preprocessing/table.ts'
+import { formatCount } from '../../terminal/format.ts'
+
+/** Words of each column that are named. */
+const namedWords = 3
+
+/** Finds categories and missing values that no training row had, so that the model does not use them. */
+export class UnseenWords {
+  readonly #fitted: Fitted
+  readonly #used: ReadonlySet<number>
+  /** New categories by column. */
+  readonly #words = new Map<string, Set<string>>()
+  /** Columns with missing values that had none in training. */
+  readonly #gaps = new Set<string>()
+  #rows = 0
+  #unseenRows = 0
+
+  constructor(fitted: Fitted) {
+    this.#fitted = fitted
+    this.#used = new Set(fitted.parts.flatMap(({ columns }) => columns))
+  }
+
+  /** Looks through some rows that have been answered. */
+  add(rows: Dataset): void {
+    const table = matchColumns(tableOf(rows), this.#fitted, this.#used)
+    const isUnseen = new Uint8Array(rows.rows)
+    const note = ({ name, words }: ColumnInfo, value: number, row: number): void => {
+      if (Number.isNaN(value)) this.#gaps.add(name)
+      else this.#words.set(name, (this.#words.get(name) ?? new Set()).add(excerpt(words?.[value] ?? String(value))))
+      isUnseen[row] = 1
+    }
+    for (const { columns, steps } of this.#fitted.parts) {
+      const last = steps.at(-1)
+      if (!last?.rule.places && !columns.some((at) => this.#fitted.columns[at]!.words)) continue
+      const read = columns.map((at) => ({ ...table.columns[at]!, values: table.read(at, 0, rows.rows) }))
+      if (last?.rule.places) {
+        for (const [at, column] of applySteps(read, steps.slice(0, -1)).entries()) {
+          const { places } = last.rule.places(column, last.facts![at], last.options)
+          for (let row = places.indexOf(-1); row >= 0; row = places.indexOf(-1, row + 1)) note(column, column.values[row]!, row)
+        }
+        continue
+      }
+      // New words are numbered behind those of the training.
+      for (const [i, at] of columns.entries()) {
+        const known = this.#fitted.columns[at]!.words?.length ?? Number.POSITIVE_INFINITY
+        for (const [row, value] of read[i]!.values.entries()) if (value >= known) note(read[i]!, value, row)
+      }
+    }
+    this.#rows += rows.rows
+    for (const unseen of isUnseen) this.#unseenRows += unseen
+  }
+
+  /** One line, or undefined where the training had seen everything. */
+  get note(): string | undefined {
+    if (this.#unseenRows === 0) return undefined
+    const categories = [...this.#words].map(([name, words]) => {
+      const more = words.size > namedWords ? ` and ${formatCount(words.size - namedWords)} more` : ''
+      return `${name} has the new ${words.size > 1 ? 'categories' : 'category'} ${[...words].slice(0, namedWords).join(', ')}${more}`
+    })
+    const columns = [...categories, ...Array.from(this.#gaps, (name) => `${name} is empty`)]
+    const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
+    return `${rows} have what the training did not, and are predicted as if no known category applied: ${columns.join('; ')}`
+  }
+}

@@ -1,0 +1,60 @@
+import type { RunRow } from '../../../records/summary.ts'
+import type { RunRecord } from '../../../records/record.ts'
+import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../terminal/format.ts'
+import { formatFacts } from '../../terminal/table.ts'
+
+/** What a run was and what it cost, for people; `mostSteps` are those that it might have taken, `best` the score that was kept. */
+export function formatRun(
+  row: RunRow,
+  dir: string | undefined,
+  mostSteps = row.steps,
+  best?: { readonly step: number; readonly metric: number },
+): string {
+  const { metricName, finalMetric, finalLoss } = row
+  // Statistics have no batches, and no loss besides their score.
+  const score =
+    finalMetric === undefined
+      ? undefined
+      : `${formatMetric(metricName, finalMetric)}${finalLoss === undefined || row.globalBatchSize === undefined || metricName === 'loss' ? '' : ` (loss ${formatNumber(finalLoss)})`}`
+  const simulated = row.paradigm === 'virtual'
+  // Agents have no rows: what they learn from are their steps.
+  const rate = `${formatNumber(row.samplesPerSecond)} ${row.rows === 0 ? 'steps' : 'rows'}/s`
+  const steps = row.steps < mostSteps ? `${formatCount(row.steps)} of at most ${formatCount(mostSteps)}` : formatCount(row.steps)
+  const training = `${formatSeconds(row.trainSeconds)} for ${steps} ${Math.max(row.steps, mostSteps) === 1 ? 'step' : 'steps'}`
+  const waiting = row.workers === 1 ? '' : `, waiting ${(row.waitShare * 100).toFixed(0)} % of the time`
+  const facts: readonly (readonly [string, string | undefined])[] = [
+    ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
+    ['spread', `${row.workers} ${row.workers === 1 ? 'rank' : 'ranks'} on ${row.fabric} (${row.paradigm})`],
+    [metricName, score],
+    ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
+    // Virtual ranks have a clock of their own: what a step costs there is an assumption, not a measurement.
+    ...(simulated
+      ? [
+          ['simulated', `${training}, ${rate}: the clock of ${row.fabric}, no measurement`] as const,
+          ['time', `${formatSeconds(row.totalSeconds)} in all here`] as const,
+        ]
+      : [['time', `${training} (train clock), ${formatSeconds(row.totalSeconds)} in all`] as const, ['throughput', rate] as const]),
+    ['sent', row.workers === 1 ? 'nothing' : `${formatBytes(Math.round(row.bytesPerWorkerStep))} per rank and step`],
+    ['CPU', `${formatSeconds(row.cpuSeconds)}${waiting}${waiting !== '' && simulated ? ' (simulated)' : ''}`],
+    ['memory', `${formatBytes(row.peakBytesPerHost)} at most on one host`],
+    ['record', dir],
+  ]
+  return formatFacts(facts.filter((fact): fact is readonly [string, string] => fact[1] !== undefined))
+}
+
+/** A best score that the last one misses by less than this share was chance. */
+const chance = 0.02
+
+/** Advice for a run whose model was better before its end. Undefined if it was not. */
+export function adviceForOverfitting({ metrics, config }: Pick<RunRecord, 'metrics' | 'config'>): string | undefined {
+  const { name, better } = config.metric
+  const scores = metrics.flatMap((row) => (row.kind === 'evaluation' && row.split !== 'train' && !Number.isNaN(row.metric) ? [row] : []))
+  const last = scores.at(-1)
+  if (last === undefined) return undefined
+  const best = scores
+    .filter(({ split }) => split === last.split)
+    .reduce((a, b) => ((better === 'higher' ? b.metric > a.metric : b.metric < a.metric) ? b : a))
+  if (Math.abs(best.metric - last.metric) <= chance * Math.abs(best.metric)) return undefined
+  const [was, is] = [best, last].map(({ metric }) => formatMetric(name, metric))
+  return `the model got worse: ${name} was ${was} at step ${formatCount(best.step)} and is ${is} now (--keep-best keeps the best model, --patience 4 ends the run earlier)`
+}

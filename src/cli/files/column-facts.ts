@@ -1,0 +1,149 @@
+import type { Dataset, Tensor } from '../../data/dataset.ts'
+import { tensorBlocks } from '../../data/disk/blocks.ts'
+import { isSparse, sparseOf } from '../../data/sparse.ts'
+import { idColumns } from '../../preprocessing/automatic.ts'
+import { type ColumnInfo, tableOf } from '../../preprocessing/table.ts'
+import { formatCount } from '../terminal/format.ts'
+import { formatTable } from '../terminal/table.ts'
+import { withTableFlags } from '../options/table-flags.ts'
+
+/** What a column of a table holds. */
+export interface ColumnFacts {
+  readonly name: string
+  /** `id`: it only tells rows apart, and is not learned. */
+  readonly kind: 'numbers' | 'words' | 'id' | 'target'
+  readonly missing: number
+  /** Smallest, mean and largest number. */
+  readonly range?: readonly [least: number, mean: number, most: number]
+  /** How many different words there are, and the most frequent ones with their rows. */
+  readonly words?: number
+  readonly frequent?: readonly (readonly [word: string, rows: number])[]
+}
+
+/** Words that are shown of each column. */
+const shownWords = 4
+/** Columns that are shown to people. */
+const shownColumns = 60
+
+/** Columns of a table, the target last. */
+export function columnFacts(dataset: Dataset): readonly ColumnFacts[] {
+  const table = tableOf(dataset)
+  const ids = new Set(isSparse(dataset.features) ? [] : idColumns(table))
+  const facts = factsOf(dataset.features, table.columns, dataset.normalize)
+  const columns = table.columns.map(
+    ({ name, words }, at): ColumnFacts => ({ name, kind: ids.has(name) ? 'id' : words ? 'words' : 'numbers', ...facts[at]! }),
+  )
+  const { target, targetName: name = 'target', classes } = dataset
+  if (target === undefined || target.shape.length > 1) return columns
+  return [...columns, { name, kind: 'target', ...factsOf(target, [{ name, ...(classes && { words: classes }) }])[0]! }]
+}
+
+/** Reads the rows once, block by block. */
+function factsOf(
+  tensor: Tensor,
+  columns: readonly ColumnInfo[],
+  { scale, shift } = { scale: 1, shift: 0 },
+): Omit<ColumnFacts, 'name' | 'kind'>[] {
+  const [rows, width] = [tensor.shape[0]!, columns.length]
+  const least = new Float64Array(width).fill(Number.POSITIVE_INFINITY)
+  const most = new Float64Array(width).fill(Number.NEGATIVE_INFINITY)
+  const [sums, missing, stored] = [new Float64Array(width), new Int32Array(width), new Int32Array(width)]
+  const counts = columns.map(({ words }) => words && new Int32Array(words.length))
+  const add = (column: number, element: number, times: number): void => {
+    const value = element * scale + shift
+    stored[column]! += times
+    if (Number.isNaN(element)) missing[column]! += times
+    else if (counts[column]) counts[column][element]! += times
+    else {
+      if (value < least[column]!) least[column] = value
+      if (value > most[column]!) most[column] = value
+      sums[column]! += times * value
+    }
+  }
+  for (const { block } of tensorBlocks(tensor)) {
+    const sparse = sparseOf(block as Dataset['features'])
+    const { values } = sparse ?? block
+    if (sparse) for (let at = 0; at < values.length; at++) add(sparse.columns[at]!, values[at]!, 1)
+    else for (let at = 0; at < values.length; ) for (let column = 0; column < width; column++) add(column, values[at++]!, 1)
+  }
+  return columns.map(({ words }, at) => {
+    // Sparse rows do not store their zeros.
+    if (stored[at]! < rows) add(at, 0, rows - stored[at]!)
+    const present = rows - missing[at]!
+    if (words) return { missing: missing[at]!, ...wordFacts(words, counts[at]!) }
+    return { missing: missing[at]!, ...(present > 0 && { range: [least[at]!, sums[at]! / present, most[at]!] as const }) }
+  })
+}
+
+function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFacts, 'words' | 'frequent'> {
+  const codes = [...counts.keys()].filter((code) => counts[code]! > 0).sort((a, b) => counts[b]! - counts[a]!)
+  return { words: codes.length, frequent: codes.slice(0, shownWords).map((code) => [words[code]!, counts[code]!]) }
+}
+
+/** What a reader assumed, with the flag of `tutti run` for the option that it names. Ids are said apart: see {@link leftOut}. */
+export function assumptions({ assumed = [] }: Dataset): string[] {
+  return assumed
+    .filter(({ kind }) => kind !== 'id')
+    .map(({ text }) => withTableFlags(text).replace(/: label names another, or 'none'$/, ' (--target names another)'))
+}
+
+/** What people find a column by: without a name in the file, by its number there, which `--target` takes, too. Programs call it `x0`, `x1`, … by its place. */
+export function namesInFile({ featureNames, columnNumbers = [] }: Dataset): (name: string) => string {
+  const numbered = new Map(featureNames ? [] : columnNumbers.map((number, at) => [`x${at}`, `column ${number}`]))
+  return (name) => numbered.get(name) ?? name
+}
+
+const manyRows = 100_000
+
+/** What is said of columns that are not learned, or undefined where there are none. */
+export function leftOut(names: readonly string[], dataset: Dataset): string | undefined {
+  const ids = names.map(namesInFile(dataset))
+  if (ids.length === 0) return undefined
+  const advice = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
+  return `left out of learning, because ${ids.length === 1 ? 'it only tells' : 'they only tell'} the rows apart: ${ids.join(', ')}${advice}`
+}
+
+/** The columns of a data set as a table for people. */
+export function formatColumns(columns: readonly ColumnFacts[], dataset: Dataset): string {
+  const shown = columns.length > shownColumns ? [...columns.slice(0, shownColumns - 1), columns.at(-1)!] : columns
+  const more = columns.length > shown.length ? `\n… and ${formatCount(columns.length - shown.length)} more columns (--json has all)` : ''
+  const nameOf = namesInFile(dataset)
+  const table = formatTable(shown, [
+    { title: 'column', value: ({ name }) => cut(nameOf(name)) },
+    { title: 'holds', value: ({ kind, words }) => (kind === 'target' ? `target: ${words === undefined ? 'numbers' : 'classes'}` : kind) },
+    { title: 'missing', value: ({ missing }) => (missing === 0 ? undefined : formatCount(missing)), align: 'right' },
+    { title: 'values', value: (column) => valuesText(column, dataset.rows) },
+  ])
+  return `${table}${more}`
+}
+
+function valuesText({ range, words, frequent = [] }: ColumnFacts, rows: number): string | undefined {
+  const plain = (value: number): string => String(Number(value.toPrecision(6)))
+  if (range) return `${plain(range[0])} … ${plain(range[2])}, mean ${plain(range[1])}`
+  if (words === undefined) return undefined
+  const some = frequent.map(([word, count]) => `${cut(word)} ${((100 * count) / rows).toFixed(count * 100 < rows ? 1 : 0)} %`)
+  const others = words - frequent.length
+  return others > 0 ? `${some.join(', ')}, ${formatCount(others)} more` : some.join(', ')
+}
+
+function cut(text: string): string {
+  const plain = text.replaceAll(/\s+/g, ' ')
+  return plain.length > 30 ? `${plain.slice(0, 29)}…` : plain
+}
+
+/** More classes than this are told where they are numbers: they may be meant as such. */
+const mostExpected = 10
+
+/** Whether a class is called by a number. */
+export function isNumber(name: string): boolean {
+  return name !== '' && !Number.isNaN(Number(name))
+}
+
+/** Says that numbers of the target are learned as classes, where nobody has asked for that and they may be values. */
+export function numbersAsClasses(
+  { features, classes = [], targetName = 'the target' }: Dataset,
+  task: 'classes' | 'values' | undefined,
+): string[] {
+  if (task !== undefined || features.shape.length > 2 || classes.length <= mostExpected || !classes.every(isNumber)) return []
+  return [`the ${classes.length} numbers of ${targetName} are learned as classes (--task values learns them as numbers)`]
+}

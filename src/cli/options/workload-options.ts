@@ -1,0 +1,137 @@
+import type { WorkloadOptions } from '../../workloads/run.ts'
+import { takes } from '../../workloads/own-training.ts'
+import { type AnyWorkload, metricOfWorkload } from '../../workloads/workload.ts'
+import { ConfigError } from '../../errors.ts'
+import { requireReachable } from '../../nn/metrics.ts'
+import { schedule } from '../../nn/schedule.ts'
+import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
+import { type OptimizerName, optimizers } from './optimizers.ts'
+import { flagOf } from '../terminal/output.ts'
+import { type RunSettings, type TrainingSettings, trainingNames } from './run-options.ts'
+
+/** Settings of `tutti run` → options of `runWorkload`. @throws {ConfigError} for an option that the workload does not have. */
+export function workloadOptions(settings: RunSettings, workload: AnyWorkload): WorkloadOptions {
+  const { fabric, workers, threadsPerProcess, hosts, mpirunArg, memory, reproducible, timeoutMs, network, fault, seed, rows, set } =
+    settings
+  return present({
+    fabric,
+    workers,
+    threadsPerProcess,
+    hosts,
+    mpirunArgs: mpirunArg,
+    memory,
+    reproducible,
+    timeoutMs,
+    network,
+    faults: fault,
+    seed,
+    rows,
+    systemOptions: set && Object.fromEntries(set),
+    until: untilOf(settings, workload),
+    train: trainOverrides(settings, workload),
+  })
+}
+
+/** When to end, or undefined for the recipe's budget. */
+export function untilOf({ epochs, steps, until }: TrainingSettings, workload: AnyWorkload): WorkloadOptions['until'] {
+  requireTaken(workload, { 'until.epochs': epochs, 'until.metric': until })
+  if (until !== undefined && workload.kind !== 'statistic') {
+    const metric = workload.kind === 'agent' ? 'return' : metricOfWorkload(workload)
+    if (![metric, `test${metric.charAt(0).toUpperCase()}${metric.slice(1)}`].includes(until.metric))
+      throw new ConfigError(`--until: ${workload.id} has no metric ${until.metric} — expected ${metric}, such as ${metric}=${until.value}`)
+    if (workload.kind === 'deep') requireReachable(metricOfWorkload(workload), until.value)
+  }
+  const chosen = present({ epochs, steps, metric: until?.value })
+  return Object.keys(chosen).length === 0 ? undefined : chosen
+}
+
+/** Options of `train` over the recipe of a workload, or undefined when none was given. */
+export function trainOverrides(settings: TrainingSettings, workload: AnyWorkload): WorkloadOptions['train'] {
+  const given = present(Object.fromEntries(trainingNames.map((name) => [name, settings[name]])))
+  if (Object.keys(given).length === 0) return undefined
+  requireTaken(workload, given)
+  if (workload.kind !== 'deep') return given as WorkloadOptions['train']
+  const { optimizer, learningRate, momentum, weightDecay, schedule: shape, warmup, patience, ...direct } = settings
+  const { epochs: _, steps: __, until: ___, ...own } = direct
+  const changes = present({ learningRate, momentum, weightDecay })
+  const { recipe } = workload
+  const base = shape ?? recipe.schedule
+  const asked = optimizer && usualOptimizer(optimizer, learningRate, recipe.optimizer)
+  const options = present({
+    ...pick(own),
+    optimizer: Object.keys(changes).length === 0 ? asked : changedOptimizer(asked ?? recipe.optimizer, changes, optimizer),
+    schedule: warmup === undefined ? shape : schedule.warmup(warmup, base),
+    earlyStopping: patience === undefined ? undefined : { patience },
+  })
+  // Undefined, and there: it takes the place of that of the recipe.
+  return settings.gradClipNorm === 'none' ? { ...options, gradClipNorm: undefined } : options
+}
+
+/** Those of the training options that `train` knows by the same name. */
+function pick(settings: TrainingSettings): NonNullable<WorkloadOptions['train']> {
+  const {
+    globalBatchSize,
+    microBatches,
+    lastBatch,
+    partition,
+    gradClipValue,
+    validation,
+    evaluateEvery,
+    keepBest,
+    checkpointEverySeconds,
+    intraOpThreads,
+    driver,
+  } = settings
+  const gradClipNorm = settings.gradClipNorm === 'none' ? undefined : settings.gradClipNorm
+  const all = {
+    globalBatchSize,
+    microBatches,
+    lastBatch,
+    partition,
+    gradClipNorm,
+    gradClipValue,
+    validation,
+    evaluateEvery,
+    keepBest,
+    checkpointEverySeconds,
+    intraOpThreads,
+    driver,
+  }
+  return present(all)
+}
+
+/** An optimiser as the library makes it when it is told no more; where it has no usual rate and none is given, that of the recipe, if it is one of this kind. */
+function usualOptimizer(name: OptimizerName, learningRate: number | undefined, ofRecipe: OptimizerSpec): OptimizerSpec {
+  if (name !== 'sgd' && name !== 'lars') return optimizers[name]()
+  if (learningRate === undefined && ofRecipe.kind === name) return ofRecipe
+  if (learningRate === undefined)
+    throw new ConfigError(`--optimizer: ${name} has no usual rate — expected --learning-rate as well, such as 0.01`)
+  return optimizers[name]({ learningRate })
+}
+
+function changedOptimizer(
+  optimizer: OptimizerSpec,
+  changes: Readonly<Record<string, number>>,
+  name: string = optimizer.kind,
+): OptimizerSpec {
+  const unknown = Object.keys(changes).filter((name) => !(name in optimizer))
+  if (unknown.length > 0) throw new ConfigError(`${flagOf(unknown[0]!)}: ${name} has no such option`)
+  return { ...optimizer, ...changes }
+}
+
+/** @param given - By the library's names. @throws {ConfigError} naming the flags of those that the workload does not have */
+function requireTaken(workload: AnyWorkload, given: Readonly<Record<string, unknown>>): void {
+  const foreign = Object.keys(given).filter((name) => given[name] !== undefined && !takes(workload, name))
+  if (foreign.length === 0) return
+  const how = workload.kind === 'agent' ? 'is learned by acting' : 'is no network'
+  throw new ConfigError(
+    `${foreign.map(flagOf).join(', ')}: does not apply — ${workload.id} ${how}: --steps says how long, --set has the options of the system`,
+  )
+}
+
+/** An object without its undefined fields, as `exactOptionalPropertyTypes` wants it. */
+export function present<T extends object>(values: T): { [K in keyof T]: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as {
+    [K in keyof T]: Exclude<T[K], undefined>
+  }
+}

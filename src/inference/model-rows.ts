@@ -1,0 +1,134 @@
+/**
+ * What a model knows of the rows that it learned from, so that others mean the same: columns by name, words by their letters, classes by theirs.
+ * @packageDocumentation
+ */
+import { type Dataset, isDataset } from '../data/dataset.ts'
+import { faultText, listed } from '../data/fault-text.ts'
+import { fromArrays } from '../data/from-arrays.ts'
+import { flatten, isListOfRows, narrowed } from '../data/numbers.ts'
+import { widthOf } from '../data/sparse.ts'
+import { standardise } from '../data/standardise.ts'
+import { ConfigError, DataError, ShapeError } from '../errors.ts'
+import { inputType, type Model } from '../nn/model.ts'
+import type { ExportOptions } from '../nn/onnx/write.ts'
+import type { InputRows, Predictions, RowForm } from '../nn/predictor.ts'
+import { probabilitiesOf, scoresClasses, scoresOf } from '../nn/scores.ts'
+import { kinds } from '../option-checks.ts'
+import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
+import { type TableRows, tableOf } from '../preprocessing/table.ts'
+import type { Transformer } from '../preprocessing/transformer.ts'
+
+/** Columns, preparation and classes of the training rows, as far as they had them. */
+export type ModelTable = ExportOptions
+
+/** What a data set says that a model should know. */
+export function tableOfRows(data: Dataset): ModelTable {
+  const { classes, featureNames, scaled } = data
+  const isTable = featureNames?.length === widthOf(data)
+  return { ...(classes ? { classes } : {}), ...(isTable ? { columns: tableOf(data).columns } : {}), ...(scaled ? { scaled } : {}) }
+}
+
+/** How a model with such a table is asked, and how it answers. */
+export function rowForm(model: Model, { classes, columns, preparation, scaled }: ModelTable): RowForm {
+  const names = classes && scoresClasses(model, classes.length) ? classes : undefined
+  const elementsOf = (rows: InputRows | TableRows): InputRows => {
+    if (preparation ?? columns) refuseOneRow(rows)
+    if (preparation) return preparedRows(rows, preparation)
+    if (isDataset(rows)) return featuresFor(model, asScaled(columns ? alignColumns(rows, columns) : rows, scaled))
+    if (!isList(rows)) return rows as InputRows
+    if (isListOfRows(rows)) return flatten(rows, 'the rows')
+    return columns ? featuresFor(model, asScaled(datasetOf(rows, columns), scaled)) : (rows as unknown as InputRows)
+  }
+  return {
+    read(rows) {
+      const elements = elementsOf(rows)
+      // A preparation decides itself what becomes of missing values.
+      if (!preparation) refuseMissing(model, elements)
+      return elements
+    },
+    answer: (predictions) => (names ? named(predictions, names, model) : predictions),
+  }
+}
+
+/** The prediction for a missing value would be NaN. @throws {DataError} for the first one that no preparation has filled */
+function refuseMissing({ inputs }: Model, rows: InputRows): void {
+  // The predictor refuses what is no rows.
+  if (typeof rows !== 'object' || rows === null) return
+  const [first = ''] = Object.keys(inputs)
+  for (const [name, given] of Object.entries('length' in rows ? { [first]: rows } : rows)) {
+    const input = inputs[name]
+    if (!input || typeof given !== 'object' || given === null) continue
+    const values = (isListOfRows(given) ? flatten(given, name) : given) as ArrayLike<number | null | undefined>
+    const width = inputType(input).shape.reduce((product, extent) => product * extent, 1)
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i]
+      if (value !== null && value !== undefined && !Number.isNaN(value)) continue
+      const [row, column] = [Math.floor(i / width), i % width]
+      const mend = 'fill it, or train with prepare and a SimpleImputer'
+      const got = `a missing value in row ${row}, column ${column}`
+      throw new DataError(faultText(`predict: ${name} cannot be used`, 'finite numbers', got, mend), { row, column })
+    }
+  }
+}
+
+/** A row alone is an object of single values. Inputs by name are an object of arrays. */
+function refuseOneRow(rows: InputRows | TableRows): void {
+  if (!kinds.object.fits(rows) || ArrayBuffer.isView(rows) || isDataset(rows)) return
+  const cells = Object.entries(rows)
+  if (cells.length === 0 || cells.some(([, cell]) => typeof cell === 'object' && cell !== null && !(cell instanceof Date))) return
+  const names = listed(cells.map(([name]) => name))
+  throw new ConfigError(faultText('predict: the rows cannot be read', 'a list of rows', `one row with ${names}`, 'write [{ … }]'))
+}
+
+/** Rows in a list: objects, or lists themselves. */
+function isList(rows: InputRows | TableRows): rows is Exclude<TableRows, Dataset> {
+  return Array.isArray(rows) && typeof rows[0] === 'object' && rows[0] !== null
+}
+
+function preparedRows(rows: InputRows | TableRows, preparation: Transformer): InputRows {
+  if (isDataset(rows) || isList(rows)) return preparation.transform(rows).features.values
+  const { columns } = preparation.fitted
+  const words = columns.find((column) => column.words)
+  if (typeof (rows as ArrayLike<number>)?.length !== 'number' || typeof (rows as ArrayLike<number>)[0] !== 'number')
+    return rows as InputRows
+  if (words)
+    throw new ConfigError(
+      `predict: column ${words.name} holds words — expected a data set, or a list of rows such as { ${words.name}: '${words.words![0]}' }, got numbers`,
+    )
+  const values = rows as ArrayLike<number>
+  if (values.length % columns.length !== 0)
+    throw new ShapeError(`predict: the elements are no whole rows — expected a multiple of ${columns.length}, got ${values.length}`)
+  const features = values instanceof Float32Array ? values : narrowed(Float64Array.from(values))
+  return preparation.transform(fromArrays({ features, shape: [values.length / columns.length, columns.length] })).features.values
+}
+
+function datasetOf(rows: TableRows, columns: NonNullable<ModelTable['columns']>): Dataset {
+  const values = alignedValues(tableOf(rows), columns)
+  return fromArrays({ features: values, shape: [values.length / columns.length, columns.length] })
+}
+
+/** Raw rows, scaled as those of the training were; rows that are scaled stay as they are. */
+export function asScaled(rows: Dataset, scaled: ModelTable['scaled']): Dataset {
+  if (!scaled || rows.scaled) return rows
+  return standardise(rows, { mean: Float64Array.from(scaled.mean), std: Float64Array.from(scaled.std) })
+}
+
+/** Features as the model takes them: ids as they are, others as value·scale + shift. */
+function featuresFor({ inputs }: Model, { features: { values }, normalize: { scale, shift } }: Dataset): ArrayLike<number> {
+  const [input] = Object.values(inputs)
+  if ((input && inputType(input).dtype === 'int32') || (values instanceof Float32Array && scale === 1 && shift === 0)) return values
+  return Float32Array.from(values, (value) => value * scale + shift)
+}
+
+function named(predictions: Predictions, classes: readonly string[], model: Model): Predictions {
+  const { values, shape } = predictions
+  const [rows = 0] = shape
+  const scores = scoresOf(model)
+  const probabilities = new Float32Array(values.length)
+  const labels = Array.from({ length: rows }, (_, row) => {
+    const own = values.subarray(row * classes.length, (row + 1) * classes.length)
+    probabilities.set(probabilitiesOf(own, scores), row * classes.length)
+    return classes[own.reduce((best, score, at) => (score > own[best]! ? at : best), 0)]!
+  })
+  return { ...predictions, labels, probabilities }
+}

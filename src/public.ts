@@ -1,0 +1,63 @@
+/**
+ * `train`, `fit` and `runWorkload` as programs call them. An interrupted run resolves, because programs use its model, so this file warns that the model is
+ * unfinished.
+ * @packageDocumentation
+ */
+import { AbortError } from './errors.ts'
+import type { RunRecord } from './records/record.ts'
+import { fit as startFit } from './run/fit.ts'
+import type { RunOptions, TrainSpec } from './run/options/spec.ts'
+import { train as startTraining, type TrainRun } from './run/train.ts'
+import type { AgentRun, AgentSpec } from './run/train-agent.ts'
+import { runWorkload as startWorkload } from './workloads/run.ts'
+
+/**
+ * Trains an agent by acting in an environment.
+ * @throws as for models
+ * @example
+ * ```ts
+ * const run = await train({ environment: 'cart-pole', system: 'rl-impala', workers: 3, until: { return: 475 } })
+ * const action = await run.policy.act([0, 0, 0.1, 0.5])
+ * ```
+ */
+export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
+/**
+ * Trains a model with a system on a fabric. The calling script runs once: workers execute files of this package and receive graphs, Programs and numbers.
+ *
+ * If `signal` is aborted during the run, all workers stop at the same step. The promise then resolves with the model of that step, `summary.status` is
+ * `interrupted`, and a warning says so.
+ * @throws {ConfigError} for impossible options, before anything starts
+ * @throws {AbortError} if `signal` was aborted before the first step, because nothing was learned
+ * @throws {PeerLostError} {@link CollectiveTimeoutError} if a worker was lost. `error.record` is the record, and its summary names the checkpoint
+ * @throws {DivergedError} if the loss is no longer a finite number. With `keepBest`, `error.best` is the best model until then
+ * @example
+ * ```ts
+ * const run = await train({ model, data: await data.load('mnist'), optimizer: optim.sgd({ learningRate: 0.05 }), system: 'bsp', workers: 2, until: { epochs: 1 } })
+ * ```
+ */
+export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
+export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promise<TrainRun | AgentRun> {
+  return noticeably('train', options, () => startTraining(spec as TrainSpec, options))
+}
+
+/** Runs a classical system. An aborted `signal` has the same effect as for {@link train}. @throws as `train` */
+export const fit: typeof startFit = (spec, options) => noticeably('fit', options, () => startFit(spec, options))
+
+/** Runs a workload with a system on a fabric, by its recipe unless options say otherwise. `data` saves loading it again. @throws as `train` */
+export const runWorkload: typeof startWorkload = (id, options, run, data) =>
+  noticeably('runWorkload', run, () => startWorkload(id, options, run, data))
+
+async function noticeably<Run extends RunRecord>(name: string, options: RunOptions | undefined, start: () => Promise<Run>): Promise<Run> {
+  if (options?.signal?.aborted) throw new AbortError(`${name}: aborted before the start, so nothing was learned`)
+  const run = await start()
+  const { status, steps, checkpoint } = run.summary
+  if (status === 'interrupted') {
+    const most = run.config.preflight.steps
+    const goOn = checkpoint === undefined ? 'with out, the next run can be resumed' : 'resume continues it'
+    process.emitWarning(
+      `${name}: interrupted at step ${steps} of ${most}, so the model has not finished learning (summary.status is interrupted; ${goOn})`,
+      'TuttiWarning',
+    )
+  }
+  return run
+}

@@ -1,0 +1,238 @@
+import { availableParallelism } from 'node:os'
+import { type Dataset, isDataset } from '../data/dataset.ts'
+import { lazyOf } from '../data/disk/lazy-tensor.ts'
+import { requireFinite } from '../data/require-finite.ts'
+import { joined } from '../data/row-numbers.ts'
+import { ConfigError } from '../errors.ts'
+import type { NumericArray } from '../memory/dtype.ts'
+import type { RunRecord } from '../records/record.ts'
+import { packageVersion } from '../records/versions.ts'
+import type { AnySystem, RoleSystem, StatisticSystem } from '../systems/define.ts'
+import { resolveOptions } from '../systems/define.ts'
+import { findSystem } from '../systems/index.ts'
+import { keepRows, noData } from '../train/rows/data-reference.ts'
+import { fitNeeds } from '../train/statistic/fit-rank.ts'
+import type { FitJob, JobRows, PartitionSpec, RoleJob } from '../train/job/job.ts'
+import { type Program, programHash } from '../train/program/program.ts'
+import { roleNeeds } from '../train/roles/role-rank.ts'
+import { rolesHash } from '../train/roles/role-saver.ts'
+import { inRowOrder, largestBlock, noRows, type RowsNeeded } from '../train/rows/row-plan.ts'
+import type { NamedTensor } from '../train/checkpoint/safetensors.ts'
+import { buildProgram } from './prepare/build-program.ts'
+import { expectedSeconds } from './launch/expected-time.ts'
+import { requireOptions, shown } from '../option-checks.ts'
+import { checkPartition } from './options/check-train-spec.ts'
+import { jobRows } from './prepare/job-rows.ts'
+import { fitOptions } from './options/known-options.ts'
+import { checkpointSpec } from './options/checkpoint-spec.ts'
+import { learnerReference } from '../user-code/learner-reference.ts'
+import { planMemory } from './launch/plan-memory.ts'
+import { type Described, runJob } from './launch/run-job.ts'
+import { rowOrderOf } from './launch/same-rows.ts'
+import type { RunOptions, SpreadOptions } from './options/spec.ts'
+import { type Spread, spreadOf } from './launch/spread.ts'
+import { warnOfCodes } from './warn-of-codes.ts'
+
+/** How rows count, and whose they are: for `fit` and for what fits (estimators). */
+export interface RowOptions {
+  /** How rows are dealt out (default: a block for each rank, as they stand). */
+  readonly partition?: PartitionSpec | undefined
+  /** What each row counts: 2 as if it stood there twice, 0 as if it did not (default: 1). Not every system takes weights. */
+  readonly sampleWeight?: ArrayLike<number>
+}
+
+/** What a classical system is fitted to, and how. */
+export interface FitSpec extends SpreadOptions, RowOptions {
+  readonly system: string | AnySystem
+  /** Needed but by systems that learn from no rows. */
+  readonly data?: Dataset
+  /** Most learning steps (default 300). */
+  readonly maxSteps?: number
+  /** Plain data for the learner beside its system's options (initial centres). */
+  readonly extra?: Readonly<Record<string, unknown>>
+  /** Seconds between two periodic checkpoints (default 60). */
+  readonly checkpointEverySeconds?: number
+}
+
+/** A finished fit: its record, and what was learned. */
+export interface FitRun extends RunRecord {
+  /** Learned arrays by name. */
+  readonly state: Readonly<Record<string, NamedTensor>>
+  /** One value a row, in the order of the rows (labels). */
+  readonly ofRows: Readonly<Record<string, Int32Array>>
+  readonly dir?: string
+}
+
+/** Elements of rows that a rank adds up in a second on `virtual`, where roles state their costs by rows. */
+const virtualElementsPerSecond = 1e9
+
+/** Floating-point operations that a statistic takes of an element of its rows, roughly. */
+const flopsPerElement = 20
+
+/** Bytes of all copies of a row's label on its way to the driver. */
+const labelBytes = 8
+
+/** Everything of a fit that is decided before ranks start. */
+export interface FitPlan {
+  readonly job: FitJob | RoleJob
+  readonly described: Described
+}
+
+/** Checks a spec and builds the job. @throws {ConfigError} with one line for everything that cannot be. */
+export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<FitPlan> {
+  requireOptions('fit', spec, fitOptions)
+  const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
+  if (system.kind === 'deep' || system.learns === 'network')
+    throw new ConfigError(
+      `fit: ${system.id} trains networks — expected a classical system, such as km-lloyd (networks go with train, and with workloads of theirs)`,
+    )
+  const spread = spreadOf(spec, system)
+  const { data, rows: plan } = rowsOf(spec, system, spread)
+  const systemOptions = resolveOptions(system, spec.systemOptions ?? {})
+  const maxSteps = spec.maxSteps ?? 300
+  if (!Number.isInteger(maxSteps) || maxSteps < 1) throw new ConfigError(`fit: maxSteps — expected a whole number ≥ 1, got ${maxSteps}`)
+  const context = { worldSize: spread.workers, maxSteps, reproducible: spec.reproducible ?? false }
+  const { rows, width } = plan
+  const learnerOptions = { ...systemOptions, ...spec.extra }
+  const shape = { rows, width, worldSize: spread.workers, options: learnerOptions, ownRows: largestBlock(plan) }
+  const base = {
+    version: packageVersion(),
+    seed: spec.seed ?? 1,
+    data,
+    rows: plan,
+    learner: await learnerReference(system),
+    options: learnerOptions,
+    maxSteps,
+    ...checkpointSpec(spec),
+  }
+  const program = system.kind === 'roles' ? undefined : buildProgram(system, context, systemOptions)
+  const steps = program === undefined ? maxSteps : Math.min(maxSteps, lengthOf(program))
+  const planned: FitJob | RoleJob =
+    program === undefined
+      ? {
+          kind: 'roles',
+          ...base,
+          virtualSecondsPerRow: width / virtualElementsPerSecond,
+          programHash: rolesHash(system.id, learnerOptions, plan),
+          mayLose: (system as RoleSystem).code.mayLose === true,
+          reproducible: context.reproducible,
+        }
+      : { kind: 'fit', ...base, maxSteps: steps, program, programHash: programHash(program) }
+  const length = system.kind === 'roles' ? 0 : system.learner.statisticLength(shape)
+  const p = spread.workers
+  const { takesPasses } = system.kind === 'roles' ? system.code : system.learner
+  const { job, ...memory } = planMemory({
+    job: planned,
+    system: system.id,
+    spread,
+    takesPasses,
+    heapBytes: (each) => (system.learns === 'centres' ? labelBytes * largestBlock(each.rows) : 0),
+    prefersPasses:
+      takesPasses === 'once'
+        ? lazyOf(spec.data?.features) !== undefined
+        : takesPasses === 'shuffled' && rowOrderOf(spec.resume).inPasses === true,
+    needsOf: (each, process) =>
+      system.kind === 'roles' ? roleNeeds(each as RoleJob, process, system.code) : fitNeeds(each as FitJob, process, system.learner),
+  })
+  return {
+    job,
+    described: {
+      system: system.id,
+      workload: options.workload ?? (rows === 0 ? system.id : `${system.id}/${plan.name}`),
+      systemOptions,
+      spread,
+      rows,
+      samplesPerStep: rows,
+      metric: system.kind === 'roles' ? system.code.metric : system.learner.metric,
+      steps,
+      // What a step of roles takes is their affair.
+      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * rows * width, spread, availableParallelism()) }),
+      bytesPerStep: (2 * 8 * length * (p - 1)) / p,
+      ...memory,
+      options: {
+        maxSteps: steps,
+        ...(spec.partition ? { partition: spec.partition } : {}),
+        ...(spec.sampleWeight ? { weighted: true } : {}),
+        ...(spec.network ? { network: spec.network } : {}),
+        ...(spec.faults ? { faults: spec.faults } : {}),
+      },
+    },
+  }
+}
+
+/** Most steps of a Program: a closed form takes one, whatever it was allowed. */
+function lengthOf({ body: [main] }: Program): number {
+  return main !== undefined && 'loop' in main && main.loop === 'repeat' ? main.times * (main.by ?? 1) : Number.POSITIVE_INFINITY
+}
+
+/** Which rows the ranks of a classical system need. */
+function rowsNeeded(system: StatisticSystem | RoleSystem): RowsNeeded {
+  return system.kind === 'roles' ? (system.code.rows ?? 'own') : (system.learner.rows ?? 'all')
+}
+
+/** Checks the rows of a spec and deals them out. */
+function rowsOf(spec: FitSpec, system: StatisticSystem | RoleSystem, spread: Spread): JobRows {
+  const { workers } = spread
+  const { data, sampleWeight } = spec
+  const partition = spec.partition ?? (system.kind === 'roles' ? system.code.partition : undefined)
+  const { id } = system
+  const needs = rowsNeeded(system)
+  if (partition !== undefined) checkPartition('fit', partition)
+  if (system.kind === 'roles' && needs !== 'own' && partition !== undefined && partition.kind !== 'shared')
+    throw new ConfigError(`fit: ${id} deals out no rows, every rank has ${needs === 'all' ? 'all' : 'none'} — expected no partition`)
+  const { takesWeights, takesSparse = false } = system.kind === 'roles' ? system.code : system.learner
+  if (sampleWeight !== undefined && takesWeights !== true)
+    throw new ConfigError(`fit: ${id} counts every row once — expected no sampleWeight (repeat rows instead, with data.take)`)
+  if (needs === 'none') return { data: noData, rows: noRows(workers) }
+  if (!isDataset(data)) throw new ConfigError(`fit: ${id} learns from rows — expected a data set as data, got ${shown(data)}`)
+  requireFinite(data, { missing: system.kind === 'roles' && system.code.takesMissing === true })
+  if (data.rows < workers)
+    throw new ConfigError(`fit: ${data.name} has ${data.rows} rows for ${workers} workers — expected at least one each`)
+  if (sampleWeight !== undefined) requireWeights(sampleWeight, data)
+  const own = jobRows(data, spread, { partition, sampleWeight, seed: spec.seed ?? 1, takesSparse })
+  // A learner that sizes its arrays by rows / workers would write behind their ends.
+  if (needs === 'all' && system.kind === 'statistic' && largestBlock(own.rows) > Math.ceil(data.rows / workers)) {
+    throw new ConfigError(
+      `fit: ${id} takes blocks of equal size — expected partition shared, iid or contiguous, got ${partition?.kind} (its learner may say rows: 'own')`,
+    )
+  }
+  return own
+}
+
+/** @throws {ConfigError} for weights that no rows can have. */
+function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): void {
+  if (typeof weights !== 'object' || weights.length !== rows)
+    throw new ConfigError(`fit: sampleWeight does not fit ${name} — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`)
+  let sum = 0
+  for (let row = 0; row < rows; row++) {
+    const weight = weights[row]!
+    if (!(weight >= 0 && weight < Number.POSITIVE_INFINITY))
+      throw new ConfigError(`fit: sampleWeight of row ${row} — expected a number from 0 on, got ${shown(weight)}`)
+    sum += weight
+  }
+  if (sum === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
+}
+
+/** Runs a classical system: estimators call it, and the command line does for workloads. @throws as `train`. */
+export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitRun> {
+  using _ = keepRows(spec?.data ? [spec.data] : [])
+  const { job, described } = await planFit(spec, options)
+  const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
+  // Who learns from rows with gaps are trees.
+  if (spec.data) warnOfCodes(spec.data, system.kind === 'roles' && (system.code.takesMissing || system.code.takesCodes) === true)
+  const { record, results } = await runJob(job, described, spec, options)
+  const { rows } = job
+  const names = Object.keys(results[0]?.ofRows ?? {})
+  const ofRows = Object.fromEntries(
+    names.map((name) => [name, inRowOrder(joined(results.map((result) => result?.ofRows?.[name] ?? new Int32Array(0))), rows)]),
+  )
+  return { ...record, state: results[0]?.state ?? {}, ofRows, ...(spec.out === undefined ? {} : { dir: spec.out }) }
+}
+
+/** Values of a learned array. */
+export function stateArray(run: FitRun, name: string): NumericArray {
+  const tensor = run.state[name]
+  if (tensor === undefined)
+    throw new ConfigError(`fit: ${run.config.system} learned no ${name} — it has ${Object.keys(run.state).join(', ')}`)
+  return tensor.values
+}

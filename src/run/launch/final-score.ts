@@ -1,0 +1,19 @@
+import type { RunRecord } from '../../records/record.ts'
+
+/** The last score. */
+export interface FinalScore {
+  readonly step: number
+  readonly epoch: number
+  readonly loss?: number
+  /** The metric on the test rows and on the validation rows, where there are some: `testAccuracy`, `validationRmse`, `testPerplexity`. */
+  readonly [metric: `test${string}` | `validation${string}`]: number
+}
+
+/** The last scores of a record, by the names of rows and metric. */
+export function finalScore({ metrics, config, summary }: RunRecord): FinalScore {
+  const title = config.metric.name.charAt(0).toUpperCase() + config.metric.name.slice(1)
+  const names = { test: `test${title}`, validation: `validation${title}` }
+  const scores: Record<string, number> = {}
+  for (const row of metrics) if (row.kind === 'evaluation' && row.split !== 'train') scores[names[row.split]] = row.metric
+  return { step: summary.steps, epoch: summary.epochs, ...(summary.finalLoss === undefined ? {} : { loss: summary.finalLoss }), ...scores }
+}

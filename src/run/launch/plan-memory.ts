@@ -1,0 +1,216 @@
+/**
+ * Predicts the memory of a run before any worker starts. If the rows do not fit, the run trains in passes or is rejected.
+ * @packageDocumentation
+ */
+import { requireScratch } from '../../data/disk/scratch-file.ts'
+import { faultText } from '../../data/fault-text.ts'
+import { ConfigError, MemoryError } from '../../errors.ts'
+import type { ProcessInfo } from '../../fabric/launch.ts'
+import { formatBytes, giveBackMemory, memoryFor, shortCount } from '../../memory/machine.ts'
+import { maximumSegmentBytes } from '../../memory/segment.ts'
+import { evaluationBatchSize } from '../../train/buffers/buffers.ts'
+import type { Job, JobRows } from '../../train/job/job.ts'
+import { rowBytesOf, type RowPlan, type TakesPasses } from '../../train/rows/row-plan.ts'
+import { layOutProcess, type NeededRows, type ProcessNeeds } from '../../train/rows/row-layout.ts'
+import { windowStep } from '../../train/rows/row-window.ts'
+import { upTo } from '../../up-to.ts'
+import type { Spread } from './spread.ts'
+
+/** A job, and how its memory is counted. */
+export interface MemoryQuestion<J extends Job> {
+  readonly job: J
+  readonly system: string
+  readonly spread: Spread
+  readonly takesPasses: TakesPasses | undefined
+  /** Trains in passes even if the rows would fit (default: false). */
+  readonly prefersPasses?: boolean
+  needsOf(job: J, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>): ProcessNeeds
+  /** Bytes that each worker allocates outside the segments (default: 0). */
+  heapBytes?(job: J): number
+}
+
+/** The result of {@link planMemory}. */
+export interface MemoryPlan {
+  /** Expected peak of all processes on this host, including the driver. */
+  readonly memoryBytes: number
+  /** The part of it that grows with the number of rows. */
+  readonly rowBytes?: number
+  /** Present if the rows stay on the disk because they do not fit: what the run would need with all rows in memory. */
+  readonly inMemoryBytes?: number
+  /** Checks whether the same run would fit with `factor` times as many rows. @throws {MemoryError} as {@link planMemory} */
+  requireRoom?(factor: number): void
+}
+
+const MiB = 2 ** 20
+
+/** Resident memory without any rows, measured with Node 20 on Linux. */
+const idleBytes = { thread: 22 * MiB, process: 85 * MiB, mpirun: 15 * MiB, backend: 30 * MiB } as const
+
+const littleBytes = 100e6
+
+/** The garbage of a process grows with the rows that it has read, up to a limit. */
+const garbageBytes = { perRow: 100, most: 20 * MiB } as const
+
+/** A window for passes in order stays in the processor's cache. A shuffled window is larger, so that it mixes many parts of the file. */
+const windowBytes = { ordered: MiB / 4, shuffled: 8 * MiB } as const
+
+/** A run that could train in passes loads its rows only if it stays below this share of the limit. */
+const safeShare = 0.9
+
+const ableModels = 'a method that trains in passes, such as logistic-regression, hist-gradient-boosting, or bsp for networks'
+
+interface Usage {
+  /** Of all processes of this host, without and with the memory of idle workers. */
+  readonly dataBytes: number
+  readonly workerBytes: number
+  readonly diskBytes: number
+  /** The largest data segment. */
+  readonly segmentBytes: number
+}
+
+/**
+ * Returns the job as it will run, in memory or in passes.
+ * @throws {MemoryError} with the options that help, if it fits in neither way
+ */
+export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPlan & { readonly job: J } {
+  const { job, spread } = question
+  const prefersPasses = spread.passes || question.prefersPasses === true
+  if (spread.memory !== undefined) giveBackMemory()
+  const loaded = usageOf(question, job)
+  const { freeBytes } = memoryFor(loaded.workerBytes / safeShare)
+  const driverBytes = process.memoryUsage.rss()
+  const limitBytes = Math.min(spread.memory ?? Infinity, driverBytes + freeBytes)
+  const fitsWell = loaded.segmentBytes <= maximumSegmentBytes && driverBytes + loaded.workerBytes <= safeShare * limitBytes
+  const passes = fitsWell && !prefersPasses ? undefined : inPasses(question)
+  if (spread.passes && !passes)
+    throw new ConfigError(`passes: ${nameOf(question)} cannot train in passes — expected dense rows, and ${ableModels} (leave out passes)`)
+  const chosen = passes && (prefersPasses || usageOf(question, passes).dataBytes < loaded.dataBytes) ? passes : job
+  const usage = chosen === job ? loaded : usageOf(question, chosen)
+  const limits: readonly Limit[] = [
+    { kind: 'option', mostBytes: spread.memory ?? Infinity, needOf: (each) => countedBytes(each, driverBytes) },
+    // Other hosts check their own memory.
+    { kind: 'free', mostBytes: spread.isLocal ? freeBytes : Infinity, needOf: ({ dataBytes }) => dataBytes },
+    { kind: 'segment', mostBytes: maximumSegmentBytes, needOf: ({ segmentBytes }) => segmentBytes },
+  ]
+  const broken = limits.find(({ mostBytes, needOf }) => needOf(usage) > mostBytes)
+  if (broken) throw tooLarge({ ...question, job: chosen }, broken, limits)
+  if (spread.isLocal && usage.diskBytes > 0) requireScratch(usage.diskBytes, nameOf(question))
+  return {
+    job: chosen,
+    memoryBytes: Math.round(driverBytes + usage.workerBytes),
+    rowBytes: Math.round(usageOf(question, scaled(chosen, 2)).dataBytes - usage.dataBytes),
+    ...(chosen !== job && !fitsWell && { inMemoryBytes: Math.round(driverBytes + loaded.workerBytes) }),
+    requireRoom: (factor) => void planMemory({ ...question, job: scaled(job, factor) }),
+  }
+}
+
+/**
+ * The bytes that count against the option `memory`. No choice makes idle processes smaller, so they do not count if the data needs little. The run
+ * then says that it exceeds the limit.
+ */
+function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {
+  return dataBytes < littleBytes ? dataBytes : driverBytes + workerBytes
+}
+
+function usageOf<J extends Job>({ spread, needsOf, heapBytes }: MemoryQuestion<J>, job: J): Usage {
+  const { workers, threadsPerProcess, processesOnHost, fabric } = spread
+  const layouts = upTo(processesOnHost).map((at) => {
+    const ranks = upTo(threadsPerProcess).map((local) => at * threadsPerProcess + local)
+    return layOutProcess(needsOf(job, { ranks, worldSize: workers }))
+  })
+  const numWorkers = processesOnHost * threadsPerProcess
+  const dataBytes = layouts.reduce((sum, { usedBytes }) => sum + usedBytes, numWorkers * (heapBytes?.(job) ?? 0))
+  const ofThreads = (fabric === 'virtual' ? 1 : numWorkers) * idleBytes.thread
+  const ofProcesses = fabric === 'mpi' || fabric === 'hybrid' ? idleBytes.mpirun + processesOnHost * idleBytes.process : 0
+  const ofBackends = job.kind === 'train' || 'learning' in job.options ? processesOnHost * idleBytes.backend : 0
+  return {
+    dataBytes,
+    workerBytes:
+      dataBytes + ofThreads + ofProcesses + ofBackends + processesOnHost * Math.min(garbageBytes.most, garbageBytes.perRow * job.rows.rows),
+    diskBytes: layouts.reduce((sum, { diskBytes }) => sum + diskBytes, 0),
+    segmentBytes: Math.max(...layouts.map(({ segmentBytes }) => segmentBytes)),
+  }
+}
+
+/** For most systems, rows are dense on the disk. Sparse rows that would grow by more than this factor stay in memory. */
+const mostGrowth = 32
+
+/** The same job in passes; undefined if its system or its rows do not allow that. */
+function inPasses<J extends Job>({ job, takesPasses }: MemoryQuestion<J>): J | undefined {
+  const stored = ({ entries, ...plan }: RowPlan): RowPlan => (entries && takesPasses === 'sparse' ? { ...plan, entries } : plan)
+  if (!takesPasses || rowBytesOf(stored(job.rows)) > mostGrowth * rowBytesOf(job.rows)) return undefined
+  return withPlans(job, (plan) => {
+    if (plan.visits || plan.units instanceof Int32Array) return plan
+    const bytes = windowBytes[takesPasses === 'shuffled' && plan === job.rows ? 'shuffled' : 'ordered']
+    const batchRows = job.kind !== 'train' ? 1 : plan === job.rows ? job.globalBatchSize : evaluationBatchSize(job, Infinity, 1)
+    const rows = Math.max(batchRows, Math.min(plan.rows, bytes / rowBytesOf(stored(plan))))
+    return { ...stored(plan), windowRows: Math.ceil(rows / windowStep) * windowStep }
+  })
+}
+
+/** A job with `factor` times as many rows. It serves only to count memory. */
+function scaled<J extends Job>(job: J, factor: number): J {
+  const times = (count: number): number => Math.ceil(count * factor)
+  // Test rows that are more than the training rows do not come from the same split, so they do not grow with them.
+  return withPlans(job, (plan) =>
+    plan.rows > job.rows.rows
+      ? plan
+      : {
+          ...plan,
+          rows: times(plan.rows),
+          blocks: plan.blocks.map(({ start, end, weight }) => ({ start: times(start), end: times(end), weight })),
+          ...(plan.entries && { entries: plan.entries.map(times) }),
+        },
+  )
+}
+
+/** Changes the plans of the training rows, and those of the validation and test rows of a network. */
+function withPlans<J extends Job>(job: J, change: (plan: RowPlan) => RowPlan): J {
+  const changed = (set: JobRows): JobRows => ({ data: set.data, rows: change(set.rows) })
+  const { validation, test } = job.kind === 'train' ? job : {}
+  return { ...job, ...changed(job), ...(validation && { validation: changed(validation) }), ...(test && { test: changed(test) }) }
+}
+
+interface Limit {
+  readonly kind: 'option' | 'free' | 'segment'
+  readonly mostBytes: number
+  readonly needOf: (usage: Usage) => number
+}
+
+function nameOf({ system, job: { rows: plan } }: Pick<MemoryQuestion<Job>, 'system' | 'job'>): string {
+  return plan.rows === 0 ? system : `${system} on ${plan.name}, ${plan.rows.toLocaleString('en')} rows × ${plan.width},`
+}
+
+function tooLarge<J extends Job>(question: MemoryQuestion<J>, { kind, mostBytes, needOf }: Limit, limits: readonly Limit[]): MemoryError {
+  const { job, takesPasses, needsOf, spread } = question
+  const asked = usageOf(question, job)
+  const askedBytes = needOf(asked)
+  const isOnlyLimit = limits.every((limit) => limit.kind === kind || limit.needOf(asked) <= limit.mostBytes)
+  let [fitting, failing] = [0, 1]
+  for (let step = 0; step < 16; step++) {
+    const middle = (fitting + failing) / 2
+    const usage = usageOf(question, scaled(job, middle))
+    if (limits.every((limit) => limit.needOf(usage) <= limit.mostBytes)) fitting = middle
+    else failing = middle
+  }
+  const rows = Math.floor(safeShare * fitting * job.rows.rows)
+  const { own } = needsOf(job, { ranks: [0], worldSize: spread.workers }).sets as { readonly own: NeededRows }
+  const isPartitioned = rows > 0 && own.ranks !== undefined
+  const fixes = [
+    kind === 'option' && isOnlyLimit && `raise the option memory to ${Math.ceil(askedBytes / safeShare / 1e7) * 10}MB`,
+    isPartitioned && (kind === 'segment' ? 'use more workers with the option fabric mpi' : 'use more hosts'),
+    rows > 0 && `ask for at most ${shortCount(rows)} rows with the option rows`,
+    rows === 0 && (spread.workers > 1 ? 'use fewer workers' : 'use a smaller model'),
+    rows > 0 && !takesPasses && `choose ${ableModels}`,
+  ]
+  const reason = { option: 'the option memory', free: 'free on this machine', segment: 'the limit of one process' }[kind]
+  const what = nameOf(question)
+  const expected = `at most ${formatBytes(mostBytes)} (${reason})`
+  const text = faultText(
+    `memory: ${what} does not fit`,
+    expected,
+    `a need of ${formatBytes(askedBytes)}`,
+    fixes.filter(Boolean).join(', or '),
+  )
+  return new MemoryError(text, { what, askedBytes, freeBytes: mostBytes })
+}

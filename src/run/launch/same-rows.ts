@@ -1,0 +1,35 @@
+import type { Dataset } from '../../data/dataset.ts'
+import { fingerprintOf } from '../../data/fingerprint.ts'
+import { CheckpointError } from '../../errors.ts'
+import type { RunConfig } from '../../records/record.ts'
+import { readConfig } from '../../records/run-folder.ts'
+import type { PartitionSpec } from '../../train/job/job.ts'
+
+/** The fingerprint of training and test rows before preprocessing, for the configuration of a run. */
+export function givenHashOf(data: Dataset | undefined, hashOf = fingerprintOf): Pick<RunConfig, 'givenHash'> {
+  if (data === undefined) return {}
+  return { givenHash: data.test ? `${hashOf(data)} ${hashOf(data.test)}` : hashOf(data) }
+}
+
+/**
+ * Checks that a resumed run gets the rows of its first part. Otherwise it might be scored on rows that it was trained on.
+ * @param dir - Folder of the first part. Older records have no fingerprint, so they are not checked.
+ * @throws {CheckpointError} if the rows differ
+ */
+export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfig, data: Dataset | undefined): void {
+  const first = readConfig(dir)
+  // The seed may decide which rows are held out. The workers refuse another one, and name it.
+  if (first?.givenHash === undefined || first.givenHash === givenHash || first.seed !== seed) return
+  // Older records hash the zeros of large sparse rows, too.
+  if (first.givenHash === givenHashOf(data, ({ hash }) => hash).givenHash) return
+  const [expected, got] = first.rows === rows ? ['the same rows', 'others'] : [`${first.rows} training rows`, rows]
+  throw new CheckpointError(
+    `resume: the data has changed since ${dir} was written — expected ${expected}, got ${got} (use the same data and options, or start a new run)`,
+    { expected: first.givenHash, got: givenHash },
+  )
+}
+
+/** How the first part of a resumed run visited its rows. The second part must do the same to continue an epoch. */
+export function rowOrderOf(resume: string | undefined): { readonly inPasses?: boolean; readonly partition?: PartitionSpec } {
+  return (resume === undefined ? undefined : readConfig(resume)?.options) ?? {}
+}

@@ -1,0 +1,114 @@
+import { ConfigError } from '../../errors.ts'
+import { fabricNames, type FabricName } from '../../fabric/launch.ts'
+import { checkLaunch } from '../../fabric/launchers/index.ts'
+import { leavesThisHost, numberOfHosts } from '../../fabric/mpi/host-list.ts'
+import { namedHosts } from '../../fabric/mpi/named-hosts.ts'
+import { bytesInText } from '../../memory/bytes-in-text.ts'
+import { nearestName } from '../../nearest-name.ts'
+import { requireOptions, shown } from '../../option-checks.ts'
+import type { RunConfig } from '../../records/record.ts'
+import type { AnySystem } from '../../systems/define.ts'
+import type { SpreadOptions } from '../options/spec.ts'
+
+/** How ranks are laid over processes and threads. */
+export interface Spread {
+  readonly fabric: FabricName
+  readonly workers: number
+  readonly processes: number
+  readonly threadsPerProcess: number
+  readonly hosts: readonly string[]
+  /** Whether all workers run on the driver's host. */
+  readonly isLocal: boolean
+  /** Processes on one host, if all hosts have equally many. */
+  readonly processesOnHost: number
+  /** The option `memory`, in bytes. */
+  readonly memory: number | undefined
+  /** The option `passes`. */
+  readonly passes: boolean
+  readonly paradigm: RunConfig['paradigm']
+}
+
+/** Plans have a place for every rank. */
+const maxWorkers = 65_536
+
+/** @throws {ConfigError} for what is no number of ranks */
+export function workersOf({ workers = 1 }: SpreadOptions): number {
+  if (Number.isInteger(workers) && workers >= 1 && workers <= maxWorkers) return workers
+  const expected = workers > maxWorkers ? `at most ${maxWorkers}` : 'a whole number ≥ 1'
+  throw new ConfigError(`workers: expected ${expected}, got ${shown(workers)}`, { option: 'workers' })
+}
+
+/** Checks the options that say how work is spread. @throws {ConfigError} with one line. */
+export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
+  const workers = workersOf(options)
+  const fabric = options.fabric ?? 'threads'
+  if (!fabricNames.includes(fabric)) {
+    const nearest = nearestName(String(fabric), fabricNames)
+    throw new ConfigError(`fabric: no fabric ${fabric} — expected ${fabricNames.join(', ')}${nearest ? ` (did you mean ${nearest}?)` : ''}`)
+  }
+  // One rank needs no messages, so solo runs wherever a system of its kind would.
+  if (!system.fabrics.includes(fabric) && !(workers === 1 && fabric !== 'hybrid')) {
+    throw new ConfigError(`${system.id}: does not run on ${fabric} — expected ${system.fabrics.join(', ')} (choose one with --fabric)`)
+  }
+  for (const fault of options.faults ?? []) {
+    requireOptions('fault', fault, { rank: true, kind: true, afterOperations: true, factor: true })
+    const { rank } = fault
+    if (!Number.isInteger(rank) || rank < 0 || rank >= workers) {
+      const expected = workers === 1 ? 'rank 0, the only one' : `a rank from 0 to ${workers - 1}`
+      throw new ConfigError(`fault: there is no rank ${rank} — expected ${expected} (or more --workers)`, { rank, workers })
+    }
+  }
+  const hosts = options.hosts ?? []
+  if (hosts.length > 0 && fabric !== 'mpi' && fabric !== 'hybrid')
+    throw new ConfigError(`hosts: ${fabric} runs on this machine only — expected --fabric mpi or hybrid`)
+  const threadsPerProcess =
+    fabric === 'hybrid'
+      ? (options.threadsPerProcess ?? Math.max(1, Math.ceil(workers / Math.max(numberOfHosts(hosts), 2))))
+      : fabric === 'mpi'
+        ? 1
+        : workers
+  if ((options.threadsPerProcess ?? threadsPerProcess) !== threadsPerProcess)
+    throw new ConfigError(
+      `threadsPerProcess: ${fabric} has ${threadsPerProcess} for ${workers} workers, got ${options.threadsPerProcess} — expected fabric hybrid, which takes any`,
+    )
+  if (fabric === 'hybrid' && workers % threadsPerProcess !== 0) {
+    throw new ConfigError(`hybrid: ${workers} workers are not whole processes of ${threadsPerProcess} threads — expected a multiple`)
+  }
+  const { faults: _, ...launched } = options
+  checkLaunch({ ...launched, fabric, workers, threadsPerProcess })
+  const processes = workers / threadsPerProcess
+  const paradigm =
+    fabric === 'virtual'
+      ? 'virtual'
+      : workers === 1
+        ? 'solo'
+        : fabric === 'threads'
+          ? 'parallel'
+          : fabric === 'mpi'
+            ? 'distributed'
+            : 'hybrid'
+  // In a world that mpirun has started, only mpirun knows the hosts.
+  const { OMPI_COMM_WORLD_LOCAL_SIZE: here, OMPI_COMM_WORLD_SIZE: all } = process.env
+  const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))
+  const numHosts = isLocal ? 1 : namedHosts(options.hosts, options.mpirunArgs ?? []).length || numberOfHosts(hosts)
+  const processesOnHost = Math.min(processes, Number(here ?? Math.ceil(processes / numHosts)))
+  return {
+    fabric,
+    workers,
+    processes,
+    threadsPerProcess,
+    hosts,
+    isLocal,
+    processesOnHost,
+    memory: memoryOf(options),
+    passes: options.passes === true,
+    paradigm,
+  }
+}
+
+/** The option `memory` in bytes. @throws {ConfigError} if it is no size */
+export function memoryOf({ memory }: SpreadOptions): number | undefined {
+  const bytes = typeof memory === 'string' ? bytesInText(memory) : memory
+  if (memory === undefined || (typeof bytes === 'number' && bytes > 0)) return bytes
+  throw new ConfigError(`memory: expected bytes above 0, or a size such as '2GB', got ${shown(memory)}`, { option: 'memory' })
+}

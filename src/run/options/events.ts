@@ -1,0 +1,51 @@
+import type { ErrorJSON } from '../../errors.ts'
+import { formatBytes } from '../../memory/machine.ts'
+import type { Preflight } from '../../records/record.ts'
+import type { UnsavedEvent } from '../../train/checkpoint/checkpoint-writes.ts'
+
+/** What happens during a run, as `onEvent` gets it. Progress bars, the record writer and dashboards are listeners and nothing more. */
+export type RunEvent =
+  /** What `system: 'auto'` took, and why, in one line. */
+  | { readonly type: 'chosen'; readonly system: string; readonly reason: string }
+  | { readonly type: 'preflight'; readonly preflight: Preflight }
+  | {
+      readonly type: 'step'
+      readonly step: number
+      readonly steps: number
+      readonly epoch: number
+      readonly samples: number
+      /** Seconds on the train clock. */
+      readonly time: number
+      readonly loss: number
+      readonly learningRate?: number
+    }
+  | {
+      readonly type: 'evaluation'
+      readonly split: 'test' | 'validation' | 'train'
+      readonly step: number
+      readonly epoch: number
+      readonly samples: number
+      readonly time: number
+      readonly loss?: number
+      readonly metric: number
+    }
+  | { readonly type: 'checkpoint'; readonly step: number; readonly dir: string }
+  /** A checkpoint could not be written, for example because the disk is full, and the run continues; or the record at its end. */
+  | UnsavedEvent
+  | { readonly type: 'lost'; readonly error: ErrorJSON }
+
+/** An {@link UnsavedEvent} in one line. */
+export function unsavedText({ what, step, error }: UnsavedEvent): string {
+  return `the ${what}${what === 'checkpoint' ? ` of step ${step}` : ''} was not saved: ${error.message}`
+}
+
+/** Says if a run trains in passes because its rows do not fit, and if it cannot keep its memory limit. */
+export function memoryNotes({ memoryBytes, inMemoryBytes, limitBytes = Infinity }: Preflight): string[] {
+  const notes = [
+    inMemoryBytes !== undefined &&
+      `training in passes: the rows do not fit into memory (${formatBytes(inMemoryBytes)} needed), so they are read from the disk in blocks`,
+    memoryBytes > limitBytes &&
+      `the run needs ${formatBytes(memoryBytes)}, more than its limit of ${formatBytes(limitBytes)}, because Node, idle workers and the names of categories need memory, too`,
+  ]
+  return notes.filter((note) => note !== false)
+}

@@ -1,0 +1,30 @@
+import { ConfigError } from '../../errors.ts'
+import { systems } from '../../systems/index.ts'
+import type { TrainSpec } from '../options/spec.ts'
+import { learnsAsOne, plan, type PlanOptions, trainsNetworks, type Way } from './plan.ts'
+
+/** A system, and why it was taken, in one line. */
+export interface ChosenSystem {
+  readonly system: string
+  readonly reason: string
+}
+
+/** The fastest system that learns what one worker learns and that the fabric can run. @throws {ConfigError} when none can train this */
+export async function chooseSystem(spec: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
+  const { system: _, ...rest } = spec
+  if ((spec.workers ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
+  const all = Object.values(systems)
+  const { ways, leftOut } = await plan({ ...rest, systems: all.filter((each) => trainsNetworks(each) && learnsAsOne(each)) }, options)
+  const [first, ...others] = ways
+  if (first === undefined)
+    throw new ConfigError(
+      `auto: no system can train this — ${leftOut[0]?.system}: ${leftOut[0]?.reason} (tutti plan --all says it of each)`,
+    )
+  const times = ({ system, speedup }: Way): string => `${system} ${speedup.toPrecision(2)}`
+  const beside = others.length === 0 ? '' : ` (${others.slice(0, 3).map(times).join(', ')})`
+  const advice = first.speedup < 1 ? '; one worker is faster: leave workers out' : ''
+  return {
+    system: first.system,
+    reason: `auto: ${first.system}, expected to be ${first.speedup.toPrecision(2)} times as fast as one worker${beside}${advice}`,
+  }
+}

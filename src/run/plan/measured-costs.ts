@@ -1,0 +1,211 @@
+/**
+ * What training costs on this machine, for the simulator: everything that the Programs of some systems do is timed once, on as many threads as there are ranks
+ * and cores for them, and remembered.
+ * @packageDocumentation
+ */
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { availableParallelism, cpus } from 'node:os'
+import { join } from 'node:path'
+import { bundledFault } from '../../bundled.ts'
+import { cacheFolder } from '../../data/files/search-path.ts'
+import { errorFromJSON } from '../../errors.ts'
+import type { LinkShape } from '../../fabric/launch.ts'
+import { launch } from '../../fabric/launchers/index.ts'
+import { linkCosts } from '../../fabric/link-costs.ts'
+import { bindBatch } from '../../graph/bind.ts'
+import { isBusy, type Measured, readMeasured, writeMeasured } from '../../runtime/choice/measured.ts'
+import { planKey } from '../../runtime/choice/plan-cache.ts'
+import { takeTurn } from '../../runtime/turn.ts'
+import { frameRows } from '../../train/buffers/buffers.ts'
+import { specsOf } from '../../train/exchange/coded-sum.ts'
+import { runsOf } from '../../train/program/frames.ts'
+import type { TrainJob } from '../../train/job/job.ts'
+import { hasCoresBeside } from '../../train/exchange/overlap.ts'
+import type { SimulatedCosts } from '../../train/dry-run/simulated-rank.ts'
+import type { TimedTask, Timing, TimingJob } from './timing-rank.ts'
+
+/** How costs are found out. */
+export interface MeasureOptions {
+  readonly workers: number
+  /** Links between machines that have a rank each (default: ranks are threads of this machine). */
+  readonly network?: LinkShape | undefined
+  readonly signal?: AbortSignal | undefined
+  /** How many parts of steps have been timed; not called where all are known. */
+  readonly onProgress?: ((event: { readonly done: number; readonly total: number }) => void) | undefined
+  /** Whether earlier timings are believed, and these kept (default: unless the machine is busy with other work). */
+  readonly remember?: boolean | undefined
+}
+
+/** A job, and on how many ranks. */
+export interface SpreadJob {
+  readonly job: TrainJob
+  readonly workers: number
+}
+
+/** Costs of one job, while so many of its ranks compute at once. */
+export type CostsOf = (job: TrainJob, together: number) => SimulatedCosts
+
+const timings: Measured<Timing> = {
+  format: 'tutti-timings',
+  version: 2,
+  field: 'timings',
+  isValue: (value): value is Timing => ['together', 'alone'].every((name) => Number.isFinite((value as Record<string, unknown>)?.[name])),
+}
+
+/** Times what jobs do that differ in nothing but their system. */
+export async function measureCosts(jobs: readonly SpreadJob[], width: number, options: MeasureOptions): Promise<CostsOf> {
+  const { workers, network } = options
+  const cores = availableParallelism()
+  const threads = Math.min(workers, cores)
+  const { layout, optimizer, globalBatchSize: rows, driverPlan, intraOpThreads, seed } = (jobs[0] as SpreadJob).job
+  const sumsBeside = network !== undefined || hasCoresBeside(workers, intraOpThreads)
+  const shared: Omit<TimingJob, 'tasks'> = {
+    layout,
+    optimizer,
+    seed,
+    driverPlan,
+    intraOpThreads,
+    sumsBeside,
+    rows,
+    width,
+  }
+
+  const turns: Map<string, TimedTask>[] = []
+  const addInTurn = (tasks: readonly TimedTask[]): string[] => {
+    const keys = tasks.map((task) => keyOf(task, shared, threads))
+    const isNew = keys.some((key) => !turns.some((turn) => turn.has(key)))
+    if (isNew) turns.push(new Map(keys.map((key, n) => [key, tasks[n] as TimedTask])))
+    return keys
+  }
+  const add = (task: TimedTask): string => addInTurn([task])[0] as string
+  const [update, sum, gather] = [add({ do: 'update' }), add({ do: 'add' }), add({ do: 'gather' })]
+  const beside = sumsBeside ? add({ do: 'sum beside' }) : undefined
+  const exchanges = (['sum', 'send'] as const).map((kind) => [1, layout.length].map((length) => add({ do: kind, length })))
+  const pieces = new Map<TrainJob, ReadonlyMap<string, { readonly rows: number; readonly key: string }>>()
+  for (const each of jobs) {
+    const own = [...piecesOf(each)]
+    const keys = addInTurn(own.map(([, piece]) => ({ do: 'run', ...piece })))
+    pieces.set(each.job, new Map(own.map(([name, { rows: ofPiece }], n) => [name, { rows: ofPiece, key: keys[n] as string }])))
+    await takeTurn(options.signal)
+  }
+  const codecs = new Map<string, string>()
+  for (const { job } of jobs) for (const codec of specsOf(job.program)) codecs.set(JSON.stringify(codec), add({ do: 'code', codec }))
+
+  const known = await timed(turns, shared, threads, options)
+  const timing = (key: string): Timing => known.get(key) as Timing
+  const [collectives, messages] = exchanges.map(([shortest, longest]) => {
+    const [least, most] = [timing(shortest as string).together, timing(longest as string).together]
+    return { least, perByte: Math.max(0, most - least) / (4 * layout.length) }
+  }) as [Exchange, Exchange]
+
+  const wholeSum = collectives.least + collectives.perByte * 4 * layout.length
+  const handOver = beside === undefined ? 'none' : Math.max(0, timing(beside).together - wholeSum)
+
+  return (job, together) => {
+    const crowd = threads === 1 ? 0 : Math.min(1, (together - 1) / (threads - 1))
+    const isHere = network === undefined
+    const seconds = (key: string): number => {
+      const { alone, together: beside } = timing(key)
+      return isHere ? (alone + crowd * (beside - alone)) * Math.max(1, together / cores) : alone
+    }
+    const own = pieces.get(job)
+    return {
+      ...(network ? linkOf(network) : threadsAs(messages, collectives, threads)),
+      run(name, ofRows) {
+        const piece = own?.get(name)
+        return piece === undefined ? 0 : (seconds(piece.key) * ofRows) / piece.rows
+      },
+      update(parameters) {
+        const whole = (seconds(update) * parameters) / layout.length
+        // Each updates a slice, and meets the others.
+        return job.sharesReplica ? whole / workers + collectives.least : whole
+      },
+      add: (elements) => (seconds(sum) * elements) / layout.length,
+      handOver,
+      batch: (ofRows) => (seconds(gather) * ofRows) / rows,
+      code(codec, _elements, ranks) {
+        const { alone, together: all } = timing(codecs.get(JSON.stringify(codec)) as string)
+        return threads === 1 ? alone * ranks : alone + ((all - alone) * (ranks - 1)) / (threads - 1)
+      },
+    }
+  }
+}
+
+interface Exchange {
+  readonly least: number
+  readonly perByte: number
+}
+
+/** In a collective each rank receives as much as it sends, and does so in turns (`VirtualPorts`). */
+function linkOf(network: LinkShape) {
+  const { latencySeconds, secondsPerByte } = linkCosts(network)
+  return { latencySeconds, secondsPerByte, collectives: { latencySeconds, secondsPerByte: 2 * secondsPerByte } }
+}
+
+/** Formulas of collectives count 2(p − 1) rounds and 2n(p − 1)/p bytes a rank. */
+function threadsAs(messages: Exchange, collectives: Exchange, threads: number) {
+  const rounds = Math.max(1, 2 * (threads - 1))
+  return {
+    latencySeconds: messages.least,
+    secondsPerByte: messages.perByte,
+    collectives: { latencySeconds: collectives.least / rounds, secondsPerByte: (collectives.perByte * threads) / rounds },
+  }
+}
+
+/** The pieces that ranks run, each on the most rows that any of them has; as one that adds to what is there, if they run it so. */
+function piecesOf({ job, workers }: SpreadJob): ReadonlyMap<string, PieceRows> {
+  const found = new Map<string, PieceRows & { readonly adds: boolean }>()
+  for (let rank = 0; rank < workers; rank++) {
+    for (const { instruction, graph, start, end } of runsOf(job.program, rank, frameRows(job, workers, rank)).values()) {
+      const { piece, adds = false } = instruction
+      const known = found.get(piece)
+      const isMore = known === undefined || (adds === known.adds ? end - start > known.rows : adds)
+      if (isMore) found.set(piece, { graph, rows: end - start, adds })
+    }
+  }
+  return found
+}
+
+type PieceRows = Pick<Extract<TimedTask, { do: 'run' }>, 'graph' | 'rows'>
+
+function keyOf(task: TimedTask, { driverPlan, intraOpThreads, ...job }: Omit<TimingJob, 'tasks'>, threads: number): string {
+  if (task.do === 'run') return planKey(bindBatch(task.graph, task.rows), intraOpThreads, `${JSON.stringify(driverPlan)} on ${threads}`)
+  const { layout, optimizer, sumsBeside, rows, width } = job
+  const own = task.do === 'gather' ? [rows, width] : task.do === 'update' ? [layout, optimizer] : [layout]
+  const hash = createHash('sha256')
+    .update(JSON.stringify([cpus()[0]?.model, task, own, sumsBeside]))
+    .digest('hex')
+    .slice(0, 32)
+  return `${hash} on ${threads}`
+}
+
+async function timed(
+  turns: readonly ReadonlyMap<string, TimedTask>[],
+  shared: Omit<TimingJob, 'tasks'>,
+  workers: number,
+  { signal, onProgress, remember = !isBusy() }: MeasureOptions,
+): Promise<ReadonlyMap<string, Timing>> {
+  const file = join(cacheFolder(), 'timings.json')
+  const known = new Map(remember ? Object.entries(readMeasured(timings, file)) : [])
+  const missing = turns.filter((tasks) => [...tasks.keys()].some((key) => !known.has(key)))
+  if (missing.length === 0) return known
+  const total = missing.reduce((sum, { size }) => sum + size, 0)
+  onProgress?.({ done: 0, total })
+  const module = new URL('./timing-rank.js', import.meta.url)
+  if (!existsSync(module)) throw bundledFault('run/plan/timing-rank.js')
+  const { results, error } = await launch<TimingJob, readonly (readonly Timing[])[]>({
+    fabric: 'threads',
+    workers,
+    module,
+    job: { ...shared, tasks: missing.map((tasks) => [...tasks.values()]) },
+    keepThreads: true,
+    onEvent: (done) => onProgress?.({ done: done as number, total }),
+    ...(signal ? { signal, stopAtOnce: signal } : {}),
+  })
+  signal?.throwIfAborted()
+  if (error) throw errorFromJSON(error)
+  const found = Object.fromEntries(missing.flatMap((tasks, n) => [...tasks.keys()].map((key, k) => [key, results[0]?.[n]?.[k] as Timing])))
+  if (remember) writeMeasured(timings, found, file)
+  return new Map([...known, ...Object.entries(found)])
+}

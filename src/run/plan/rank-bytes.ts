@@ -1,0 +1,19 @@
+import { workingBytes } from '../../graph/working-bytes.ts'
+import { countBytes, frameRows } from '../../train/buffers/buffers.ts'
+import { runsOf } from '../../train/program/frames.ts'
+import type { TrainJob } from '../../train/job/job.ts'
+import { layOutRank, layOutShared, layOutStaging } from '../../train/trainer/rank-memory.ts'
+
+/** Bytes of the fullest rank: its batches, its flat arrays, its part of what ranks share, and what the largest of its pieces computes. */
+export function fullestRankBytes(job: TrainJob, workers: number): number {
+  const shared = countBytes((allocate) => layOutShared(job, workers, true, allocate)) / workers
+  const bytes = Array.from({ length: workers }, (_, rank) => {
+    const own = countBytes((allocate) => {
+      layOutStaging(job, rank, workers, allocate)
+      layOutRank(job, rank, workers, true, allocate)
+    })
+    const runs = [...new Set(runsOf(job.program, rank, frameRows(job, workers, rank)).values())]
+    return own + Math.max(0, ...runs.map(({ graph, start, end }) => workingBytes(graph, end - start)))
+  })
+  return shared + Math.max(...bytes)
+}

@@ -1,0 +1,79 @@
+import type { Dataset } from '../../data/dataset.ts'
+import { tensorBlocks } from '../../data/disk/blocks.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { ConfigError, DataError } from '../../errors.ts'
+import { elementsPerSample, outputNamed } from '../../graph/graph.ts'
+import { targetType } from '../../nn/losses.ts'
+import type { LossName } from '../../nn/losses.ts'
+import { inputType } from '../../nn/model.ts'
+import type { InputSpec, Model } from '../../nn/model.ts'
+import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
+
+/** Data sets that have been looked through, with what their values were compared with. */
+const known = new WeakMap<Dataset, string>()
+
+/**
+ * Checks that a model can learn from rows, or be scored on them. Each data set is looked through once for a model and a loss.
+ * @throws {ConfigError} CONFIG when shapes or element kinds do not fit
+ * @throws {DataError} DATA for a number that is no row of its table, or no class, naming its row
+ */
+export function checkRows(model: Model, data: Dataset, loss: LossName): void {
+  checkShapes(model, data, loss)
+  const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
+  const isTokens = inputType(input).dtype === 'int32'
+  const ranges = isTokens ? tokenRanges(model.graph, name) : []
+  const classes = outputNamed(model.graph, 'output').shape[1]
+  const key = JSON.stringify([ranges, loss, classes])
+  if (known.get(data) === key) return
+  for (const { first, block } of isTokens ? tensorBlocks(data.features) : [])
+    requireTokens(block.values, ranges, `data: ${data.name} cannot be read by ${model.name}`, first)
+  if (loss === 'cross-entropy' && typeof classes === 'number')
+    checkTargets(model, data, -1, classes - 1, `0 to ${classes - 1}, or −1 for what does not count`)
+  if (loss === 'binary-cross-entropy') checkTargets(model, data, 0, 1, '0 to 1')
+  known.set(data, key)
+}
+
+function checkTargets({ name }: Model, { name: set, target }: Dataset, least: number, most: number, expected: string): void {
+  for (const { first, block } of target ? tensorBlocks(target) : []) {
+    const { values } = block
+    const wrong = values.findIndex((value) => !(value >= least && value <= most))
+    if (wrong < 0) continue
+    const row = first + Math.floor(wrong / rowLength(block))
+    throw new DataError(`data: ${set} has a target that ${name} cannot give — expected ${expected}, got ${values[wrong]} in row ${row}`, {
+      row,
+    })
+  }
+}
+
+function checkShapes(model: Model, data: Dataset, loss: LossName): void {
+  const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
+  const { shape, dtype } = inputType(input)
+  const expected = shape.reduce((product, extent) => product * extent, 1)
+  const got = rowLength(data.features)
+  if (expected !== got) {
+    throw new ConfigError(
+      `${model.name}: input ${name} takes [${shape.join(', ')}] = ${expected} elements a row — ${data.name} has [${data.features.shape.slice(1).join(', ')}] = ${got}`,
+    )
+  }
+  if (dtype === 'float32' && data.vocabulary) {
+    throw new ConfigError(`${model.name}: input ${name} takes numbers — ${data.name} has words (begin with nn.embedding)`)
+  }
+  if (loss === 'cross-entropy' && data.target?.dtype !== 'int32') {
+    throw new ConfigError(
+      `${model.name}: cross-entropy needs class numbers — ${data.name} has ${data.target?.dtype ?? 'no'} targets (use mean-squared-error)`,
+    )
+  }
+  const output = outputNamed(model.graph, 'output').shape
+  const target = elementsPerSample(targetType(model.name, loss, output).shape)
+  const given = data.target ? rowLength(data.target) : 0
+  if (target !== given) {
+    const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' makes classes of its numbers)` : ''
+    throw new ConfigError(`${model.name}: ${loss} compares with ${target} values a row — ${data.name} has ${given}${hint}`)
+  }
+  const outputs = output[1]
+  if (loss === 'cross-entropy' && data.classes && typeof outputs === 'number' && outputs < data.classes.length) {
+    throw new ConfigError(
+      `${model.name}: gives ${outputs} scores a row — ${data.name} has ${data.classes.length} classes (make the last layer wider)`,
+    )
+  }
+}

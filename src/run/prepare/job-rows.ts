@@ -1,0 +1,46 @@
+import type { Dataset } from '../../data/dataset.ts'
+import { denseBytes, lazyOf } from '../../data/disk/lazy-tensor.ts'
+import { mostBytesInMemory } from '../../data/disk/row-writer.ts'
+import { sparseOf } from '../../data/sparse.ts'
+import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
+import type { Model } from '../../nn/model.ts'
+import { referenceForWorkers } from '../../train/rows/data-reference.ts'
+import type { JobRows, PartitionSpec } from '../../train/job/job.ts'
+import { instructionsOf, isAsynchronous, type Program } from '../../train/program/program.ts'
+import { planRows, type RowPlanOptions } from '../../train/rows/row-plan.ts'
+import { rowOrderOf } from '../launch/same-rows.ts'
+import type { TrainSpec } from '../options/spec.ts'
+import type { Spread } from '../launch/spread.ts'
+
+/** Assigns the rows of a dataset to the workers, and decides how they get them. @throws {ConfigError} if the partition does not fit */
+export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanOptions, 'workers' | 'isReadAgain'>): JobRows {
+  const hasProcesses = spread.fabric === 'mpi' || spread.fabric === 'hybrid'
+  const data = referenceForWorkers(dataset, !hasProcesses)
+  const sharesScratch = spread.isLocal && process.platform === 'linux'
+  const isReadAgain = hasProcesses && (data.by === 'reference' || (data.by === 'recipe' && !sharesScratch))
+  return { data, rows: planRows(dataset, { ...options, workers: spread.workers, isReadAgain }) }
+}
+
+/** Every process may hold a copy of rows that are at most this many times as large as those that are kept in memory. */
+const mostShared = 4
+
+/**
+ * The partition of a network if the user names none. With `shared`, the result does not depend on the number of workers, but every process
+ * needs all rows. So processes divide a large dataset among them, if every step still learns from the rows of all workers.
+ */
+export function defaultPartition(
+  { data, resume, reproducible }: Pick<TrainSpec, 'data' | 'resume' | 'reproducible'>,
+  { processes }: Spread,
+  model: Model,
+  programOf: () => Program,
+): PartitionSpec {
+  const { features } = data
+  const bytes = lazyOf(features) ? denseBytes(features) : (sparseOf(features) ?? features).values.byteLength
+  if (bytes <= mostShared * mostBytesInMemory()) return { kind: 'shared' }
+  const earlier = rowOrderOf(resume).partition
+  if (earlier) return earlier
+  if (processes === 1 || reproducible || data.order || usesBatchStatistics(model)) return { kind: 'shared' }
+  const program = programOf()
+  const sharesBatches = [...instructionsOf(program)].some((each) => each.do === 'batch' && each.of !== undefined)
+  return { kind: sharesBatches || program.replicasDiffer || isAsynchronous(program) ? 'shared' : 'contiguous' }
+}

@@ -1,0 +1,137 @@
+import { alignClasses } from '../../data/align-classes.ts'
+import type { Dataset } from '../../data/dataset.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { findSpelling } from '../../data/spellings.ts'
+import { split } from '../../data/split.ts'
+import { columnMoments } from '../../data/standardise.ts'
+import { widthOf } from '../../data/sparse.ts'
+import { ConfigError } from '../../errors.ts'
+import { GraphBuilder } from '../../graph/builder.ts'
+import { outputNamed } from '../../graph/graph.ts'
+import { joinInputs } from '../../nn/join-inputs.ts'
+import { Model } from '../../nn/model.ts'
+import { shown } from '../../option-checks.ts'
+import { alignColumns } from '../../preprocessing/align-columns.ts'
+import { automaticPreparation } from '../../preprocessing/automatic.ts'
+import { partWidths } from '../../preprocessing/fitted.ts'
+import { tableOf } from '../../preprocessing/table.ts'
+import { requireTrainable } from '../options/check-train-spec.ts'
+import { asScaled, type ModelTable, tableOfRows } from '../../inference/model-rows.ts'
+import type { TrainSpec } from '../options/spec.ts'
+import { TrainedModel } from '../../inference/trained-model.ts'
+
+/** A spec whose rows are as its model takes them, those to score on apart. */
+export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'validation'> {
+  readonly model: Model | TrainedModel
+  readonly validation?: Dataset
+}
+
+/**
+ * Learns the preparation from the training rows alone, applies it to all rows, and makes the model for the columns that come out.
+ * @returns the spec that is left to be trained, and what the model is to know of raw rows
+ */
+export function prepareTraining({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
+  readonly spec: PreparedSpec
+  readonly table: ModelTable
+} {
+  const learned = given instanceof TrainedModel ? given.table : {}
+  const known = learned.preparation
+  const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes })
+  const [raw, validation] = heldOut(all, scored, others.seed)
+  const spec = { ...others, data: raw }
+  if (prepare === undefined && known === undefined) {
+    const table = tableOfRows(raw)
+    const { columns, scaled } = table
+    const alike = (rows: Dataset): Dataset => asScaled(columns ? alignColumns(rows, columns) : rows, scaled)
+    return { spec: { ...spec, ...scoredAlike({ data: raw, validation }, alike), model: modelFor(given, spec, raw) }, table }
+  }
+  const chosen = prepare === 'auto' ? automaticPreparation(raw) : (prepare ?? known!)
+  const preparation = chosen.isFitted ? chosen : chosen.clone().fit(raw)
+  const rows = scoredAlike({ data: preparation.transform(raw), validation: validation && preparation.transform(validation) })
+  const { data } = rows
+  const model = modelFor(given, spec, data, partWidths(preparation.fitted))
+  const { classes } = data
+  return {
+    spec: {
+      ...spec,
+      ...rows,
+      ...groupsByName(spec, raw),
+      model: prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy' ? inUnitsOf(model, data) : model,
+    },
+    table: { preparation, ...(classes ? { classes } : {}) },
+  }
+}
+
+type Learned = { readonly [Name in 'classes' | 'columns' | 'scaled']?: ModelTable[Name] | undefined }
+
+/** Rows that a model goes on with mean what it has learned: the same numbers for the same classes, columns and words, as far as the rows have those. */
+function asLearned(data: Dataset, learned: Learned): Dataset {
+  const { classes, columns, scaled } = learned
+  const hasClasses = classes !== undefined && data.classes?.every((name) => findSpelling(name, (each) => classes.includes(each))) === true
+  const hasColumns = columns?.every(({ name }) => data.featureNames?.includes(name)) === true
+  const labelled = hasClasses ? alignClasses(data, { name: 'the model', classes }) : data
+  const rows = asScaled(hasColumns ? alignColumns(labelled, columns!) : labelled, scaled)
+  return rows === data || !data.test ? rows : changeDataset(rows, { test: asLearned(data.test, learned) })
+}
+
+/** Rows to learn from and rows to score on, as they came. */
+function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1): [Dataset, Dataset | undefined] {
+  if (typeof validation !== 'number') return [data, validation]
+  const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined, seed })
+  return [changeDataset(rows, { test: data.test }), changeDataset(others, { test: undefined })]
+}
+
+/** Numbers of columns are those of the raw rows: what comes out has others. */
+function groupsByName({ partition }: Pick<TrainSpec, 'partition'>, raw: Dataset): Pick<TrainSpec, 'partition'> {
+  if (partition?.kind !== 'byGroup' || typeof partition.column !== 'number') return {}
+  const name = tableOf(raw).columns[partition.column]?.name
+  return name === undefined ? {} : { partition: { ...partition, column: name } }
+}
+
+/** Training rows, and rows to score on as those are: classes by name, and columns as `alike` makes them. */
+function scoredAlike(
+  { data, validation }: { readonly data: Dataset; readonly validation: Dataset | undefined },
+  alike = (rows: Dataset) => rows,
+): Pick<PreparedSpec, 'data' | 'validation'> {
+  const scored = (rows: Dataset): Dataset => alignClasses(alike(rows), data)
+  const test = data.test && scored(data.test)
+  return {
+    data: test === data.test ? data : changeDataset(data, { test }),
+    ...(validation ? { validation: scored(validation) } : {}),
+  }
+}
+
+function modelFor(
+  given: TrainSpec['model'],
+  { loss }: Pick<TrainSpec, 'loss'>,
+  data: Dataset,
+  parts: Readonly<Record<string, number>> = {},
+): Model | TrainedModel {
+  // What is known of raw rows is no longer needed: these are as the model takes them.
+  if (given instanceof TrainedModel) return new TrainedModel(joinInputs(given.model), given.values)
+  if (typeof given !== 'function') return joinInputs(given)
+  const values = data.target ? rowLength(data.target) : 0
+  const outputs = data.classes && loss !== 'binary-cross-entropy' ? data.classes.length : values
+  const made: unknown = given(widthOf(data), outputs, parts)
+  if (!(made instanceof Model)) {
+    throw new ConfigError(`train: the function gives no model — expected what nn.model, nn.mlp, … return, got ${shown(made)}`)
+  }
+  requireTrainable(made)
+  return joinInputs(made)
+}
+
+/** A model of values that begins with answers in the units of the target: prices of 200,000 are as near as 0.2. */
+function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
+  if (!target || classes || target.dtype === 'int32') return model
+  const { mean, std } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })
+  const builder = GraphBuilder.from(model.graph)
+  const output = builder.value(outputNamed(model.graph, 'output').value)
+  const width = output.shape.slice(1).map(Number)
+  if (width.reduce((a, b) => a * b, 1) !== mean.length) return model
+  const row = (values: Float64Array) => builder.add('constant', [], { values: [...values], shape: width, dtype: 'float32' }, 'units')
+  const scaled = builder.add('mul', [output, row(std.map((value) => value || 1))], {}, 'units')
+  for (const { name, value } of model.graph.outputs)
+    builder.output(name, name === 'output' ? builder.add('add', [scaled, row(mean)], {}, 'units') : builder.value(value))
+  return new Model({ ...model.toJSON(), inputs: model.inputs, graph: builder.build() })
+}

@@ -1,0 +1,158 @@
+/**
+ * `train` with a system whose ranks play roles (federated learning): what is learned, and how it is judged, is checked as for every training; how it runs is the
+ * system's affair. Roles find what was asked for in their option `learning` and hand over parameters by name.
+ * @packageDocumentation
+ */
+import { ConfigError } from '../errors.ts'
+import { outputNamed } from '../graph/graph.ts'
+import { positionsPerSample } from '../nn/losses.ts'
+import { metricOf } from '../nn/metrics.ts'
+import type { RoleSystem } from '../systems/define.ts'
+import { resolveOptions } from '../systems/define.ts'
+import { findSystem } from '../systems/index.ts'
+import { countBytes } from '../train/buffers/buffers.ts'
+import { keepRows } from '../train/rows/data-reference.ts'
+import type { RoleJob } from '../train/job/job.ts'
+import type { LearningSpec } from '../train/roles/local-training.ts'
+import { roleNeeds, shapeOf } from '../train/roles/role-rank.ts'
+import { rolesHash } from '../train/roles/role-saver.ts'
+import { checkTrainSpec } from './options/check-train-spec.ts'
+import { finalScore } from './launch/final-score.ts'
+import { jobRows } from './prepare/job-rows.ts'
+import { learnerReference } from '../user-code/learner-reference.ts'
+import { planMemory } from './launch/plan-memory.ts'
+import { automatic } from './plan/automatic.ts'
+import { type Described, runJob } from './launch/run-job.ts'
+import type { RunOptions, TrainSpec } from './options/spec.ts'
+import { spreadOf } from './launch/spread.ts'
+import type { TrainRun } from './train.ts'
+import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
+import { TrainedModel } from '../inference/trained-model.ts'
+
+/** Options of `train` that only Programs have. */
+const ofPrograms = [
+  ...(['microBatches', 'lastBatch', 'augmentation', 'earlyStopping', 'keepBest'] as const),
+  ...(['evaluateEvery', 'warmUpSteps', 'driver', 'intraOpThreads'] as const),
+] as const
+
+/** The system of a training whose ranks play roles; undefined where it is a Program. */
+export function roleSystemOf({ system }: TrainSpec): RoleSystem | undefined {
+  if (system === automatic) return undefined
+  const found = typeof system === 'string' ? findSystem(system) : system
+  return found?.kind === 'roles' ? found : undefined
+}
+
+/** Checks a spec, plans the job and says what it is, without starting anything. @throws {ConfigError} with one line for everything that cannot be. */
+export async function describeTrainingByRoles(
+  system: RoleSystem,
+  spec: TrainSpec,
+  options: RunOptions = {},
+): Promise<{ readonly job: RoleJob; readonly described: Described; readonly plan: TrainPlan }> {
+  checkTrainSpec(spec)
+  const { id, code } = system
+  if (system.learns !== 'network')
+    throw new ConfigError(
+      `train: ${id} trains no network on rows — expected a system that does, such as bsp (tutti systems ${id} names its workloads)`,
+    )
+  const spread = spreadOf(spec, system)
+  // Everything that is not about how it runs is that of a training on one rank.
+  const { systemOptions: given = {}, network, faults, ...learned } = spec
+  const plan = planTraining({
+    ...learned,
+    system: 'solo',
+    workers: 1,
+    fabric: spread.fabric === 'threads' || spread.fabric === 'virtual' ? 'threads' : 'mpi',
+  })
+  const { job, model, data } = plan
+  const systemOptions = resolveOptions(system, given)
+  const { seed, loss, metric, optimizer, schedule, partition, globalBatchSize: batchSize, version } = job
+  const learning: LearningSpec = {
+    model: job.model,
+    loss,
+    metric,
+    optimizer,
+    schedule,
+    partition,
+    batchSize,
+    gradClipNorm: spec.gradClipNorm,
+    gradClipValue: spec.gradClipValue,
+  }
+  const roleOptions = { ...systemOptions, learning: { ...learning, initial: job.initial } }
+  const epochsPerStep = code.epochsPerStep?.(roleOptions, data.rows) ?? 1
+  const maxSteps = spec.until.steps ?? Math.max(1, Math.round((spec.until.epochs as number) / epochsPerStep))
+  const { better } = metricOf(metric)
+  const judged = job.validation ?? job.test
+  const hasAll = code.rows === 'all'
+  const { rows } = jobRows(data, spread, {
+    // Roles that have all rows deal them out themselves.
+    partition: hasAll ? undefined : partition.kind === 'shared' ? code.partition : partition,
+    positions: positionsPerSample(loss, outputNamed(model.graph, 'output').shape),
+    seed,
+  })
+  const work = { rows, maxSteps, options: roleOptions }
+  // What roles cannot learn is said here, by what they lay out; then what they would ignore.
+  countBytes((allocate) => code.layOut?.(shapeOf(work, spread.workers), allocate))
+  const foreign = ofPrograms.filter((name) => spec[name] !== undefined)
+  if (foreign.length > 0)
+    throw new ConfigError(`${id}: has no ${foreign.join(', ')} — expected what its roles do (leave it out, or take another system)`)
+  const planned: RoleJob = {
+    kind: 'roles',
+    version,
+    seed,
+    data: job.data,
+    ...work,
+    ...(judged ? { judged: { ...judged, split: job.validation ? 'validation' : 'test' } } : {}),
+    ...(job.stopAt ? { stopAt: { ...job.stopAt, better } } : {}),
+    programHash: rolesHash(id, { ...systemOptions, learning }, rows),
+    virtualSecondsPerRow: job.virtualSecondsPerRow,
+    learner: await learnerReference(system),
+    mayLose: code.mayLose === true,
+    reproducible: spec.reproducible === true,
+    ...(job.checkpoint ? { checkpoint: job.checkpoint } : {}),
+  }
+  const { job: _, ...memory } = planMemory({
+    job: planned,
+    system: id,
+    spread,
+    takesPasses: undefined,
+    needsOf: (each, process) => roleNeeds(each, process, code),
+  })
+  return {
+    plan,
+    job: planned,
+    described: {
+      system: id,
+      workload: options.workload ?? `${model.name}/${data.name}`,
+      systemOptions,
+      spread,
+      rows: data.rows,
+      samplesPerStep: epochsPerStep * data.rows,
+      globalBatchSize: batchSize,
+      metric: { name: metric, better },
+      steps: maxSteps,
+      bytesPerStep: 0,
+      ...memory,
+      options: { optimizer, schedule, loss, partition, until: spec.until, ...(network && { network }), ...(faults && { faults }) },
+    },
+  }
+}
+
+/** The form of `train` for systems of roles. @throws as `train` */
+export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
+  const { job, described, plan } = await describeTrainingByRoles(system, spec, options)
+  using _ = keepRows(plan.rows)
+  let trained: TrainedModel | undefined
+  const { record } = await runJob(job, described, spec, options, ([first], hasFailed) => {
+    if (hasFailed) return {}
+    const values = Object.entries(first?.state ?? {}).map(([name, tensor]) => [name, tensor.values as Float32Array])
+    trained = new TrainedModel(plan.model, Object.fromEntries(values), plan.table)
+    return { 'model.onnx': trained }
+  })
+  return {
+    ...record,
+    final: finalScore(record),
+    samplesPerSecond: record.summary.samplesPerSecond,
+    model: trained as TrainedModel,
+    ...(spec.out === undefined ? {} : { dir: spec.out }),
+  }
+}

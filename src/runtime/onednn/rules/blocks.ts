@@ -1,0 +1,198 @@
+/**
+ * What recurrent layers are made of on oneDNN: arithmetic on blocks, the numbers of all samples of a batch at one step, and products of a block
+ * with recurrent weights. The library's own primitives for whole layers keep the gates and cells of the steps to themselves, which the other
+ * segments of a cut graph need.
+ */
+import type { Recorder } from '../../partition/recorder.ts'
+import type { Slot } from '../../partition/step.ts'
+import type { Activation } from '../operations.ts'
+import type { Primitive, Resources } from '../resources.ts'
+
+const bytesEach = Float32Array.BYTES_PER_ELEMENT
+
+/** What concerns one step takes microseconds. A second thread must be woken for that each time, and comes late where others use its core. */
+const threadsOfStep = 1
+
+/** How far apart neighbours lie along the first extents of `[steps, gates, batch, hidden]`. */
+type Distances = readonly [step: number, gate: number, row: number]
+
+/** Records arithmetic on blocks of `batch · hidden` numbers. Blocks that lie in one piece are worked on at once. */
+export class Blocks {
+  readonly #record: Recorder
+  readonly #resources: Resources
+  readonly #batch: number
+  readonly #hidden: number
+  /** Numbers of one block. */
+  readonly #size: number
+  /** Steps do the same with other blocks, so they share their primitives. */
+  readonly #primitives = new Map<string, Primitive>()
+
+  constructor({ record, resources }: { readonly record: Recorder; readonly resources: Resources }, batch: number, hidden: number) {
+    this.#record = record
+    this.#resources = resources
+    this.#batch = batch
+    this.#hidden = hidden
+    this.#size = batch * hidden
+  }
+
+  /** Memory for so many blocks. */
+  make(count: number): Slot {
+    return this.#record.newSlot(count * this.#size)
+  }
+
+  /** Blocks within others. */
+  at(blocks: Slot, first: number, count = 1): Slot {
+    const bytes = this.#size * bytesEach
+    return { bytes: count * bytes, within: { slot: blocks, offset: first * bytes } }
+  }
+
+  /** Four gates one after the other, each of so many blocks. */
+  gatesIn(blocks: Slot, first = 0, count = 1): readonly [Slot, Slot, Slot, Slot] {
+    const gate = (k: number): Slot => this.at(blocks, first + k * count, count)
+    return [gate(0), gate(1), gate(2), gate(3)]
+  }
+
+  /** The blocks of a state before the first step, zeros where there is none. */
+  initial(state: string | undefined, count: number): Slot {
+    if (state !== undefined) return this.#record.plainSlot(state)
+    const zeros = this.make(count)
+    this.#record.clear(zeros)
+    return zeros
+  }
+
+  /** to = left ∘ right, or to += left ∘ right */
+  combine(operator: 'add' | 'sub' | 'mul', [left, right]: readonly [Slot, Slot], to: Slot, adds = false): void {
+    const data = this.#line(to)
+    const primitive = this.#primitive(`${operator} ${adds} ${to.bytes}`, () =>
+      this.#resources.primitive({ kind: 'binary', operator, left: data, right: data, dst: data }, { adds }, this.#threadsFor(to)),
+    )
+    const operand = (slot: Slot) => ({ slot, descriptor: data })
+    this.#record.run(primitive, { src: operand(left), src1: operand(right), dst: operand(to) })
+  }
+
+  /** to = activation(from); `alpha` and `beta` are those of `linear`, αx + β. */
+  activate(activation: Activation, from: Slot, to: Slot, [alpha, beta]: readonly [number, number] = [0, 0]): void {
+    const data = this.#line(to)
+    const primitive = this.#activation(activation, to, alpha, beta)
+    this.#record.run(primitive, { src: { slot: from, descriptor: data }, dst: { slot: to, descriptor: data } })
+  }
+
+  /** to = upstream · activation′, in terms of the activation's value. */
+  activationGradient(activation: 'sigmoid' | 'tanh', value: Slot, upstream: Slot, to: Slot): void {
+    const data = this.#line(to)
+    const hint = this.#activation(activation, to, 0, 0).operation
+    const primitive = this.#primitive(`${activation} gradient ${to.bytes}`, () =>
+      this.#resources.primitive({ kind: 'eltwise-gradient', activation, alpha: 0, data, hint }, {}, this.#threadsFor(to)),
+    )
+    const operand = (slot: Slot) => ({ slot, descriptor: data })
+    this.#record.run(primitive, { dst: operand(value), diffDst: operand(upstream), diffSrc: operand(to) })
+  }
+
+  copy(from: Slot, to: Slot): Slot {
+    const data = this.#line(to)
+    this.#record.reorder({ slot: from, descriptor: data }, { slot: to, descriptor: data })
+    return to
+  }
+
+  /** Copies blocks `[steps, gates]` from one arrangement to another. */
+  arrange(extents: readonly [steps: number, gates: number], from: Slot, apart: Distances, to: Slot, toApart: Distances): void {
+    const shape = [...extents, this.#batch, this.#hidden]
+    const [source, target] = [apart, toApart].map((distances) => this.#resources.strided(shape, [...distances, 1])) as [bigint, bigint]
+    const primitive = this.#primitive(`${extents.join(' ')} from ${apart.join(' ')} to ${toApart.join(' ')}`, () =>
+      this.#resources.reorder(source, target, this.#threadsFor(to)),
+    )
+    this.#record.run(primitive, { src: { slot: from, descriptor: source }, dst: { slot: to, descriptor: target } })
+  }
+
+  /** Distances of blocks one after the other, all of a step together. */
+  byStep(gates: number): Distances {
+    return [gates * this.#size, this.#size, this.#hidden]
+  }
+
+  /** Distances of blocks one after the other, all of a gate together. */
+  byGate(steps: number): Distances {
+    return [this.#size, steps * this.#size, this.#hidden]
+  }
+
+  /** What lies side by side, from a gate on. */
+  fromGate(rows: Slot, gate: number): Slot {
+    const offset = gate * this.#hidden * bytesEach
+    return { bytes: rows.bytes - offset, within: { slot: rows, offset } }
+  }
+
+  /** Distances of blocks whose rows lie side by side, those of a step in one matrix. */
+  sideBySide(gates: number): Distances {
+    return [gates * this.#size, this.#hidden, gates * this.#hidden]
+  }
+
+  /**
+   * Products with the transposed weights of some gates: y_k += x·W_kᵀ, or y = x·Wᵀ + b.
+   * @param recurrent - The value `[…, hidden]` that the weights are a part of
+   * @param gates - The first gate, and how many
+   */
+  forward(recurrent: string, [first, count]: readonly [number, number], packs: boolean, bias?: string): (x: Slot, y: Slot) => void {
+    const [batch, hidden] = [this.#batch, this.#hidden]
+    const square = hidden * hidden
+    const whole = this.#record.plainSlot(recurrent)
+    const slot = { bytes: count * square * bytesEach, within: { slot: whole, offset: first * square * bytesEach } }
+    const seen = { slot, descriptor: this.#resources.strided([count, hidden, hidden], [square, 1, hidden]) }
+    const shapes = { x: [1, batch, hidden], weights: [count, hidden, hidden], y: [count, batch, hidden] }
+    return this.#product(shapes, seen, packs, bias)
+  }
+
+  /** Products of gradients of gate sums, side by side, with the weights: dx += dy·W. */
+  backward(recurrent: string, gates: number, packs: boolean): (dy: Slot, dx: Slot) => void {
+    const [batch, hidden] = [this.#batch, this.#hidden]
+    const shape = [1, gates * hidden, hidden]
+    const seen = { slot: this.#record.plainSlot(recurrent), descriptor: this.#resources.plain(shape) }
+    return this.#product({ x: [1, batch, gates * hidden], weights: shape, y: [1, batch, hidden] }, seen, packs)
+  }
+
+  #product(
+    shapes: Readonly<Record<'x' | 'weights' | 'y', readonly number[]>>,
+    weights: { readonly slot: Slot; readonly descriptor: bigint },
+    packs: boolean,
+    bias?: string,
+  ): (x: Slot, y: Slot) => void {
+    const resources = this.#resources
+    const [src, dst, row] = [resources.plain(shapes.x), resources.plain(shapes.y), resources.plain([1, 1, this.#hidden])]
+    const operation = {
+      kind: 'matmul',
+      packs,
+      src,
+      weights: resources.any(shapes.weights),
+      bias: bias === undefined ? null : row,
+      dst,
+    } as const
+    const primitive = resources.primitive(operation, { adds: bias === undefined }, threadsOfStep)
+    // Brought into the order that the kernel likes once for all steps.
+    const liked = this.#record.temporary(primitive.query('weights') ?? weights.descriptor)
+    this.#record.reorder(weights, liked)
+    const shift = bias === undefined ? {} : { bias: { slot: this.#record.plainSlot(bias), descriptor: row } }
+    return (x, y) => {
+      this.#record.run(primitive, { src: { slot: x, descriptor: src }, weights: liked, ...shift, dst: { slot: y, descriptor: dst } })
+    }
+  }
+
+  #threadsFor({ bytes }: Slot): number {
+    return bytes > 4 * this.#size * bytesEach ? this.#resources.threads : threadsOfStep
+  }
+
+  #line({ bytes }: Slot): bigint {
+    return this.#resources.plain([bytes / bytesEach])
+  }
+
+  #activation(activation: Activation, to: Slot, alpha: number, beta: number): Primitive {
+    return this.#primitive(`${activation} ${alpha} ${beta} ${to.bytes}`, () =>
+      this.#resources.primitive({ kind: 'eltwise', activation, alpha, beta, data: this.#line(to) }, {}, this.#threadsFor(to)),
+    )
+  }
+
+  #primitive(key: string, make: () => Primitive): Primitive {
+    const existing = this.#primitives.get(key)
+    if (existing !== undefined) return existing
+    const made = make()
+    this.#primitives.set(key, made)
+    return made
+  }
+}

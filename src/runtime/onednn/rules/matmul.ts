@@ -1,0 +1,109 @@
+/** Products of matrices, alone and in stacks. Operands are read as they lie: a transposed one through other strides. */
+import type { OpName } from '../../../graph/ops/attributes.ts'
+import { productKey } from '../../choice/driver-plan.ts'
+import type { Recorder } from '../../partition/recorder.ts'
+import type { Operand } from '../../partition/step.ts'
+import type { Resources } from '../resources.ts'
+import type { DnnRule, EmitContext } from './rule.ts'
+
+/**
+ * Multiplications of a product from which on it is worth leaving ONNX Runtime: below, calls cost as much as they save.
+ */
+const anchorSize = 2 ** 21
+
+/** A stack of matrices in the usual order, seen with rows and columns in place of each other where it is to be transposed. */
+function matrices(record: Recorder, resources: Resources, value: string, stack: readonly number[], transpose: boolean): Operand {
+  const [rows, columns] = record.shapeOf(value).slice(-2) as [number, number]
+  const shape = [...stack, ...(transpose ? [columns, rows] : [rows, columns])]
+  const strides = [...stack.map(() => rows * columns), ...(transpose ? [1, columns] : [columns, 1])]
+  return { slot: record.plainSlot(value), descriptor: resources.strided(shape, strides) }
+}
+
+/** Extents of a layer from which on its operands are packed. */
+const wide = 2560
+const wideStraight = 512
+
+/**
+ * For products that nobody has measured: packing is faster than copying where the matrix of a layer is wide, and with neither operand
+ * transposed, where rows of the right one are long; by up to a half, with version 2.6 on AVX-512.
+ */
+function isPacked(columns: number, leftShape: readonly number[], transposeA: boolean, transposeB: boolean): boolean {
+  if (!transposeA && !transposeB && columns >= wideStraight) return true
+  // Rows on the left are samples; all other extents belong to the layer.
+  return columns >= wide || (leftShape[1] as number) >= wide
+}
+
+/** Whether a node's products pack their operands, where that was measured. */
+export function isMeasuredPacked({
+  products,
+  node,
+  record,
+}: Pick<EmitContext<OpName>, 'products' | 'node' | 'record'>): boolean | undefined {
+  const shapes = node.inputs.map((id) => record.shapeOf(id))
+  const formulation = products[productKey(node, shapes)]
+  return formulation === undefined ? undefined : formulation === 'packed'
+}
+
+/** @param inner - The extent that is summed over */
+export function isLarge(result: readonly number[], inner = 0): boolean {
+  return result.reduce((product, extent) => product * extent, inner) >= anchorSize
+}
+
+/** Inputs: A, B, bias. The same primitive applies an activation that follows, or adds the product to an input of the graph. */
+export const matmul: DnnRule<'matmul'> = {
+  role: 'anchor',
+  anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),
+  supports: () => true,
+  emit(context) {
+    const { node, record, resources, fusions } = context
+    const [a, b, bias] = node.inputs as [string, string, string?]
+    const { transposeA, transposeB } = node.attrs
+    const activation = fusions.activationOf.get(node.id)
+    const sum = fusions.sumOf.get(node.id)
+    const [rows, columns] = node.shape.map(Number) as [number, number]
+    const src = matrices(record, resources, a, [], transposeA)
+    const weights = matrices(record, resources, b, [], transposeB)
+    const row = resources.plain([1, columns])
+    const dst = resources.plain([rows, columns])
+    const primitive = resources.primitive(
+      {
+        kind: 'matmul',
+        packs: isMeasuredPacked(context) ?? isPacked(columns, record.shapeOf(a), transposeA, transposeB),
+        src: src.descriptor,
+        weights: weights.descriptor,
+        bias: bias === undefined ? null : row,
+        dst,
+      },
+      { activation: activation?.op, adds: sum !== undefined },
+    )
+    const slot = record.defineNew((activation ?? sum ?? node).id)
+    if (sum !== undefined) record.copy(record.plainSlot(sum.input), slot)
+    record.run(primitive, {
+      src,
+      weights,
+      ...(bias === undefined ? {} : { bias: { slot: record.plainSlot(bias), descriptor: row } }),
+      dst: { slot, descriptor: dst },
+    })
+  },
+}
+
+/** Inputs: A, B, with the same leading extents. */
+export const batchMatmul: DnnRule<'batchMatmul'> = {
+  role: 'anchor',
+  anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),
+  supports: () => true,
+  emit(context) {
+    const { node, record, resources } = context
+    const [a, b] = node.inputs as [string, string]
+    const { transposeA, transposeB, factor } = node.attrs
+    const shape = node.shape.map(Number)
+    const stack = [shape.slice(0, -2).reduce((product, extent) => product * extent, 1)]
+    const src = matrices(record, resources, a, stack, transposeA)
+    const weights = matrices(record, resources, b, stack, transposeB)
+    const dst = resources.plain([...stack, ...shape.slice(-2)])
+    const packs = isMeasuredPacked(context) ?? false
+    const operation = { kind: 'matmul', packs, src: src.descriptor, weights: weights.descriptor, bias: null, dst } as const
+    const primitive = resources.primitive(operation, { factor })
+    record.run(primitive, { src, weights, dst: { slot: record.defineNew(node.id), descriptor: dst } })
+  },
+}

@@ -1,0 +1,50 @@
+import { elementsPerSample } from '../../graph/graph.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import { maskInputs } from '../../nn/forms.ts'
+import { modelFromJSON } from '../../nn/model.ts'
+import type { Allocate } from './buffers.ts'
+import { partOf } from '../sharding/held.ts'
+import type { TrainJob } from '../job/job.ts'
+import type { Program } from '../program/program.ts'
+
+/** Noise of one dropout for one batch, in the data segment (the row numbers that key it lie there). */
+export interface MaskBuffer {
+  readonly name: string
+  readonly values: Float32Array<ArrayBuffer>
+  readonly keep: number
+  readonly width: number
+  /** What this rank has of it, where ranks share the layer: `length` of every `stride` elements, from `start` on. */
+  readonly part?: { readonly values: Float32Array<ArrayBuffer>; readonly start: number; readonly length: number; readonly stride: number }
+}
+
+/** Masks of a batch of `rows` rows. */
+export function maskBuffers(
+  { model, program = {} }: Pick<TrainJob, 'model'> & { readonly program?: Pick<Program, 'splits' | 'groups'> },
+  rows: number,
+  allocate: Allocate,
+  rank = 0,
+): MaskBuffer[] {
+  return maskInputs(modelFromJSON(model)).map(({ name, rate, shape, elementsPerSample: width }) => {
+    const mask = { name, keep: 1 - rate, width, values: allocate('float32', rows * width, name) }
+    const split = partOf(program, name, rank)
+    if (split === undefined) return mask
+    const stride = elementsPerSample(shape.slice(split.dim))
+    const length = stride / split.of
+    const values = allocate('float32', (rows * width) / split.of, `${name} of the rank`)
+    return { ...mask, part: { values, start: split.part * length, length, stride } }
+  })
+}
+
+/** First stream of the dropout masks: one each, in the order of the layers. */
+const maskStream = 100
+
+/** Draws the masks of a batch: a function of seed, step and row. */
+export function fillMasks(masks: readonly MaskBuffer[], kernels: Kernels, seed: number, step: number, rows: Int32Array<ArrayBuffer>): void {
+  for (const [index, { values, width, keep, part }] of masks.entries()) {
+    kernels.dropoutMask(seed, maskStream + index, step, rows, width, keep, values)
+    if (part === undefined) continue
+    const { start, length, stride } = part
+    for (let from = start, to = 0; from < values.length; from += stride, to += length)
+      part.values.set(values.subarray(from, from + length), to)
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The compiled pieces of one rank, bound to each of its frames: one plan for each number of rows, every input and output bound once, so that a step hands over
+ * no new buffers.
+ * @packageDocumentation
+ */
+import type { RankTask } from '../../fabric/launch.ts'
+import { gradientPrefix, parameterPrefix } from '../../graph/graph.ts'
+import { summedPrefix } from '../../graph/transforms/micro.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import type { NumericArray } from '../../memory/dtype.ts'
+import { flopsPerSample } from '../../nn/summary.ts'
+import { compile } from '../../runtime/compile.ts'
+import type { Executable } from '../../runtime/executable.ts'
+import type { BatchBuffers } from './buffers.ts'
+import type { CarriedState } from './carried-state.ts'
+import { type FrameMemory, partOf, type PieceRun, runsOf } from '../program/frames.ts'
+import type { Run } from '../program/instructions/batches.ts'
+import type { TrainJob } from '../job/job.ts'
+import { tail, viewsByName } from '../parameters/layout.ts'
+import type { MaskBuffer } from './masks.ts'
+import { appliesOwnGradient, type TouchedRows, touchedRows, withRowSums } from './row-gradients.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+type Named = Record<string, NumericArray>
+
+/** What pieces run on. */
+export interface PieceMemory {
+  readonly parameters: Flat
+  readonly gradients: Flat
+  readonly divisor: Flat
+  readonly carried: CarriedState
+  /** By frame. */
+  readonly batches: readonly BatchBuffers[]
+  readonly masks: readonly (readonly MaskBuffer[])[]
+  readonly frames: readonly FrameMemory[]
+  readonly kernels: Kernels
+}
+
+export class Pieces {
+  readonly #job: TrainJob
+  readonly #memory: PieceMemory
+  readonly #pieceOf: ReadonlyMap<Run, PieceRun>
+  /** By frame. */
+  readonly #runs: readonly Map<PieceRun, () => Promise<void>>[]
+  /** Floating-point operations of each, for the clock of `virtual`. */
+  readonly #flops = new Map<PieceRun, number>()
+  /** What an update visits row by row, of the gradients of the last run. */
+  readonly touched: TouchedRows[] = []
+
+  private constructor(job: TrainJob, rank: number, memory: PieceMemory) {
+    this.#job = job
+    this.#memory = memory
+    this.#runs = memory.frames.map(() => new Map())
+    this.#pieceOf = runsOf(job.program, rank, memory.batches[0]?.rows.length ?? 1)
+  }
+
+  /** Compiles and binds everything; yields while the native runtime builds its sessions. */
+  static *open(job: TrainJob, rank: number, memory: PieceMemory): RankTask<Pieces> {
+    const pieces = new Pieces(job, rank, memory)
+    const runs = new Set(pieces.#pieceOf.values())
+    const arena = new Set([...runs].map(({ graph }) => graph)).size > 1 ? 'shared' : 'own'
+    const { intraOpThreads, driverPlan: plan } = job
+    const executables = new Map<string, Executable>()
+    for (const run of runs) {
+      const batchSize = run.end - run.start
+      const key = `${run.instruction.piece} ${batchSize} ${run.instruction.adds === true}`
+      const known = executables.get(key)
+      const executable = known ?? ((yield compile(run.graph, { batchSize, intraOpThreads, plan, arena })) as Executable)
+      executables.set(key, executable)
+      pieces.#flops.set(run, batchSize * flopsPerSample(run.whole))
+      for (const [frame, bound] of pieces.#runs.entries()) bound.set(run, pieces.#bind(run, executable, frame))
+    }
+    return pieces
+  }
+
+  run(instruction: Run, frame: number): Promise<void> {
+    const bound = this.#runs[frame] as Map<PieceRun, () => Promise<void>>
+    return (bound.get(this.#pieceOf.get(instruction) as PieceRun) as () => Promise<void>)()
+  }
+
+  flopsOf(instruction: Run): number {
+    return this.#flops.get(this.#pieceOf.get(instruction) as PieceRun) as number
+  }
+
+  /** Runs everything once, on whatever lies there. */
+  *warmUp(): RankTask {
+    for (const bound of this.#runs) for (const run of bound.values()) yield run()
+  }
+
+  #bind({ instruction, uses, start, end }: PieceRun, executable: Executable, frame: number): () => Promise<void> {
+    const { layout, optimizer, program } = this.#job
+    const { kernels, gradients, carried } = this.#memory
+    const batch = this.#memory.batches[frame] as BatchBuffers
+    const rows = <A extends NumericArray>(array: A): A => {
+      const width = array.length / batch.rows.length
+      return array.subarray(start * width, end * width) as A
+    }
+    const loss = layout.length + tail.loss
+    const learned = { ...viewsByName(layout, gradients, gradientPrefix), loss: gradients.subarray(loss, loss + 1) }
+    const named: Named = {
+      ...this.#weights(instruction, frame),
+      ...learned,
+      ...Object.fromEntries(Object.entries(learned).map(([name, values]) => [summedPrefix + name, values])),
+      ...valuesFor(executable, (this.#memory.frames[frame] as FrameMemory).values),
+      ...Object.fromEntries((this.#memory.masks[frame] ?? []).map(({ name, values, part }) => [name, rows(part?.values ?? values)])),
+      ...carried.arrays(start, end, batch.rows.length),
+      [Object.keys(this.#job.model.inputs)[0] as string]: rows(batch.features),
+      target: rows(batch.target),
+      weight: rows(batch.weight),
+      divisor: this.#memory.divisor,
+    }
+    const bound = executable.bind(named)
+    if (this.#runs.length === 1 && appliesOwnGradient(program)) this.touched.push(...touchedRows(uses, named, layout, optimizer))
+    const { values } = this.#memory.frames[frame] as FrameMemory
+    const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as Flat]))
+    return withRowSums(() => bound.run(), uses, named, kernels, this.touched, parts || undefined)
+  }
+
+  #weights({ weights }: Run, frame: number): Named {
+    const { layout } = this.#job
+    const { parameters, frames } = this.#memory
+    const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as Flat)
+    const views = viewsByName(layout, read, parameterPrefix)
+    // Running statistics have no versions: a step takes off them what it found there.
+    for (const { name, offset, length, update } of layout.ranges)
+      if (update === 'statistic') views[parameterPrefix + name] = parameters.subarray(offset, offset + length)
+    return views
+  }
+}
+
+/** What pieces hand on, for as many rows as this one is for. */
+export function valuesFor({ inputs, outputs }: Executable, values: Readonly<Named>): Named {
+  return Object.fromEntries(
+    [...inputs, ...outputs].flatMap(({ name, length }) =>
+      name in values ? [[name, (values[name] as NumericArray).subarray(0, length)]] : [],
+    ),
+  )
+}

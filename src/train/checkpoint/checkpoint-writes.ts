@@ -1,0 +1,37 @@
+import type { ErrorJSON } from '../../errors.ts'
+import { isWriteError } from '../../records/replace-file.ts'
+
+/** Tells the driver that a checkpoint, or the record at the end of a run, could not be written. */
+export interface UnsavedEvent {
+  readonly type: 'unsaved'
+  readonly what: 'checkpoint' | 'record'
+  readonly step: number
+  readonly error: ErrorJSON
+}
+
+/**
+ * Writes checkpoints of one rank. A full disk does not end the run, because the model in memory is still good and there may be room for the next checkpoint.
+ * The driver hears of the first failure in a row.
+ */
+export class CheckpointWrites {
+  readonly #emit: (event: UnsavedEvent) => void
+  #hasFailed = false
+
+  constructor(emit: (event: UnsavedEvent) => void) {
+    this.#emit = emit
+  }
+
+  /** @returns whether `write` has written everything */
+  attempt(step: number, write: () => void): boolean {
+    try {
+      write()
+      this.#hasFailed = false
+      return true
+    } catch (error) {
+      if (!isWriteError(error)) throw error
+      if (!this.#hasFailed) this.#emit({ type: 'unsaved', what: 'checkpoint', step, error: error.toJSON() })
+      this.#hasFailed = true
+      return false
+    }
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * The safetensors file form: u64 little-endian header length, JSON header `{name: {dtype, shape, data_offsets}}`, raw bytes. Readable by every
+ * framework; nothing in it is ever evaluated.
+ * @packageDocumentation
+ */
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { CheckpointError } from '../../errors.ts'
+import { bytesOf } from '../../memory/bytes-of.ts'
+import { objectIn } from '../../records/object-in.ts'
+import { mostAtOnce } from '../../records/replace-file.ts'
+import { arrayConstructor, type DType, dtypeOf, type NumericArray } from '../../memory/dtype.ts'
+
+const codes = { float32: 'F32', float64: 'F64', int32: 'I32', uint8: 'U8', bool: 'BOOL' } as const satisfies Record<DType, string>
+const dtypes = new Map<string, DType>(Object.entries(codes).map(([dtype, code]) => [code, dtype as DType]))
+
+/** A named array with its shape. */
+export interface NamedTensor {
+  readonly shape: readonly number[]
+  readonly values: NumericArray
+}
+
+type Tensors = Readonly<Record<string, NamedTensor>>
+type Metadata = Readonly<Record<string, string>>
+
+/** What a file holds. */
+export interface Safetensors {
+  readonly tensors: Record<string, NamedTensor>
+  readonly metadata: Metadata
+}
+
+/** What a file says of a tensor before its values. */
+export interface TensorForm {
+  readonly dtype: DType
+  readonly shape: readonly number[]
+  readonly sizeBytes: number
+}
+
+/** How a file begins: with what follows, in order. */
+export function safetensorsHead(forms: Readonly<Record<string, TensorForm>>, metadata: Metadata = {}): Uint8Array {
+  const header: Record<string, unknown> = { __metadata__: metadata }
+  let offset = 0
+  for (const [name, { dtype, shape, sizeBytes }] of Object.entries(forms)) {
+    header[name] = { dtype: codes[dtype], shape, data_offsets: [offset, offset + sizeBytes] }
+    offset += sizeBytes
+  }
+  const text = new TextEncoder().encode(JSON.stringify(header))
+  const head = new Uint8Array(8 + Math.ceil(text.length / 8) * 8).fill(0x20)
+  new DataView(head.buffer).setBigUint64(0, BigInt(head.length - 8), true)
+  head.set(text, 8)
+  return head
+}
+
+/** What {@link safetensorsHead} says of tensors that are there. */
+export function formsOf(tensors: Tensors): Record<string, TensorForm> {
+  const form = ({ shape, values }: NamedTensor): TensorForm => ({ dtype: dtypeOf(values), shape, sizeBytes: values.byteLength })
+  return Object.fromEntries(Object.entries(tensors).map(([name, tensor]) => [name, form(tensor)]))
+}
+
+/** The parts of a file in order: its header, then the memory of each tensor as it is. A file may be longer than any array. */
+export function safetensorsParts(tensors: Tensors, metadata: Metadata = {}): Uint8Array[] {
+  return [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
+}
+
+/** Encodes tensors and string metadata. */
+export function encodeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uint8Array {
+  const parts = safetensorsParts(tensors, metadata)
+  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
+  let at = 0
+  for (const part of parts) {
+    bytes.set(part, at)
+    at += part.length
+  }
+  return bytes
+}
+
+/** Decodes a file's bytes. @throws {CheckpointError} naming `path` when they are not whole. */
+export function decodeSafetensors(bytes: Uint8Array, path: string): Safetensors {
+  const copy = (at: number, into: Uint8Array): void => into.set(bytes.subarray(at, at + into.length))
+  return wholeOf(new SafetensorsReader({ size: bytes.length, copy, close() {} }, path))
+}
+
+/** Reads a file of any length, each tensor into its own memory. @throws {CheckpointError} when it is not whole. */
+export function readSafetensors(path: string): Safetensors {
+  using file = openSafetensors(path)
+  return wholeOf(file)
+}
+
+function wholeOf(reader: SafetensorsReader): Safetensors {
+  return { tensors: Object.fromEntries(reader.names.map((name) => [name, reader.read(name) as NamedTensor])), metadata: reader.metadata }
+}
+
+type Header = Record<string, { dtype: string; shape: number[]; data_offsets: [number, number] }>
+
+/** Where the bytes of a file are. */
+interface Source {
+  readonly size: number
+  /** Copies what is `at` an offset. */
+  copy(at: number, into: Uint8Array): void
+  close(): void
+}
+
+/** A file whose tensors are read one at a time. Its header is read and checked at once. */
+export class SafetensorsReader {
+  readonly metadata: Metadata
+  readonly #places = new Map<string, { readonly at: number; readonly dtype: DType; readonly length: number; readonly shape: number[] }>()
+  readonly #source: Source
+
+  /** @throws {CheckpointError} when the file is not whole */
+  constructor(source: Source, path: string) {
+    this.#source = source
+    const { size } = source
+    if (size < 8) throw damaged(path, `expected at least 8 bytes, got ${size}`)
+    const lengthWord = new Uint8Array(8)
+    source.copy(0, lengthWord)
+    const headLength = Number(new DataView(lengthWord.buffer).getBigUint64(0, true))
+    if (8 + headLength > size) throw damaged(path, `header of ${headLength} bytes is longer than the file`)
+    const head = new Uint8Array(headLength)
+    source.copy(8, head)
+    const header = objectIn(new TextDecoder().decode(head)) as Header | undefined
+    if (header === undefined) throw damaged(path, 'its header is not JSON')
+    this.metadata = (header.__metadata__ ?? {}) as unknown as Metadata
+    delete header.__metadata__
+    for (const [name, { dtype: code, shape, data_offsets: offsets }] of Object.entries(header)) {
+      const dtype = dtypes.get(code)
+      if (dtype === undefined) throw damaged(path, `${name} has element kind ${code}, known are ${[...dtypes.keys()].join(', ')}`)
+      const [start, end] = offsets
+      if (8 + headLength + end > size) throw damaged(path, `${name} ends at byte ${8 + headLength + end}, the file at ${size}`)
+      const length = (end - start) / arrayConstructor(dtype).BYTES_PER_ELEMENT
+      if (!(Number.isInteger(length) && length >= 0)) throw damaged(path, `${name} goes from byte ${start} to ${end}`)
+      this.#places.set(name, { at: 8 + headLength + start, dtype, length, shape })
+    }
+  }
+
+  get names(): readonly string[] {
+    return [...this.#places.keys()]
+  }
+
+  /** The tensor in memory of its own; undefined when there is none of that name. */
+  read(name: string): NamedTensor | undefined {
+    const place = this.#places.get(name)
+    if (place === undefined) return undefined
+    const values = new (arrayConstructor(place.dtype))(place.length)
+    this.#source.copy(place.at, bytesOf(values))
+    return { shape: place.shape, values }
+  }
+
+  /** Reads a tensor into memory that is there, if it has that length. @returns how many elements the file has of it */
+  readInto(name: string, into: NumericArray): number {
+    const { at, dtype, length } = this.#places.get(name) ?? { at: 0, dtype: undefined, length: 0 }
+    if (length !== into.length || dtype === undefined) return length
+    if (dtype === dtypeOf(into)) this.#source.copy(at, bytesOf(into))
+    else into.set(this.read(name)!.values as Float32Array)
+    return length
+  }
+
+  [Symbol.dispose](): void {
+    this.#source.close()
+  }
+}
+
+/** Opens a file to read its tensors one at a time. @throws {CheckpointError} when it is not whole */
+export function openSafetensors(path: string): SafetensorsReader {
+  const file = openSync(path, 'r')
+  const copy = (at: number, into: Uint8Array): void => {
+    for (let done = 0; done < into.length; ) {
+      const got = readSync(file, into, done, Math.min(into.length - done, mostAtOnce), at + done)
+      if (got === 0) throw damaged(path, `it became shorter while it was read`)
+      done += got
+    }
+  }
+  try {
+    return new SafetensorsReader({ size: fstatSync(file).size, copy, close: () => closeSync(file) }, path)
+  } catch (error) {
+    closeSync(file)
+    throw error
+  }
+}
+
+function damaged(path: string, what: string): CheckpointError {
+  return new CheckpointError(`checkpoint: ${path} is damaged — ${what} (take a whole copy of it, or start anew)`, { path })
+}

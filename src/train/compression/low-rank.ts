@@ -1,0 +1,195 @@
+import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import { tailLength } from '../parameters/layout.ts'
+import type { Flat, Layer } from './codec.ts'
+import type { LowRankSpec } from './table.ts'
+
+/** A matrix M as the product of two thin ones, P·Qᵀ. */
+export interface LowRank {
+  /** Columns of both. */
+  readonly rank: number
+  /** Declared array in which every matrix keeps its Q: the next step begins with it. */
+  readonly basis: string
+}
+
+/** Where a layer lies: its matrix in the flat buffer, P in the first sum, Q in the second. */
+interface Matrix {
+  readonly start: number
+  readonly rows: number
+  readonly columns: number
+  readonly p: number
+  readonly q: number
+}
+
+/** The same as arrays: made once, so that a step makes none. */
+interface Factors {
+  readonly whole: Flat
+  /** Rows of M. */
+  readonly m: readonly Flat[]
+  /** Columns of P, of Q, and of the Q that the step begins with. */
+  readonly p: readonly Flat[]
+  readonly q: readonly Flat[]
+  readonly basis: readonly Flat[]
+  readonly lost: Flat | undefined
+}
+
+/** What a rank sums, and what it remembers. */
+interface Summed {
+  readonly data: Flat
+  /** Zeros at first. */
+  readonly basis: Flat
+  /** Gets what the sum leaves out of this rank's matrices. */
+  readonly lost: Flat | undefined
+}
+
+interface Plain {
+  readonly start: number
+  readonly length: number
+  readonly at: number
+}
+
+/**
+ * Sums of matrices as products of thin ones. Thin factors add up, so ranks sum them as they would sum gradients, and bytes do not grow with their number.
+ *
+ *   P ← Σᵢ Mᵢ·Q;   its columns upright on each other, of length 1
+ *   Q ← Σᵢ Mᵢᵀ·P;   Σᵢ Mᵢ ≈ P·Qᵀ
+ *
+ * @see Vogels, Karimireddy, Jaggi, PowerSGD, NeurIPS 2019, algorithm 1
+ */
+export class LowRankSum {
+  readonly #matrices: Matrix[] = []
+  readonly #plain: Plain[] = []
+  readonly spec: LowRankSpec
+  readonly #length: number
+  /** Floats of the two sums. */
+  readonly #sizes: readonly [number, number]
+  #factors: readonly Factors[] = []
+  /** Where the flat buffer of the factors begins. */
+  #boundAt = -1
+
+  constructor(spec: LowRankSpec, layers: readonly Layer[], length: number) {
+    const { rank } = spec
+    this.spec = spec
+    this.#length = length
+    let [first, second] = [0, 0]
+    for (const { offset: start, length, shape, isCoded } of layers) {
+      const rows = shape[0] ?? 1
+      const columns = length / rows
+      // Thin factors of a small matrix are no smaller than it.
+      if (isCoded && 2 * rank * (rows + columns) < length) {
+        this.#matrices.push({ start, rows, columns, p: first, q: second })
+        first += rank * rows
+        second += rank * columns
+      } else {
+        this.#plain.push({ start, length, at: first })
+        first += length
+      }
+    }
+    this.#sizes = [first + tailLength, second]
+  }
+
+  /** Bytes of both sums. */
+  roomFor(): number {
+    return 4 * (this.#sizes[0] + this.#sizes[1])
+  }
+
+  #sumsIn({ buffer, byteOffset }: Uint8Array<ArrayBuffer>): readonly [Flat, Flat] {
+    const [first, second] = this.#sizes
+    return [new Float32Array(buffer, byteOffset, first), new Float32Array(buffer, byteOffset + 4 * first, second)]
+  }
+
+  /** What ranks exchange, one after the other. */
+  exchanges(room: Uint8Array<ArrayBuffer>, _worldSize: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
+    return this.#sumsIn(room).map((data) => ({ kind: 'allReduce', data, op: 'sum', algorithm }))
+  }
+
+  #bind({ data, basis, lost }: Summed, first: Flat, second: Flat): readonly Factors[] {
+    if (this.#boundAt === data.byteOffset) return this.#factors
+    this.#boundAt = data.byteOffset
+    const cut = (flat: Flat, start: number, count: number, length: number): Flat[] =>
+      Array.from({ length: count }, (_, i) => flat.subarray(start + i * length, start + (i + 1) * length))
+    const k = this.spec.rank
+    this.#factors = this.#matrices.map(({ start, rows, columns, p, q }) => ({
+      whole: data.subarray(start, start + rows * columns),
+      m: cut(data, start, rows, columns),
+      p: cut(first, p, k, rows),
+      q: cut(second, q, k, columns),
+      basis: cut(basis, start, k, columns),
+      lost: lost?.subarray(start, start + rows * columns),
+    }))
+    return this.#factors
+  }
+
+  /**
+   * data ← about Σ data of all ranks.
+   * @param draw - The same numbers on every rank
+   */
+  *sum(
+    comm: Communicator,
+    algorithm: AllReduceAlgorithm,
+    room: Uint8Array<ArrayBuffer>,
+    summed: Summed,
+    kernels: Kernels,
+    draw: (into: Flat, first: number) => void,
+  ): RankTask {
+    const { data } = summed
+    const [first, second] = this.#sumsIn(room)
+    const [sumFirst, sumSecond] = this.exchanges(room, comm.size, algorithm) as [Operation, Operation]
+    const factors = this.#bind(summed, first, second)
+    const tail = first.length - tailLength
+
+    for (const { start, length, at } of this.#plain) first.set(data.subarray(start, start + length), at)
+    first.set(data.subarray(this.#length, this.#length + tailLength), tail)
+    for (const { m, p, basis } of factors) {
+      for (const [c, column] of basis.entries()) {
+        // At first, and where a gradient had fewer directions than columns.
+        if (kernels.dot(column, column) === 0) draw(column, c * column.length)
+        for (let i = 0; i < m.length; i++) p[c]![i] = kernels.dot(m[i]!, column)
+      }
+    }
+    yield comm.start(sumFirst, { waitsAtOnce: true, phase: 'gradients' })
+
+    second.fill(0)
+    for (const { whole, m, p, q, lost } of factors) {
+      for (let c = 0; c < p.length; c++) {
+        straighten(kernels, p, c)
+        for (let i = 0; i < m.length; i++) kernels.axpy(p[c]![i]!, m[i]!, q[c]!)
+      }
+      if (!lost) continue
+      addProduct(kernels, -1, p, q, m)
+      kernels.copy(whole, lost)
+    }
+    yield comm.start(sumSecond, { waitsAtOnce: true, phase: 'gradients' })
+
+    for (const { start, length, at } of this.#plain) data.set(first.subarray(at, at + length), start)
+    data.set(first.subarray(tail), this.#length)
+    for (const { whole, m, p, q, basis } of factors) {
+      whole.fill(0)
+      addProduct(kernels, 1, p, q, m)
+      for (const [c, column] of basis.entries()) {
+        kernels.copy(q[c]!, column)
+        toUnit(kernels, column)
+      }
+    }
+  }
+}
+
+/** M += factor·P·Qᵀ */
+function addProduct(kernels: Kernels, factor: 1 | -1, p: readonly Flat[], q: readonly Flat[], m: readonly Flat[]): void {
+  for (let c = 0; c < p.length; c++) for (let i = 0; i < m.length; i++) kernels.axpy(factor * p[c]![i]!, q[c]!, m[i]!)
+}
+
+/** Takes the parts along the columns before it off column c, and gives it length 1; twice, for their digits. */
+function straighten(kernels: Kernels, columns: readonly Flat[], c: number): void {
+  const own = columns[c]!
+  for (let round = 0; round < 2; round++) {
+    for (let other = 0; other < c; other++) kernels.axpy(-kernels.dot(columns[other]!, own), columns[other]!, own)
+    toUnit(kernels, own)
+  }
+}
+
+function toUnit(kernels: Kernels, vector: Flat): void {
+  const length = Math.sqrt(kernels.dot(vector, vector))
+  if (length > 0) kernels.scale(1 / length, vector)
+}

@@ -1,0 +1,82 @@
+import type { Operation } from '../../fabric/communicator.ts'
+import { bytesOf } from '../../memory/bytes-of.ts'
+import { tailLength } from '../parameters/layout.ts'
+import type { Codec, Draw, Flat, Layer } from './codec.ts'
+import { codecs, type GatheredSpec } from './table.ts'
+
+type Bytes = Uint8Array<ArrayBuffer>
+
+interface Part {
+  /** Floats of the flat buffer. */
+  readonly start: number
+  readonly end: number
+  /** Bytes of the message. */
+  readonly at: number
+  readonly bytes: number
+  readonly codec: Codec<GatheredSpec>
+}
+
+/** Floats as they are. */
+const plain: Codec<unknown> = {
+  bytes: (length) => 4 * length,
+  encode: (values, codes) => codes.set(bytesOf(values)),
+  add(codes, into, factor) {
+    const values = new Float32Array(codes.buffer, codes.byteOffset, into.length)
+    for (let i = 0; i < into.length; i++) into[i]! += factor * values[i]!
+  },
+}
+
+/** How a flat buffer is written in a message: layer by layer, what is coded and what is not, and behind them its tail (loss, stop, save). */
+export class Message {
+  readonly spec: GatheredSpec
+  readonly #parts: readonly Part[]
+  readonly bytes: number
+
+  constructor(spec: GatheredSpec, layers: readonly Layer[], length: number) {
+    this.spec = spec
+    let at = 0
+    const place = (start: number, count: number, codec: Codec<GatheredSpec>): Part => {
+      // Whole words, so that the floats of every part are aligned.
+      const bytes = codec.bytes(count, spec)
+      const part = { start, end: start + count, at, bytes, codec }
+      at += 4 * Math.ceil(bytes / 4)
+      return part
+    }
+    const codec = codecs[spec.kind] as Codec<unknown>
+    this.#parts = [
+      ...layers.map((layer) => place(layer.offset, layer.length, layer.isCoded ? codec : plain)),
+      place(length, tailLength, plain),
+    ]
+    this.bytes = at
+  }
+
+  /** Bytes for the message of this rank, and behind it those of all. */
+  roomFor(worldSize: number): number {
+    return this.bytes * (worldSize + 1)
+  }
+
+  partsOf(room: Bytes, worldSize: number): { readonly own: Bytes; readonly all: Bytes } {
+    return { own: room.subarray(0, this.bytes), all: room.subarray(this.bytes, this.roomFor(worldSize)) }
+  }
+
+  /** What ranks exchange, one after the other. */
+  exchanges(room: Bytes, worldSize: number): readonly Operation[] {
+    const { own, all } = this.partsOf(room, worldSize)
+    if (!this.spec.server) return [{ kind: 'allGather', data: own, into: all }]
+    return [
+      { kind: 'gather', data: own, into: all, root: 0 },
+      { kind: 'broadcast', data: own, root: 0 },
+    ]
+  }
+
+  write(data: Flat, codes: Bytes, draw: Draw, words: Int32Array<ArrayBuffer>): void {
+    for (const { start, end, at, bytes, codec } of this.#parts)
+      codec.encode(data.subarray(start, end), codes.subarray(at, at + bytes), this.spec, (first, into) => draw(start + first, into), words)
+  }
+
+  /** into += factor · what the codes decode to. */
+  add(codes: Bytes, into: Flat, factor: 1 | -1): void {
+    for (const { start, end, at, bytes, codec } of this.#parts)
+      codec.add(codes.subarray(at, at + bytes), into.subarray(start, end), factor, this.spec)
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds out before the start whether a Program can hang: the executor itself runs it, with ranks that compute nothing and meet on a board. Long loops
+ * are cut to a few passes, and a rank that decides alone to stop does so on another pass than its neighbours. Exchanges must then meet in the same order
+ * on all ranks, messages must find their receivers, pulls must be answered by pushes that can still come, and what overlaps must be joined.
+ * @packageDocumentation
+ */
+import { ProtocolError } from '../../errors.ts'
+import type { Request } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import { Board } from './board.ts'
+import { execute } from '../program/executor.ts'
+import { IdleRank } from './idle-rank.ts'
+import type { Instruction, Loop, Program } from '../program/program.ts'
+import { StoreClocks } from '../parameter-server/store-clocks.ts'
+
+/** Passes of a `repeat` that are run, at most; a rank that decides alone leaves after 2 + its number. */
+const passes = 5
+/** Most ranks of a Program that is the same for all. */
+const alike = 3
+
+/**
+ * Runs a Program in which nobody stops, and once for each loop in which ranks stop.
+ * @param name - of the system, for the message
+ * @throws {ProtocolError} naming what each rank would wait for.
+ */
+export function checkProgram(program: Program, worldSize: number, name = 'program'): void {
+  const short = { ...program, setup: shorten(program.setup), body: shorten(program.body), drain: shorten(program.drain) }
+  const loops = [...repeatsOf([...short.setup, ...short.body, ...short.drain])]
+  const ranks = isSame(program) ? Math.min(worldSize, alike) : worldSize
+  const places = loops.map((loop) => new Set(agreesOf(loop.body))).filter(({ size }) => size > 0)
+  for (const stopIn of [new Set<Instruction>(), ...places]) tryOut(short, ranks, stopIn, name)
+}
+
+/** Whether all ranks do the same. */
+export function isSame(program: Program): boolean {
+  const differs = (body: readonly Instruction[]): boolean =>
+    body.some((each) =>
+      'loop' in each ? each.loop === 'on' || differs(each.body) : each.do === 'send' || each.do === 'recv' || each.do === 'write',
+    )
+  return program.groups === undefined && !differs([...program.setup, ...program.body, ...program.drain])
+}
+
+/** The same with few passes; what only some ranks do stays whole, for their counts must match. */
+function shorten(body: readonly Instruction[]): Instruction[] {
+  return body.map((each): Instruction => {
+    if (!('loop' in each) || each.loop === 'on') return each
+    const inner = shorten(each.body)
+    if (each.loop === 'repeat') return { ...each, times: Math.min(passes * (each.by ?? 1), each.times), body: inner }
+    return each.loop === 'every' ? { ...each, period: Math.min(each.period, 2), body: inner } : { ...each, body: inner }
+  })
+}
+
+/** Every `repeat` of a Program: ranks may agree to stop in any of them. */
+function* repeatsOf(body: readonly Instruction[]): Generator<Loop> {
+  for (const instruction of body) {
+    if (!('loop' in instruction)) continue
+    if (instruction.loop === 'repeat') yield instruction
+    yield* repeatsOf(instruction.body)
+  }
+}
+
+/** Where ranks can decide to leave a loop: not in the loops inside it. */
+function* agreesOf(body: readonly Instruction[]): Generator<Instruction> {
+  for (const instruction of body) {
+    if (!('loop' in instruction)) {
+      if (instruction.do === 'agree') yield instruction
+    } else if (instruction.loop !== 'repeat') yield* agreesOf(instruction.body)
+  }
+}
+
+function tryOut(program: Program, worldSize: number, stopIn: ReadonlySet<Instruction>, name: string): void {
+  const board = new Board()
+  const clocks = new StoreClocks(program.store, worldSize)
+  const ranks = Array.from({ length: worldSize }, (_, rank) => {
+    const machine = new IdleRank(program, rank, worldSize, board, clocks, stopIn)
+    const environment = { rank, comm: machine.exchanges.comm, status: () => {} }
+    const steps = (function* (): RankTask {
+      yield* machine.exchanges.open()
+      yield* execute(program, environment, machine)
+    })()
+    return { rank, steps, waiting: undefined as Request | undefined, ended: false }
+  })
+  for (;;) {
+    let moved = false
+    for (const each of ranks) {
+      while (!each.ended && (each.waiting?.test() ?? true)) {
+        const next = each.steps.next(undefined)
+        each.ended = next.done === true
+        each.waiting = next.done ? undefined : (next.value as Request)
+        moved = true
+      }
+    }
+    if (ranks.every(({ ended }) => ended)) return
+    if (moved) continue
+    const waits = ranks.map(({ rank, waiting, ended }) => `rank ${rank} ${ended ? 'has ended' : `waits for ${waiting?.label}`}`)
+    throw new ProtocolError(`${name}: can hang — expected ranks to meet in the same exchanges, got ${waits.join(', ')}`, { waits })
+  }
+}

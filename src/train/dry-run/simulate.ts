@@ -1,0 +1,82 @@
+/**
+ * How long a Program takes and what it sends, without computing anything: the executor and the exchanges of a real run on the clocks of `virtual`, with
+ * ranks that only know what a piece costs. Lengths are checked and bytes are counted as in a run.
+ * @packageDocumentation
+ */
+import type { TrafficCounters } from '../../fabric/communicator.ts'
+import { GroupCommunicator } from '../../fabric/core/group-communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import { VirtualChannel } from '../../fabric/virtual/virtual-channel.ts'
+import { VirtualGroup } from '../../fabric/virtual/virtual-group.ts'
+import { VirtualWorld } from '../../fabric/virtual/virtual-world.ts'
+import { TrafficCounter } from '../../fabric/wrappers/counting.ts'
+import { execute } from '../program/executor.ts'
+import { bindShape, elementCount } from '../../graph/graph.ts'
+import { takeTurn } from '../../runtime/turn.ts'
+import type { TrainJob } from '../job/job.ts'
+import { tailLength } from '../parameters/layout.ts'
+import { type SimulatedCosts, SimulatedRank, type Span } from './simulated-rank.ts'
+import { StoreClocks } from '../parameter-server/store-clocks.ts'
+import { upTo } from '../../up-to.ts'
+
+/** A simulated run. */
+export interface Simulated {
+  readonly seconds: number
+  /** By rank: share of the time in which it computed. */
+  readonly busy: readonly number[]
+  /** How many ranks compute at once, on average over the time in which any does. */
+  readonly together: number
+  readonly traffic: readonly TrafficCounters[]
+}
+
+/** Bytes of the largest array of any rank, or of the codes of all. Pages that nobody touches cost nothing. */
+function largestArray({ program, layout, globalBatchSize }: TrainJob, worldSize: number): number {
+  const values = Object.values(program.pieces ?? {}).flatMap(({ inputs, outputs }) => [...inputs, ...outputs])
+  const elements = values.map(({ shape }) => elementCount(bindShape(shape, globalBatchSize)))
+  return 8 * elements.reduce((most, each) => Math.max(most, each), (layout.wholeLength + tailLength) * (worldSize + 1))
+}
+
+/** Runs the Program of a job on `worldSize` ranks that compute nothing. @throws the reason of `signal` soon after it was aborted */
+export async function simulate(job: TrainJob, worldSize: number, costs: SimulatedCosts, signal?: AbortSignal): Promise<Simulated> {
+  const { program } = job
+  const world = new VirtualWorld()
+  const everybody = upTo(worldSize)
+  const hosts = everybody.map(() => 0)
+  const group = new VirtualGroup(world, everybody, hosts, costs, undefined, false)
+  const spans: Span[] = []
+  const shared = {
+    job,
+    worldSize,
+    group,
+    costs,
+    clocks: new StoreClocks(program.store, worldSize),
+    memory: new ArrayBuffer(largestArray(job, worldSize)),
+    spans,
+  }
+  const traffic = everybody.map(() => new TrafficCounter())
+  const ranks = everybody.map((rank) => {
+    const counter = traffic[rank] as TrafficCounter
+    return new SimulatedRank(shared, rank, new GroupCommunicator(new VirtualChannel(group, rank, true), counter, 60_000), counter)
+  })
+  const outcomes = await world.run(
+    ranks.map(function* (machine): RankTask<number> {
+      yield* machine.exchanges.open()
+      yield* execute(program, { rank: machine.rank, comm: machine.exchanges.comm, status: () => {} }, machine)
+      return machine.clock.trainSeconds
+    }),
+    () => takeTurn(signal),
+  )
+  for (const outcome of outcomes) if (outcome.error !== undefined) throw outcome.error
+  const seconds = Math.max(...outcomes.map(({ result }) => result as number))
+  return { seconds, busy: ranks.map(({ clock }) => clock.totals.compute / seconds), together: togetherIn(spans), traffic }
+}
+
+function togetherIn(spans: readonly Span[]): number {
+  let [sum, any, end] = [0, 0, 0]
+  for (const [from, to] of spans.toSorted(([a], [b]) => a - b)) {
+    sum += to - from
+    any += Math.max(0, to - Math.max(from, end))
+    end = Math.max(end, to)
+  }
+  return any === 0 ? 1 : sum / any
+}

@@ -1,0 +1,160 @@
+import type { AllReduceAlgorithm, Communicator, Request } from '../../fabric/communicator.ts'
+import type { RankTask, Transfer } from '../../fabric/launch.ts'
+import type { VirtualCosts, VirtualGroup } from '../../fabric/virtual/virtual-group.ts'
+import type { TrafficCounter } from '../../fabric/wrappers/counting.ts'
+import { bookTransfers } from '../../fabric/wrappers/transfers.ts'
+import type { DType, NumericArray } from '../../memory/dtype.ts'
+import { frameRows } from '../buffers/buffers.ts'
+import { formOf } from '../exchange/coded-sum.ts'
+import type { CodecSpec } from '../compression/table.ts'
+import type { Machine } from '../program/executor.ts'
+import { Exchanges } from '../exchange/exchanges.ts'
+import { valueSizes } from '../program/frames.ts'
+import { HeldPart } from '../sharding/held.ts'
+import type { AnyRank, CodedSums, Work } from '../program/instructions/rule.ts'
+import { type BasicInstruction, ruleOf } from '../program/instructions/table.ts'
+import type { TrainJob } from '../job/job.ts'
+import { exchangedRange, type ParameterLayout } from '../parameters/layout.ts'
+import { StepClock } from '../program/step-clock.ts'
+import type { StoreClocks } from '../parameter-server/store-clocks.ts'
+import { messageBytes, ownerCount } from '../parameter-server/store-messages.ts'
+
+/** What things take, in seconds. */
+export interface SimulatedCosts extends VirtualCosts {
+  /** One run of a piece (`gradients`: forward and backward of the whole model) on so many rows. */
+  run(piece: string, rows: number): number
+  /** One update of so many parameters. */
+  update?(parameters: number): number
+  /** Gathering a batch of so many rows. */
+  batch?(rows: number): number
+  /** Reading one array of so many elements and adding it to another. */
+  add?(elements: number): number
+  /** Having the thread beside the rank sum something, on top of the sum; `none` where there is no such thread. */
+  readonly handOver?: number | 'none'
+  /** Writing so many elements as codes and adding up what those of so many ranks decode to. */
+  code?(spec: CodecSpec, elements: number, ranks: number): number
+}
+
+/** From when to when a rank computed. */
+export type Span = readonly [from: number, to: number]
+
+/** What the ranks of a simulation share. */
+export interface SimulatedWorld {
+  readonly job: TrainJob
+  readonly worldSize: number
+  readonly group: VirtualGroup
+  readonly costs: SimulatedCosts
+  readonly clocks: StoreClocks
+  /** Every array of every rank lies at its start. */
+  readonly memory: ArrayBuffer
+  /** When any rank computed. */
+  readonly spans: Span[]
+}
+
+/** A rank that only knows what things cost. Its arrays have their true lengths, on memory that nobody touches. */
+export class SimulatedRank implements Machine, AnyRank {
+  readonly clock: StepClock
+  readonly rank: number
+  readonly rows: number
+  /** Of the last rank, which has the fewest where a batch does not go round. */
+  readonly leastRows: number
+  readonly layout: ParameterLayout
+  readonly exchanges: Exchanges
+  readonly sharesNorm: boolean
+  readonly wishes = new Int32Array(16)
+  readonly sums = new Float64Array(1)
+  step = 0
+  skipped = 0
+  readonly stopping = false
+  readonly interrupted = false
+  readonly #world: SimulatedWorld
+  readonly #traffic: TrafficCounter
+  readonly #values: ReadonlyMap<string, readonly [DType, number]>
+
+  constructor(world: SimulatedWorld, rank: number, comm: Communicator, traffic: TrafficCounter) {
+    const { job, worldSize, group } = world
+    this.#world = world
+    this.#traffic = traffic
+    this.rank = rank
+    this.rows = frameRows(job, worldSize, rank)
+    this.leastRows = frameRows(job, worldSize, worldSize - 1)
+    this.#values = valueSizes(job.program, rank, this.rows)
+    const { layout, isWhole } = new HeldPart(job.program, job.layout, rank, worldSize)
+    this.layout = layout
+    this.sharesNorm = !isWhole && job.gradClipNorm !== undefined
+    this.clock = new StepClock(() => group.world.now, rank, job.steps)
+    this.exchanges = new Exchanges(job.program, { rank, comm })
+    // Nothing is carried, so whether there are news is said here: always.
+    this.exchanges.word[0] = 1
+  }
+
+  get costs(): SimulatedCosts {
+    return this.#world.costs
+  }
+
+  /** Whether the store answers pushes. */
+  get hasSprings(): boolean {
+    return this.#world.job.program.store?.rule?.kind === 'elastic'
+  }
+
+  get clocks(): StoreClocks {
+    return this.#world.clocks
+  }
+
+  perform(instruction: BasicInstruction): Work {
+    return ruleOf(instruction).simulated?.(instruction, this)
+  }
+
+  array(name: string, { bucket }: { readonly bucket?: number | undefined } = {}): NumericArray {
+    const { start, end } = exchangedRange(this.layout, bucket)
+    return new Float32Array(this.#world.memory, 0, this.#values.get(name)?.[1] ?? end - start)
+  }
+
+  *#carryCodes(comm: Communicator, spec: CodecSpec, memory: ArrayBuffer, algorithm: AllReduceAlgorithm): RankTask {
+    this.spend(this.costs.code?.(spec, this.layout.length, comm.size) ?? 0)
+    const form = formOf(spec, this.layout)
+    const room = new Uint8Array(memory, 0, form.roomFor(comm.size))
+    for (const operation of form.exchanges(room, comm.size, algorithm))
+      yield comm.start(operation, { waitsAtOnce: true, phase: 'gradients' })
+  }
+
+  /** Codes have their true lengths, too. */
+  readonly coded: CodedSums = { sum: (comm, spec, data, algorithm) => this.#carryCodes(comm, spec, data.buffer, algorithm) }
+
+  beforeSum(): void {}
+
+  /** All are as fast. */
+  takes(portion: number): boolean {
+    return portion % this.#world.worldSize === this.rank
+  }
+
+  isNews(): boolean {
+    return true
+  }
+
+  spend(seconds: number): void {
+    const { group, spans } = this.#world
+    const from = group.world.now
+    group.world.advance(seconds)
+    if (seconds > 0) spans.push([from, from + seconds])
+  }
+
+  report(): void {
+    this.step++
+    this.clock.endStep(this.step)
+  }
+
+  readonly until = (label: string, test: () => boolean): Request => this.#world.group.world.until(label, test)
+
+  /** To all owners of the store, or from them. */
+  carry(phase: 'push' | 'pull'): Request {
+    const { job, worldSize, group } = this.#world
+    const bytes = messageBytes(this.layout.length, ownerCount(job.program.store?.shards ?? 1, worldSize))
+    const transfers = bytes.map(
+      (size, owner): Transfer => ({ ...(phase === 'push' ? { from: this.rank, to: owner } : { from: owner, to: this.rank }), bytes: size }),
+    )
+    const event = group.carry(transfers, phase)
+    event.waited = bookTransfers(this.#traffic, transfers, phase)
+    return event
+  }
+}

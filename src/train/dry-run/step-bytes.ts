@@ -1,0 +1,68 @@
+import type { TrainJob } from '../job/job.ts'
+import type { Instruction, Loop, Program } from '../program/program.ts'
+import { simulate } from './simulate.ts'
+
+/** Instructions that are simulated once, and how often they happen in the run. */
+interface Part {
+  readonly program: Program
+  readonly times: number
+}
+
+/**
+ * Bytes that one rank sends in a step, before anything has run: the mean over ranks that only count. What happens every k-th step, or once at the end, is
+ * simulated once and counts by its share; scores and checkpoints do not count. Messages that are sent only where they are news count as sent.
+ */
+export async function expectedBytesPerStep(job: TrainJob, workers: number): Promise<number> {
+  if (workers === 1) return 0
+  let bytes = 0
+  for (const { program, times } of partsOf(job)) {
+    const { traffic } = await simulate({ ...job, program }, workers, { latencySeconds: 0, secondsPerByte: 0, run: () => 0 })
+    bytes += times * traffic.flatMap(({ links }) => [...links]).reduce((sum, link) => sum + link.bytes, 0)
+  }
+  return bytes / workers / job.steps
+}
+
+function partsOf({ program, steps }: TrainJob): Part[] {
+  const only = (part: Partial<Program>): Program => ({ ...program, setup: [], body: [], drain: [], ...part })
+  const parts: Part[] = [{ program: only({ drain: program.drain }), times: 1 }]
+  let before = 0
+  for (const each of program.body) {
+    if (!('loop' in each) || each.loop !== 'repeat') continue
+    const end = Math.min(each.times, steps)
+    if ((each.by ?? 1) > 1) {
+      const { body, by } = shortened(each)
+      parts.push({ program: only({ body }), times: (end - before) / by })
+    } else {
+      for (const period of new Set([1, ...periodsOf(each.body)]))
+        parts.push({ program: only({ body: onlyEvery(period, each.body) }), times: Math.floor(end / period) - Math.floor(before / period) })
+    }
+    before = end
+  }
+  return parts
+}
+
+function periodsOf(body: readonly Instruction[]): number[] {
+  return body.flatMap((each) => ('loop' in each ? [...(each.loop === 'every' ? [each.period] : []), ...periodsOf(each.body)] : []))
+}
+
+/** What happens every `period`-th pass and not more often. */
+function onlyEvery(period: number, body: readonly Instruction[], isInside = period === 1): Instruction[] {
+  return body.flatMap((each): Instruction[] => {
+    if (!('loop' in each)) return isInside ? [each] : []
+    if (each.loop === 'every') return each.period === period ? onlyEvery(period, each.body, true) : []
+    return [{ ...each, body: onlyEvery(period, each.body, isInside) }]
+  })
+}
+
+/** One pass that streams many batches through the ranks, each in loops of its own: all are shortened by as many. */
+function shortened({ body, by = 1 }: Loop & { readonly loop: 'repeat' }): { readonly body: readonly Instruction[]; readonly by: number } {
+  const passes = (inner: readonly Instruction[]): number[] =>
+    inner.flatMap((each) => ('loop' in each ? [...(each.loop === 'repeat' ? [each.times] : []), ...passes(each.body)] : []))
+  const less = Math.max(0, Math.min(by, ...passes(body)) - 1)
+  const shorten = (inner: readonly Instruction[]): Instruction[] =>
+    inner.map((each) => {
+      if (!('loop' in each)) return each
+      return { ...each, ...(each.loop === 'repeat' ? { times: each.times - less } : {}), body: shorten(each.body) }
+    })
+  return { body: shorten(body), by: by - less }
+}

@@ -1,0 +1,130 @@
+/**
+ * Sums of what codes decode to. A codec turns floats into fewer bytes; its sums are not closed, so ranks gather each other's codes and add up the
+ * decoded values in rank order: the same bits on every rank. Or rank 0 does it for all, and answers in codes, too. Factors of low rank add up by themselves.
+ * @packageDocumentation
+ */
+import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import type { Allocate } from '../buffers/buffers.ts'
+import type { TrainJob } from '../job/job.ts'
+import type { ParameterLayout } from '../parameters/layout.ts'
+import { instructionsOf, type Program } from '../program/program.ts'
+import type { Trainer } from '../trainer/trainer.ts'
+import { type Draw, type Flat, layersOf } from '../compression/codec.ts'
+import { LowRankSum } from '../compression/low-rank.ts'
+import { Message } from '../compression/message.ts'
+import type { CodecSpec } from '../compression/table.ts'
+
+/** In a rank's own region. */
+export interface CodedMemory {
+  /** What travels: messages, or thin factors. */
+  readonly room: Uint8Array<ArrayBuffer>
+  readonly words: Int32Array<ArrayBuffer>
+}
+
+/** How a flat buffer travels. */
+export function formOf(spec: CodecSpec, layout: ParameterLayout): Message | LowRankSum {
+  const layers = layersOf(layout)
+  return spec.kind === 'low-rank' ? new LowRankSum(spec, layers, layout.length) : new Message(spec, layers, layout.length)
+}
+
+/** What is coded in a Program. */
+export function specsOf(program: Program): CodecSpec[] {
+  return [...instructionsOf(program)].flatMap((each) => (each.do === 'allReduce' && each.codec ? [each.codec] : []))
+}
+
+/** Room for the largest coded sum of a Program; none where nothing is coded. */
+export function codedMemory(program: Program, layout: ParameterLayout, worldSize: number, allocate: Allocate): CodedMemory | undefined {
+  return roomForCodes(specsOf(program), layout, worldSize, allocate)
+}
+
+/** Room for the largest of some coded sums. */
+export function roomForCodes(
+  specs: readonly CodecSpec[],
+  layout: ParameterLayout,
+  worldSize: number,
+  allocate: Allocate,
+): CodedMemory | undefined {
+  if (specs.length === 0) return undefined
+  return {
+    room: allocate('uint8', Math.max(...specs.map((spec) => formOf(spec, layout).roomFor(worldSize))), 'codes'),
+    words: allocate('int32', 4096, 'random words'),
+  }
+}
+
+/** What a coded sum needs of its rank. */
+export interface CodingRank extends Pick<Trainer, 'flat' | 'kernels' | 'step'> {
+  readonly job: Pick<TrainJob, 'layout' | 'seed'>
+}
+
+/** Sums through codes, on one rank. */
+export class CodedSum {
+  readonly #memory: CodedMemory
+  readonly #rank: CodingRank
+  readonly #forms = new Map<CodecSpec, Message | LowRankSum>()
+
+  constructor(memory: CodedMemory, rank: CodingRank) {
+    this.#memory = memory
+    this.#rank = rank
+  }
+
+  /** data ← Σ decode(encode(data of rank r)); its tail is summed as it is. */
+  *sum(comm: Communicator, spec: CodecSpec, data: Flat, algorithm: AllReduceAlgorithm): RankTask {
+    const form = this.#forms.get(spec) ?? formOf(spec, this.#rank.job.layout)
+    this.#forms.set(spec, form)
+    const { kernels } = this.#rank
+    const lost = this.#remembered(spec.error)
+    if (lost) kernels.axpy(1, lost, data.subarray(0, lost.length))
+    const { room } = this.#memory
+    if (form instanceof LowRankSum) {
+      const basis = this.#rank.flat(form.spec.basis)
+      return yield* form.sum(comm, algorithm, room, { data, basis, lost }, kernels, (into, first) => this.#fill(into, first))
+    }
+
+    const { own, all } = form.partsOf(room, comm.size)
+    const [gather, answer] = form.exchanges(room, comm.size) as [Operation, Operation?]
+    this.#write(form, data, own, lost, comm.rank)
+    yield comm.start(gather, { waitsAtOnce: true, phase: 'gradients' })
+    if (answer === undefined) return this.#add(form, all, data)
+    if (comm.rank === 0) {
+      this.#add(form, all, data)
+      const rest = this.#remembered(form.spec.server?.error)
+      if (rest) kernels.axpy(1, rest, data.subarray(0, rest.length))
+      this.#write(form, data, own, rest, comm.size)
+    }
+    yield comm.start(answer, { waitsAtOnce: true, phase: 'gradients' })
+    this.#add(form, own, data)
+  }
+
+  /** What a codec has lost so far, without the tail. */
+  #remembered(name: string | undefined): Flat | undefined {
+    return name === undefined ? undefined : this.#rank.flat(name).subarray(0, this.#rank.job.layout.length)
+  }
+
+  /** @param lost - Gets what the codes leave out */
+  #write(form: Message, data: Flat, codes: Uint8Array<ArrayBuffer>, lost: Flat | undefined, stream: number): void {
+    const { job, kernels, step } = this.#rank
+    const draw: Draw = (first, into) => kernels.philox(job.seed, codeStream + stream, step, first, into)
+    form.write(data, codes, draw, this.#memory.words)
+    if (!lost) return
+    form.add(codes, data, -1)
+    kernels.copy(data.subarray(0, lost.length), lost)
+  }
+
+  #add(form: Message, all: Uint8Array<ArrayBuffer>, data: Flat): void {
+    data.fill(0)
+    for (let at = 0; at < all.length; at += form.bytes) form.add(all.subarray(at, at + form.bytes), data, 1)
+  }
+
+  /** The same numbers on every rank, from number `first` on. */
+  #fill(into: Flat, first: number): void {
+    const { words } = this.#memory
+    for (let i = 0; i < into.length; i++) {
+      if (i % words.length === 0) this.#rank.kernels.philox(this.#rank.job.seed, codeStream, 0, first + i, words)
+      into[i] = words[i % words.length]! / 2 ** 31
+    }
+  }
+}
+
+/** First stream of the random words of codes: one for each rank, and one for answers. */
+const codeStream = 1 << 16

@@ -1,0 +1,146 @@
+/**
+ * Rows of tables that are dealt out over ranks: everybody asks the owners for the rows of its batch, each once, and sends them the sum of
+ * the gradients of each. Owners add in rank order. Rank r has the r-th part of the rows, so what is sorted is sorted by owner, too:
+ *
+ *   uses     7 2 9 2        the rows that a batch reads
+ *   wanted   2 | 7 9        each once, cut by owner
+ *   place    1 0 2 0        of each use among them
+ *
+ * @packageDocumentation
+ */
+import type { Communicator } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import type { DiskTable } from '../disk/disk-table.ts'
+import type { ParameterRange } from '../parameters/layout.ts'
+import { distinct, firstNotBelow, roomFor } from '../disk/sorted-numbers.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+type Whole = Int32Array<ArrayBuffer>
+
+/** The rank's part of one table. */
+export class TableRows {
+  readonly #comm: Communicator
+  readonly #range: ParameterRange
+  readonly #width: number
+  readonly #disk: DiskTable | undefined
+  /** Rows of every part but the last, which may have fewer. */
+  #rowsEach = 0
+  #wanted: Whole = new Int32Array(0)
+  #place: Whole = new Int32Array(0)
+  /** What others asked of this rank, in rank order. */
+  #given: Whole = new Int32Array(0)
+  /** Values of wanted rows, and of given ones. */
+  #own: Flat = new Float32Array(0)
+  #others: Flat = new Float32Array(0)
+  /** Where the part of each rank begins in what is wanted and in what is given; then the end. */
+  readonly #wantedAt: Whole
+  readonly #givenAt: Whole
+
+  /**
+   * @param range - Of this rank's rows in its flat arrays
+   * @param disk - Where they lie otherwise, if only those of one step are there
+   */
+  constructor(comm: Communicator, range: ParameterRange, disk?: DiskTable) {
+    this.#comm = comm
+    this.#range = range
+    this.#disk = disk
+    this.#width = range.shape[1] as number
+    this.#wantedAt = new Int32Array(comm.size + 1)
+    this.#givenAt = new Int32Array(comm.size + 1)
+  }
+
+  /** into[i, :] ← row rows[i] of the whole table. */
+  *fetch(rows: Int32Array, parameters: Flat, into: Flat): RankTask {
+    const width = this.#width
+    yield* this.#ask(rows)
+    this.#disk?.bring(this.#askedRows)
+    copyRows(parameters.subarray(this.#range.offset), this.#given, this.#givenAt.at(-1) as number, width, this.#others)
+    yield* this.#swap(this.#others, this.#givenAt, this.#own, this.#wantedAt, width)
+    copyRows(this.#own, this.#place, rows.length, width, into)
+  }
+
+  /** Adds errors[i, :] to the gradient of the row that use i was, at its owner. */
+  *giveBack(errors: Flat, gradients: Flat): RankTask {
+    const width = this.#width
+    this.#own.fill(0)
+    addRows(errors, this.#place, errors.length / width, width, this.#own)
+    yield* this.#swap(this.#own, this.#wantedAt, this.#others, this.#givenAt, width)
+    const { offset, length } = this.#range
+    const own = gradients.subarray(offset, offset + length).fill(0)
+    addRows(this.#others, this.#given, this.#givenAt.at(-1) as number, width, own)
+  }
+
+  /** Tells owners which rows a batch reads, where they are to find places on disk. */
+  *note(rows: Int32Array): RankTask {
+    yield* this.#ask(rows)
+    this.#disk?.note(this.#askedRows)
+  }
+
+  /** Of this rank's part, by those who asked. */
+  get #askedRows(): Whole {
+    return this.#given.subarray(0, this.#givenAt.at(-1))
+  }
+
+  /** Finds out which rows to want, tells their owners, and hears what others want. */
+  *#ask(rows: Int32Array): RankTask {
+    const { size, rank } = this.#comm
+    if (this.#rowsEach === 0) {
+      const most = Int32Array.of(this.#disk?.rows ?? (this.#range.shape[0] as number))
+      yield this.#comm.start({ kind: 'allReduce', data: most, op: 'max' }, { waitsAtOnce: true, phase: 'rows' })
+      this.#rowsEach = most[0] as number
+    }
+    this.#wanted = roomFor(this.#wanted, rows.length)
+    this.#place = roomFor(this.#place, rows.length)
+    const count = distinct(rows, this.#wanted)
+    const wanted = this.#wanted.subarray(0, count)
+    for (const [i, row] of rows.entries()) this.#place[i] = firstNotBelow(wanted, row)
+    for (let owner = 0; owner <= size; owner++) this.#wantedAt[owner] = firstNotBelow(wanted, owner * this.#rowsEach)
+
+    const [asks, asked] = [new Int32Array(size), new Int32Array(size)]
+    for (let owner = 0; owner < size; owner++) asks[owner] = partOf(this.#wantedAt, owner)
+    yield this.#comm.start({ kind: 'allToAll', data: asks, into: asked }, { waitsAtOnce: true, phase: 'rows' })
+    for (let other = 0; other < size; other++) this.#givenAt[other + 1] = (this.#givenAt[other] as number) + (asked[other] as number)
+
+    this.#given = roomFor(this.#given, this.#givenAt[size] as number)
+    if (this.#own.length < count * this.#width) this.#own = new Float32Array(this.#wanted.length * this.#width)
+    if (this.#others.length < this.#given.length * this.#width) this.#others = new Float32Array(this.#given.length * this.#width)
+    yield* this.#swap(this.#wanted, this.#wantedAt, this.#given, this.#givenAt, 1)
+    const first = rank * this.#rowsEach
+    for (let n = 0; n < (this.#givenAt[size] as number); n++) this.#given[n] = (this.#given[n] as number) - first
+  }
+
+  /** Part r of `out` goes to rank r, what comes from it fills part r of `into`; parts are in rows of `width`. */
+  *#swap<T extends Flat | Whole>(out: T, outAt: Whole, into: T, intoAt: Whole, width: number): RankTask {
+    const part = (array: T, at: Whole, r: number) => array.subarray(width * (at[r] as number), width * (at[r + 1] as number)) as T
+    const { rank, size } = this.#comm
+    part(into, intoAt, rank).set(part(out, outAt, rank))
+    const requests = []
+    for (let other = 0; other < size; other++) {
+      if (other === rank) continue
+      const [data, room] = [part(out, outAt, other), part(into, intoAt, other)]
+      if (data.length > 0) requests.push(this.#comm.start({ kind: 'send', data, to: other, tag: 0 }, { phase: 'rows' }))
+      if (room.length > 0) requests.push(this.#comm.start({ kind: 'recv', into: room, from: other, tag: 0 }, { phase: 'rows' }))
+    }
+    for (const request of requests) yield request
+  }
+}
+
+function partOf(at: Whole, r: number): number {
+  return (at[r + 1] as number) - (at[r] as number)
+}
+
+/** into[n, :] ← table[rows[n], :] */
+function copyRows(table: Flat, rows: Whole, count: number, width: number, into: Flat): void {
+  for (let n = 0; n < count; n++) {
+    const from = (rows[n] as number) * width
+    for (let j = 0; j < width; j++) into[n * width + j] = table[from + j] as number
+  }
+}
+
+/** table[rows[n], :] += values[n, :] */
+function addRows(values: Flat, rows: Whole, count: number, width: number, table: Flat): void {
+  for (let n = 0; n < count; n++) {
+    const to = (rows[n] as number) * width
+    for (let j = 0; j < width; j++) table[to + j] = (table[to + j] as number) + (values[n * width + j] as number)
+  }
+}

@@ -1,0 +1,45 @@
+import type { Kernels } from '../../kernels/kernels.ts'
+import type { TrainJob } from '../job/job.ts'
+import type { ParameterLayout } from '../parameters/layout.ts'
+import type { StoreRule } from '../program/program.ts'
+import { applyRule, makeSlots } from '../parameters/update-rule.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/** What the store of a run does with what is pushed: the Program's own rule, or the optimiser of the run. */
+export function storeRule({ program, optimizer }: Pick<TrainJob, 'program' | 'optimizer'>): StoreRule {
+  return program.store?.rule ?? optimizer
+}
+
+/** State arrays of a rule, with their first values; a spring has none. */
+export function makeStoreSlots(rule: StoreRule, make: (name: string) => Flat): Flat[] {
+  return rule.kind === 'elastic' ? [] : makeSlots(rule, make)
+}
+
+/**
+ * Applies a rule to the elements `[start, end)` of the store's parameters. A spring changes `pushed` as well: by the same difference, in one piece.
+ * @param learningRate - Of this update
+ * @param update - Number of the update, from 1
+ */
+export function applyStoreRule(
+  kernels: Kernels,
+  rule: StoreRule,
+  layout: ParameterLayout,
+  { parameters, slots }: { readonly parameters: Flat; readonly slots: readonly Flat[] },
+  pushed: Flat,
+  learningRate: number,
+  update: number,
+  start: number,
+  end: number,
+): void {
+  if (rule.kind === 'elastic') pullTogether(kernels, rule.rate, pushed.subarray(start, end), parameters.subarray(start, end))
+  else applyRule(kernels, rule, layout, parameters, pushed, slots, learningRate, update, start, end)
+}
+
+/** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d, without memory for d: once x̃ has moved, x is x̃ + (1 − 2α)(x − x̃ of before). */
+function pullTogether(kernels: Kernels, alpha: number, x: Flat, center: Flat): void {
+  kernels.axpy(-1, center, x)
+  kernels.axpy(alpha, x, center)
+  kernels.scale(1 - 2 * alpha, x)
+  kernels.axpy(1, center, x)
+}

@@ -1,0 +1,155 @@
+import type { Communicator, Request } from '../../fabric/communicator.ts'
+import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import { kernelsFor } from '../../kernels/load.ts'
+import { wait } from '../program/executor.ts'
+import type { TrainJob } from '../job/job.ts'
+import { type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
+import { isAsynchronous, type StoreSpec } from '../program/program.ts'
+import { kinds, serverCount, type ShardMemory, shardOf, tags } from './served-store.ts'
+import { type RateAt, retired } from './store.ts'
+import { type Message, messageHead as head, pushesAsk, tailAt } from './store-messages.ts'
+import { applyStoreRule, storeRule } from './store-rule.ts'
+import { pushesPerStep, sumPushes } from './summed-pushes.ts'
+import { upTo } from '../../up-to.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/**
+ * The server's side of a store between processes, on the service thread of a rank that holds a shard: returns when every worker has closed. Of every worker
+ * one push and one word are awaited at any time; a push is applied when it comes, or kept until enough have come for a sum in rank order.
+ */
+export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardMemory, rateAt: RateAt): RankTask {
+  const { worldSize } = rank
+  if (rank.rank >= serverCount(job, worldSize)) return
+  const mailbox = rank.mailbox as Communicator
+  const kernels = kernelsFor(rank.segment)
+  const rule = storeRule(job)
+  const layout = shardLayout(job, shardOf(job, rank.rank, worldSize).start, memory.parameters.length)
+  const spec = job.program.store as StoreSpec
+  const { admission } = spec
+  const isSum = !isAsynchronous(job.program)
+  const isAnswered = rule.kind === 'elastic' || pushesAsk(job.program)
+  const receive = (into: readonly Message[], worker: number, tag: number, phase: string): Request =>
+    mailbox.start({ kind: 'recv', into: (into[worker] as Message).values, from: worker, tag }, { phase })
+  const nextPush = (worker: number) => receive(memory.inbox, worker, tags.push, 'push')
+  const nextWord = (worker: number) => receive(memory.words, worker, tags.word, 'ask')
+  const workers = upTo(worldSize)
+  const pushes: (Request | undefined)[] = workers.map(nextPush)
+  const words: (Request | undefined)[] = workers.map(nextWord)
+  /** Pushes taken of each worker. */
+  const taken = new Int32Array(worldSize)
+  /** Workers that wait for a reply, with the clock that they are at. */
+  const waiting = new Map<number, number>()
+  /** Updates of the store so far; known once the ranks have started. */
+  let applied = -1
+  const tailSum = new Float32Array(tailLength)
+  let open = 2 * worldSize
+
+  while (open > 0) {
+    let [pusher, speaker] = [-1, -1]
+    yield* wait(
+      rank.until('requests of workers', () => {
+        pusher = pushes.findIndex((request) => request?.test() === true)
+        if (pusher < 0) speaker = words.findIndex((request, worker) => request?.test() === true && isTurn(worker))
+        return pusher >= 0 || speaker >= 0 || (waiting.size > 0 && isReleased())
+      }),
+    )
+    if (pusher >= 0) takePush(pusher)
+    else if (speaker >= 0) yield* takeWord(speaker)
+    yield* answer()
+  }
+
+  /** A stop must not leave a worker behind that waits for clocks which will not come. Of sums they come: all agree on the step to stop at. */
+  function isReleased(): boolean {
+    return !isSum && rank.stopRequested()
+  }
+
+  /** A word waits for the pushes that were sent before it. */
+  function isTurn(worker: number): boolean {
+    return memory.words[worker]?.head[2] === taken[worker]
+  }
+
+  function takePush(worker: number): void {
+    const { values, head: words } = memory.inbox[worker] as Message
+    const [kind, clock] = words as unknown as readonly [number, number]
+    pushes[worker] = undefined
+    taken[worker]!++
+    if (kind === kinds.close) return void open--
+    if (applied < 0) applied = isSum ? (memory.clocks[worker] as number) : memory.clocks.reduce((sum, each) => sum + each, 0)
+    if (isAnswered) waiting.set(worker, clock)
+    // What comes after its step was made is dropped.
+    const isLate = isSum && clock <= applied
+    if (!isLate) memory.clocks[worker] = clock
+    if (isSum && !isLate) return makeStep(clock)
+    if (!isSum) update(values)
+    // What a spring leaves of a push is its answer, so it lies there until it has gone.
+    if (rule.kind !== 'elastic') pushes[worker] = nextPush(worker)
+  }
+
+  /** Once enough workers have pushed for it. */
+  function makeStep(clock: number): void {
+    const taken = workers.filter((worker) => memory.clocks[worker] === clock)
+    if (taken.length < pushesPerStep(spec, worldSize)) return
+    const gradients = taken.map((worker) => (memory.inbox[worker] as Message).values)
+    const sums = gradients.map((values) => values.subarray(tailAt))
+    sumPushes(kernels, sums[0] as Flat, sums, tail.share, worldSize)
+    tailSum.set((sums[0] as Flat).subarray(0, tailLength))
+    update(gradients[0] as Flat)
+    // Who is late has this step behind it as well.
+    memory.clocks.fill(clock)
+    for (const worker of taken) pushes[worker] = nextPush(worker)
+  }
+
+  function* takeWord(worker: number): RankTask {
+    const [kind, clock] = (memory.words[worker] as Message).head as unknown as readonly [number, number]
+    words[worker] = undefined
+    if (kind === kinds.close) return void open--
+    if (kind === kinds.pull) waiting.set(worker, clock)
+    else if (kind === kinds.retire) memory.clocks[worker] = retired
+    else yield* snapshot(worker)
+    words[worker] = nextWord(worker)
+  }
+
+  function* snapshot(worker: number): RankTask {
+    const { snapshot: into, clocks, parameters, slots } = memory
+    for (const [index, flat] of [parameters, ...slots].entries()) into.set(flat, index * parameters.length)
+    const send = (data: Flat | typeof clocks, tag: number) =>
+      mailbox.start({ kind: 'send', data, to: worker, tag }, { phase: 'checkpoint' })
+    yield* wait(send(into, tags.snapshot))
+    // All servers count alike: one of them says so.
+    if (rank.rank === 0) yield* wait(send(clocks, tags.clocks))
+  }
+
+  /** Replies to every worker that the admission rule lets go on. */
+  function* answer(): RankTask {
+    const slowest = memory.clocks.reduce((least, clock) => Math.min(least, clock), retired)
+    for (const [worker, clock] of waiting) {
+      const isDue = isSum ? clock <= applied : admission.kind !== 'ssp' || clock - slowest <= admission.staleness
+      if (!isDue && !isReleased()) continue
+      waiting.delete(worker)
+      const isSpring = rule.kind === 'elastic' && pushes[worker] === undefined
+      const reply = (isSpring ? memory.inbox : memory.outbox)[worker] as Message
+      reply.head[0] = Math.max(0, clock - slowest)
+      reply.head[1] = isSum ? applied : clock
+      if (isSum) reply.values.set(tailSum, tailAt)
+      if (!isSpring) reply.values.set(memory.parameters, head)
+      yield* wait(mailbox.start({ kind: 'send', data: reply.values, to: worker, tag: tags.reply }, { phase: 'pull' }))
+      if (isSpring) pushes[worker] = nextPush(worker)
+    }
+  }
+
+  function update(message: Flat): void {
+    applied++
+    applyStoreRule(kernels, rule, layout, memory, message.subarray(head), rateAt(applied), applied, 0, memory.parameters.length)
+  }
+}
+
+/** The table of ranges as one shard sees it. */
+function shardLayout(job: TrainJob, start: number, length: number): ParameterLayout {
+  const ranges = job.layout.ranges.flatMap((range) => {
+    const from = Math.max(range.offset, start)
+    const to = Math.min(range.offset + range.length, start + length)
+    return from < to ? [{ ...range, offset: from - start, length: to - from }] : []
+  })
+  return { ranges, length, wholeLength: length, buckets: [{ start: 0, end: length }] }
+}

@@ -1,0 +1,128 @@
+/**
+ * What batches in flight need. A rank has as many frames as its Program looks back; `batch` begins the next, over the oldest one.
+ * @packageDocumentation
+ */
+import { blockRange } from '../../fabric/communicator.ts'
+import {
+  bindShape,
+  edgePrefix,
+  elementCount,
+  gradientPrefix,
+  type Graph,
+  outputNamed,
+  rowGradientPrefix,
+  rowsPrefix,
+} from '../../graph/graph.ts'
+import { addingUp } from '../../graph/transforms/micro.ts'
+import { type RowUse, sparseRows } from '../../graph/transforms/sparse-rows.ts'
+import type { DType, NumericArray } from '../../memory/dtype.ts'
+import type { Allocate } from '../buffers/buffers.ts'
+import type { Run } from './instructions/batches.ts'
+import type { ParameterLayout } from '../parameters/layout.ts'
+import { instructionsOf, type Program } from './program.ts'
+
+/** How many frames a rank has: one more than it looks back, and one whose messages are on their way while the next of a stream of batches begins. */
+export function frameCount(program: Program, rank: number): number {
+  let most = 0
+  let [streams, sends] = [false, false]
+  for (const instruction of instructionsOf(program, rank)) {
+    if ('ago' in instruction) most = Math.max(most, instruction.ago ?? 0)
+    streams ||= instruction.do === 'batch' && instruction.ahead !== undefined
+    sends ||= instruction.do === 'send' || instruction.do === 'write'
+  }
+  return most + 1 + (streams && sends ? 1 : 0)
+}
+
+/** Which parts of global batches a rank reads: `[part, of]`, each once. */
+export function batchParts(program: Program, rank: number, worldSize: number): readonly (readonly [number, number])[] {
+  const parts = new Map<string, readonly [number, number]>()
+  for (const instruction of instructionsOf(program, rank)) {
+    if (instruction.do !== 'batch') continue
+    const { part = rank, of = worldSize } = instruction
+    parts.set(`${part}/${of}`, [part, of])
+  }
+  return [...parts.values()]
+}
+
+/** A piece as a rank runs it: on its rows of a frame, with the gradients of tables handed out as rows. */
+export interface PieceRun {
+  readonly instruction: Run
+  /** As the Program has it. */
+  readonly whole: Graph
+  /** As it is compiled. */
+  readonly graph: Graph
+  readonly uses: readonly RowUse[]
+  /** Rows of the frame. */
+  readonly start: number
+  readonly end: number
+}
+
+/** What a rank runs on frames of so many rows, by instruction: those that differ in nothing but the frame share an entry. */
+export function runsOf(program: Program, rank: number, rows: number): ReadonlyMap<Run, PieceRun> {
+  const runs = new Map<Run, PieceRun>()
+  const known = new Map<string, PieceRun>()
+  for (const instruction of instructionsOf(program, rank)) {
+    if (instruction.do !== 'run') continue
+    const { piece, weights, adds, part = 0, of = 1 } = instruction
+    const key = `${piece} ${weights} ${adds === true} ${part}/${of}`
+    const whole = program.pieces?.[piece] as Graph
+    const { start, end } = blockRange(rows, of, part)
+    const run = known.get(key) ?? { instruction, whole, ...pieceOf(whole, end - start, adds === true), start, end }
+    known.set(key, run)
+    runs.set(instruction, run)
+  }
+  return runs
+}
+
+function pieceOf(whole: Graph, rows: number, adds: boolean): Pick<PieceRun, 'graph' | 'uses'> {
+  const { graph, uses } = sparseRows(whole, rows)
+  return { graph: adds ? addingUp(graph) : graph, uses }
+}
+
+/** What one frame holds beside its rows. */
+export interface FrameMemory {
+  /** What pieces hand on, to each other or to the rank, by name. */
+  readonly values: Readonly<Record<string, NumericArray>>
+  /** Arrays that the Program declares in frames. */
+  readonly copies: Readonly<Record<string, Float32Array<ArrayBuffer>>>
+}
+
+const handedOn = [edgePrefix, rowsPrefix, rowGradientPrefix]
+
+/** Value in which the rows of a table's gradient are summed before they are added to what is there: as the gradient of a rank is. */
+export const partOf = (table: string): string => `part:${table}`
+
+/** Kind and length of what pieces hand on on one rank, by name. @param rows - of each frame */
+export function valueSizes(program: Program, rank: number, rows: number): ReadonlyMap<string, readonly [DType, number]> {
+  const sizes = new Map<string, readonly [DType, number]>()
+  for (const { instruction, whole, graph, uses, start, end } of new Set(runsOf(program, rank, rows).values())) {
+    for (const { parameter } of instruction.adds ? uses : []) {
+      const { shape } = outputNamed(whole, gradientPrefix + parameter)
+      sizes.set(partOf(parameter), ['float32', elementCount(shape.map(Number))])
+    }
+    for (const { name, shape, dtype } of [...graph.inputs, ...graph.outputs]) {
+      if (!handedOn.some((prefix) => name.startsWith(prefix))) continue
+      const length = elementCount(bindShape(shape, end - start))
+      if (length > (sizes.get(name)?.[1] ?? -1)) sizes.set(name, [dtype, length])
+    }
+  }
+  return sizes
+}
+
+/** In the model segment. @param rows - of each frame */
+export function frameMemory(program: Program, rank: number, rows: number, layout: ParameterLayout, allocate: Allocate): FrameMemory[] {
+  const sizes = valueSizes(program, rank, rows)
+  const make = ([name, [dtype, length]]: readonly [string, readonly [DType, number]]) => [name, allocate(dtype, length, name)] as const
+  const isPart = ([name]: readonly [string, unknown]): boolean => name.startsWith(partOf(''))
+  // Runs follow each other: one such array serves all frames.
+  const shared = [...sizes].filter(isPart).map(make)
+  const own = [...sizes].filter((size) => !isPart(size))
+  return Array.from({ length: frameCount(program, rank) }, () => ({
+    values: Object.fromEntries([...shared, ...own.map(make)]),
+    copies: Object.fromEntries(
+      Object.entries(program.arrays ?? {}).flatMap(([name, { inFrames }]) =>
+        inFrames ? [[name, allocate('float32', layout.wholeLength, name)]] : [],
+      ),
+    ),
+  }))
+}

@@ -1,0 +1,84 @@
+/** Rows of a table that is dealt out over the ranks. */
+import type { RankTask } from '../../../fabric/launch.ts'
+import type { SimulatedRank } from '../../dry-run/simulated-rank.ts'
+import type { Trainer } from '../../trainer/trainer.ts'
+import { array, text, word } from './fields.ts'
+import type { InstructionRule } from './rule.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/** Rows from their owners. */
+export interface FetchRows {
+  readonly do: 'fetchRows'
+  readonly table: string
+  readonly rows: string
+  readonly into: string
+}
+
+export const fetchRows: InstructionRule<FetchRows, Trainer> = {
+  of: 'deep',
+  fields: { table: text, rows: array, into: array },
+  activity: 'exchange',
+  perform: ({ table, rows, into }, rank) =>
+    rank.exchanges.tableOf(table, rank).fetch(rank.array(rows) as Int32Array, rank.flat('parameters'), rank.array(into) as Flat),
+  checked: ({ table }, rank) => rank.meet(`rows of ${table}`),
+  simulated: ({ into }, rank) => swap(rank, into),
+}
+
+/** Their gradients back to the owners, who add them up. */
+export interface GiveRows {
+  readonly do: 'giveRows'
+  readonly table: string
+  readonly from: string
+}
+
+export const giveRows: InstructionRule<GiveRows> = {
+  of: 'deep',
+  fields: { table: text, from: array },
+  activity: 'exchange',
+  perform: ({ table, from }, rank) =>
+    rank.exchanges.tableOf(table, rank).giveBack(rank.array(from) as Flat, rank.array('gradients') as Flat),
+  checked: ({ table }, rank) => rank.meet(`gradients of ${table}`),
+  simulated: ({ from }, rank) => swap(rank, from),
+}
+
+/** Owners of a table on disk hear which rows a batch reads, before the first step. */
+export interface NoteRows {
+  readonly do: 'noteRows'
+  readonly table: string
+  readonly rows: string
+}
+
+export const noteRows: InstructionRule<NoteRows> = {
+  of: 'deep',
+  fields: { table: text, rows: array },
+  activity: 'exchange',
+  perform: ({ table, rows }, rank) => rank.exchanges.tableOf(table, rank).note(rank.array(rows) as Int32Array),
+  checked: ({ table }, rank) => rank.meet(`rows of ${table}`),
+}
+
+/** They put rows into the same blocks that noted batches read together; or anywhere, as a hash would. */
+export interface ArrangeRows {
+  readonly do: 'arrangeRows'
+  readonly table: string
+  readonly by: 'together' | 'hash'
+}
+
+export const arrangeRows: InstructionRule<ArrangeRows, Trainer> = {
+  of: 'deep',
+  fields: { table: text, by: word('together', 'hash') },
+  activity: 'other',
+  perform: ({ table, by }, rank) => rank.diskOf(table)?.arrange(by),
+}
+
+/**
+ * Every rank has a part of the rows of every other one: as many bytes as if no two were the same, and as if all batches were as small as
+ * the last.
+ */
+function* swap(rank: SimulatedRank, name: string): RankTask {
+  const { comm } = rank.exchanges
+  const values = rank.array(name)
+  const length = (values.length / rank.rows) * rank.leastRows
+  const data = values.subarray(0, length - (length % comm.size))
+  yield comm.start({ kind: 'allToAll', data, into: data }, { waitsAtOnce: true, phase: 'rows' })
+}

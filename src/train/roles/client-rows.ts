@@ -1,0 +1,26 @@
+import type { Dataset } from '../../data/dataset.ts'
+import { partition } from '../../data/partition.ts'
+import { dtypeOf } from '../../memory/dtype.ts'
+import type { PartitionSpec } from '../job/job.ts'
+import type { Site } from './role.ts'
+
+/** Rows of each of `count` clients, the same on every rank: shuffled first where nothing else is asked for. @throws {ConfigError} as {@link partition} */
+export function clientRows(
+  { data, rows, classes, seed }: Pick<Site, 'data' | 'rows' | 'classes' | 'seed'>,
+  count: number,
+  spec: PartitionSpec,
+): readonly Int32Array<ArrayBuffer>[] {
+  const { targets } = data
+  const dataset = {
+    rows,
+    name: 'data',
+    features: { dtype: dtypeOf(data.features), shape: [rows, data.width], values: data.features } as Dataset['features'],
+    ...(targets instanceof Int32Array && classes > 0
+      ? {
+          target: { dtype: 'int32' as const, shape: [rows], values: targets },
+          classes: Array.from({ length: classes }, (_, label) => String(label)),
+        }
+      : {}),
+  }
+  return partition(dataset, count, spec.kind === 'shared' ? { kind: 'iid', seed } : { ...spec, seed }).rows
+}

@@ -1,0 +1,88 @@
+/**
+ * Agreement of peers that only talk to their neighbours. Every peer takes the same steps, so all end an agreement in the same round.
+ * @packageDocumentation
+ */
+import type { Neighbours } from '../program/overlay.ts'
+import type { Site, Task } from './role.ts'
+
+type F64 = Float64Array<ArrayBuffer>
+
+const tag = 1
+
+/** Longest way between two peers, in links. */
+export function diameterOf(network: Neighbours): number {
+  let longest = 0
+  for (let start = 0; start < network.length; start++) {
+    const steps = new Map([[start, 0]])
+    for (const [peer, way] of steps) {
+      longest = Math.max(longest, way)
+      for (const next of network[peer] as readonly number[]) if (!steps.has(next)) steps.set(next, way + 1)
+    }
+  }
+  return longest
+}
+
+/** What a peer agrees with all others on. Arrays have the same length on every peer, and are overwritten. */
+export class Consensus {
+  readonly #site: Site
+  readonly #own: readonly number[]
+  /** Metropolis weights: with them the average over all peers stays what it was. */
+  readonly #weights: readonly number[]
+  readonly #diameter: number
+
+  constructor(site: Site, network: Neighbours) {
+    const degree = (peer: number): number => (network[peer] as readonly number[]).length
+    this.#site = site
+    this.#own = network[site.rank] as readonly number[]
+    this.#weights = this.#own.map((other) => 1 / (1 + Math.max(degree(site.rank), degree(other))))
+    this.#diameter = diameterOf(network)
+  }
+
+  /** One round: own numbers to every neighbour, theirs in turn. */
+  *#exchange(values: F64, each: (theirs: F64, n: number) => void): Task {
+    const bytes = new Uint8Array(values.slice().buffer)
+    for (const to of this.#own) yield* this.#site.send(to, tag, bytes)
+    for (const [n, from] of this.#own.entries()) each(new Float64Array((yield* this.#site.receive(tag, from)).bytes.slice().buffer), n)
+  }
+
+  /** The largest of each number; exact. Rounds: the diameter of the network. */
+  *max(values: F64): Task {
+    for (let round = 0; round < this.#diameter; round++)
+      yield* this.#exchange(values, (theirs) => {
+        for (let i = 0; i < values.length; i++) values[i] = Math.max(values[i] as number, theirs[i] as number)
+      })
+  }
+
+  /** `[key | more]` of the peer with the smallest key; exact. */
+  *least(entry: F64): Task {
+    for (let round = 0; round < this.#diameter; round++)
+      yield* this.#exchange(entry, (theirs) => {
+        if ((theirs[0] as number) < (entry[0] as number)) entry.set(theirs)
+      })
+  }
+
+  /** The average over all peers, until the largest difference between two of them is below `epsilon` of the largest number. @returns rounds */
+  *average(values: F64, epsilon: number): Task<number> {
+    for (let rounds = 0; ; ) {
+      for (let n = 0; n < this.#diameter; n++, rounds++) {
+        const before = values.slice()
+        yield* this.#exchange(values, (theirs, of) => {
+          const weight = this.#weights[of] as number
+          for (let i = 0; i < values.length; i++)
+            values[i] = (values[i] as number) + weight * ((theirs[i] as number) - (before[i] as number))
+        })
+      }
+      const bounds = Float64Array.of(...values, ...values.map((value) => -value))
+      yield* this.max(bounds)
+      const { length } = values
+      let [apart, largest] = [0, 0]
+      for (let i = 0; i < length; i++) {
+        const [high, low] = [bounds[i] as number, -(bounds[length + i] as number)]
+        apart = Math.max(apart, high - low)
+        largest = Math.max(largest, Math.abs(high), Math.abs(low))
+      }
+      // Numbers that are none never come closer.
+      if (!(apart > epsilon * largest)) return rounds
+    }
+  }
+}

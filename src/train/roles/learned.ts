@@ -1,0 +1,27 @@
+import { viewsByName } from '../parameters/layout.ts'
+import type { Network } from './network.ts'
+import type { State } from './role.ts'
+
+/** Names beside those of parameters, which have no colon. */
+const [slotPrefix, updatesName] = ['slot:', 'updates:'] as const
+
+/** What a network has learned, by the names of its parameters, and the optimiser's state, so that learning can go on. */
+export function learned({ memory, updates }: Network): State {
+  const { layout, parameters, slots } = memory
+  return {
+    ...Object.fromEntries(
+      layout.ranges.map(({ name, shape, offset, length }) => [name, { shape, values: parameters.subarray(offset, offset + length) }]),
+    ),
+    ...Object.fromEntries(slots.map((values, i) => [`${slotPrefix}${i}`, { shape: [values.length], values }])),
+    [updatesName]: { shape: [1], values: Int32Array.of(updates) },
+  }
+}
+
+/** Puts back what {@link learned} gave, if there is any. */
+export function goOn(network: Network, state: State | undefined): void {
+  if (state === undefined) return
+  const { layout, parameters, slots } = network.memory
+  const arrays = { ...viewsByName(layout, parameters), ...Object.fromEntries(slots.map((slot, i) => [`${slotPrefix}${i}`, slot])) }
+  for (const [name, array] of Object.entries(arrays)) array.set(state[name]?.values as Float32Array)
+  network.updates = state[updatesName]?.values[0] as number
+}

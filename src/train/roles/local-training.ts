@@ -1,0 +1,196 @@
+/**
+ * A network trained by one rank on rows that it is told, without anybody else: what a client of federated learning does, and a trial of a search.
+ * @packageDocumentation
+ */
+import { ConfigError } from '../../errors.ts'
+import { elementsPerSample, type Graph, outputNamed } from '../../graph/graph.ts'
+import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
+import { type LossName, targetType } from '../../nn/losses.ts'
+import { type MetricName, metricOf } from '../../nn/metrics.ts'
+import { inputType, type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
+import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
+import type { ScheduleSpec } from '../../nn/schedule.ts'
+import { evaluationGraph, trainingGraph } from '../../nn/training-graph.ts'
+import type { Rng } from '../../rng.ts'
+import type { Bound } from '../../runtime/executable.ts'
+import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
+import type { Allocate, BatchBuffers } from '../buffers/buffers.ts'
+import type { ClipLimits } from '../parameters/clip-gradient.ts'
+import type { PartitionSpec } from '../job/job.ts'
+import { viewsByName } from '../parameters/layout.ts'
+import { layOutNetwork, Network, type NetworkMemory } from './network.ts'
+import type { Judged, Site, Task } from './role.ts'
+import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
+import { tallyLength } from '../buffers/tally-length.ts'
+
+/** What is trained, and how it is judged. */
+export interface Learning extends ClipLimits {
+  readonly model: Model
+  readonly loss: LossName
+  readonly metric: MetricName
+  readonly optimizer: OptimizerSpec
+  /** Rows of a step. */
+  readonly batchSize: number
+  /** First values of parameters, by name; those that are absent are drawn by the seed. */
+  readonly initial?: Readonly<Record<string, Float32Array>> | undefined
+}
+
+/** A {@link Learning} as plain data: what `train` hands to roles, as their option `learning`. */
+export interface LearningSpec extends Omit<Learning, 'model'> {
+  readonly model: ModelJSON
+  readonly schedule: ScheduleSpec
+  readonly partition: PartitionSpec
+}
+
+/** What `train` has asked for. @throws {ConfigError} when a system that learns networks was started without one */
+export function learningIn({ learning }: Readonly<Record<string, unknown>>): Learning & Pick<LearningSpec, 'schedule' | 'partition'> {
+  if (learning === undefined)
+    throw new ConfigError(
+      'roles: there is no network to learn — expected train({ model, data, system }), got fit (or --workload mlp/mnist)',
+    )
+  const spec = learning as LearningSpec
+  return { ...spec, model: modelFromJSON(spec.model) }
+}
+
+/** Arrays beside the rows: the network, and the batch that it looks at. */
+export interface LearningMemory extends NetworkMemory {
+  readonly batch: BatchBuffers
+  readonly masks: readonly MaskBuffer[]
+}
+
+/**
+ * For `layOut` of a system of roles.
+ * @throws {ConfigError} for a model whose batches carry state on, since local batches have no order, or whose rows look at each other: the last batch of an
+ * epoch is filled up with rows that are none.
+ */
+export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learning, allocate: Allocate): LearningMemory {
+  if (model.carried.length > 0)
+    throw new ConfigError(`${model.name}: hands a state from batch to batch — expected a network that looks at each row by itself`)
+  if (usesBatchStatistics(model))
+    throw new ConfigError(`${model.name}: normalises by statistics of its batches — expected a network that looks at each row by itself`)
+  if (optimizer.kind === 'lbfgs')
+    throw new ConfigError(
+      'lbfgs: a line search compares losses of one function, and every client has its own — expected another optimiser, such as sgd',
+    )
+  const [input] = Object.values(model.inputs)
+  const features = inputType(input as NonNullable<typeof input>)
+  const target = targetType(model.name, loss, outputNamed(model.graph, 'output').shape)
+  return {
+    ...layOutNetwork(model, optimizer, allocate),
+    batch: {
+      rows: allocate('int32', B, 'batch rows'),
+      features: allocate(features.dtype, B * features.shape.reduce((a, b) => a * b, 1), 'batch features'),
+      target: allocate(target.dtype as 'int32' | 'float32', B * elementsPerSample(target.shape), 'batch targets'),
+      weight: allocate('float32', B, 'batch weights'),
+    },
+    masks: maskBuffers({ model: model.toJSON() }, B, allocate),
+  }
+}
+
+/** How {@link LocalTraining.learn} goes over its rows. */
+export interface Passes {
+  readonly epochs: number
+  readonly learningRate: number
+  /** Puts the rows in order and draws the dropout of an epoch. */
+  readonly rng: Rng
+  /** Over that of the {@link Learning}: its rule is the same, its numbers may differ. */
+  readonly optimizer?: OptimizerSpec
+}
+
+/** Compiled once, used for any rows. Close it. */
+export class LocalTraining {
+  readonly network: Network
+  readonly #learning: Learning
+  readonly #memory: LearningMemory
+  readonly #site: Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'>
+  readonly #divisor = new Float32Array(1)
+  readonly #loss = new Float32Array(1)
+  readonly #tally: Float32Array<ArrayBuffer>
+  #step: Bound | undefined
+  #judge: Bound | undefined
+
+  constructor(site: Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'>, memory: LearningMemory, learning: Learning) {
+    this.#site = site
+    this.#memory = memory
+    this.#learning = learning
+    this.#tally = new Float32Array(tallyLength({ ...learning, model: learning.model.toJSON() }))
+    this.network = new Network(learning.model, memory, site.kernels, site.seed)
+    for (const [name, view] of Object.entries(viewsByName(memory.layout, memory.parameters))) view.set(learning.initial?.[name] ?? view)
+  }
+
+  /** Goes over `rows` in batches, from the parameters that `network` has. @returns the mean loss of the last epoch */
+  *learn(rows: Int32Array, { epochs, learningRate, rng, optimizer = this.#learning.optimizer }: Passes): Task<number> {
+    const { batchSize } = this.#learning
+    const order = Int32Array.from(rows)
+    let mean = 0
+    for (let epoch = 0; epoch < epochs; epoch++) {
+      rng.shuffle(order)
+      mean = 0
+      for (let from = 0; from < order.length; from += batchSize) {
+        const count = Math.min(batchSize, order.length - from)
+        this.#divisor[0] = this.#fill(this.#site.data, order, from, count)
+        fillMasks(this.#memory.masks, this.#site.kernels, this.#site.seed, rng.integer(2 ** 31), this.#memory.batch.rows)
+        mean += (yield* this.#differentiate()) * (count / order.length)
+        this.network.update(optimizer, learningRate, this.#learning)
+      }
+    }
+    return mean
+  }
+
+  /** What rows, at most a batch of them, add to the loss and the gradient of `units` positions. The gradient stands in the memory of `network`. */
+  *gradient(rows: Int32Array, units: number): Task<number> {
+    this.#fill(this.#site.data, rows, 0, rows.length)
+    this.#divisor[0] = units
+    return yield* this.#differentiate()
+  }
+
+  /** Loss and metric of the parameters on rows of `source`. */
+  *judge(source: PlacedRows, rows: Int32Array): Task<{ readonly loss: number; readonly metric: number }> {
+    const { batchSize, metric, model, loss } = this.#learning
+    const tallies = new Float64Array(this.#tally.length)
+    let [sum, weight] = [0, 0]
+    for (let from = 0; from < rows.length; from += batchSize) {
+      weight += this.#fill(source, rows, from, Math.min(batchSize, rows.length - from))
+      this.#judge ??= yield* this.#bind(evaluationGraph(model, loss, metric), false)
+      yield this.#judge.run()
+      sum += this.#loss[0] as number
+      for (const [i, value] of this.#tally.entries()) tallies[i] = (tallies[i] as number) + value
+    }
+    return { loss: sum / weight, metric: metricOf(metric).value(sum / weight, tallies, weight) }
+  }
+
+  /** What the parameters are worth on the rows that a run is judged by, if it has any. */
+  *score(): Task<Judged | undefined> {
+    const { judged } = this.#site
+    if (judged === undefined) return undefined
+    const all = Int32Array.from({ length: judged.rows }, (_, row) => row)
+    return { split: judged.split, ...(yield* this.judge(judged, all)) }
+  }
+
+  /** Loss and gradient of the batch. */
+  *#differentiate(): Task<number> {
+    this.#step ??= yield* this.#bind(trainingGraph(this.#learning.model, this.#learning.loss), true)
+    yield this.#step.run()
+    return this.#loss[0] as number
+  }
+
+  *#bind(graph: Graph, isTraining: boolean): Task<Bound> {
+    const { batch, masks } = this.#memory
+    const { features, target, weight } = batch
+    const [input = ''] = Object.keys(this.#learning.model.inputs)
+    const named = { [input]: features, target, weight, loss: this.#loss }
+    const others = isTraining
+      ? { divisor: this.#divisor, ...Object.fromEntries(masks.map(({ name, values }) => [name, values])) }
+      : { tally: this.#tally }
+    return yield* this.network.bind(graph, this.#learning.batchSize, { ...named, ...others })
+  }
+
+  /** Gathers a batch, filled up with rows that do not count. @returns how many positions count */
+  #fill(source: PlacedRows, rows: Int32Array, from: number, count: number): number {
+    const { batch } = this.#memory
+    for (let i = 0; i < batch.rows.length; i++) batch.rows[i] = rows[from + (i < count ? i : 0)] as number
+    batch.weight.fill(0).fill(1, 0, count)
+    gatherRows(this.#site.kernels, source, batch)
+    return unitsOf(source, batch.rows, count)
+  }
+}

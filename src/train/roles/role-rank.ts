@@ -1,0 +1,144 @@
+/**
+ * A system of roles on the ranks of a fabric: rows in the data segment, a {@link Site} for every rank, the role that it plays, and its result.
+ * @packageDocumentation
+ */
+import { ConfigError } from '../../errors.ts'
+import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import { kernelsFor } from '../../kernels/load.ts'
+import type { Handle } from '../../memory/handle.ts'
+import { Region } from '../../memory/region.ts'
+import type { Segment } from '../../memory/segment.ts'
+import { rng, word } from '../../rng.ts'
+import { type Allocate, countBytes } from '../buffers/buffers.ts'
+import { wait } from '../program/executor.ts'
+import type { CodeReference, RoleJob } from '../job/job.ts'
+import { attachRows, type PlacedInfo, placedRange, placeRows } from '../rows/rank-rows.ts'
+import { copiedOfRows, copiedState, type RankResult } from '../job/rank-result.ts'
+import { RoleClock } from './role-clock.ts'
+import { RoleSaver } from './role-saver.ts'
+import type { Place, Role, RoleCode, RoleShape, Site } from './role.ts'
+import { largestBlock, type RowBlock } from '../rows/row-plan.ts'
+import type { ProcessNeeds } from '../rows/row-layout.ts'
+import { siteLetters } from './site-letters.ts'
+import { siteProgress } from './site-progress.ts'
+import { siteSums, stagingBytes } from './site-sums.ts'
+
+/** Finds the worker code that a job names. */
+export type FindRoles = (name: CodeReference) => Promise<RoleCode>
+
+/** Stream of the draws from which the generators of a step are seeded. */
+const stepStream = 999
+
+/** Places rows and counts bytes; once per process. */
+export async function prepareRoles(job: RoleJob, process: ProcessInfo, findRoles: FindRoles): Promise<Prepared> {
+  return await placeRows(roleNeeds(job, process, await findRoles(job.learner)), process)
+}
+
+/** The memory that one process needs for a job. */
+export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): ProcessNeeds {
+  const shape = shapeOf(job, process.worldSize)
+  const layOutBytes = countBytes((allocate) => code.layOut?.(shape, allocate))
+  const bytesPerRank = countBytes((allocate) => layOutTalk(code, allocate))
+  const sharedBytes = countBytes((allocate) => code.layOutShared?.(shape, allocate))
+  const { judged } = job
+  const sets = { own: code.rows === 'all' ? job : { ...job, ranks: process.ranks }, ...(judged && { judged }) }
+  const stagingBytes = process.ranks.map(() => layOutBytes)
+  return { what: job.rows.name, sets, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers: code.takesPasses === undefined }
+}
+
+/** One rank, from its rows to its result. */
+export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles): RankTask<RankResult> {
+  const { job, worldSize, comm } = rank
+  const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown }>
+  const code = (yield findRoles(job.learner)) as RoleCode
+  const segment = rank.segments.data as Segment
+  const data = attachRows(info.held.own, segment, rank.rank)
+  const shape = shapeOf(job, worldSize)
+  const { byteOffset, length } = info.staging[rank.rank] as Handle
+  const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
+  const { outbox, staging, wishes } = layOutTalk(code, (...of) => rank.allocate(...of))
+  const clock = new RoleClock(rank, job.maxSteps)
+  const saver = new RoleSaver(job, rank, clock)
+  const post = comm.openPost(outbox)
+  const { reached, end, ...progress } = siteProgress(rank, code, data.rows, wishes, clock, saver)
+  const site: Site = {
+    ...shape,
+    ...placeOf(rank, code, shape, clock),
+    ...siteLetters(rank, post, clock),
+    ...siteSums(rank, staging, clock),
+    ...progress,
+    data,
+    judged: info.held.judged && job.judged && { ...attachRows(info.held.judged, segment, rank.rank), split: job.judged.split },
+    range: placedRange(job.rows.blocks[rank.rank] as RowBlock, data),
+    blocks: job.rows.blocks,
+    memory: code.layOut?.(shape, (...of) => region.allocate(...of)),
+    kernels: kernelsFor(segment),
+    shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
+  }
+  yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))
+  clock.start()
+  const outcome = yield* roleNamed(code, site.role)(site)
+  clock.finish()
+  const { trainSeconds, totals, samples, trace } = clock
+  yield* end()
+  yield post.leave()
+  return {
+    ...reached(),
+    trainSeconds,
+    computeSeconds: totals.compute,
+    exchangeSeconds: totals.exchange,
+    otherSeconds: totals.other,
+    stepTimes: samples,
+    trace,
+    ...(rank.rank === 0 && outcome?.state ? { state: copiedState(outcome.state) } : {}),
+    ...(outcome?.ofRows ? { ofRows: copiedOfRows(outcome.ofRows) } : {}),
+  }
+}
+
+/** What a rank talks through, in the segment of the communicator. */
+function layOutTalk(code: RoleCode, allocate: Allocate) {
+  return {
+    outbox: allocate('uint8', code.outboxBytes ?? 2 ** 20, 'outbox'),
+    staging: allocate('uint8', stagingBytes, 'staging of sums'),
+    wishes: allocate('int32', 3, 'wishes'),
+  }
+}
+
+function placeOf(rank: RankEnvironment<RoleJob>, code: RoleCode, shape: RoleShape, clock: RoleClock): Place {
+  const { seed } = rank.job
+  const [first = ''] = Object.keys(code.roles)
+  const roles = Array.from({ length: rank.worldSize }, (_, each) => code.roleOf?.(each, shape) ?? first)
+  return {
+    rank: rank.rank,
+    role: roles[rank.rank] as string,
+    ranksOf: (role) => [...roles.keys()].filter((each) => roles[each] === role),
+    seed,
+    rng: (purpose, step) => rng(step === undefined ? seed : word(seed, stepStream, step, 0), 1000 + purpose * 4096 + rank.rank),
+    now: () => rank.now(),
+    advance: (seconds) => clock.advance(seconds),
+    secondsPerRow: rank.job.virtualSecondsPerRow,
+  }
+}
+
+function roleNamed({ roles }: RoleCode, name: string): Role {
+  const role = roles[name]
+  if (role !== undefined) return role
+  throw new ConfigError(`roles: roleOf answered ${name} — expected one of ${Object.keys(roles).join(', ')}`)
+}
+
+/** What a system of roles knows before rows are there. */
+export function shapeOf({ rows: plan, maxSteps, options }: Pick<RoleJob, 'rows' | 'maxSteps' | 'options'>, worldSize: number): RoleShape {
+  const { rows, width, classes = [], entries, featureDtype } = plan
+  return {
+    rows,
+    width,
+    classes: classes.length,
+    worldSize,
+    maxSteps,
+    options,
+    ownRows: largestBlock(plan),
+    isSparse: entries !== undefined,
+    featureDtype,
+    windowRows: plan.windowRows,
+  }
+}

@@ -1,0 +1,81 @@
+import type { Batches } from '../../data/batches.ts'
+import { copySparse, type SparseRows } from '../../data/sparse.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import type { Augmentation } from './augmentation.ts'
+import type { BatchBuffers } from '../buffers/buffers.ts'
+import { type RowWindow, visibleRows } from './row-window.ts'
+
+/** Rows in the data segment, as the gather kernel and learners read them. */
+export interface PlacedRows {
+  /** Rows of all ranks. */
+  readonly rows: number
+  /** A process may have only some of the rows. Place p in its arrays then holds row `firstRow + p` of all rows (absent: 0). */
+  readonly firstRow?: number
+  /** Present for training in passes. `features` and `targets` are then empty: read the rows with `partsOf` or `placeOf`. */
+  readonly window?: RowWindow
+  /** Elements of one row. */
+  readonly width: number
+  readonly features: Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | Uint8Array<ArrayBuffer> | Int32Array<ArrayBuffer>
+  readonly targets: Int32Array<ArrayBuffer> | Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+  readonly targetWidth: number
+  readonly scale: number
+  readonly shift: number
+  /** Positions of each row that a loss counts; a number where all rows have the same. */
+  readonly units: number | Int32Array
+  /** What each row counts in a sum over rows: as many times as if it stood there so often (absent: 1). */
+  readonly weight?: Float64Array<ArrayBuffer>
+  /** Rows without their zeros, for who takes them so; `features` is empty then. */
+  readonly sparse?: SparseRows
+}
+
+/** Positions that count in the first `count` of these rows. */
+export function unitsOf({ units }: PlacedRows, rows: Int32Array, count: number): number {
+  if (typeof units === 'number') return units * count
+  let sum = 0
+  for (let i = 0; i < count; i++) sum += units[rows[i] as number] as number
+  return sum
+}
+
+/** Gathers the rows that `batch.rows` names, as the model takes them, into the batch: ids as they are, others normalised. All arrays lie in the kernels' segment. */
+export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuffers): void {
+  if (source.sparse) copySparse(source.sparse, source.width, batch.rows, batch.features)
+  else if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
+  else kernels.gather(source.features, batch.rows, source.width, batch.features, source.scale, source.shift)
+  if (batch.target instanceof Int32Array) kernels.gatherInt32(source.targets, batch.rows, batch.target)
+  else kernels.gather(source.targets, batch.rows, source.targetWidth, batch.target, 1, 0)
+}
+
+/** Returns the place among the visible rows of a row that a batch names. */
+export type PlaceOf = (row: number, epoch: number) => number
+
+/** Fills this rank's batch of a step: rows, features, targets, weights (0 for padding). A function of the step, so a cursor is a step number. */
+export class BatchSource {
+  readonly #kernels: Kernels
+  readonly #source: PlacedRows
+  readonly #batches: Batches
+  readonly #augmentation: Augmentation | undefined
+  readonly #placeOf: PlaceOf
+
+  constructor(kernels: Kernels, source: PlacedRows, batches: Batches, placeOf: PlaceOf, augmentation?: Augmentation) {
+    this.#kernels = kernels
+    this.#source = visibleRows(source)
+    this.#batches = batches
+    this.#augmentation = augmentation
+    this.#placeOf = placeOf
+  }
+
+  /** @param step - from 0. @returns how many positions of this rank's batch, and of the global batch, count. */
+  fill(step: number, batch: BatchBuffers): { readonly units: number; readonly globalUnits: number } {
+    const { batchesPerEpoch } = this.#batches
+    const { rows, count, epoch, globalUnits } = this.#batches.at(Math.floor(step / batchesPerEpoch), step % batchesPerEpoch)
+    for (let i = 0; i < batch.weight.length; i++) batch.weight[i] = i < count ? 1 : 0
+    // Padding has no weight, so any row in memory will do.
+    for (let i = 0; i < rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
+    gatherRows(this.#kernels, this.#source, batch)
+    const units = unitsOf(this.#source, batch.rows, count)
+    // What is drawn for a row goes by its number.
+    batch.rows.set(rows)
+    this.#augmentation?.apply(this.#kernels, batch, epoch, this.#source.shift)
+    return { units, globalUnits }
+  }
+}

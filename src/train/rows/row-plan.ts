@@ -1,0 +1,198 @@
+/**
+ * Which rows of a data set belong to which rank. The driver plans, since it has labels and weights of all rows; what a rank reads or makes by
+ * the plan is its own affair (`rank-rows.ts`).
+ *
+ *     rows of the data set   0 1 2 3 4 5 6          as they stand: one block for each rank
+ *     order                  1 4 6 │ 0 3 │ 2 5      dealt by a partition: blocks of the rows in this order
+ *     blocks                 [0, 3) [3, 5) [5, 7)
+ * @packageDocumentation
+ */
+import type { Dataset, FeatureDType, RowOrder, TargetDType } from '../../data/dataset.ts'
+import { sparseBlocks } from '../../data/disk/blocks.ts'
+import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { partition } from '../../data/partition.ts'
+import type { KnownRows } from '../../data/read-rows.ts'
+import { checksumOfRows } from '../../data/row-checksum.ts'
+import { joined, type RowNumbers, type RowRange } from '../../data/row-numbers.ts'
+import { isSparse, widthOf } from '../../data/sparse.ts'
+import { blockRange } from '../../fabric/communicator.ts'
+import { bytesPerElement } from '../../memory/dtype.ts'
+import type { PartitionSpec } from '../job/job.ts'
+
+/** Which rows a system needs on a rank: its own block, all of them, or no data set at all. */
+export type RowsNeeded = 'own' | 'all' | 'none'
+
+/**
+ * How a learner reads rows that stay on the disk: in their `ordered` sequence, `shuffled` in every epoch, or only `once` to make a smaller
+ * copy of its own. In the last case, large datasets are never loaded. Sparse rows become dense, except with `sparse`, which is also in order.
+ */
+export type TakesPasses = 'ordered' | 'sparse' | 'shuffled' | 'once'
+
+/** Rows of one rank, and what they weigh together (without weights: their number). */
+export interface RowBlock extends RowRange {
+  readonly weight: number
+}
+
+/** The rows of a data set, described and dealt out. Plain data. */
+export interface RowPlan extends KnownRows {
+  readonly name: string
+  readonly rows: number
+  readonly featureDtype: FeatureDType
+  readonly targetDtype?: TargetDType
+  readonly targetWidth: number
+  readonly normalize: Dataset['normalize']
+  /** By rank. */
+  readonly blocks: readonly RowBlock[]
+  /** Row numbers in the order that blocks are cut from; absent: as they stand. */
+  readonly order?: Int32Array
+  /** What each row counts, in that order; absent: 1. */
+  readonly weight?: Float64Array
+  /** Positions of each row that a loss counts, in that order; a number where all rows have as many (absent: 1). */
+  readonly units?: number | Int32Array
+  /** When training visits which row (absent: by chance). */
+  readonly visits?: RowOrder
+  /** Values of every block that are not 0, where ranks take the rows without the others. */
+  readonly entries?: readonly number[]
+  /** The most of them in one row. */
+  readonly longestRow?: number
+  /** Of every block, where processes read the rows for themselves. */
+  readonly checksums?: readonly number[]
+  /** Whether the dataset is sparse, so that its checksums leave out zeros. */
+  readonly isSparse?: boolean
+  /** For training in passes: how many rows each rank has in memory. */
+  readonly windowRows?: number
+}
+
+/** How {@link planRows} deals rows out. */
+export interface RowPlanOptions {
+  readonly workers: number
+  readonly partition?: PartitionSpec | undefined
+  /** By row of the data set. */
+  readonly sampleWeight?: ArrayLike<number> | undefined
+  /** Positions of a row that a loss looks at (default 1). */
+  readonly positions?: number
+  readonly seed: number
+  /** Whether ranks read the rows again and compare (default false). */
+  readonly isReadAgain?: boolean
+  /** Whether ranks can take sparse rows as they are (default false). */
+  readonly takesSparse?: boolean
+}
+
+/** @throws {ConfigError} when the rows cannot be dealt out so. */
+export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
+  const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, takesSparse = false } = options
+  const { name, rows, features, target, classes, categories, dates, normalize } = data
+  const parts =
+    spec === undefined || spec.kind === 'shared' || spec.kind === 'contiguous'
+      ? undefined
+      : partition(data, workers, { ...spec, seed }).rows
+  const order = parts && parts.length > 1 ? joined(parts) : undefined
+  const weight = sampleWeight && Float64Array.from({ length: rows }, (_, i) => sampleWeight[order ? order[i]! : i]!)
+  const sparse = isSparse(features)
+  let start = 0
+  const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
+    const end = order ? start + parts![rank]!.length : blockRange(rows, workers, rank).end
+    const block = { start, end, weight: weight ? sumOf(weight.subarray(start, end)) : end - start }
+    start = end
+    return block
+  })
+  const numbersOf = (block: RowBlock): RowNumbers => numbersIn({ order }, block)
+  return {
+    name,
+    rows,
+    width: widthOf(data),
+    featureDtype: features.dtype,
+    ...(target && { targetDtype: target.dtype }),
+    targetWidth: target ? rowLength(target) : 0,
+    ...(classes && { classes }),
+    ...(categories && { categories }),
+    ...(dates && { dates }),
+    normalize,
+    blocks,
+    ...(order && { order }),
+    ...(weight && { weight }),
+    ...(positions > 1 && { units: countedPositions(data, positions, order) }),
+    ...(data.order && { visits: data.order }),
+    ...(sparse && { isSparse: true }),
+    ...(sparse && takesSparse && entriesOf(features, blocks.map(numbersOf))),
+    ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), sparse)) }),
+  }
+}
+
+function entriesOf(features: Dataset['features'], parts: readonly RowNumbers[]): Pick<RowPlan, 'entries' | 'longestRow'> {
+  let longestRow = 0
+  const entries = parts.map((numbers) => {
+    let count = 0
+    for (const { starts, columns } of sparseBlocks(features, numbers)) {
+      count += columns.length
+      for (let row = 1; row < starts.length; row++) longestRow = Math.max(longestRow, starts[row]! - starts[row - 1]!)
+    }
+    return count
+  })
+  return { entries, longestRow }
+}
+
+/** The plan of a system that learns from no rows. */
+export function noRows(workers: number): RowPlan {
+  const blocks = Array.from({ length: workers }, () => ({ start: 0, end: 0, weight: 0 }))
+  return { name: 'no rows', rows: 0, width: 0, featureDtype: 'float32', targetWidth: 0, normalize: { scale: 1, shift: 0 }, blocks }
+}
+
+/** Bytes of one row where it is placed; of sparse ones on average. */
+export function rowBytesOf({ rows, width, featureDtype, entries, targetWidth, targetDtype = 'int32', weight }: RowPlan): number {
+  const size = bytesPerElement(featureDtype)
+  const features = entries ? 4 + (entries.reduce((a, b) => a + b, 0) * (4 + size)) / rows : width * size
+  return features + targetWidth * bytesPerElement(targetDtype) + (weight ? bytesPerElement('float64') : 0)
+}
+
+/** Numbers in the data set of rows `[start, end)` of a plan's order. */
+export function numbersIn({ order }: { readonly order?: Int32Array | undefined }, { start, end }: RowRange): RowNumbers {
+  return order ? order.subarray(start, end) : { start, end }
+}
+
+/** Numbers in the data set of the rows of every rank. */
+export function numbersByRank(plan: RowPlan): RowNumbers[] {
+  return plan.blocks.map((block) => numbersIn(plan, block))
+}
+
+/** By number in the data set: the place of each row in a plan's order. Undefined where they are the same. */
+export function placesOf(plan: RowPlan): Int32Array | undefined {
+  return plan.order && inRowOrder(upTo(plan.rows), plan)
+}
+
+/** Most rows that a rank has of its own. */
+export function largestBlock({ blocks }: Pick<RowPlan, 'blocks'>): number {
+  return Math.max(...blocks.map(({ start, end }) => end - start))
+}
+
+/** One value a row, as ranks have them, back in the order of the data set. */
+export function inRowOrder(values: Int32Array, { order }: Pick<RowPlan, 'order'>): Int32Array {
+  if (!order || values.length !== order.length) return values
+  const sorted = new Int32Array(values.length)
+  for (let i = 0; i < order.length; i++) sorted[order[i]!] = values[i]!
+  return sorted
+}
+
+/** Targets of each row that are not −1. */
+function countedPositions({ target, rows }: Dataset, positions: number, order: Int32Array | undefined): number | Int32Array {
+  const values = target?.values
+  if (!(values instanceof Int32Array && values.includes(-1))) return positions
+  const units = new Int32Array(rows)
+  for (let i = 0; i < rows; i++) {
+    const first = (order ? order[i]! : i) * positions
+    for (let j = first; j < first + positions; j++) if (values[j]! >= 0) units[i]!++
+  }
+  return units
+}
+
+function upTo(rows: number): Int32Array {
+  const numbers = new Int32Array(rows)
+  for (let row = 0; row < rows; row++) numbers[row] = row
+  return numbers
+}
+
+function sumOf(values: Float64Array): number {
+  let sum = 0
+  for (const value of values) sum += value
+  return sum
+}

@@ -1,0 +1,248 @@
+/**
+ * Who holds what of a model that is spread over ranks: the parameters that the pieces of a rank read, whole or a part of them. Every rank
+ * has a layout of its own parameters. Scores and checkpoints are of the whole model, of which some parameters at a time are put together:
+ * all ranks put their parts into one place and sum it. The result is put together where the run was started.
+ * @packageDocumentation
+ */
+import type { Communicator } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import { maskPrefix, parameterPrefix } from '../../graph/graph.ts'
+import type { DiskSpec, DiskTable } from '../disk/disk-table.ts'
+import { wait } from '../program/executor.ts'
+import type { TrainJob } from '../job/job.ts'
+import type { ParameterLayout, ParameterRange } from '../parameters/layout.ts'
+import { tailLength, wholeLines } from '../parameters/layout.ts'
+import { instructionsOf, type Program } from '../program/program.ts'
+import { upTo } from '../../up-to.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/** Of a model that is put together: 4 MiB. */
+const wordsAtOnce = 2 ** 20
+
+/** One parameter, or a part of it, on one rank. */
+interface Held {
+  readonly name: string
+  readonly dim: number
+  readonly part: number
+  readonly of: number
+  /** Only rows of one step lie in flat arrays. */
+  readonly disk?: DiskSpec | undefined
+}
+
+/** Parameters that the pieces of a rank read; of all ranks when it is left out. */
+function readBy(program: Program, rank?: number): Set<string> {
+  const names = new Set<string>()
+  for (const instruction of instructionsOf(program, rank)) {
+    if (instruction.do === 'fetchRows') names.add(instruction.table)
+    if (instruction.do === 'allGather' && instruction.parameter !== undefined) names.add(instruction.parameter)
+    if (instruction.do !== 'run') continue
+    for (const { name } of program.pieces?.[instruction.piece]?.inputs ?? [])
+      if (name.startsWith(parameterPrefix)) names.add(name.slice(parameterPrefix.length))
+  }
+  return names
+}
+
+/** Whether ranks have parts of parameters, not of masks alone. */
+export function splitsParameters({ splits = {} }: Pick<Program, 'splits'>): boolean {
+  return Object.keys(splits).some((name) => !name.startsWith(maskPrefix))
+}
+
+/** Whether ranks hold parts of the model: some do not read what others do, or parameters are split. */
+export function isSpread(program: Program, worldSize: number): boolean {
+  if (splitsParameters(program)) return true
+  const all = readBy(program).size
+  return upTo(worldSize).some((rank) => readBy(program, rank).size < all)
+}
+
+/** Which part of a parameter or a mask a rank has, where it is split. */
+export function partOf(
+  { splits = {}, groups = {} }: Pick<Program, 'splits' | 'groups'>,
+  name: string,
+  rank: number,
+): Omit<Held, 'name'> | undefined {
+  const split = splits[name]
+  const group = split && groups[split.over]?.find((ranks) => ranks.includes(rank))
+  return group && { dim: split.dim, part: group.indexOf(rank), of: group.length, disk: split.disk }
+}
+
+/** What a rank holds of a model that is spread. @param unread - Parameters that no piece reads: every rank has them */
+function heldBy(program: Program, rank: number, unread: readonly string[]): readonly Held[] {
+  return [...readBy(program, rank), ...unread].map((name) => ({ ...wholly(name), ...partOf(program, name, rank) }))
+}
+
+const wholly = (name: string): Held => ({ name, dim: 0, part: 0, of: 1 })
+
+/** The whole of a model that ranks hold in parts, or rank 0 alone. @param parts - Flat parameters, by rank */
+export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (Flat | undefined)[]): Flat {
+  if (!isSpread(program, parts.length)) return parts[0] as Flat
+  const whole = new Float32Array(layout.wholeLength)
+  for (const [rank, own] of parts.entries()) new HeldPart(inMemory(program), layout, rank, parts.length).give(own as Flat, whole)
+  return whole
+}
+
+/** The same with nothing on disk. */
+function inMemory(program: Program): Program {
+  const splits = Object.entries(program.splits ?? {}).map(([name, { dim, over }]) => [name, { dim, over }] as const)
+  return { ...program, splits: Object.fromEntries(splits) }
+}
+
+/** The parameters of one rank of a spread model. */
+export class HeldPart {
+  readonly whole: ParameterLayout
+  /** Of this rank's flat arrays. */
+  readonly layout: ParameterLayout
+  readonly isWhole: boolean
+  /** Tables that lie on disk, by name, once they have been opened. */
+  readonly tables = new Map<string, DiskTable>()
+  /** By name. */
+  readonly #held: ReadonlyMap<string, Held & { readonly from: ParameterRange; readonly to: ParameterRange; readonly isFirst: boolean }>
+
+  constructor(program: Program, whole: ParameterLayout, rank: number, worldSize: number) {
+    this.whole = whole
+    this.isWhole = !isSpread(program, worldSize)
+    const read = readBy(program)
+    const unread = whole.ranges.map(({ name }) => name).filter((name) => !read.has(name))
+    const held = this.isWhole ? whole.ranges.map(({ name }) => wholly(name)) : heldBy(program, rank, unread)
+    this.layout = this.isWhole ? whole : layoutOf(held, whole)
+    const before = Array.from({ length: this.isWhole ? 0 : rank }, (_, other) => heldBy(program, other, unread))
+    const [from, to] = [whole, this.layout].map(({ ranges }) => new Map(ranges.map((range) => [range.name, range])))
+    this.#held = new Map(
+      held.map((each) => [
+        each.name,
+        {
+          ...each,
+          from: from?.get(each.name) as ParameterRange,
+          to: to?.get(each.name) as ParameterRange,
+          // What several ranks hold, the first of them contributes.
+          isFirst: !before.some((others) => others.some(({ name, part }) => name === each.name && part === each.part)),
+        },
+      ]),
+    )
+  }
+
+  /** Of this rank's flat arrays, without what another rank speaks for. */
+  get ownRanges(): readonly ParameterRange[] {
+    return [...this.#held.values()].flatMap(({ to, isFirst }) => (isFirst ? [to] : []))
+  }
+
+  /** Rows of this rank's part of a table. */
+  rowsOf(name: string): number {
+    const { from, part, of } = this.#held.get(name) as Held & { readonly from: ParameterRange }
+    return extentOf(from.shape[0] as number, { part, of })
+  }
+
+  /** Elements of a parameter that this rank holds some of. */
+  wholeLengthOf(name: string): number {
+    return this.#held.get(name)?.from.length ?? 0
+  }
+
+  /** Takes this rank's part out of one whole parameter. */
+  take(name: string, values: Flat, own: Flat): void {
+    const each = this.#held.get(name)
+    if (each === undefined) return
+    const table = this.tables.get(name)
+    eachBlock({ ...each, from: { ...each.from, offset: 0 } }, (at, mine, length) => {
+      const part = values.subarray(at, at + length)
+      if (table) table.write(own, part)
+      else own.set(part, mine)
+    })
+  }
+
+  /** Puts what this rank speaks for where it belongs. @param places - Where parameters lie in `whole` */
+  give(own: Flat, whole: Flat, places: readonly ParameterRange[] = this.whole.ranges): void {
+    for (const from of places) {
+      const each = this.#held.get(from.name)
+      if (each?.isFirst)
+        eachBlock({ ...each, from }, (at, mine, length) => this.#read(from.name, own, mine, whole.subarray(at, at + length)))
+    }
+  }
+
+  /** into ← a stretch of one parameter, or all that lies on disk of it */
+  #read(name: string, own: Flat, from: number, into: Flat): void {
+    const table = this.tables.get(name)
+    if (table) table.read(own, into)
+    else into.set(own.subarray(from, from + into.length))
+  }
+
+  /** Copies a flat array into another, with what lies on disk. @param room - For any one parameter */
+  copy(own: Flat, into: Flat, room: Flat): void {
+    into.set(own)
+    for (const table of this.tables.values()) {
+      table.read(own, room)
+      table.write(into, room)
+    }
+  }
+
+  /** This rank's part with what lies on disk, as {@link putTogether} takes it. */
+  handOver(own: Flat): Flat {
+    if (this.tables.size === 0) return own
+    const layout = layoutOf(
+      [...this.#held.values()].map((each) => ({ ...each, disk: undefined })),
+      this.whole,
+    )
+    const flat = new Float32Array(layout.wholeLength)
+    for (const [n, { name, offset, length }] of layout.ranges.entries())
+      this.#read(name, own, (this.layout.ranges[n] as ParameterRange).offset, flat.subarray(offset, offset + length))
+    return flat
+  }
+
+  /** whole ← these parameters, from the parts of all ranks. @param places - Where they lie there */
+  *assemble(places: readonly ParameterRange[], own: Flat, whole: Flat, comm: Communicator): RankTask {
+    const end = Math.max(0, ...places.map(({ offset, length }) => offset + length))
+    // Sums of words: those of numbers would make 0 of −0.
+    const words = new Int32Array(whole.buffer, whole.byteOffset, end).fill(0)
+    this.give(own, whole, places)
+    // Piece by piece: transports may need as much memory as they sum at once.
+    for (let at = 0; at < words.length; at += wordsAtOnce) {
+      const data = words.subarray(at, Math.min(words.length, at + wordsAtOnce))
+      yield* wait(comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' }))
+    }
+  }
+}
+
+function layoutOf(held: readonly Held[], whole: ParameterLayout): ParameterLayout {
+  let offset = 0
+  const place = (range: ParameterRange): ParameterRange => {
+    const part = held.find(({ name }) => name === range.name) as Held
+    const most = part.disk?.rowsAtOnce ?? Number.POSITIVE_INFINITY
+    const shape = range.shape.map((extent, d) => (d === part.dim ? Math.min(most, extentOf(extent, part)) : extent))
+    const placed = { ...range, offset, length: shape.reduce((product, extent) => product * extent, 1), shape }
+    offset += wholeLines(placed.length)
+    return placed
+  }
+  const mine = whole.ranges.filter(({ name }) => held.some((each) => each.name === name))
+  const buckets: { start: number; end: number }[] = []
+  const ranges = whole.buckets.flatMap(({ start, end }) => {
+    const from = offset
+    const placed = mine.filter((range) => range.offset >= start && range.offset < end).map(place)
+    buckets.push({ start: from, end: offset })
+    return placed
+  })
+  const length = offset
+  offset += tailLength
+  const frozen = mine.filter((range) => range.offset >= whole.length).map(place)
+  return { ranges: [...ranges, ...frozen], length, wholeLength: offset, buckets }
+}
+
+/** How much of a dim a part has: the first ones as much as fits all, the last what is left. */
+export function extentOf(extent: number, { part, of }: Pick<Held, 'part' | 'of'>): number {
+  const most = Math.ceil(extent / of)
+  return Math.max(0, Math.min(most, extent - part * most))
+}
+
+/** Visits the stretches of a part that are contiguous in the whole. */
+function eachBlock(
+  { from, to, dim, part, of }: { from: ParameterRange; to: ParameterRange; dim: number; part: number; of: number },
+  visit: (whole: number, own: number, length: number) => void,
+): void {
+  const extent = from.shape[dim] ?? 1
+  const own = extentOf(extent, { part, of })
+  // The last parts of a dim that does not go round begin behind its end.
+  if (own === 0) return
+  const outer = from.shape.slice(0, dim).reduce((product, extent) => product * extent, 1)
+  const stride = from.length / outer
+  const first = part * Math.ceil(extent / of) * (stride / extent)
+  const block = own * (stride / extent)
+  for (let n = 0; n < outer; n++) visit(from.offset + n * stride + first, to.offset + n * block, block)
+}

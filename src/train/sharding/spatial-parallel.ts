@@ -1,0 +1,72 @@
+/**
+ * Images that ranks share in slabs: the step of a model in pieces, between which neighbours hand each other the edges of what they have.
+ * @packageDocumentation
+ */
+import { ConfigError } from '../../errors.ts'
+import { GraphBuilder } from '../../graph/builder.ts'
+import type { Graph, GraphInput } from '../../graph/graph.ts'
+import { atExchanges } from '../../graph/transforms/exchanges.ts'
+import { withSlabStatistics } from '../../graph/transforms/slab-statistics.ts'
+import { onSlabs, slabDim, slabInput } from '../../graph/transforms/slabs.ts'
+import type { Model } from '../../nn/model.ts'
+import { trainingGraph } from '../../nn/training-graph.ts'
+import { upTo } from '../../up-to.ts'
+import { type BuildContext, ownAllReduce } from '../program/parts.ts'
+import { type Instruction, on } from '../program/program.ts'
+import { amongRanks, neighbours, type SharedStep } from './tensor-parallel.ts'
+
+/**
+ * The step of ranks that share the images of their rows: groups of so many, one after the other. What each finds of the loss and of every
+ * gradient is its part of a sum over all ranks.
+ * @throws {ConfigError} when the model has nothing that can be shared so
+ */
+export function splitImages({ model, loss = 'cross-entropy', worldSize, reproducible }: BuildContext, ranks: number): SharedStep {
+  const { name, graph, parameters, inputs } = model as Model
+  const image = graph.inputs.find((input) => input.name === Object.keys(inputs)[0]) as GraphInput
+  const extent = image.shape.length > 3 ? Number(image.shape[slabDim]) : 0
+  const slabs = extent > 0 && extent % ranks === 0 ? onSlabs(graph, image.name, ranks) : undefined
+  if (!slabs?.convolutions)
+    throw new ConfigError(
+      `slabs: ${name} has no convolution that ${ranks} ranks can share in space — expected images with a multiple of ${ranks} rows (planes, in 3-D), and padding that keeps them or leaves as many as the stride says`,
+    )
+  const training = trainingGraph({ name, graph: slabs.graph, parameters }, loss)
+  const { graphs, exchanges } = atExchanges(withSlabStatistics(sharedLoss(training, ranks), slabs.parts, ranks))
+  const over = 'image'
+  const pieces = Object.fromEntries(graphs.map((piece, n) => [`piece ${n}`, piece]))
+  const cuts = Object.fromEntries(upTo(ranks).map((part) => [`slab ${part}`, slabOf(image, part, ranks)]))
+  const groups = neighbours(worldSize, ranks)
+  return {
+    pieces: { ...cuts, ...pieces },
+    splits: Object.fromEntries([...slabs.masks].map(([mask, dim]) => [mask, { dim, over }])),
+    groups: { [over]: groups },
+    step: [
+      ...upTo(ranks).map((part) =>
+        on(
+          groups.map((group) => group[part] as number),
+          { do: 'run', piece: `slab ${part}` },
+        ),
+      ),
+      ...graphs.flatMap((_, n): Instruction[] => [
+        { do: 'run', piece: `piece ${n}` },
+        ...(exchanges[n] ?? []).map((exchange) => amongRanks(exchange, over, ownAllReduce(reproducible))),
+      ]),
+    ],
+  }
+}
+
+/** A rank's slab of the images of a batch. */
+function slabOf({ name, shape, dtype }: GraphInput, part: number, ranks: number): Graph {
+  const builder = new GraphBuilder()
+  const planes = (shape[slabDim] as number) / ranks
+  const slab = { dim: slabDim, start: part * planes, end: (part + 1) * planes }
+  builder.output(slabInput, builder.add('slice', [builder.input(name, shape, dtype)], slab))
+  return builder.build()
+}
+
+/** All ranks that share images compute the same loss: each counts its share of it, and so of every gradient that comes of it. */
+function sharedLoss(graph: Graph, ranks: number): Graph {
+  const id = `#${1 + Math.max(...graph.nodes.map((node) => Number(node.id.slice(1))))}`
+  const divisor = { id, op: 'scale', inputs: ['divisor'], attrs: { factor: ranks }, shape: [], dtype: 'float32' } as const
+  const nodes = graph.nodes.map((node) => ({ ...node, inputs: node.inputs.map((each) => (each === 'divisor' ? id : each)) }))
+  return { ...graph, nodes: [divisor, ...nodes] }
+}

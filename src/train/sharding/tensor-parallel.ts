@@ -1,0 +1,165 @@
+/**
+ * A model whose layers are dealt out over ranks: its step in pieces, between which ranks sum what they have.
+ * @packageDocumentation
+ */
+import { ConfigError } from '../../errors.ts'
+import type { AllReduceAlgorithm } from '../../fabric/communicator.ts'
+import { GraphBuilder, type Value } from '../../graph/builder.ts'
+import { gradientPrefix, type Node, parameterPrefix, type Shape, type TensorType, valueTypes } from '../../graph/graph.ts'
+import { atExchanges, type Exchange } from '../../graph/transforms/exchanges.ts'
+import { joinParts } from '../../graph/transforms/join-parts.ts'
+import { planSplit, type SplitPlan } from '../../graph/transforms/split-layers.ts'
+import { Model } from '../../nn/model.ts'
+import { trainingGraph } from '../../nn/training-graph.ts'
+import { applyUpdate, type BuildContext, ownAllReduce, trainingProgram } from '../program/parts.ts'
+import { type Instruction, on, type Program } from '../program/program.ts'
+import { upTo } from '../../up-to.ts'
+
+/** A step of a model that ranks compute together, with what its Program declares. */
+export interface SharedStep extends Pick<Program, 'pieces' | 'splits' | 'groups' | 'buckets'> {
+  readonly step: readonly Instruction[]
+  /** The bucket of parameters whose gradients are of a rank's own rows, parts of a sum (absent: none are). */
+  readonly ownRowsBucket?: number
+}
+
+/** How a model is shared. */
+export interface SplitOptions {
+  /** Ranks that share one: groups of so many, one after the other (default: all ranks). */
+  readonly ranks?: number
+  /** `by channels`: convolutions are shared as dense layers are. `by rows`: only dense layers are, and what comes before them sees a rank's own rows. */
+  readonly convolutions?: 'by channels' | 'by rows'
+  /** `by columns`: ranks share tables and the layers that read them, nothing else; what follows sees a rank's own rows (default `whole`). */
+  readonly tables?: 'whole' | 'by columns'
+  /** What ranks exchange: sums behind every second layer (default), or the parts of what a layer needs whole, before it. */
+  readonly exchange?: 'sums' | 'parts'
+}
+
+/** Ranks share every pair of layers that can be shared. @throws {ConfigError} when there is none */
+export function splitLayers(
+  context: BuildContext,
+  { ranks = context.worldSize, convolutions = 'by channels', tables = 'whole', exchange = 'sums' }: SplitOptions = {},
+): SharedStep {
+  const { model, loss = 'cross-entropy', worldSize, reproducible, backwardOrder } = context
+  const [over, algorithm] = ['layer', ownAllReduce(reproducible)]
+  const whole = model as Model
+  const byRows = convolutions === 'by rows'
+  const byColumns = tables === 'by columns'
+  const plan = planSplit(whole.graph, ranks, {
+    kinds: byRows ? ['matmul'] : ['matmul', 'conv'],
+    gathers: exchange === 'parts',
+    begins: byColumns ? 'tables' : 'products',
+  })
+  if (plan.layers.size === 0) {
+    if (byColumns)
+      throw new ConfigError(
+        `layers: ${whole.name} has no table that ranks can share — expected an embedding whose columns are a multiple of ${ranks}, filled up with zeros, and a dense layer behind it (tutti plan says what takes other networks)`,
+      )
+    throw new ConfigError(
+      `layers: ${whole.name} has no two ${byRows ? 'dense ' : ''}layers in a row that ranks can share — expected ${byRows ? 'such' : 'dense layers or convolutions'}, the first with a multiple of ${ranks} units`,
+    )
+  }
+  const part = partOf(whole, plan, ranks, { byRows, sums: byColumns ? 'scatterRows' : 'sumOfRanks' })
+  const { graphs, exchanges, onOwnRows } = atExchanges(trainingGraph(part, loss))
+  const run = (n: number): Instruction[] => {
+    const piece = { do: 'run', piece: `piece ${n}` } as const
+    return onOwnRows.has(n) ? upTo(worldSize).map((rank) => on(rank, { ...piece, part: rank % ranks, of: ranks })) : [piece]
+  }
+  const ofOwnRows = [...onOwnRows].flatMap((n) => graphs[n]?.outputs.map(({ name }) => name) ?? [])
+  const isOfOwnRows = (name: string): boolean => ofOwnRows.includes(gradientPrefix + name)
+  return {
+    pieces: Object.fromEntries(graphs.map((piece, n) => [`piece ${n}`, piece])),
+    splits: Object.fromEntries([...plan.parameters].map(([name, dim]) => [name.replace(parameterPrefix, ''), { dim, over }])),
+    groups: { [over]: neighbours(worldSize, ranks) },
+    // The loss is summed with the last bucket, where each rank has that of its own rows.
+    ...(byRows
+      ? { buckets: [backwardOrder.filter(isOfOwnRows), backwardOrder.filter((name) => !isOfOwnRows(name))], ownRowsBucket: 0 }
+      : {}),
+    ...(byColumns
+      ? { buckets: [backwardOrder.filter((name) => !isOfOwnRows(name)), backwardOrder.filter(isOfOwnRows)], ownRowsBucket: 1 }
+      : {}),
+    step: graphs.flatMap((_, n): Instruction[] => [
+      ...run(n),
+      ...(exchanges[n] ?? []).map((exchange) => amongRanks(exchange, over, algorithm)),
+    ]),
+  }
+}
+
+/** Groups of so many ranks, one after the other. */
+export function neighbours(worldSize: number, ranks: number): number[][] {
+  return upTo(worldSize / ranks).map((group) => upTo(ranks).map((rank) => group * ranks + rank))
+}
+
+/** An exchange between two pieces, as the ranks of a group make it. */
+export function amongRanks(exchange: Exchange, over: string, algorithm: AllReduceAlgorithm): Instruction {
+  return exchange.do === 'allReduce' ? { ...exchange, over, algorithm } : { ...exchange, over }
+}
+
+/** Ranks read the same rows and share the layers. */
+export function sharedLayersProgram(context: BuildContext, options?: SplitOptions): Program {
+  const { step, ownRowsBucket: bucket, ...spread } = splitLayers(context, options)
+  const algorithm = ownAllReduce(context.reproducible)
+  return trainingProgram(
+    context,
+    { evaluates: 'replica', learns: 'serial', ...spread },
+    { do: 'batch', part: 0, of: 1 },
+    ...step,
+    ...(bucket === undefined ? [] : [{ do: 'allReduce', buffer: 'gradients', bucket, algorithm } as const]),
+    { do: 'agree', by: 'exchange' },
+    ...applyUpdate(),
+  )
+}
+
+/** What each of the ranks has of a model: the same graph on parts of the parameters, with the sums in which they meet. */
+function partOf(
+  { name, inputs, graph, parameters }: Model,
+  { layers, values, parameters: cut }: SplitPlan,
+  ranks: number,
+  { byRows, sums }: { readonly byRows: boolean; readonly sums: 'sumOfRanks' | 'scatterRows' },
+): Model {
+  const part = (shape: Shape, dim: number | undefined): Shape => shape.map((extent, d) => (d === dim ? (extent as number) / ranks : extent))
+  const builder = new GraphBuilder()
+  const made = new Map<string, Value>()
+  for (const input of graph.inputs) made.set(input.name, builder.input(input.name, part(input.shape, cut.get(input.name)), input.dtype))
+  /** What several layers read is one value for all of them, so their errors are summed at once. */
+  const shared = new Map<string, Value>()
+  const sourceOf = new Map(
+    graph.nodes.flatMap(({ id, op, inputs: [x], shape }) => (op === 'reshape' ? [[id, `${x} ${shape.join()}`]] : [])),
+  )
+  const types = valueTypes(graph)
+  const attrsOf = (node: Node): object => {
+    if (node.op === 'reshape') return { shape: part(node.attrs.shape, values.get(node.id)) }
+    return node.op === 'conv' && values.has(node.id) ? { ...node.attrs, groups: node.attrs.groups / ranks } : node.attrs
+  }
+  const before = graph.nodes.slice(0, byRows ? graph.nodes.findIndex(({ id }) => layers.has(id)) : 0)
+  // Where nothing is learned before them, every rank reads all rows as they are.
+  const learns = before.some(({ inputs }) => inputs.some((id) => id.startsWith(parameterPrefix)))
+  const ofOwnRows = new Set(learns ? before.map(({ id }) => id) : [])
+  for (const node of graph.nodes) {
+    const operands = node.inputs.map((id) => made.get(id) as Value)
+    const [x, weight, bias] = operands as [Value, Value, Value?]
+    const add = (op: typeof node.op, of: readonly Value[], attrs: object = {}): Value => builder.add(op, of, attrs as never, node.layer)
+    const role = layers.get(node.id)
+    if (role === 'outputs') {
+      const [id] = node.inputs as [string]
+      const source = sourceOf.get(id) ?? id
+      const own =
+        shared.get(source) ??
+        (values.has(id)
+          ? joinParts(builder, x, 1, ranks, (types.get(id) as TensorType).shape)
+          : add(ofOwnRows.has(id) ? 'gatherRows' : 'sharedByRanks', [x]))
+      shared.set(source, own)
+      made.set(node.id, add(node.op, [own, ...operands.slice(1)], node.attrs))
+    } else if (role === 'inputs') {
+      const sum = add(sums, [add(node.op, [x, weight], node.attrs)])
+      // The bias belongs to the sum, not to each of its parts.
+      const aligned =
+        bias && node.shape.length > 2 ? add('reshape', [bias], { shape: [...bias.shape, ...node.shape.slice(2).map(() => 1)] }) : bias
+      made.set(node.id, aligned === undefined ? sum : add('add', [sum, aligned]))
+    } else {
+      made.set(node.id, add(node.op, operands, attrsOf(node)))
+    }
+  }
+  for (const output of graph.outputs) builder.output(output.name, made.get(output.value) as Value)
+  const own = parameters.map((spec) => ({ ...spec, shape: part(spec.shape, cut.get(parameterPrefix + spec.name)) as number[] }))
+  return new Model({ name, inputs, graph: builder.build(), parameters: own })
+}

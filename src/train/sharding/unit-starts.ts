@@ -1,0 +1,30 @@
+import { type Graph, parameterPrefix } from '../../graph/graph.ts'
+
+/**
+ * Layers that units of a model begin with, but for the first: neighbouring layers stay together while they are no larger than the largest.
+ * @param parameters - Elements by name; others do not count
+ * @param least - Elements that are not worth a unit
+ */
+export function unitStarts(graph: Graph, parameters: ReadonlyMap<string, number>, least = 0): string[] {
+  const sizes = new Map<string, number>()
+  const seen = new Set<string>()
+  for (const { layer, inputs } of graph.nodes) {
+    for (const id of inputs) {
+      const size = parameters.get(id.slice(parameterPrefix.length))
+      if (layer === undefined || size === undefined || !id.startsWith(parameterPrefix) || seen.has(id)) continue
+      seen.add(id)
+      sizes.set(layer, (sizes.get(layer) ?? 0) + size)
+    }
+  }
+  const most = Math.max(least, ...sizes.values())
+  const starts: string[] = []
+  let held = 0
+  for (const [layer, size] of sizes) {
+    if (held > 0 && held + size > most) {
+      starts.push(layer)
+      held = 0
+    }
+    held += size
+  }
+  return starts
+}

@@ -1,0 +1,196 @@
+import { blockRange } from '../../fabric/communicator.ts'
+import type { RankTask } from '../../fabric/launch.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import { isBetter, metricOf } from '../../nn/metrics.ts'
+import { gatherRows, unitsOf } from '../rows/batch-source.ts'
+import { wait } from '../program/executor.ts'
+import { exchangedPart } from '../parameters/layout.ts'
+import type { PlacedRows } from '../rows/batch-source.ts'
+import type { BatchBuffers } from '../buffers/buffers.ts'
+import { placeOf, visibleRows } from '../rows/row-window.ts'
+import type { TrainerParts } from './trainer-parts.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/** Where on the run a score belongs. */
+export interface Moment {
+  readonly step: number
+  readonly epoch: number
+  /** Seconds on the train clock. */
+  readonly time: number
+}
+
+/** Best score so far and how long ago it was: goes into checkpoints. */
+export interface ScoreState {
+  best: number | undefined
+  bestStep: number
+  sinceBest: number
+}
+
+/** What the score buffer of a rank says of its best score: in memory, where a process that lost its ranks still finds it. */
+export function readScoreState(score: Float64Array): ScoreState {
+  const [best, bestStep, sinceBest] = score as unknown as [number, number, number]
+  return { best: bestStep === 0 ? undefined : best, bestStep, sinceBest }
+}
+
+/**
+ * Scores parameters on the evaluation rows, shared out over the ranks: every rank learns the same numbers, so every rank takes the same
+ * decision about early stopping. Off the train clock.
+ */
+export class Evaluator {
+  readonly #parts: TrainerParts
+  readonly #kernels: Kernels
+  readonly #snapshots: { readonly moment: Moment; readonly parameters: Float32Array }[] = []
+  #lastStep = -1
+  /** Step of the checkpoint that the run goes on from: a score of it once more is no further one without progress. */
+  resumedAt = -1
+
+  constructor(parts: TrainerParts, kernels: Kernels) {
+    this.#parts = parts
+    this.#kernels = kernels
+  }
+
+  get state(): ScoreState {
+    return readScoreState(this.#parts.buffers.score)
+  }
+
+  set state({ best, bestStep, sinceBest }: ScoreState) {
+    this.#parts.buffers.score.set([best ?? Number.NaN, bestStep, sinceBest])
+  }
+
+  /** The metric reached its goal, or did not improve for `patience` evaluations. */
+  get satisfied(): boolean {
+    const { stopAt, patience } = this.#parts.job
+    const { best, sinceBest } = this.state
+    if (best === undefined) return false
+    if (stopAt && (best === stopAt.metric || isBetter(this.#parts.job.metric, best, stopAt.metric))) return true
+    return patience !== undefined && sinceBest >= patience
+  }
+
+  /** @param of - `replica`, `average`, `snapshot`, or an array that the Program declares */
+  *evaluate(of: string, moment: Moment): RankTask {
+    if (this.#parts.scored === undefined || moment.step === this.#lastStep) return
+    this.#lastStep = moment.step
+    const { buffers, rank, job, held } = this.#parts
+    const declared = buffers.arrays[of]
+    if (!held.isWhole) {
+      yield* this.#score(declared ?? buffers.parameters, moment)
+      return
+    }
+    if (declared) buffers.scored.set(declared)
+    if (of === 'snapshot') {
+      if (rank.rank !== 0) return
+      const parameters = buffers.parameters.slice()
+      const { store } = this.#parts
+      // What a rank holds between two pulls is its own.
+      if (store && job.program.store?.rule) yield* store.snapshot({ parameters, slots: [], clocks: new Int32Array(rank.worldSize) })
+      this.#snapshots.push({ moment, parameters })
+      return
+    }
+    if (of === 'average') {
+      this.#kernels.copy(buffers.parameters, buffers.scored)
+      const own = this.#parts.staging.train[0]?.rows.length ?? 0
+      const data = exchangedPart(job.layout, buffers.scored)
+      this.#kernels.scale(own / job.globalBatchSize, data)
+      yield* wait(rank.comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' }))
+    }
+    yield* this.#score(of === 'replica' ? buffers.parameters : buffers.scored, moment)
+  }
+
+  /**
+   * Scores the result of a run that was judged by validation rows on the test rows, once: rank 0's final parameters for all ranks, or the
+   * parts of all.
+   */
+  *scoreTest(parameters: Flat, moment: Moment): RankTask {
+    const { test, held, buffers } = this.#parts
+    if (test === undefined) return
+    if (held.isWhole) yield* this.#share(parameters)
+    yield* this.#measure(held.isWhole ? buffers.scored : parameters, test, 'test', moment)
+  }
+
+  /** Scores what `snapshot` copied: rank 0 hands each copy to all. */
+  *scoreSnapshots(): RankTask {
+    if (this.#parts.scored === undefined) return
+    const { buffers, rank } = this.#parts
+    // Ranks other than 0 do not know how many snapshots there are.
+    buffers.wishes[0] = this.#snapshots.length
+    yield* wait(rank.comm.start({ kind: 'broadcast', data: buffers.wishes, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' }))
+    const count = buffers.wishes[0] as number
+    for (let n = 0; n < count; n++) {
+      const snapshot = this.#snapshots[n]
+      yield* this.#share(snapshot?.parameters)
+      yield* this.#score(buffers.scored, snapshot?.moment ?? { step: 0, epoch: 0, time: 0 })
+    }
+    this.#snapshots.length = 0
+  }
+
+  /** Rank 0's `parameters` into `scored` on every rank; those that are frozen, each has. */
+  *#share(parameters: Float32Array | undefined): RankTask {
+    const { buffers, rank, job } = this.#parts
+    buffers.scored.set(rank.rank === 0 && parameters ? parameters : buffers.parameters)
+    const data = exchangedPart(job.layout, buffers.scored)
+    yield* wait(rank.comm.start({ kind: 'broadcast', data, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' }))
+  }
+
+  /** @param parameters - The replica or `buffers.scored`; of a model that is spread this rank's part */
+  *#score(parameters: Flat, moment: Moment): RankTask {
+    const { buffers, scored, job } = this.#parts
+    if (scored === undefined) return
+    const metric = (yield* this.#measure(parameters, scored, job.validation ? 'validation' : 'test', moment)) as number
+    const { best, sinceBest, ...state } = this.state
+    // A model that has diverged is not the best one, even if it is the first to be scored.
+    if (best === undefined ? !Number.isNaN(metric) : isBetter(job.metric, metric, best)) {
+      this.state = { best: metric, bestStep: moment.step, sinceBest: 0 }
+      if (buffers.best) this.#parts.held.copy(parameters, buffers.best, buffers.scored)
+    } else if (moment.step !== this.resumedAt) this.state = { ...state, best, sinceBest: sinceBest + 1 }
+  }
+
+  /** Loss and metric over `rows`, each rank its share of them. */
+  *#measure(parameters: Flat, rows: PlacedRows, split: 'validation' | 'test', moment: Moment): RankTask<number> {
+    const { rank, buffers, staging, scoring, carried, job, held } = this.#parts
+    const { evaluation } = staging
+    const size = evaluation.rows.length
+    const { start, end } = blockRange(rows.rows, rank.worldSize, rank.rank)
+    const { firstRow = 0 } = rows
+    const sums = buffers.sums.fill(0)
+    const tallies = sums.subarray(2)
+    const { units, batchesAtOnce } = scoring
+    // Ranks put units together at the same time, also for a last batch that some of them do not have.
+    const numBatches = Math.ceil(Math.ceil(rows.rows / rank.worldSize) / size)
+    for (let begun = 0; begun < numBatches; begun += batchesAtOnce) {
+      for (const unit of units) {
+        if (!held.isWhole) yield* held.assemble(unit.places, parameters, buffers.scored, rank.comm)
+        for (let n = begun; n < begun + batchesAtOnce && start + n * size < end; n++) {
+          if (n === 0) carried.evaluation.clear()
+          else carried.evaluation.handOn(this.#kernels)
+          this.#gather(rows, evaluation, start + n * size - firstRow, end - firstRow)
+          yield unit.run(parameters === buffers.scored, n - begun)
+          if (unit !== units.at(-1)) continue
+          sums[0] = (sums[0] as number) + (scoring.loss[0] as number)
+          sums[1] = (sums[1] as number) + unitsOf(rows, evaluation.rows, Math.min(size, end - start - n * size))
+          buffers.tally.forEach((value, i) => {
+            tallies[i] = (tallies[i] as number) + value
+          })
+        }
+      }
+    }
+    yield* wait(rank.comm.start({ kind: 'allReduce', data: sums, op: 'sum' }, { waitsAtOnce: true, phase: 'evaluate' }))
+    const weight = sums[1] as number
+    const meanLoss = (sums[0] as number) / weight
+    const metric = metricOf(job.metric).value(meanLoss, tallies, weight)
+    if (rank.rank === 0)
+      rank.emit({ type: 'evaluation', split, ...moment, samples: moment.step * job.globalBatchSize, loss: meanLoss, metric })
+    return metric
+  }
+
+  /** The rows from `first` on, the last batch filled up with rows that do not count. */
+  #gather(rows: PlacedRows, batch: BatchBuffers, first: number, end: number): void {
+    const place = placeOf(rows, first, Math.min(end, first + batch.rows.length), end)
+    for (let i = 0; i < batch.rows.length; i++) {
+      const inside = first + i < end
+      batch.rows[i] = inside ? place + i : place
+      batch.weight[i] = inside ? 1 : 0
+    }
+    gatherRows(this.#parts.dataKernels, visibleRows(rows), batch)
+  }
+}

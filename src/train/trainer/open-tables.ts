@@ -1,0 +1,22 @@
+import type { TrainBuffers } from '../buffers/buffers.ts'
+import type { HeldPart } from '../sharding/held.ts'
+import type { TrainJob } from '../job/job.ts'
+import { DiskTable } from '../disk/disk-table.ts'
+
+/** Opens what a rank keeps on disk of its part of a model. @param job - With the layout of this rank's flat arrays */
+export function openTables({ program, layout, optimizer }: TrainJob, held: HeldPart, buffers: TrainBuffers): void {
+  const { parameters, slots, best, blocks } = buffers
+  for (const range of layout.ranges) {
+    const spec = program.splits?.[range.name]?.disk
+    if (spec === undefined) continue
+    const table = new DiskTable({
+      spec,
+      range,
+      rows: held.rowsOf(range.name),
+      arrays: [parameters, ...slots, ...(best ? [best] : [])],
+      cache: blocks[range.name] as Float32Array<ArrayBuffer>,
+      weightDecay: optimizer.kind === 'sgd' && range.decay ? optimizer.weightDecay : 0,
+    })
+    held.tables.set(range.name, table)
+  }
+}

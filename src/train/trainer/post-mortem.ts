@@ -1,0 +1,46 @@
+import type { ErrorJSON } from '../../errors.ts'
+import type { LostProcess } from '../../fabric/launch.ts'
+import type { Segment } from '../../memory/segment.ts'
+import { slotNames } from '../../nn/optimizer-spec.ts'
+import { publishCheckpoint, writeTensors } from '../checkpoint/checkpoint.ts'
+import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
+import type { TrainJob } from '../job/job.ts'
+import { readScoreState } from './evaluator.ts'
+import { isSavedFromMemory, manifest, namedTensors } from './saver.ts'
+import { upTo } from '../../up-to.ts'
+
+/**
+ * A peer was lost and the rank threads can no longer run: the lowest surviving rank's control thread writes the last committed step from memory, where
+ * {@link isSavedFromMemory} allows it.
+ */
+export function saveFromMemory(job: TrainJob, process: LostProcess, error: ErrorJSON): void {
+  const { checkpoint } = job
+  if (
+    checkpoint === undefined ||
+    !isSavedFromMemory(job, process.worldSize) ||
+    // Who was writing has left a replica of all ranks half done.
+    (job.sharesReplica && process.ranks.length < process.worldSize)
+  )
+    return
+  const lost = new Set((error.details.ranks ?? []) as readonly number[])
+  const saver = upTo(process.worldSize).find((rank) => !lost.has(rank))
+  const step = saver === undefined ? 0 : (process.steps[saver] ?? 0)
+  if (saver === undefined || !process.ranks.includes(saver) || step === 0) return
+  const segment = process.segments.model as Segment
+  const flat = (label: string): Float32Array<ArrayBuffer> | undefined => {
+    const handle = process.handles[`${saver}/${label}`] ?? process.handles[`shared/${label}`]
+    return handle && segment.view({ ...handle, dtype: 'float32' })
+  }
+  const parameters = flat('parameters')
+  const best = flat('best parameters')
+  const scores = process.handles[`${saver}/score`]
+  const slots = slotNames(job.optimizer).map(flat)
+  if (parameters === undefined || scores === undefined || slots.includes(undefined)) return
+  const tensors = namedTensors(job.layout, parameters, slots as Float32Array<ArrayBuffer>[], best)
+  const score = readScoreState(segment.view({ ...scores, dtype: 'float64' }))
+  const isSaved = new CheckpointWrites((event) => process.emit(event)).attempt(step, () => {
+    writeTensors(checkpoint.dir, step, undefined, tensors)
+    publishCheckpoint(checkpoint.dir, manifest(job, step, process.worldSize, score))
+  })
+  if (isSaved) process.emit({ type: 'checkpoint', step, dir: checkpoint.dir })
+}

@@ -1,0 +1,91 @@
+import type { RankTask } from '../../fabric/launch.ts'
+import { parameterPrefix } from '../../graph/graph.ts'
+import type { NumericArray } from '../../memory/dtype.ts'
+import { modelFromJSON } from '../../nn/model.ts'
+import { evaluationGraph } from '../../nn/training-graph.ts'
+import { compile } from '../../runtime/compile.ts'
+import type { Bound, Executable } from '../../runtime/executable.ts'
+import type { BatchBuffers, TrainBuffers } from '../buffers/buffers.ts'
+import type { CarriedState } from '../buffers/carried-state.ts'
+import type { TrainJob } from '../job/job.ts'
+import { type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
+import { valuesFor } from '../buffers/pieces.ts'
+import type { ScoringUnit } from '../sharding/scoring-units.ts'
+
+type Flat = Float32Array<ArrayBuffer>
+
+/** What scores are computed on. */
+export interface ScoringMemory {
+  readonly buffers: TrainBuffers
+  readonly batch: BatchBuffers
+  readonly carried: CarriedState
+  /** Of the whole model. */
+  readonly layout: ParameterLayout
+  /** Whether this rank's own parameters are the whole model. */
+  readonly isWhole: boolean
+  /** Between units, by batch. */
+  readonly handedOn: readonly Readonly<Record<string, NumericArray>>[]
+}
+
+/** The graph that scores a batch, or a unit of it: loss and what the metric adds up, of this rank's parameters or of those in `scored`. */
+class Scorer {
+  /** Where its parameters lie in `scored`. */
+  readonly places: readonly ParameterRange[]
+  readonly #replica: Bound | undefined
+  /** By batch under way. */
+  readonly #copies: readonly Bound[]
+
+  constructor({ places }: ScoringUnit, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
+    const { buffers, isWhole, handedOn } = memory
+    const bind = (flat: Flat, values: Readonly<Record<string, NumericArray>>): Bound =>
+      executable.bind({ ...viewsByName({ ranges: places }, flat, parameterPrefix), ...shared, ...valuesFor(executable, values) })
+    this.places = places
+    this.#replica = isWhole ? bind(buffers.parameters, {}) : undefined
+    this.#copies = handedOn.map((values) => bind(buffers.scored, values))
+  }
+
+  /** @param batch - Which of those that are under way */
+  run(copy: boolean, batch: number): Promise<void> {
+    return (copy || this.#replica === undefined ? (this.#copies[batch % this.#copies.length] as Bound) : this.#replica).run()
+  }
+}
+
+/** Scores batches: with the whole model, or unit by unit. */
+export class Scoring {
+  /** In the order in which they run; the last one writes loss and tally. */
+  readonly units: readonly Scorer[]
+  /** How many batches a unit may run on before the next one does. */
+  readonly batchesAtOnce: number
+  /** Σ w·ℓ of the last batch. */
+  readonly loss: Flat
+
+  private constructor(memory: ScoringMemory, units: readonly ScoringUnit[], executables: readonly Executable[], input: string) {
+    const { buffers, batch, carried, handedOn } = memory
+    const { features, target, weight, rows } = batch
+    this.loss = buffers.scalars.subarray(1, 2)
+    const shared = {
+      [input]: features,
+      target,
+      weight,
+      loss: this.loss,
+      tally: buffers.tally,
+      ...carried.arrays(0, rows.length, rows.length),
+    }
+    this.units = units.map((unit, n) => new Scorer(unit, executables[n] as Executable, memory, shared))
+    this.batchesAtOnce = units.length > 1 ? handedOn.length : Number.POSITIVE_INFINITY
+  }
+
+  static *open(job: TrainJob, memory: ScoringMemory): RankTask<Scoring> {
+    const { model, loss, metric, intraOpThreads, driverPlan: plan } = job
+    const whole = (): ScoringUnit => ({
+      graph: evaluationGraph(modelFromJSON(model), loss, metric),
+      places: memory.layout.ranges,
+    })
+    const units = job.scoringUnits ?? [whole()]
+    const batchSize = memory.batch.rows.length
+    const arena = units.length > 1 ? 'shared' : 'own'
+    const executables: Executable[] = []
+    for (const { graph } of units) executables.push((yield compile(graph, { batchSize, intraOpThreads, plan, arena })) as Executable)
+    return new Scoring(memory, units, executables, Object.keys(model.inputs)[0] as string)
+  }
+}

@@ -1,0 +1,43 @@
+import type { RankEnvironment } from '../../fabric/launch.ts'
+import type { Kernels } from '../../kernels/kernels.ts'
+import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
+import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
+import type { CarriedState } from '../buffers/carried-state.ts'
+import type { CodedMemory } from '../exchange/coded-sum.ts'
+import type { OverlapChannel } from '../exchange/exchanges.ts'
+import type { FrameMemory } from '../program/frames.ts'
+import type { HeldPart } from '../sharding/held.ts'
+import type { TrainJob } from '../job/job.ts'
+import type { MaskBuffer } from '../buffers/masks.ts'
+import type { Pieces } from '../buffers/pieces.ts'
+import type { Scoring } from './scoring.ts'
+import type { StepClock } from '../program/step-clock.ts'
+import type { StoreClient } from '../parameter-server/store.ts'
+
+/** What a trainer is made of; assembled by train/trainer/train-rank.ts. */
+export interface TrainerParts {
+  readonly job: TrainJob
+  readonly rank: RankEnvironment
+  readonly buffers: TrainBuffers
+  readonly staging: Staging
+  /** Rows of a global batch, by part: `0/2`. */
+  readonly sources: ReadonlyMap<string, BatchSource>
+  /** Rows to score on during the run, and those of which only its result is scored. */
+  readonly scored: PlacedRows | undefined
+  readonly test: PlacedRows | undefined
+  readonly pieces: Pieces
+  readonly scoring: Scoring
+  /** What one batch hands to the next, in training and in evaluation. */
+  readonly carried: { readonly train: CarriedState; readonly evaluation: CarriedState }
+  /** Noise of each frame. */
+  readonly masks: readonly (readonly MaskBuffer[])[]
+  /** What the training loss is divided by. */
+  readonly divisor: Float32Array<ArrayBuffer>
+  readonly dataKernels: Kernels
+  readonly clock: StepClock
+  readonly store?: StoreClient
+  readonly overlap?: OverlapChannel
+  readonly held: HeldPart
+  readonly frames: readonly FrameMemory[]
+  readonly coded?: CodedMemory | undefined
+}
