@@ -100,7 +100,7 @@ function buildReport() {
 
 /** Files of src/ that are not TypeScript and belong into the package, such as kernels.wasm and the report's client script. */
 function assets() {
-  const isPublished = (file) => !file.endsWith('.ts') && !notPublished.some((folder) => file.startsWith(folder + '/'))
+  const isPublished = (file) => !/(\.ts|tsconfig\.json)$/.test(file) && !notPublished.some((folder) => file.startsWith(folder + '/'))
   return filesBelow(sources).filter(isPublished)
 }
 

@@ -15,7 +15,7 @@ await check('set-up and build', () => ready && built)
 if (ready) {
   await check('format and lint (biome)', () => succeeds([commandOf('@biomejs/biome', 'biome'), 'check', '--reporter=summary']))
   await check('promises (oxlint)', () => succeeds([commandOf('oxlint'), '--type-aware', '--report-unused-disable-directives']))
-  await check('types (tsc)', () => succeeds([commandOf('typescript', 'tsc'), '--noEmit']))
+  await check('types (tsc)', () => succeeds([at('scripts/check-types.mjs')]))
   await runTests(process.argv.slice(2))
 }
 if (tally.skipped > 0) console.log(`${tally.skipped} skipped: each says why above or in its file`)

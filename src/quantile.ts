@@ -8,7 +8,7 @@ export function ofSorted(sorted: Float64Array, q: number): number {
   if (sorted.length === 0) return Number.NaN
   const position = (sorted.length - 1) * q
   const below = Math.floor(position)
-  return between(sorted[below] as number, sorted[Math.min(below + 1, sorted.length - 1)] as number, position - below)
+  return between(sorted[below], sorted[Math.min(below + 1, sorted.length - 1)], position - below)
 }
 
 /**
@@ -20,14 +20,14 @@ export function ofUnsorted(values: Float32Array | Float64Array, q: number): numb
   const below = Math.floor(position)
   let [low, high] = [0, values.length - 1]
   while (low < high) {
-    const middle = values[(low + high) >> 1] as number
+    const middle = values[(low + high) >> 1]
     let [i, j] = [low, high]
     while (i <= j) {
-      while ((values[i] as number) < middle) i++
-      while ((values[j] as number) > middle) j--
+      while (values[i] < middle) i++
+      while (values[j] > middle) j--
       if (i > j) break
-      const value = values[i] as number
-      values[i++] = values[j] as number
+      const value = values[i]
+      values[i++] = values[j]
       values[j--] = value
     }
     if (below <= j) high = j
@@ -36,8 +36,8 @@ export function ofUnsorted(values: Float32Array | Float64Array, q: number): numb
   }
   // What stands behind is not less.
   let next = Number.POSITIVE_INFINITY
-  for (let i = below + 1; i < values.length; i++) next = Math.min(next, values[i] as number)
-  return between(values[below] as number, below + 1 < values.length ? next : (values[below] as number), position - below)
+  for (let i = below + 1; i < values.length; i++) next = Math.min(next, values[i])
+  return between(values[below], below + 1 < values.length ? next : values[below], position - below)
 }
 
 function between(low: number, high: number, share: number): number {

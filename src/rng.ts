@@ -6,6 +6,7 @@
  * word(s, k, i, j) is word j mod 4 of the block with key (s, k) and counter (i mod 2³², i ≫ 32, j ≫ 2, 0); u = (word + ½)/2³².
  * @packageDocumentation
  */
+import type { I32 } from './memory/dtype.ts'
 
 const two32 = 2 ** 32
 const block = new Uint32Array(4)
@@ -70,7 +71,7 @@ export function philoxBlock(
  */
 export function word(seed: number, stream: number, row: number, j: number): number {
   philoxBlock(seed, stream, row >>> 0, Math.floor(row / two32), j >>> 2, 0, block)
-  return block[j & 3] as number
+  return block[j & 3]
 }
 
 /** Uniform in (0, 1), never 0 or 1 in float64 (1 can appear by rounding to float32). Arguments as {@link word}. */
@@ -82,8 +83,8 @@ export function u(seed: number, stream: number, row: number, j: number): number 
 export function z(seed: number, stream: number, row: number, j: number): number {
   philoxBlock(seed, stream, row >>> 0, Math.floor(row / two32), j >>> 2, 0, block)
   const pair = j & 2
-  const radius = Math.sqrt(-2 * Math.log(((block[pair] as number) + 0.5) / two32))
-  const angle = 2 * Math.PI * (((block[pair + 1] as number) + 0.5) / two32)
+  const radius = Math.sqrt(-2 * Math.log((block[pair] + 0.5) / two32))
+  const angle = 2 * Math.PI * ((block[pair + 1] + 0.5) / two32)
   return radius * ((j & 1) === 0 ? Math.cos(angle) : Math.sin(angle))
 }
 
@@ -91,7 +92,7 @@ export function z(seed: number, stream: number, row: number, j: number): number 
  * The rows 0 … n − 1 in the order of rising u(seed, stream, row, j), equal ones by row: a shuffle that any rank can make alone.
  * @remarks O(n): a stable radix sort of the words.
  */
-export function permutation(seed: number, stream: number, n: number, j = 0): Int32Array<ArrayBuffer> {
+export function permutation(seed: number, stream: number, n: number, j = 0): I32 {
   const bits = 11
   const mask = (1 << bits) - 1
   let keys = new Uint32Array(n)
@@ -107,16 +108,16 @@ export function permutation(seed: number, stream: number, n: number, j = 0): Int
     starts.fill(0)
     for (const key of keys) {
       const digit = (key >>> shift) & mask
-      starts[digit + 1] = (starts[digit + 1] as number) + 1
+      starts[digit + 1] = starts[digit + 1] + 1
     }
-    for (let digit = 1; digit <= mask; digit++) starts[digit] = (starts[digit] as number) + (starts[digit - 1] as number)
+    for (let digit = 1; digit <= mask; digit++) starts[digit] = starts[digit] + starts[digit - 1]
     for (let i = 0; i < n; i++) {
-      const key = keys[i] as number
+      const key = keys[i]
       const digit = (key >>> shift) & mask
-      const place = starts[digit] as number
+      const place = starts[digit]
       starts[digit] = place + 1
       nextKeys[place] = key
-      nextRows[place] = rows[i] as number
+      nextRows[place] = rows[i]
     }
     ;[keys, nextKeys, rows, nextRows] = [nextKeys, keys, nextRows, rows]
   }
@@ -148,7 +149,7 @@ export function rng(seed: number, stream = 0): Rng {
     const place = drawn % 4
     if (place === 0) philoxBlock(seed, stream, Math.floor(drawn / two32), 0, (drawn % two32) >>> 2, 0, words)
     drawn++
-    return words[place] as number
+    return words[place]
   }
 
   function integer(n: number): number {
@@ -176,8 +177,8 @@ export function rng(seed: number, stream = 0): Rng {
     shuffle(array) {
       for (let last = array.length - 1; last > 0; last--) {
         const other = integer(last + 1)
-        const held = array[last] as number
-        array[last] = array[other] as number
+        const held = array[last]
+        array[last] = array[other]
         array[other] = held
       }
       return array

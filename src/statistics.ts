@@ -96,7 +96,7 @@ function bootstrapMeans(values: readonly number[], stream: number): number[] {
       let rest = code
       let sum = 0
       for (let i = 0; i < n; i++) {
-        sum += values[rest % n] as number
+        sum += values[rest % n]
         rest = Math.floor(rest / n)
       }
       return sum / n
@@ -105,7 +105,7 @@ function bootstrapMeans(values: readonly number[], stream: number): number[] {
   const next = sequence(stream)
   return Array.from({ length: numDraws }, () => {
     let sum = 0
-    for (let i = 0; i < n; i++) sum += values[Math.floor(next() * n)] as number
+    for (let i = 0; i < n; i++) sum += values[Math.floor(next() * n)]
     return sum / n
   })
 }
@@ -114,7 +114,7 @@ function bootstrapMeans(values: readonly number[], stream: number): number[] {
 function difference(a: readonly number[], b: readonly number[]): number[] {
   if (a.length * b.length <= 1e4) return a.flatMap((x) => b.map((y) => x - y))
   const next = sequence(3)
-  return Array.from({ length: numDraws }, () => (a[Math.floor(next() * a.length)] as number) - (b[Math.floor(next() * b.length)] as number))
+  return Array.from({ length: numDraws }, () => a[Math.floor(next() * a.length)] - b[Math.floor(next() * b.length)])
 }
 
 /** Fixed sequence of numbers in [0, 1): a Weyl sequence through a 32-bit mixer, the same in every report. */

@@ -12,7 +12,7 @@ test('classes go by name', () => {
     ['True', 'False'],
     ['false', 'true'],
   ].map(rowsOf)
-  expect([...(alignClasses(truths[0]!, truths[1]!).target?.values ?? [])]).toEqual([1, 0])
+  expect([...(alignClasses(truths[0], truths[1]).target?.values ?? [])]).toEqual([1, 0])
   const numbers = rowsOf(Int32Array.of(0, 1))
   expect(alignClasses(numbers, learned)).toBe(numbers)
   expect(() => alignClasses(rowsOf(['cat', 'wolf']), learned)).toThrow(

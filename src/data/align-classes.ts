@@ -19,6 +19,6 @@ export function alignClasses(rows: Dataset, { name, classes }: Pick<Dataset, 'na
     const expected = `the classes of ${name}, ${classes.join(', ')}`
     throw new DataError(faultText(`data: ${rows.name} has a class that is not learned`, expected, unknown, 'leave its rows out'))
   }
-  const values = target.values.map((number) => (number < 0 ? number : (numbers[number] as number)))
+  const values = target.values.map((number) => (number < 0 ? number : numbers[number]))
   return changeDataset(rows, { target: { ...target, values } as typeof target, classes, source: undefined })
 }

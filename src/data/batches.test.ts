@@ -23,7 +23,7 @@ describe('Batches, shared order', () => {
             { length: worldSize },
             (_, rank) => new Batches({ rows, globalBatchSize, worldSize, rank, seed: 4, lastBatch }),
           )
-          const { batchesPerEpoch } = ranks[0]!
+          const { batchesPerEpoch } = ranks[0]
           expect(batchesPerEpoch).toBe(pads ? Math.ceil(rows / globalBatchSize) : Math.floor(rows / globalBatchSize))
           for (const epoch of [0, 1]) {
             const visited: number[] = []
@@ -85,15 +85,15 @@ describe('Batches, own rows', () => {
       const ranks = rows.map((_, rank) => new Batches({ rows, globalBatchSize: 7, worldSize: 3, rank, lastBatch }))
       expect(new Set(ranks.map(({ batchesPerEpoch }) => batchesPerEpoch)).size).toBe(1)
       const seen = rows.map(() => [] as number[])
-      for (let batch = 0; batch < ranks[0]!.batchesPerEpoch; batch++) {
+      for (let batch = 0; batch < ranks[0].batchesPerEpoch; batch++) {
         const parts = ranks.map((rank) => rank.next())
-        expect(parts[0]!.globalCount).toBe(parts.reduce((sum, { count }) => sum + count, 0))
-        for (const [rank, part] of parts.entries()) seen[rank]!.push(...real(part))
+        expect(parts[0].globalCount).toBe(parts.reduce((sum, { count }) => sum + count, 0))
+        for (const [rank, part] of parts.entries()) seen[rank].push(...real(part))
       }
       seen.forEach((own, rank) => {
         expect(new Set(own).size).toBe(own.length)
-        expect(own.every((row) => rows[rank]!.includes(row))).toBe(true)
-        if (lastBatch === 'pad') expect(own.sort((a, b) => a - b)).toEqual([...rows[rank]!])
+        expect(own.every((row) => rows[rank].includes(row))).toBe(true)
+        if (lastBatch === 'pad') expect(own.sort((a, b) => a - b)).toEqual([...rows[rank]])
       })
     }
   })
@@ -126,10 +126,10 @@ describe('Batches, an order of the data', () => {
       const firsts: number[] = []
       for (let batch = 0; batch < batches.batchesPerEpoch; batch++) {
         const rows = real(batches.at(epoch, batch))
-        const lengths = rows.map((row) => units[row]!)
+        const lengths = rows.map((row) => units[row])
         seen.push(...rows)
         spans.push(Math.max(...lengths) - Math.min(...lengths))
-        firsts.push(lengths[0]!)
+        firsts.push(lengths[0])
       }
       expect(seen.sort((a, b) => a - b)).toEqual(Array.from({ length: 103 }, (_, row) => row))
       // Blocks of 48 rows over 50 lengths: neighbours differ by a few, where batches by chance would span some 30.
@@ -144,9 +144,9 @@ describe('Batches, an order of the data', () => {
     const dealt = [Int32Array.from({ length: 12 }, (_, i) => i), Int32Array.from({ length: 11 }, (_, i) => 12 + i)]
     for (const rows of [23, dealt]) {
       const ranks = [0, 1].map((rank) => new Batches({ rows, globalBatchSize: 6, worldSize: 2, rank, units, lastBatch: 'pad' }))
-      for (let batch = 0; batch < ranks[0]!.batchesPerEpoch; batch++) {
+      for (let batch = 0; batch < ranks[0].batchesPerEpoch; batch++) {
         const parts = ranks.map((own) => own.next())
-        const expected = parts.flatMap(real).reduce((sum, row) => sum + units[row]!, 0)
+        const expected = parts.flatMap(real).reduce((sum, row) => sum + units[row], 0)
         expect(parts.map((part) => part.globalUnits)).toEqual([expected, expected])
       }
     }

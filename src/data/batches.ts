@@ -157,9 +157,9 @@ export class Batches {
   }
 
   #order(owner: number, epoch: number): RowNumbers {
-    const own = typeof this.#dealt === 'number' ? { start: 0, end: this.#dealt } : this.#dealt[owner]!
+    const own = typeof this.#dealt === 'number' ? { start: 0, end: this.#dealt } : this.#dealt[owner]
     if (this.#visit.order?.kind === 'sequential') return own
-    const kept = this.#orders[owner]!
+    const kept = this.#orders[owner]
     kept.rows ??= new Int32Array(countOf(own))
     if (kept.epoch !== epoch) {
       const numberOf = numberAt(own)
@@ -189,7 +189,7 @@ export class Batches {
     for (let owner = 0; owner < this.#counts.length; owner++) {
       const size = this.#ownBatchSize(owner)
       const numberOf = numberAt(this.#order(owner, epoch))
-      for (let at = batch * size; at < Math.min(this.#counts[owner]!, (batch + 1) * size); at++) sum += units[numberOf(at)]!
+      for (let at = batch * size; at < Math.min(this.#counts[owner], (batch + 1) * size); at++) sum += units[numberOf(at)]
     }
     return sum
   }

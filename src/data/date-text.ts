@@ -27,11 +27,11 @@ export function daysOf(text: string, order: DateOrder): number {
   const numbered = withMonthNumber(text)
   const found = yearFirst.exec(monthOfYear.test(numbered) ? `${numbered}-01` : numbered)
   const match = found ?? (order === 'year' ? null : yearLast.exec(numbered))
-  if (!match || (match !== found && match[4]!.length === 2 && !shortYear.test(text))) return Number.NaN
-  const [first, middle, last] = [Number(match[1]), Number(match[3]), found ? Number(match[4]) : fullYear(match[4]!)]
+  if (!match || (match !== found && match[4].length === 2 && !shortYear.test(text))) return Number.NaN
+  const [first, middle, last] = [Number(match[1]), Number(match[3]), found ? Number(match[4]) : fullYear(match[4])]
   const [year, month, day] = found ? [first, middle, last] : order === 'day' ? [last, middle, first] : [last, first, middle]
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
-  if (day < 1 || !(day <= (isLeap && month === 2 ? 29 : monthDays[month - 1]!))) return Number.NaN
+  if (day < 1 || !(day <= (isLeap && month === 2 ? 29 : monthDays[month - 1]))) return Number.NaN
   // Two digits would be a year of the last century.
   const days = Date.UTC(year + 400, month - 1, day) / 86_400_000 - daysOf400Years
   return match[5] === undefined ? days : daysAnd(days, microsOfDay(match))

@@ -1,3 +1,4 @@
+import type { F64 } from '../memory/dtype.ts'
 import { u } from '../rng.ts'
 
 const dirichletStream = 8
@@ -6,14 +7,14 @@ const dirichletStream = 8
  * Shares of `count` parties, drawn from the symmetric Dirichlet distribution with parameter `alpha`; they sum to 1.
  * A pure function of (seed, row, attempt).
  */
-export function dirichletShares(alpha: number, count: number, seed: number, row: number, attempt: number): Float64Array<ArrayBuffer> {
+export function dirichletShares(alpha: number, count: number, seed: number, row: number, attempt: number): F64 {
   // In logarithms: for small alpha most gamma variates are below the smallest positive number.
   const shares = Float64Array.from({ length: count }, (_, party) => logGamma(alpha, seed, row, attempt * count + party))
   const largest = shares.reduce((a, b) => Math.max(a, b))
   let sum = 0
   for (let i = 0; i < count; i++) {
-    shares[i] = Math.exp(shares[i]! - largest)
-    sum += shares[i]!
+    shares[i] = Math.exp(shares[i] - largest)
+    sum += shares[i]
   }
   return shares.map((share) => share / sum)
 }

@@ -19,22 +19,22 @@ export function drawRows(rows: number, { labels, counts }: Groups, keyOf: (row: 
   const eachRow = (visit: (row: number, group: number, bucket: number) => void): void => {
     for (const { first, block } of labels ? tensorBlocks(labels) : [{ first: 0, block: undefined }]) {
       const groups = block?.values
-      for (let i = 0; i < (groups?.length ?? rows); i++) visit(first + i, groups ? groups[i]! : 0, keyOf(first + i) >>> (32 - bucketBits))
+      for (let i = 0; i < (groups?.length ?? rows); i++) visit(first + i, groups ? groups[i] : 0, keyOf(first + i) >>> (32 - bucketBits))
     }
   }
   const sizes = new Int32Array(counts.length << bucketBits)
-  eachRow((_, group, bucket) => sizes[(group << bucketBits) + bucket]!++)
+  eachRow((_, group, bucket) => sizes[(group << bucketBits) + bucket]++)
   const limits = counts.map((count, group) => {
     let [bucket, missing] = [0, count]
-    while (missing > sizes[(group << bucketBits) + bucket]!) missing -= sizes[(group << bucketBits) + bucket++]!
+    while (missing > sizes[(group << bucketBits) + bucket]) missing -= sizes[(group << bucketBits) + bucket++]
     return { bucket, missing, candidates: [] as number[] }
   })
   const bits = new Uint32Array(Math.ceil(rows / 32))
   const draw = (row: number): void => {
-    bits[row >> 5]! |= 1 << (row & 31)
+    bits[row >> 5] |= 1 << (row & 31)
   }
   eachRow((row, group, bucket) => {
-    const limit = limits[group]!
+    const limit = limits[group]
     if (bucket < limit.bucket) draw(row)
     else if (bucket === limit.bucket) limit.candidates.push(row)
   })

@@ -20,8 +20,7 @@ export function fingerprintOf(dataset: Dataset): string {
 
 function sparseHash({ features, target, normalize, rows }: Dataset): string {
   const hashes = [0, 1, 2].map(() => createHash('sha256'))
-  for (const arrays of sparseArrays(features, { start: 0, end: rows }))
-    for (const [at, array] of arrays.entries()) hashes[at]!.update(array)
+  for (const arrays of sparseArrays(features, { start: 0, end: rows })) for (const [at, array] of arrays.entries()) hashes[at].update(array)
   return hashArrays([
     { label: `sparse ${features.shape.join('x')} ${normalize.scale} ${normalize.shift}`, values: hashes.map((hash) => hash.digest()) },
     { label: 'target', values: target ? storedValues(target) : [] },

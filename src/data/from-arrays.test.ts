@@ -45,7 +45,7 @@ describe('fromArrays', () => {
       const given = Array.from<number | ArrayLike<number>, ArrayLike<number>>(features, (value) =>
         typeof value === 'number' ? [value] : value,
       )
-      expect([...data.features.values]).toEqual(given.map((row) => (dtype === 'float32' ? Math.fround(row[0]!) : row[0])))
+      expect([...data.features.values]).toEqual(given.map((row) => (dtype === 'float32' ? Math.fround(row[0]) : row[0])))
       expect([...data.target!.values]).toEqual([now, now + 1])
     }
     const pairs = fromArrays({ features: [[1], [2]], target: [[1, 2], [3, 4]] }) // biome-ignore format: a matrix

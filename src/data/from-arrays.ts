@@ -1,5 +1,5 @@
 import { DataError, ShapeError } from '../errors.ts'
-import { dtypeOf } from '../memory/dtype.ts'
+import { dtypeOf, type I32 } from '../memory/dtype.ts'
 import { type Kind, kinds, oneOf, required, requireOptions } from '../option-checks.ts'
 import type { Dataset, FeatureDType, TargetDType, Tensor } from './dataset.ts'
 import { makeDataset } from './make-dataset.ts'
@@ -54,12 +54,12 @@ export function fromArrays(given: ArraysOptions): Dataset {
   requireOptions('fromArrays', given, arraysOptions)
   const name = given.name ?? 'arrays'
   const options = isListOfRows(given.target)
-    ? { ...given, target: flatten(given.target, `the target of ${name}`), targetWidth: given.target[0]!.length }
+    ? { ...given, target: flatten(given.target, `the target of ${name}`), targetWidth: given.target[0].length }
     : (given as ArraysOptions & { readonly target?: Targets })
   const { features, test, featureNames } = options
   const values = isListOfRows(features) ? flatten(features, name) : storedNumbers(features, `features of ${name}`)
   const shape = shapeOf(options, values.length, isListOfRows(features) ? features.length : undefined, name)
-  const rows = shape[0]!
+  const rows = shape[0]
   const labelled = options.target === undefined ? undefined : targetOf(options, options.target, rows, name)
   if (featureNames && featureNames.length !== shape[1]) {
     throw new ShapeError(
@@ -125,7 +125,7 @@ function valuesOf(target: Numbers, rows: number, width: number, name: string): T
   const stored = storedNumbers(target, `the target of ${name}`)
   const values = stored instanceof Float64Array || stored instanceof Float32Array ? stored : narrowed(Float64Array.from(stored))
   for (let i = 0; i < values.length; i++) {
-    if (Number.isNaN(values[i]!))
+    if (Number.isNaN(values[i]))
       throw new DataError(faultText(`fromArrays: target ${i} of ${name} is NaN`, 'a number', 'NaN', 'leave the row out'))
   }
   return { dtype: dtypeOf(values), shape: width === 1 ? [rows] : [rows, width], values } as Tensor<TargetDType>
@@ -169,7 +169,7 @@ function numberClasses(
   const least = shape.length > 1 ? -1 : 0
   let largest = -1
   for (let row = 0; row < target.length; row++) {
-    const label = target[row]!
+    const label = target[row]
     if (!Number.isInteger(label) || label < least || (given && label >= given.length)) {
       const expected = given ? `a whole number from ${least} to ${given.length - 1}` : `a whole number from ${least} on`
       throw new DataError(
@@ -178,7 +178,7 @@ function numberClasses(
     }
     if (label > largest) largest = label
   }
-  const values = (target instanceof Int32Array ? target : Int32Array.from(target)) as Int32Array<ArrayBuffer>
+  const values = (target instanceof Int32Array ? target : Int32Array.from(target)) as I32
   const classes = given ?? Array.from({ length: largest + 1 }, (_, label) => String(label))
   return { target: { dtype: 'int32', shape, values }, classes }
 }

@@ -55,7 +55,7 @@ export async function fromAsyncIterable(
     const targets = listOf(batch.target)
     const isList = isListOfRows(batch.features)
     const values = isList ? flatten(batch.features, name) : storedNumbers(batch.features, `features of ${name}`)
-    if (isList) rowSize ??= batch.features[0]!.length
+    if (isList) rowSize ??= batch.features[0].length
     rowSize ??= targets && targets.length > targetWidth ? values.length / (targets.length / targetWidth) : values.length
     const count = values.length / rowSize
     if (!Number.isInteger(count) || count === 0 || (targets && targets.length !== count * targetWidth)) {
@@ -84,7 +84,7 @@ export async function fromAsyncIterable(
     const kept = Math.min(count, maxRows - rows)
     features.append(values.subarray(0, kept * rowSize))
     for (let i = 0; targets && i < kept * targetWidth; i++) {
-      const target = targets[i]!
+      const target = targets[i]
       if (typeof target !== 'string') hasNumbers = true
       else if (!texts.has(target)) texts.set(target, texts.size)
       numbers.push(typeof target === 'string' ? texts.get(target)! : target)
@@ -148,7 +148,7 @@ function asClasses(
   let largest = -1
   for (const values of storedValues(target))
     for (const value of values) {
-      const code = areTexts ? (codes.get(texts[value]!) ?? Number.NaN) : value
+      const code = areTexts ? (codes.get(texts[value]) ?? Number.NaN) : value
       if (!Number.isInteger(code) || code < least || code > most) {
         const what = `fromAsyncIterable: label ${writer.length} of ${name} is no class`
         const expected = areTexts ? `one of ${listed(classes!)}` : `a whole number from ${least} ${classes ? `to ${most}` : 'on'}`

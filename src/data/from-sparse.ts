@@ -32,9 +32,9 @@ export function fromSparse(options: SparseOptions): Dataset {
   if (starts[rows] !== columns.length || columns.length !== values.length)
     throw refuse('the arrays do not fit each other', `${starts[rows]} columns and values`, `${columns.length} and ${values.length}`)
   for (let row = 0; row < rows; row++) {
-    if (starts[row + 1]! < starts[row]!) throw refuse(`starts falls at ${row + 1}`, `${starts[row]} or more`, starts[row + 1])
-    for (let at = starts[row]!, least = 0; at < starts[row + 1]!; at++) {
-      const column = columns[at]!
+    if (starts[row + 1] < starts[row]) throw refuse(`starts falls at ${row + 1}`, `${starts[row]} or more`, starts[row + 1])
+    for (let at = starts[row], least = 0; at < starts[row + 1]; at++) {
+      const column = columns[at]
       if (column < least || column >= width)
         throw refuse(`row ${row} has another column`, `a rising number from ${least} to ${width - 1}`, column)
       least = column + 1

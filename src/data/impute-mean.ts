@@ -15,7 +15,7 @@ export function imputeMean(dataset: Dataset, fill?: ArrayLike<number>): Dataset 
   const values = fill ?? fillers(dataset)
   const writer = new RowWriter(features.dtype, dataset.rows * rowLength(features))
   for (const block of denseValues(features))
-    for (let i = 0; i < block.length; i++) writer.push(Number.isNaN(block[i]) ? values[i % values.length]! : block[i]!)
+    for (let i = 0; i < block.length; i++) writer.push(Number.isNaN(block[i]) ? values[i % values.length] : block[i])
   return changeDataset(dataset, { features: writer.finish(features.shape.slice(1)), missingValues: undefined, source: undefined })
 }
 
@@ -26,14 +26,14 @@ export function fillers({ features, categories }: Dataset): Float64Array {
   const codes = Array.from({ length: width }, (_, column) => (categories?.[column] ? new Map<number, number>() : undefined))
   for (const block of denseValues(features))
     for (let i = 0, column = 0; i < block.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const value = block[i]!
+      const value = block[i]
       if (Number.isNaN(value)) continue
-      sums[column]! += value
-      counts[column]!++
+      sums[column] += value
+      counts[column]++
       const seen = codes[column]
       seen?.set(value, (seen.get(value) ?? 0) + 1)
     }
-  return sums.map((sum, column) => (codes[column] ? mostFrequent(codes[column]) : sum / Math.max(1, counts[column]!)))
+  return sums.map((sum, column) => (codes[column] ? mostFrequent(codes[column]) : sum / Math.max(1, counts[column])))
 }
 
 function hasMissing(features: Dataset['features']): boolean {

@@ -100,8 +100,8 @@ describe('known contents', () => {
     expect(adult.featureNames?.[1]).toBe('workclass')
     expect(adult.categories?.[1]).toContain('?')
     expect(adult.test!.categories).toEqual(adult.categories)
-    expect(adult.categories?.[1]?.[adult.features.values[1]!]).toBe('State-gov')
-    expect(adult.test!.categories?.[1]?.[adult.test!.features.values[1]!]).toBe('Private')
+    expect(adult.categories?.[1]?.[adult.features.values[1]]).toBe('State-gov')
+    expect(adult.test!.categories?.[1]?.[adult.test!.features.values[1]]).toBe('Private')
     expect(adult.test!.rows).toBe(500)
   })
 
@@ -217,7 +217,7 @@ describe('search path', () => {
     await load('iris', { onProgress: ({ phase }) => again.add(phase) })
     expect([...again]).toEqual(['read'])
     const store = JSON.parse(await readFile(join(folder, 'cache', 'tutti', 'verified.json'), 'utf8')) as Record<string, { sha256: string }>
-    expect(store[join(own, 'iris', 'iris.csv.gz')]!.sha256).toBe(registryEntries.iris.files[0].sha256)
+    expect(store[join(own, 'iris', 'iris.csv.gz')].sha256).toBe(registryEntries.iris.files[0].sha256)
   })
 
   it.skipIf(!found.pendigits)('passes over a copy with another content', async () => {

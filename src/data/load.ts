@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { ConfigError, DataError } from '../errors.ts'
 import { nearestName } from '../nearest-name.ts'
 import { kinds, requireKind, requireOptions, shown } from '../option-checks.ts'
-import type { Corpus, CorpusOptions } from './corpora/corpus.ts'
+import type { CorpusOptions } from './corpora/corpus.ts'
 import { corpora } from './corpora/index.ts'
 import type { Dataset, DatasetSource } from './dataset.ts'
 import { download } from './files/download.ts'
@@ -76,7 +76,7 @@ export async function load(id: DatasetId, options: LoadArguments = {}): Promise<
     )
   }
   const sizesAre = (entry.kind === 'files' && entry.entry.reader === 'corpus' && entry.entry.sizesAre) || 'rows'
-  const sized: LoadOptions = size === undefined ? chosen : { [sizesAre]: entry.sizes![size]!, ...chosen }
+  const sized: LoadOptions = size === undefined ? chosen : { [sizesAre]: entry.sizes![size], ...chosen }
   throwIfAborted(signal, `loading ${id}`)
   if (entry.kind === 'generated') return loadGenerated(id as GeneratorId, sized, context)
   return loadEntry(entry.entry, sized, context)
@@ -128,7 +128,7 @@ export async function loadEntry(entry: RegistryEntry, options: LoadOptions, cont
 
 async function loadCorpus(entry: CorpusEntry, paths: readonly string[], options: LoadOptions, context: ReadContext): Promise<Dataset> {
   const { part, testRows, folder: _, offline: __, ...own } = options
-  const corpus = corpora[entry.corpus] as Corpus
+  const corpus = corpora[entry.corpus]
   const { rows, ...others } = own
   const takesRows = corpus.options.includes('rows')
   const { train, test } = await corpus.read(entry.id, paths, takesRows ? own : others, context)
@@ -154,13 +154,13 @@ async function readPart(
   if (rows !== undefined && !(Number.isInteger(rows) && rows >= 1 && rows <= part.rows)) {
     throw new ConfigError(faultText(`data: ${entry.id} does not have ${rows} rows`, `1 to ${part.rows}`, rows, 'ask for fewer rows'))
   }
-  const labels = part.labels === undefined ? {} : { labels: paths[part.labels]! }
+  const labels = part.labels === undefined ? {} : { labels: paths[part.labels] }
   const options = { name: entry.id, ...part.options, ...labels, ...more }
   const reader = readerById(entry.reader)!
   // A whole table is read even for a few rows, so that its categories keep their codes; images are not.
   if (entry.reader === 'idx' || entry.reader === 'cifar')
-    return reader.read(paths[part.file]!, { ...options, rows: rows ?? part.rows }, context)
-  const whole = await reader.read(paths[part.file]!, options, context)
+    return reader.read(paths[part.file], { ...options, rows: rows ?? part.rows }, context)
+  const whole = await reader.read(paths[part.file], options, context)
   if (whole.rows !== part.rows)
     throw new DataError(faultText(`data: ${entry.id} has other rows than registered`, part.rows, whole.rows, 'report this'))
   return rows === undefined || rows === part.rows ? whole : changeDataset(take(whole, rows), { source: undefined })
@@ -177,8 +177,8 @@ export async function fileSourceOf(
   const part: RegistryPart<object> | undefined = (options as LoadOptions).part === 'test' ? entry.test : entry.train
   if (part === undefined) return undefined
   const paths = await locate(entry, options, context)
-  const labels = part.labels === undefined ? {} : { labels: paths[part.labels]! }
-  return { kind: 'file', path: paths[part.file]!, reader: entry.reader, options: { name: id, ...part.options, ...labels } }
+  const labels = part.labels === undefined ? {} : { labels: paths[part.labels] }
+  return { kind: 'file', path: paths[part.file], reader: entry.reader, options: { name: id, ...part.options, ...labels } }
 }
 
 /** Finds or fetches all files of an entry; returns their paths in the entry's order. */
@@ -222,7 +222,7 @@ async function fetchFile(
   offline: boolean,
   context: ReadContext,
 ): Promise<string> {
-  const folder = entry.folders[0]!
+  const folder = entry.folders[0]
   const mend = `put it into ./data/${folder}/, or set TUTTI_DATA to the folder that has ${folder}/`
   const details = { id: entry.id, file: file.name, roots, rejected }
   const others = rejected.length > 0 ? `; another content has ${rejected.join(', ')}` : ''

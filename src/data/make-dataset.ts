@@ -16,7 +16,7 @@ export function makeDataset(parts: DatasetParts, knownHash?: string): Dataset {
   let hash = knownHash
   return {
     ...(present as Omit<Dataset, 'rows' | 'hash'>),
-    rows: parts.features.shape[0]!,
+    rows: parts.features.shape[0],
     get hash(): string {
       hash ??= hashDataset(parts as Pick<Dataset, 'features' | 'target' | 'normalize'>)
       return hash

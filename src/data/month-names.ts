@@ -50,9 +50,9 @@ export function withMonthNumber(text: string): string {
   for (const form of forms) {
     const found = form.exec(plain)?.groups
     if (!found) continue
-    const name = found['month']!.toLowerCase()
+    const name = found['month'].toLowerCase()
     const number = names.findIndex((spellings) => spellings.includes(name)) + 1
-    return `${fullYear(found['year']!)}-${number}-${found['day'] ?? '1'}${found['rest'] ?? ''}`
+    return `${fullYear(found['year'])}-${number}-${found['day'] ?? '1'}${found['rest'] ?? ''}`
   }
   return text
 }

@@ -19,7 +19,7 @@ export function rowsNeedFloat64({ features, normalize: { scale, shift } }: Pick<
 /** Whether float32 changes a number that is too large for it to hold every whole number. */
 export function hasBlurred(values: ArrayLike<number>, scale = 1, shift = 0): boolean {
   for (let at = 0; at < values.length; at++) {
-    const value = values[at]! * scale + shift
+    const value = values[at] * scale + shift
     if (Math.abs(value) > firstBlurred && Math.fround(value) !== value) return true
   }
   return false
@@ -41,11 +41,11 @@ export function losesRange(
   const errors = new Float64Array(width)
   for (const values of 'length' in rows ? [rows] : rows)
     for (let at = 0, column = 0; at < values.length; at++, column = column + 1 === width ? 0 : column + 1) {
-      const value = values[at]! * scale + shift
+      const value = values[at] * scale + shift
       const error = Math.abs(value - Math.fround(value))
-      if (value < lowest[column]!) lowest[column] = value
-      if (value > highest[column]!) highest[column] = value
-      if (error > errors[column]!) errors[column] = error
+      if (value < lowest[column]) lowest[column] = value
+      if (value > highest[column]) highest[column] = value
+      if (error > errors[column]) errors[column] = error
     }
-  return errors.some((error, column) => highest[column]! > lowest[column]! && error > most * (highest[column]! - lowest[column]!))
+  return errors.some((error, column) => highest[column] > lowest[column] && error > most * (highest[column] - lowest[column]))
 }

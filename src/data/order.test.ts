@@ -36,7 +36,7 @@ describe('sortByKey', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.integer({ min: 0, max: 3 }))), (keys) => {
         const values = Int32Array.from(keys, (_, i) => i)
-        const expected = [...values].sort((a, b) => keys[a]! - keys[b]! || a - b)
+        const expected = [...values].sort((a, b) => keys[a] - keys[b] || a - b)
         sortByKey(Uint32Array.from(keys), values)
         expect([...values]).toEqual(expected)
       }),

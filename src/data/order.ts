@@ -1,3 +1,4 @@
+import type { I32 } from '../memory/dtype.ts'
 import { word } from '../rng.ts'
 
 /** Stream of the counter-based random numbers that epoch orders are drawn from. */
@@ -13,28 +14,17 @@ const digits = 1 << digitBits
  * @param into - Where to put the order (as many elements as rows; default: a new array).
  * @remarks O(rows); 60,000 rows take some 10 ms.
  */
-export function epochOrder<A extends Int32Array = Int32Array<ArrayBuffer>>(
-  seed: number,
-  epoch: number,
-  rows: number | Int32Array,
-  into?: A,
-): A {
+export function epochOrder<A extends Int32Array = I32>(seed: number, epoch: number, rows: number | Int32Array, into?: A): A {
   return drawnOrder(seed, orderStream, epoch, rows, into)
 }
 
 /** Rows by rising u(seed, stream, row, j), ties by row number (of a list: by place). */
-export function drawnOrder<A extends Int32Array = Int32Array<ArrayBuffer>>(
-  seed: number,
-  stream: number,
-  j: number,
-  rows: number | Int32Array,
-  into?: A,
-): A {
+export function drawnOrder<A extends Int32Array = I32>(seed: number, stream: number, j: number, rows: number | Int32Array, into?: A): A {
   const count = typeof rows === 'number' ? rows : rows.length
   const order = (into ?? new Int32Array(count)) as A
   const keys = new Uint32Array(count)
   for (let i = 0; i < count; i++) {
-    const row = typeof rows === 'number' ? i : rows[i]!
+    const row = typeof rows === 'number' ? i : rows[i]
     order[i] = row
     keys[i] = word(seed, stream, row, j)
   }
@@ -51,13 +41,13 @@ export function sortByKey(keys: Uint32Array, values: Int32Array): void {
   let toValues: Int32Array = new Int32Array(count)
   for (let shift = 0; shift < 32; shift += digitBits) {
     const starts = new Uint32Array(digits + 1)
-    for (let i = 0; i < count; i++) starts[((fromKeys[i]! >>> shift) & (digits - 1)) + 1]!++
-    for (let digit = 0; digit < digits; digit++) starts[digit + 1]! += starts[digit]!
+    for (let i = 0; i < count; i++) starts[((fromKeys[i] >>> shift) & (digits - 1)) + 1]++
+    for (let digit = 0; digit < digits; digit++) starts[digit + 1] += starts[digit]
     for (let i = 0; i < count; i++) {
-      const key = fromKeys[i]!
-      const place = starts[(key >>> shift) & (digits - 1)]!++
+      const key = fromKeys[i]
+      const place = starts[(key >>> shift) & (digits - 1)]++
       toKeys[place] = key
-      toValues[place] = fromValues[i]!
+      toValues[place] = fromValues[i]
     }
     ;[fromKeys, toKeys] = [toKeys, fromKeys]
     ;[fromValues, toValues] = [toValues, fromValues]

@@ -119,7 +119,7 @@ describe('dirichletShares', () => {
   it('has the mean and the variance of the distribution', () => {
     for (const alpha of [0.1, 0.5, 1, 3]) {
       const n = 4000
-      const first = Float64Array.from({ length: n }, (_, row) => dirichletShares(alpha, 4, 1, row, 0)[0]!)
+      const first = Float64Array.from({ length: n }, (_, row) => dirichletShares(alpha, 4, 1, row, 0)[0])
       const mean = first.reduce((a, b) => a + b) / n
       const variance = first.reduce((sum, share) => sum + (share - mean) ** 2, 0) / n
       expect(mean).toBeCloseTo(1 / 4, 1)

@@ -1,4 +1,5 @@
 import { ConfigError } from '../errors.ts'
+import type { I32 } from '../memory/dtype.ts'
 import { blockRange } from './block-range.ts'
 import type { Dataset } from './dataset.ts'
 import { dirichletShares } from './dirichlet.ts'
@@ -29,9 +30,9 @@ type Dealt = Pick<Dataset, 'rows' | 'target' | 'classes' | 'name'> & Partial<Pic
 export interface Partition {
   readonly kind: PartitionOptions['kind'] | 'byColumn'
   /** Row numbers by worker, rising (`byColumn`: all rows of every worker, not listed). */
-  readonly rows: readonly Int32Array<ArrayBuffer>[]
+  readonly rows: readonly I32[]
   /** `byColumn` only: column numbers by worker, rising. */
-  readonly columns?: readonly Int32Array<ArrayBuffer>[]
+  readonly columns?: readonly I32[]
   /** SHA-256 (hex) of the whole, for ranks to compare. */
   readonly hash: string
 }
@@ -76,19 +77,19 @@ export function partitionColumns(dims: number, workers: number, options: { reado
   return { kind: 'byColumn', rows: [], columns, hash: hashOf('byColumn', columns) }
 }
 
-function finish(kind: PartitionOptions['kind'], rows: readonly Int32Array<ArrayBuffer>[]): Partition {
+function finish(kind: PartitionOptions['kind'], rows: readonly I32[]): Partition {
   for (const own of rows) own.sort()
   return { kind, rows, hash: hashOf(kind, rows) }
 }
 
-function dealt(order: Int32Array<ArrayBuffer>, workers: number): Int32Array<ArrayBuffer>[] {
+function dealt(order: I32, workers: number): I32[] {
   return Array.from({ length: workers }, (_, rank) => {
     const { start, end } = blockRange(order.length, workers, rank)
     return order.slice(start, end)
   })
 }
 
-function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: number): Int32Array<ArrayBuffer>[] {
+function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: number): I32[] {
   const numShards = workers * shardsPerWorker
   if (!(Number.isInteger(shardsPerWorker) && shardsPerWorker >= 1 && numShards <= dataset.rows)) {
     throw new ConfigError(
@@ -104,7 +105,7 @@ function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: 
   // Shuffled first: within a class the file's order must not decide who gets which rows.
   const byLabel = drawnOrder(seed, partitionStream, 0, dataset.rows)
   sortByKey(
-    Uint32Array.from(byLabel, (row) => labels[row]!),
+    Uint32Array.from(byLabel, (row) => labels[row]),
     byLabel,
   )
   const deal = drawnOrder(seed, partitionStream, 1, numShards)
@@ -117,7 +118,7 @@ function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: 
   })
 }
 
-function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & { kind: 'dirichlet' }): Int32Array<ArrayBuffer>[] {
+function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & { kind: 'dirichlet' }): I32[] {
   const { alpha, minRows = 1, seed = 1 } = options
   if (!(alpha > 0 && Number.isFinite(alpha)))
     throw new ConfigError(
@@ -140,9 +141,9 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
       let sum = 0
       let start = 0
       for (let rank = 0; rank < workers; rank++) {
-        sum += shares[rank]!
+        sum += shares[rank]
         const end = rank === workers - 1 ? rows.length : Math.min(rows.length, Math.round(sum * rows.length))
-        own[rank]!.push(rows.subarray(start, end))
+        own[rank].push(rows.subarray(start, end))
         start = end
       }
     })
@@ -164,7 +165,7 @@ function groups(
   { name, rows, features, featureNames = [] }: Dealt,
   workers: number,
   { column, seed = 1 }: PartitionOptions & { kind: 'byGroup' },
-): Int32Array<ArrayBuffer>[] {
+): I32[] {
   const width = features?.shape.slice(1).reduce((a, b) => a * b, 1) ?? 0
   const place = typeof column === 'string' && featureNames.includes(column) ? featureNames.indexOf(column) : Number(column)
   if (!features || !(Number.isInteger(place) && place >= 0 && place < width)) {
@@ -173,7 +174,7 @@ function groups(
   }
   const byValue = new Map<number, number[]>()
   for (let row = 0; row < rows; row++) {
-    const value = features.values[row * width + place]!
+    const value = features.values[row * width + place]
     const group = byValue.get(value)
     if (group) group.push(row)
     else byValue.set(value, [row])
@@ -185,7 +186,7 @@ function groups(
   }
   const own: number[][] = Array.from({ length: workers }, () => [])
   const all = [...byValue.values()]
-  const drawn = Array.from(drawnOrder(seed, partitionStream, 0, all.length), (group) => all[group]!)
+  const drawn = Array.from(drawnOrder(seed, partitionStream, 0, all.length), (group) => all[group])
   for (const group of drawn.sort((a, b) => b.length - a.length)) {
     const poorest = own.reduce((least, rows) => (rows.length < least.length ? rows : least))
     for (const row of group) poorest.push(row)

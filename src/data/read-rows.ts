@@ -82,7 +82,7 @@ async function readOwnParts(
     return { ...file, start: next - file.rows, end: next }
   })
   const own = placed.filter((file) => file.end > start && file.start < end)
-  const head = own[0] ?? placed[0]!
+  const head = own[0] ?? placed[0]
   const first = dropsRows(source) || own.length === 0 ? head.start : start
   const options = { ...optionsFor(source, known), skipRows: head.skipped + first - head.start, rows: Math.max(1, end - first) }
   const paths = [head, ...own.slice(1)].map(({ path }) => path)

@@ -44,7 +44,7 @@ function findNotFinite(tensor: Dataset['features'], missing: boolean): Readonly<
     const at = firstNotFinite(values, missing)
     if (at < 0) continue
     const row = sparse ? sparse.starts.findIndex((start) => start > at) - 1 : Math.floor(at / width)
-    return { row: first + row, column: sparse ? sparse.columns[at]! : at % width, value: values[at]! }
+    return { row: first + row, column: sparse ? sparse.columns[at] : at % width, value: values[at] }
   }
   return undefined
 }
@@ -55,7 +55,7 @@ function firstNotFinite(values: ArrayLike<number>, missing = false): number {
   const [step, exponent] = values instanceof Float32Array ? [1, 0x7f800000] : [2, 0x7ff00000]
   const words = new Int32Array(values.buffer, values.byteOffset, step * values.length)
   for (let at = step - 1; at < words.length; at += step) {
-    if ((words[at]! & exponent) !== exponent) continue
+    if ((words[at] & exponent) !== exponent) continue
     const place = (at - (step - 1)) / step
     if (!(missing && Number.isNaN(values[place]))) return place
   }

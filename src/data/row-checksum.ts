@@ -35,7 +35,7 @@ function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, befor
 function sparseChecksum(features: Dataset['features'], numbers: RowNumbers, first: number): number {
   const checksums = new Uint32Array(3)
   for (const arrays of sparseArrays(features, numbers, first))
-    for (const [at, array] of arrays.entries()) checksums[at] = updated(checksums[at]!, array)
+    for (const [at, array] of arrays.entries()) checksums[at] = updated(checksums[at], array)
   return updated(0, checksums)
 }
 

@@ -1,4 +1,4 @@
-import type { NumericArray } from '../memory/dtype.ts'
+import type { NumericArray, I32 } from '../memory/dtype.ts'
 
 /** Consecutive rows, `[start, end)`. */
 export interface RowRange {
@@ -23,7 +23,7 @@ export function countOf(numbers: RowNumbers): number {
 
 /** The i-th of them. */
 export function numberAt(numbers: RowNumbers): (i: number) => number {
-  if (numbers instanceof Int32Array) return (i) => numbers[i]!
+  if (numbers instanceof Int32Array) return (i) => numbers[i]
   const { start } = numbers
   return (i) => start + i
 }
@@ -46,7 +46,7 @@ export function spanOf(numbers: RowNumbers): RowRange {
 }
 
 /** Lists one behind the other. */
-export function joined(lists: readonly ArrayLike<number>[]): Int32Array<ArrayBuffer> {
+export function joined(lists: readonly ArrayLike<number>[]): I32 {
   const whole = new Int32Array(lists.reduce((sum, list) => sum + list.length, 0))
   let at = 0
   for (const list of lists) {

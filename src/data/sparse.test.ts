@@ -52,7 +52,7 @@ test('sparse rows have the hash and the values of the dense ones that they stand
 test('rows that are taken, split or looked through stay sparse', () => {
   expectSame(take(sparse, 7), take(plain, 7))
   expectSame(take(sparse, [5, 5, 59, 0]), take(plain, [5, 5, 59, 0]))
-  for (const [part, half] of split(sparse, { seed: 4 }).entries()) expectSame(half, split(plain, { seed: 4 })[part]!)
+  for (const [part, half] of split(sparse, { seed: 4 }).entries()) expectSame(half, split(plain, { seed: 4 })[part])
   requireFinite(sparse)
   expect(imputeMean(sparse)).toBe(sparse)
 })

@@ -10,7 +10,7 @@
  * @packageDocumentation
  */
 import { MemoryError } from '../errors.ts'
-import { arrayConstructor, bytesPerElement, type NumericArray } from '../memory/dtype.ts'
+import { arrayConstructor, bytesPerElement, type NumericArray, type F32, type F64 } from '../memory/dtype.ts'
 import { formatBytes, memoryFor } from '../memory/machine.ts'
 import type { Dataset, Tensor } from './dataset.ts'
 import { GrowableArray } from './growable-array.ts'
@@ -35,7 +35,7 @@ class SparseTensor implements Tensor<SparseDType> {
   readonly shape: readonly number[]
   readonly #name: string
   readonly #sparse: SparseRows
-  #dense: Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | undefined
+  #dense: F32 | F64 | undefined
 
   constructor(sparse: SparseRows, width: number, name: string) {
     this.dtype = sparse.values instanceof Float64Array ? 'float64' : 'float32'
@@ -49,7 +49,7 @@ class SparseTensor implements Tensor<SparseDType> {
   }
 
   /** @throws {MemoryError} with the bytes that dense rows would take, when they do not fit. */
-  get values(): Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> {
+  get values(): F32 | F64 {
     if (this.#dense) return this.#dense
     const [rows = 0, width = 0] = this.shape
     const needBytes = rows * width * bytesPerElement(this.dtype)
@@ -92,7 +92,7 @@ export function joinSparse(blocks: Iterable<SparseRows>, dtype: SparseDType): Sp
   const [starts, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32'), new GrowableArray(dtype)]
   starts.push(0)
   for (const block of blocks) {
-    for (let row = 1; row < block.starts.length; row++) starts.push(columns.length + block.starts[row]!)
+    for (let row = 1; row < block.starts.length; row++) starts.push(columns.length + block.starts[row])
     columns.append(block.columns)
     values.append(block.values)
   }
@@ -110,17 +110,17 @@ export function takeSparse({ starts, columns, values }: SparseRows, numbers: Row
   const at = numberAt(numbers)
   const numberOf = (i: number): number => at(i) - first
   const taken = new Int32Array(rows + 1)
-  for (let i = 0; i < rows; i++) taken[i + 1] = taken[i]! + starts[numberOf(i) + 1]! - starts[numberOf(i)]!
+  for (let i = 0; i < rows; i++) taken[i + 1] = taken[i] + starts[numberOf(i) + 1] - starts[numberOf(i)]
   if (!(numbers instanceof Int32Array) && rows > 0) {
-    const [start, end] = [starts[numberOf(0)]!, starts[numberOf(rows)]!]
+    const [start, end] = [starts[numberOf(0)], starts[numberOf(rows)]]
     return { starts: taken, columns: columns.slice(start, end), values: values.slice(start, end) }
   }
   const Values = values.constructor as Float32ArrayConstructor
-  const some = { starts: taken, columns: new Int32Array(taken[rows]!), values: new Values(taken[rows]!) }
+  const some = { starts: taken, columns: new Int32Array(taken[rows]), values: new Values(taken[rows]) }
   for (let i = 0; i < rows; i++) {
-    const [start, end] = [starts[numberOf(i)]!, starts[numberOf(i) + 1]!]
-    some.columns.set(columns.subarray(start, end), taken[i]!)
-    some.values.set(values.subarray(start, end), taken[i]!)
+    const [start, end] = [starts[numberOf(i)], starts[numberOf(i) + 1]]
+    some.columns.set(columns.subarray(start, end), taken[i])
+    some.values.set(values.subarray(start, end), taken[i])
   }
   return some
 }
@@ -128,19 +128,19 @@ export function takeSparse({ starts, columns, values }: SparseRows, numbers: Row
 /** The rows of dense features without their zeros. @param scale - Of the values that remain */
 export function withoutZeros({ values, shape }: Dataset['features'], scale = 1): SparseRows {
   const width = shape.slice(1).reduce((a, b) => a * b, 1)
-  const rows = shape[0]!
+  const rows = shape[0]
   const isThere = (value: number): boolean => value !== 0 || Object.is(value, -0)
   const starts = new Int32Array(rows + 1)
   for (let row = 0, at = 0, count = 0; row < rows; row++) {
-    for (const end = at + width; at < end; at++) if (isThere(values[at]!)) count++
+    for (const end = at + width; at < end; at++) if (isThere(values[at])) count++
     starts[row + 1] = count
   }
-  const columns = new Int32Array(starts[rows]!)
+  const columns = new Int32Array(starts[rows])
   const isExact = values instanceof Float64Array || values instanceof Int32Array
   const filled = isExact ? new Float64Array(columns.length) : new Float32Array(columns.length)
   for (let row = 0, at = 0, entry = 0; row < rows; row++) {
     for (let column = 0; column < width; column++, at++) {
-      const value = values[at]!
+      const value = values[at]
       if (!isThere(value)) continue
       columns[entry] = column
       filled[entry++] = value * scale
@@ -176,6 +176,6 @@ export function copySparse(
   const numberOf = numberAt(numbers)
   for (let i = 0, offset = 0; i < rows; i++, offset += width) {
     const row = numberOf(i) - first
-    for (let at = starts[row]!; at < starts[row + 1]!; at++) into[offset + columns[at]!] = values[at]!
+    for (let at = starts[row]; at < starts[row + 1]; at++) into[offset + columns[at]] = values[at]
   }
 }

@@ -14,7 +14,7 @@ function numbered(rows: number, classes: number): Dataset {
     name: 'numbered',
   })
 }
-const rowsOf = (dataset: Dataset): number[] => Array.from({ length: dataset.rows }, (_, row) => dataset.features.values[2 * row]! / 2)
+const rowsOf = (dataset: Dataset): number[] => Array.from({ length: dataset.rows }, (_, row) => dataset.features.values[2 * row] / 2)
 
 it('options that there are not are refused', async () => {
   const rows = fromArrays({ features: [[1], [2], [3]] })

@@ -58,11 +58,11 @@ function classesOf({ name, target, classes, rows }: Dataset, testRows: number): 
     )
   }
   const sizes = classes.map(() => 0)
-  for (const labels of storedValues(target)) for (let at = 0; at < labels.length; at++) sizes[labels[at]!]!++
+  for (const labels of storedValues(target)) for (let at = 0; at < labels.length; at++) sizes[labels[at]]++
   const exact = sizes.map((size) => (size * testRows) / rows)
   const counts = exact.map(Math.floor)
   const open = testRows - counts.reduce((a, b) => a + b, 0)
-  const byRemainder = exact.map((_, label) => label).sort((a, b) => exact[b]! - counts[b]! - (exact[a]! - counts[a]!) || a - b)
-  for (const label of byRemainder.slice(0, open)) counts[label]!++
+  const byRemainder = exact.map((_, label) => label).sort((a, b) => exact[b] - counts[b] - (exact[a] - counts[a]) || a - b)
+  for (const label of byRemainder.slice(0, open)) counts[label]++
   return { labels: target, counts }
 }

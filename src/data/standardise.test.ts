@@ -11,7 +11,7 @@ describe('standardise', () => {
     const { mean, std } = columnMoments(scaled)
     expect(mean[0]).toBeCloseTo(0, 12)
     expect(std[0]).toBeCloseTo(1, 12)
-    expect(Math.abs(scaled.features.values[1]!)).toBeLessThan(1e-15)
+    expect(Math.abs(scaled.features.values[1])).toBeLessThan(1e-15)
     expect(std[1]).toBe(0)
   })
 

@@ -1,4 +1,5 @@
 import { DataError, DTypeError, ShapeError } from '../errors.ts'
+import type { F64 } from '../memory/dtype.ts'
 import type { Dataset } from './dataset.ts'
 import { denseValues } from './disk/blocks.ts'
 import { rowLength } from './disk/lazy-tensor.ts'
@@ -9,9 +10,9 @@ import { faultText } from './fault-text.ts'
 
 /** Mean and standard deviation of every column, `[dims]` each. */
 export interface ColumnMoments {
-  readonly mean: Float64Array<ArrayBuffer>
+  readonly mean: F64
   /** Of the population (divisor n). */
-  readonly std: Float64Array<ArrayBuffer>
+  readonly std: F64
 }
 
 /**
@@ -27,24 +28,24 @@ export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>):
   const std = new Float64Array(width)
   for (const values of denseValues(features))
     for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const value = values[i]!
+      const value = values[i]
       if (Number.isNaN(value)) continue
-      mean[column]! += value
-      counts[column]!++
+      mean[column] += value
+      counts[column]++
     }
-  for (let column = 0; column < width; column++) mean[column] = counts[column] ? mean[column]! / counts[column]! : 0
+  for (let column = 0; column < width; column++) mean[column] = counts[column] ? mean[column] / counts[column] : 0
   for (const values of denseValues(features))
     for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const difference = values[i]! - mean[column]!
-      if (!Number.isNaN(difference)) std[column]! += difference * difference
+      const difference = values[i] - mean[column]
+      if (!Number.isNaN(difference)) std[column] += difference * difference
     }
   for (let column = 0; column < width; column++) {
-    const count = counts[column]!
-    const deviation = count ? Math.sqrt(std[column]! / count) : 0
+    const count = counts[column]
+    const deviation = count ? Math.sqrt(std[column] / count) : 0
     // What the rounding of the mean leaves in a constant column is no deviation.
-    const isConstant = deviation <= count * Number.EPSILON * Math.abs(mean[column]!)
+    const isConstant = deviation <= count * Number.EPSILON * Math.abs(mean[column])
     std[column] = isConstant ? 0 : deviation * Math.abs(scale)
-    mean[column] = mean[column]! * scale + shift
+    mean[column] = mean[column] * scale + shift
   }
   return { mean, std }
 }
@@ -76,9 +77,9 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
   const scaled = new RowWriter(dtype, dataset.rows * width)
   for (const values of denseValues(features))
     for (let i = 0, column = 0; i < values.length; i++, column = column + 1 === width ? 0 : column + 1) {
-      const input = values[i]! * normalize.scale + normalize.shift
+      const input = values[i] * normalize.scale + normalize.shift
       if (Math.abs(input) === Infinity) throw infiniteNumber(dataset, Math.floor(scaled.length / width), column, input)
-      scaled.push(std[column]! > 0 ? (input - mean[column]!) / std[column]! : input - mean[column]!)
+      scaled.push(std[column] > 0 ? (input - mean[column]) / std[column] : input - mean[column])
     }
   const used = moments ?? { mean, std }
   return changeDataset(dataset, {
@@ -104,7 +105,7 @@ function momentsFor({ featureNames: theirs }: Dataset, { featureNames: ours }: D
   if (!theirs || !ours || theirs.every((name, at) => name === ours[at])) return { mean, std }
   const places = theirs.map((name) => ours.indexOf(name))
   if (places.includes(-1) || new Set(places).size < places.length) return { mean, std }
-  return { mean: Float64Array.from(places, (place) => mean[place]!), std: Float64Array.from(places, (place) => std[place]!) }
+  return { mean: Float64Array.from(places, (place) => mean[place]), std: Float64Array.from(places, (place) => std[place]) }
 }
 
 /** One scaling of two: ((x − m₁)/s₁ − m₂)/s₂. */
@@ -112,7 +113,7 @@ function after(first: Dataset['scaled'], second: NonNullable<Dataset['scaled']>)
   if (!first) return second
   const std = first.std.map((deviation) => deviation || 1)
   return {
-    mean: first.mean.map((mean, column) => mean + std[column]! * second.mean[column]!),
-    std: std.map((deviation, column) => deviation * (second.std[column]! || 1)),
+    mean: first.mean.map((mean, column) => mean + std[column] * second.mean[column]),
+    std: std.map((deviation, column) => deviation * (second.std[column] || 1)),
   }
 }

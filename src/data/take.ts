@@ -24,7 +24,7 @@ export function take(dataset: Dataset, rows: number | ArrayLike<number>): Datase
   }
   check(rows.length > 0, dataset, 'at least one row', 'none')
   for (let i = 0; i < rows.length; i++) {
-    const row = rows[i]!
+    const row = rows[i]
     if (!(Number.isInteger(row) && row >= 0 && row < dataset.rows))
       check(false, dataset, `row numbers from 0 to ${dataset.rows - 1}`, String(row))
   }
@@ -65,7 +65,7 @@ function firstRows<T extends Tensor>(tensor: T, rows: number): T {
   const type = { dtype: tensor.dtype, shape: [rows, ...tensor.shape.slice(1)] }
   if (lazy) return lazyTensor<T>({ ...lazy, ...type, recipe: lazy.recipe && { ...type, kind: 'first', of: lazy.recipe } })
   const sparse = sparseOf(tensor as Dataset['features'])
-  if (sparse) return sparseFeatures(takeSparse(sparse, { start: 0, end: rows }), tensor.shape[1]!, 'these rows') as unknown as T
+  if (sparse) return sparseFeatures(takeSparse(sparse, { start: 0, end: rows }), tensor.shape[1], 'these rows') as unknown as T
   return copiedRows(tensor, { start: 0, end: rows })
 }
 
@@ -73,10 +73,10 @@ function firstRows<T extends Tensor>(tensor: T, rows: number): T {
 export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T {
   if (lazyOf(tensor)?.isSparse) {
     const blocks = sparseBlocks(tensor as Dataset['features'], Int32Array.from(rows))
-    return sparseFeatures(joinSparse(blocks, tensor.dtype as 'float32'), tensor.shape[1]!, 'these rows') as unknown as T
+    return sparseFeatures(joinSparse(blocks, tensor.dtype as 'float32'), tensor.shape[1], 'these rows') as unknown as T
   }
   const sparse = sparseOf(tensor as Dataset['features'])
-  if (sparse) return sparseFeatures(takeSparse(sparse, Int32Array.from(rows)), tensor.shape[1]!, 'these rows') as unknown as T
+  if (sparse) return sparseFeatures(takeSparse(sparse, Int32Array.from(rows)), tensor.shape[1], 'these rows') as unknown as T
   return copiedRows(tensor, rows instanceof Int32Array ? rows : Int32Array.from(rows))
 }
 

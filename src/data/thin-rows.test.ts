@@ -9,7 +9,7 @@ test('rows of mostly zeros lose them, and nothing else', () => {
   const rows = changeDataset(fromArrays({ features: values, shape: [700, 100] }), { normalize: { scale: 0.5, shift: 0 } })
   const thin = thinRows(rows)
   expect(sparseOf(thin.features)).toBeDefined()
-  expect(thin.features.values.every((value, i) => value === values[i]! / 2)).toBe(true)
+  expect(thin.features.values.every((value, i) => value === values[i] / 2)).toBe(true)
   expect(thin.hash).not.toBe(rows.hash)
   expect(sparseOf(thinRows(rows).features)).toBe(sparseOf(thin.features))
   const full = fromArrays({ features: values.map((_, i) => 1 + (i % 5)), shape: [700, 100] })

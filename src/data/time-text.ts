@@ -25,7 +25,7 @@ export function daysOfTime(text: string): number {
   if (days) return Number(days[1])
   const time = clock.exec(text)
   if (time) {
-    const micros = microsOf(time[4]!, time[5]!, time[6], time[7])
+    const micros = microsOf(time[4], time[5], time[6], time[7])
     // The sign in front belongs to the days, where there are some: −1 days +23:00 is an hour less than nothing.
     if (time[2] === undefined) return time[1] === '-' ? -daysAnd(0, micros) : daysAnd(0, micros)
     return daysAnd(time[1] === '-' ? -Number(time[2]) : Number(time[2]), time[3] === '-' ? -micros : micros)

@@ -42,8 +42,8 @@ export function visitOrder(options: VisitOptions, epoch: number, rows: number | 
 
 function bucket(rows: Int32Array, seed: number, epoch: number, batchSize: number, units: number | Int32Array): void {
   // The block's first row makes its draw differ from those of the other blocks.
-  const first = rows[0]!
-  const lengths = Uint32Array.from(rows, (row) => (typeof units === 'number' ? units : units[row]!))
+  const first = rows[0]
+  const lengths = Uint32Array.from(rows, (row) => (typeof units === 'number' ? units : units[row]))
   sortByKey(lengths, rows)
   const whole = Math.floor(rows.length / batchSize)
   const sorted = rows.slice()

@@ -18,8 +18,8 @@ export function wholeRows(dataset: Dataset): Dataset {
   for (const { block } of datasetBlocks(dataset)) {
     const [values, targets] = [block.features.values, block.target!.values]
     for (let row = 0; row < block.rows; row++) {
-      for (let at = row * width; at < (row + 1) * width; at++) whole.push(values[at]! * normalize.scale + normalize.shift)
-      whole.push(numbers?.[targets[row]!] ?? targets[row]!)
+      for (let at = row * width; at < (row + 1) * width; at++) whole.push(values[at] * normalize.scale + normalize.shift)
+      whole.push(numbers?.[targets[row]] ?? targets[row])
     }
   }
   return makeDataset({

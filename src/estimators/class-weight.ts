@@ -39,8 +39,8 @@ export function withClassWeight(
   if (classWeight === 'balanced') balanceClasses(weights, labels, data.classes?.length ?? 0)
   else {
     const ofLabels = weightsOfLabels(who, classWeight, data)
-    for (let row = 0; row < weights.length; row++) weights[row]! *= ofLabels[labels[row]!]!
+    for (let row = 0; row < weights.length; row++) weights[row] *= ofLabels[labels[row]]
   }
-  if (balances === 'rows') for (let row = 0; row < weights.length; row++) weights[row]! *= weightOf(row)
+  if (balances === 'rows') for (let row = 0; row < weights.length; row++) weights[row] *= weightOf(row)
   return { ...how, sampleWeight: weights }
 }

@@ -79,7 +79,7 @@ function shareRight(best: Int32Array, labels: Labels, data: Dataset, isGiven: bo
   const classes = labels.map(String)
   // A class that fit has not seen is answered right by nobody.
   const truth = isGiven
-    ? data.target!.values.map((number) => classes.indexOf(data.classes![number]!))
+    ? data.target!.values.map((number) => classes.indexOf(data.classes![number]))
     : alignClasses(withTargetInMemory(data), { name: 'fit', classes }).target!.values
   return accuracyScore(truth, best, weighted)
 }

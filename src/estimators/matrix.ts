@@ -62,7 +62,7 @@ export function* blocksOf({ features, rows, normalize }: Dataset): Generator<{ r
   for (const stored of partsOf(features, step * width)) {
     const values = into.subarray(0, stored.length)
     if (scale === 1 && shift === 0) values.set(stored)
-    else for (let i = 0; i < stored.length; i++) values[i] = stored[i]! * scale + shift
+    else for (let i = 0; i < stored.length; i++) values[i] = stored[i] * scale + shift
     yield { first, values }
     first += stored.length / width
   }

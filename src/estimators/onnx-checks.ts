@@ -44,7 +44,7 @@ export function requireAccepted(
   suspects: (row: number) => readonly string[],
 ): void {
   for (let at = 0; at < values.length; at++) {
-    const value = values[at]!
+    const value = values[at]
     if (Number.isFinite(value) || (allowsMissing && Number.isNaN(value))) continue
     const row = Math.floor(at / (values.length / rows))
     const columns = suspects(row)

@@ -14,8 +14,8 @@ const bytes = builder.finish('trees')
 it('reads a file without the nodes of its trees, and writes it with them', () => {
   const file = readOnnx(bytes)
   const [first, second] = file.model.graph!.node!
-  expect(first!.attribute!.map(({ name }) => name)).toEqual(['n_targets'])
-  expect(second!.input).toEqual(['sums', 'constant_0'])
+  expect(first.attribute!.map(({ name }) => name)).toEqual(['n_targets'])
+  expect(second.input).toEqual(['sums', 'constant_0'])
   expect(onnx.ModelProto.decode(file.toBytes())).toEqual(onnx.ModelProto.decode(bytes))
 })
 

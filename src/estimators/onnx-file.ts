@@ -26,7 +26,7 @@ export function readOnnx(bytes: Uint8Array): OnnxFile {
   const model = onnx.ModelProto.decode(Buffer.concat(others))
   const operators = new Map<messages.INodeProto, Uint8Array>()
   if (graphs.length > 0) {
-    const [nodes, rest] = split(graphs.length === 1 ? graphs[0]! : Buffer.concat(graphs), fields.node)
+    const [nodes, rest] = split(graphs.length === 1 ? graphs[0] : Buffer.concat(graphs), fields.node)
     for (const value of nodes) {
       const [attributes, own] = split(value, fields.attribute)
       const node = onnx.NodeProto.decode(Buffer.concat(own))
@@ -55,7 +55,7 @@ const tagOf = (field: number): number => (field << 3) | 2
 
 /** The name of an attribute, which is its first field in every file. */
 function nameOf(attribute: Uint8Array): string {
-  return attribute[0] === tagOf(1) ? new TextDecoder().decode(attribute.subarray(2, 2 + attribute[1]!)) : ''
+  return attribute[0] === tagOf(1) ? new TextDecoder().decode(attribute.subarray(2, 2 + attribute[1])) : ''
 }
 
 /** The messages in the field of a number, and the bytes of all other fields. */

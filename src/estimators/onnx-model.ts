@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
 import { changeDataset } from '../data/make-dataset.ts'
-import { type Dataset, isDataset } from '../data/dataset.ts'
+import { isDataset } from '../data/dataset.ts'
 import { BackendError, DataError } from '../errors.ts'
 import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metadata.ts'
 import { type ColumnInfo, matchColumns, type TableRows, tableOf } from '../preprocessing/table.ts'
@@ -80,7 +80,7 @@ export class OnnxModel {
     this.classes_ = classesOf(graph)
     this.#givesPositions = givesPositions(graph)
     // Where classes have names, the converter declares that positions are texts, which ONNX Runtime refuses.
-    const answer = this.#givesPositions ? graph.output![0]!.type?.tensorType : undefined
+    const answer = this.#givesPositions ? graph.output![0].type?.tensorType : undefined
     if (answer?.elemType === textKind) answer.elemType = integerKind
     withoutMaps(graph)
     const [first, second] = graph.output ?? []
@@ -131,7 +131,7 @@ export class OnnxModel {
    */
   async predict(rows: Rows | TableRows): Promise<Float64Array> {
     const [first] = await this.#run(rows)
-    const answers = Array.from(first!.data as ArrayLike<number | bigint | string>)
+    const answers = Array.from(first.data as ArrayLike<number | bigint | string>)
     return Float64Array.from(answers, (answer) => {
       if (typeof answer === 'string') return this.classes_.indexOf(answer)
       const label = this.#givesPositions ? this.classes_[Number(answer)] : undefined
@@ -147,7 +147,7 @@ export class OnnxModel {
     const [first] = all as [Float32Array]
     // Some files have an output for each class.
     if (all.length === 1 || all.length !== this.classes_.length) return Float64Array.from(first)
-    return Float64Array.from({ length: all.length * first.length }, (_, at) => all[at % all.length]![Math.floor(at / all.length)]!)
+    return Float64Array.from({ length: all.length * first.length }, (_, at) => all[at % all.length][Math.floor(at / all.length)])
   }
 
   async #run(rows: Rows | TableRows): Promise<readonly Tensor[]> {
@@ -162,17 +162,17 @@ export class OnnxModel {
       throw new BackendError(`onnxruntime: ${this.name} failed — ${cause.message.replace(/\s+/g, ' ').trim()}`, {}, cause)
     })
     for (const check of this.#checks) {
-      const values = (given[check.tensor]?.values ?? found[check.tensor]!.data) as Float32Array | Float64Array
-      requireAccepted(this.name, check, { values, rows: given[this.#names[0]!]!.shape[0]! }, (row) => this.#notFinite(given, row))
+      const values = (given[check.tensor]?.values ?? found[check.tensor].data) as Float32Array | Float64Array
+      requireAccepted(this.name, check, { values, rows: given[this.#names[0]].shape[0] }, (row) => this.#notFinite(given, row))
     }
-    return this.#outputs.map((name) => found[name]!)
+    return this.#outputs.map((name) => found[name])
   }
 
   /** Names or numbers of the columns that are NaN or infinite in a row. */
   #notFinite(feeds: Feeds, row: number): string[] {
     return this.inputs.flatMap(({ name, width, holdsWords }, at) => {
       if (holdsWords) return []
-      const values = [...feeds[this.#names[at]!]!.values.slice(row * width, (row + 1) * width)]
+      const values = [...feeds[this.#names[at]].values.slice(row * width, (row + 1) * width)]
       return values.flatMap((value, column) => (Number.isFinite(Number(value)) ? [] : [this.takesColumns ? name : String(column)]))
     })
   }
@@ -181,22 +181,22 @@ export class OnnxModel {
     const [only] = this.inputs
     if (!this.takesColumns) {
       const data = rowsAsDataset(given as Rows)
-      const values = new Float64Array(data.rows * only!.width)
-      for (const { first, values: some } of blocksOf(data)) values.set(some, first * only!.width)
-      const [type, convert] = kinds[this.#elements[0]!] ?? kinds[1]!
-      return { [this.#names[0]!]: { type, values: convert(values), shape: [data.rows, only!.width] } }
+      const values = new Float64Array(data.rows * only.width)
+      for (const { first, values: some } of blocksOf(data)) values.set(some, first * only.width)
+      const [type, convert] = kinds[this.#elements[0]] ?? kinds[1]
+      return { [this.#names[0]]: { type, values: convert(values), shape: [data.rows, only.width] } }
     }
     // A data set without names goes by its places, as in tables.
-    const table = tableOf(isDataset(given) ? changeDataset(given as Dataset, { test: undefined }) : (given as TableRows))
+    const table = tableOf(isDataset(given) ? changeDataset(given, { test: undefined }) : (given as TableRows))
     const matched = matchColumns(table, { columns: this.columns, isNamed: true })
     const shape = [table.rows, 1]
     return Object.fromEntries(
       this.inputs.map(({ holdsWords }, at) => {
-        const name = this.#names[at]!
+        const name = this.#names[at]
         const values = matched.read(at, 0, table.rows)
-        const { words = [] } = matched.columns[at]!
+        const { words = [] } = matched.columns[at]
         if (holdsWords) return [name, { type: 'string', values: Array.from(values, (code) => words[code] ?? ''), shape }]
-        const [type, convert] = kinds[this.#elements[at]!] ?? kinds[1]!
+        const [type, convert] = kinds[this.#elements[at]] ?? kinds[1]
         return [name, { type, values: convert(values), shape }]
       }),
     )
@@ -210,7 +210,7 @@ function withoutMaps(graph: messages.IGraphProto): void {
   for (const { opType, input, output } of graph.node ?? []) {
     if (opType !== 'ZipMap') continue
     const at = graph.output!.findIndex(({ name }) => name === output![0])
-    if (at >= 0) graph.output![at] = { name: input![0]!, type: { tensorType: { elemType: 1, shape: { dim: [{}, {}] } } } }
+    if (at >= 0) graph.output![at] = { name: input![0], type: { tensorType: { elemType: 1, shape: { dim: [{}, {}] } } } }
   }
   graph.node = graph.node!.filter(({ opType }) => opType !== 'ZipMap')
 }

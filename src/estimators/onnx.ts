@@ -33,7 +33,7 @@ export function exportEstimator(
     named(found.values, 'value', found.columns)
     return onnx.finish(title)
   }
-  const [kind, answers] = Object.entries(found)[0] as [string, string]
+  const [kind, answers] = Object.entries(found)[0]
   const [best] = onnx.node('ArgMax', [answers], { axis: 1, keepdims: 0 }, 1) as [string]
   if (kind === 'clusters') {
     const cluster = onnx.unique('cluster')

@@ -86,10 +86,10 @@ function renumbered(who: string, rows: Dataset, classes: readonly string[]): Dat
   const target = copiedRows(rows.target!, { start: 0, end: rows.rows })
   const { values } = target
   for (let row = 0; row < values.length; row++) {
-    const number = numbers[values[row]!]
+    const number = numbers[values[row]]
     if (number === undefined) {
       const fix = 'list all labels in the option classes of the first partialFit'
-      throw new DataError(faultText(`${who}: row ${row} has an unknown class`, listed(classes), shown(own[values[row]!]), fix))
+      throw new DataError(faultText(`${who}: row ${row} has an unknown class`, listed(classes), shown(own[values[row]]), fix))
     }
     values[row] = number
   }
@@ -103,7 +103,7 @@ function requireWeights(who: string, weights: ArrayLike<number>, rows: number): 
     )
   let sum = 0
   for (let row = 0; row < rows; row++) {
-    const weight = weights[row]!
+    const weight = weights[row]
     if (!Number.isFinite(weight) || weight < 0)
       throw new ConfigError(`${who}: sampleWeight of row ${row} is invalid — expected a number of at least 0, got ${shown(weight)}`)
     sum += weight

@@ -52,10 +52,10 @@ export async function permutationImportance(
     for (let time = 0; time < nRepeats; time++) {
       signal?.throwIfAborted()
       const order = permutation(seed, importanceStream, some.rows, column * nRepeats + time)
-      for (const [row, other] of order.entries()) values[row * width + column] = features.values[other * width + column]!
+      for (const [row, other] of order.entries()) values[row * width + column] = features.values[other * width + column]
       after += (await model.score(shuffled)) / nRepeats
     }
-    for (let at = column; at < values.length; at += width) values[at] = features.values[at]!
+    for (let at = column; at < values.length; at += width) values[at] = features.values[at]
     // What rounding leaves is nothing.
     const importance = Math.abs(before - after) < 1e-12 ? 0 : before - after
     importances.push({ column: featureNames?.[column] ?? `x${column}`, importance })

@@ -173,7 +173,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   static from(bytes: Uint8Array, path: string): Pipeline | undefined {
     const { tensors, metadata } = decodeSafetensors(bytes, path)
     if (metadata['estimator'] !== 'Pipeline') return undefined
-    const saved = JSON.parse(metadata['steps']!) as (TransformerJSON | Readonly<Record<string, string>>)[]
+    const saved = JSON.parse(metadata['steps']) as (TransformerJSON | Readonly<Record<string, string>>)[]
     const steps = saved.map((step, at) => {
       if (typeof step['format'] === 'string') return transformerFrom(step as TransformerJSON)
       const own = Object.entries(tensors).filter(([name]) => name.startsWith(`${at}.`))
@@ -264,7 +264,7 @@ function lowered(step: Preparing, onnx: OnnxBuilder, x: string, to: ElementKind)
   if (step instanceof Transformer) return lowerNext(step.fitted, onnx, x, to)
   describeCheck(onnx, x, step.takes)
   const found = step.lower(onnx, x)
-  if ('values' in found) return step.exportsAs === to ? found.values : onnx.node('Cast', [found.values], { to: elementKinds[to] }, 1)[0]!
+  if ('values' in found) return step.exportsAs === to ? found.values : onnx.node('Cast', [found.values], { to: elementKinds[to] }, 1)[0]
   throw new ConfigError(
     `Pipeline: what ${step.constructor.name} makes of rows cannot be written as ONNX — expected a path that ends in .safetensors`,
   )

@@ -10,7 +10,7 @@ export function requireSquares(who: string, { features }: Dataset): void {
   if (features.dtype !== 'float64') return
   for (const values of storedValues(features))
     for (let at = 0; at < values.length; at++)
-      if (Math.abs(values[at]!) > largest)
+      if (Math.abs(values[at]) > largest)
         throw new DataError(
           `${who}: a value is too large to be squared — expected at most ${largest}, got ${values[at]} (rescale its column)`,
         )

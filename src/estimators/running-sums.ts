@@ -4,6 +4,7 @@ import { widthOf } from '../data/sparse.ts'
 import { ConfigError } from '../errors.ts'
 import { padded, productKernels, scatterBytes } from '../kernels/products.ts'
 import { workbench } from '../learners/workbench.ts'
+import type { F64 } from '../memory/dtype.ts'
 import { blocksOf } from './matrix.ts'
 import { requireSquares } from './require-squares.ts'
 
@@ -30,7 +31,7 @@ export function addToSums(
   before: { readonly sums?: ArrayLike<number> | undefined } | undefined,
   data: Dataset,
   sampleWeight?: ArrayLike<number>,
-): Float64Array<ArrayBuffer> {
+): F64 {
   const width = widthOf(data)
   if (width > mostColumns)
     throw new ConfigError(`${who}: too many columns for partialFit — expected at most ${mostColumns}, got ${width} (use fit or ${instead})`)
@@ -56,25 +57,25 @@ export function addToSums(
     for (const array of [origin, gram, sums, scratch]) array.fill(0)
     let [weight, heaviest] = [0, 0]
     for (let i = 0; i < count; i++) {
-      for (let j = 0; j < width; j++) rows[i * d + j] = values[i * width + j]!
+      for (let j = 0; j < width; j++) rows[i * d + j] = values[i * width + j]
       if (targetOf) rows[i * d + width] = targetOf(first + i, 0)
       weights[i] = sampleWeight?.[first + i] ?? 1
-      weight += weights[i]!
-      if (weights[i]! > weights[heaviest]!) heaviest = i
+      weight += weights[i]
+      if (weights[i] > weights[heaviest]) heaviest = i
     }
     if (weight === 0) continue
     // The rows are measured from one of them, so that time stamps keep their digits.
     origin.set(rows.subarray(heaviest * d, (heaviest + 1) * d))
     productKernels({ features: rows, width: d, scale: 1 }).scatter(0, count, origin, weights, gram, sums, scratch)
-    const apart = mean.map((value, j) => origin[j]! - value + sums[j]! / weight)
-    const share = weight / (all[packed]! + weight)
-    const between = all[packed]! * share
+    const apart = mean.map((value, j) => origin[j] - value + sums[j] / weight)
+    const share = weight / (all[packed] + weight)
+    const between = all[packed] * share
     for (let i = 0, at = 0; i < d; i++) {
       for (let j = i, from = i * padded(d); j < d; j++)
-        all[at++]! += gram[from + j]! - (sums[i]! * sums[j]!) / weight + between * apart[i]! * apart[j]!
-      mean[i]! += share * apart[i]!
+        all[at++] += gram[from + j] - (sums[i] * sums[j]) / weight + between * apart[i] * apart[j]
+      mean[i] += share * apart[i]
     }
-    all[packed]! += weight
+    all[packed] += weight
   }
   return all
 }

@@ -6,7 +6,7 @@ import { changeDataset } from '../data/make-dataset.ts'
 import { losesRange, rowsNeedFloat64 } from '../data/needs-float64.ts'
 import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../errors.ts'
-import type { NumericArray } from '../memory/dtype.ts'
+import type { NumericArray, F64 } from '../memory/dtype.ts'
 import { isAlike } from '../preprocessing/align-columns.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
@@ -41,7 +41,7 @@ export function seenOf({ data, labels }: Labelled, task: Task): Seen {
 export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Dataset {
   if (columns && rows.featureNames) {
     const table = tableOf(rows)
-    if (columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]!))) return rows
+    if (columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]))) return rows
     const type = { dtype: 'float64', shape: [rows.rows, width] } as const
     const features = lazyOf(rows.features)
       ? lazyTensor(denseRows(type, readerByName(table, columns)))
@@ -70,7 +70,7 @@ export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Se
 }
 
 /** Row after row, with the columns in the given order. */
-function valuesByName(table: Table, columns: readonly ColumnInfo[]): Float64Array<ArrayBuffer> {
+function valuesByName(table: Table, columns: readonly ColumnInfo[]): F64 {
   const values = new Float64Array(table.rows * columns.length)
   readerByName(table, columns)(0, table.rows, values)
   return values
@@ -84,7 +84,7 @@ function readerByName(table: Table, columns: readonly ColumnInfo[]): (start: num
     for (const part of cutRange({ start, end }, table.blockRows ?? table.rows))
       for (let column = 0; column < width; column++) {
         const some = matched.read(column, part.start, part.end)
-        for (let i = 0, at = (part.start - start) * width + column; i < some.length; i++, at += width) into[at] = some[i]!
+        for (let i = 0, at = (part.start - start) * width + column; i < some.length; i++, at += width) into[at] = some[i]
       }
   }
 }

@@ -110,7 +110,7 @@ export class GraphBuilder {
     const needed = new Set(this.#outputs.map((output) => output.value))
     const nodes: Node[] = []
     for (let n = this.#nodes.length - 1; n >= 0; n--) {
-      const node = this.#nodes[n] as Node
+      const node = this.#nodes[n]
       if (!needed.has(node.id)) continue
       for (const input of node.inputs) needed.add(input)
       nodes.push(node)

@@ -11,7 +11,7 @@ export function workingBytes({ nodes, outputs }: Graph, rows: number): number {
   const lastRead = new Map<string, number>()
   for (const [n, { id, op, inputs }] of nodes.entries()) {
     for (const input of inputs) lastRead.set(ownerOf(input), n)
-    if (op === 'reshape') owner.set(id, ownerOf(inputs[0] as string))
+    if (op === 'reshape') owner.set(id, ownerOf(inputs[0]))
   }
   const isOutput = new Set(outputs.map(({ value }) => ownerOf(value)))
   const sizes = new Map<string, number>()

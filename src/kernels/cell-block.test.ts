@@ -32,14 +32,14 @@ it('makes rows of cells as a plain loop does, and asks once for what it does not
       block.start({ dtype, places: Int32Array.from(places), gaps }, 0, 1, records.length)
       const asked: string[] = []
       while (!block.run()) {
-        const value = records[block.record]![places[block.feature]!]!
+        const value = records[block.record][places[block.feature]]
         asked.push(`${block.feature} ${typeof value === 'number' ? value : `text ${value.text}`}`)
-        block.judge(typeof value === 'number' ? value : meanings[value.text]!)
+        block.judge(typeof value === 'number' ? value : meanings[value.text])
       }
       const expected = records.map((record) =>
         places.map((place) => {
-          const value = record[place]!
-          if (typeof value !== 'number') return meanings[value.text]!
+          const value = record[place]
+          if (typeof value !== 'number') return meanings[value.text]
           return gaps.some((gap) => gap === value) ? Number.NaN : dtype === 'float32' ? Math.fround(value) : value
         }),
       )

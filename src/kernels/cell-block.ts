@@ -2,6 +2,7 @@
  * Cells of a table, and the rows that are made of them: the typed face of assembly/rows-of-cells.ts.
  * @packageDocumentation
  */
+import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
@@ -44,7 +45,7 @@ function roomForMeanings(numTexts: number, numColumns: number): number {
  * Room for records of cells, which follow each other, or for columns `columnStep` cells apart. A cell is a number, or a NaN whose low word is the number of a text, 0 for none.
  */
 export class CellBlock {
-  readonly cells: Float64Array<ArrayBuffer>
+  readonly cells: F64
   /** The same memory: `words[2 * i]` is the text of cell i, where that is NaN. */
   readonly words: Uint32Array
   /** By record, how many of its values are missing. */
@@ -115,18 +116,18 @@ export class CellBlock {
 
   /** The first record that is no row yet. */
   get record(): number {
-    return this.#pass[field.record]!
+    return this.#pass[field.record]
   }
 
   /** Its feature that has to be judged. */
   get feature(): number {
-    return this.#pass[field.feature]!
+    return this.#pass[field.feature]
   }
 
   /** Where that lies. */
   get cell(): number {
     const pass = this.#pass
-    return (pass[field.cells]! - this.cells.byteOffset) / 8 + this.record * pass[field.step]! + this.#places[this.feature]!
+    return (pass[field.cells] - this.cells.byteOffset) / 8 + this.record * pass[field.step] + this.#places[this.feature]
   }
 
   /** Takes the records that begin with cell `at`, `step` cells each. What texts stand for is kept as long as the plan stays the same. */
@@ -149,7 +150,7 @@ export class CellBlock {
     this.#plan = plan
     this.#rows = new (isDouble ? Float64Array : Float32Array)(
       buffer,
-      pass[field.rows]!,
+      pass[field.rows],
       roomForRows(this.cells.length, this.#places.length, this.missing.length),
     )
     this.#places.set(places.map((place) => place * this.columnStep))
@@ -172,16 +173,16 @@ export class CellBlock {
   judge(value: number): void {
     const pass = this.#pass
     const { record, feature, cell } = this
-    const width = pass[field.width]!
-    const meaning = this.words[2 * cell]! * width + feature
-    if (!Number.isNaN(this.cells[cell]!)) this.#limits[feature] = largestFloat
+    const width = pass[field.width]
+    const meaning = this.words[2 * cell] * width + feature
+    if (!Number.isNaN(this.cells[cell])) this.#limits[feature] = largestFloat
     else if (meaning < this.#meanings.length) {
       this.#meanings[meaning] = value
-      this.#meaningWords[2 * meaning] = ~this.#meaningWords[2 * meaning]!
-      this.#meaningWords[2 * meaning + 1] = ~this.#meaningWords[2 * meaning + 1]!
+      this.#meaningWords[2 * meaning] = ~this.#meaningWords[2 * meaning]
+      this.#meaningWords[2 * meaning + 1] = ~this.#meaningWords[2 * meaning + 1]
       this.#knownEnd = Math.max(this.#knownEnd, meaning + 1)
     }
-    if (Number.isNaN(value)) this.missing[record]!++
+    if (Number.isNaN(value)) this.missing[record]++
     this.#rows[record * width + feature] = value
     pass[field.feature] = feature + 1
   }

@@ -11,10 +11,10 @@ function cellsOf(text: string, kinds: readonly number[] = [], pieceBytes = text.
     const isLast = at + pieceBytes > bytes.length
     expect(parser.push(bytes.subarray(at, at + pieceBytes), isLast)).toBe(true)
     for (let end = parser.next(); ; end = parser.next()) {
-      const count = parser.numRecords > 0 ? parser.records[2 * parser.numRecords - 2]! : 0
+      const count = parser.numRecords > 0 ? parser.records[2 * parser.numRecords - 2] : 0
       for (let i = 0; i < count; i++) {
-        const value = parser.block.cells[i]!
-        const number = parser.block.words[2 * i]!
+        const value = parser.block.cells[i]
+        const number = parser.block.words[2 * i]
         found.push(Number.isNaN(value) ? (number === 0 ? '' : Buffer.from(parser.text(number)).toString()) : value)
       }
       if (end !== 'full') break
@@ -46,7 +46,7 @@ it('reads numbers as Number does, to the last bit', () => {
       const cells = cellsOf(texts.join('\n'), [0])
       // What takes longer comes as the text that it is.
       expect(cells.map(Number)).toEqual(texts.map(Number))
-      expect(cells.every((cell, i) => typeof cell === 'number' || texts[i]!.length > 19 || /e/.test(texts[i]!))).toBe(true)
+      expect(cells.every((cell, i) => typeof cell === 'number' || texts[i].length > 19 || /e/.test(texts[i]))).toBe(true)
     }),
     { numRuns: 200 },
   )

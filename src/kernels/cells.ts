@@ -137,7 +137,7 @@ export class CellParser {
     this.#table = new Uint32Array(buffer, at.table, sizes.table / 4)
     for (const [name, value] of Object.entries(start)) this.#pass[field[name as keyof typeof field]] = value
     const { readCells } = exportsFor(segment) as { readCells(pass: number): number }
-    this.#run = () => passEnds[readCells(at.pass)]!
+    this.#run = () => passEnds[readCells(at.pass)]
     this.restart(syntax)
   }
 
@@ -145,7 +145,7 @@ export class CellParser {
   restart({ delimiter, newline, quote = '"', point }: CellSyntax): void {
     const pass = this.#pass
     this.#newline = newline.charCodeAt(0)
-    this.#table.fill(0, 0, pass[field.mask]! + 1)
+    this.#table.fill(0, 0, pass[field.mask] + 1)
     for (const name of ['at', 'end'] as const) pass[field[name]] = this.#input.byteOffset
     for (const name of ['numEntries', 'textBytes'] as const) pass[field[name]] = 0
     pass[field.delimiter] = delimiter.charCodeAt(0)
@@ -187,12 +187,12 @@ export class CellParser {
 
   /** Texts so far; they are numbered from 1 on. */
   get numTexts(): number {
-    return this.#pass[field.numEntries]!
+    return this.#pass[field.numEntries]
   }
 
   /** The bytes of a text, in place. */
   text(number: number): Uint8Array {
-    return new Uint8Array(this.#entries.buffer, this.#entries[number * 3]!, this.#entries[number * 3 + 1]!)
+    return new Uint8Array(this.#entries.buffer, this.#entries[number * 3], this.#entries[number * 3 + 1])
   }
 
   /** The cells of a column are of another kind from now on; a block that is being filled may have both. */
@@ -202,8 +202,8 @@ export class CellParser {
 
   /** The same with a letter for each byte, which is the text where it is ASCII. */
   letters(number: number): string {
-    const at = this.#entries[number * 3]!
-    return this.#memory.toString('latin1', at, at + this.#entries[number * 3 + 1]!)
+    const at = this.#entries[number * 3]
+    return this.#memory.toString('latin1', at, at + this.#entries[number * 3 + 1])
   }
 
   /**
@@ -213,8 +213,8 @@ export class CellParser {
   push(bytes: Uint8Array, isLast: boolean): boolean {
     const pass = this.#pass
     const input = this.#input
-    const from = pass[field.at]! - input.byteOffset
-    const length = pass[field.end]! - input.byteOffset - from
+    const from = pass[field.at] - input.byteOffset
+    const length = pass[field.end] - input.byteOffset - from
     if (from > 0) input.copyWithin(0, from, from + length)
     if (length + bytes.length + sentinelBytes > input.length) return false
     input.set(bytes, length)
@@ -234,16 +234,16 @@ export class CellParser {
     if (!this.#isAhead && this.#isTooShort) return 'needs-bytes'
     let end: PassEnd
     if (this.#isAhead) {
-      end = passEnds[this.#thread!.end()]!
+      end = passEnds[this.#thread!.end()]
       ;[this.#frame, this.#spare] = [this.#spare, this.#frame]
       this.#isAhead = false
     } else {
       this.#begin(this.#frame, blockCells)
       end = this.#run()
     }
-    this.#numRecords = pass[field.numRecords]!
-    this.#line = pass[field.line]!
-    this.#wantedBytes = end === 'needs-bytes' && pass[field.at] === this.#start ? 2 * (pass[field.end]! - this.#start) : 0
+    this.#numRecords = pass[field.numRecords]
+    this.#line = pass[field.line]
+    this.#wantedBytes = end === 'needs-bytes' && pass[field.at] === this.#start ? 2 * (pass[field.end] - this.#start) : 0
     if (end === 'full') this.#goAhead()
     return end
   }
@@ -251,7 +251,7 @@ export class CellParser {
   /** A record that is longer than what came is looked at again when there is twice as much: its cost grows with its length. */
   get #isTooShort(): boolean {
     const pass = this.#pass
-    return pass[field.isLast] === 0 && pass[field.end]! - pass[field.at]! < this.#wantedBytes
+    return pass[field.isLast] === 0 && pass[field.end] - pass[field.at] < this.#wantedBytes
   }
 
   #begin({ block, records }: Frame, enoughCells: number): void {
@@ -261,7 +261,7 @@ export class CellParser {
     pass[field.enoughCells] = enoughCells
     pass[field.numCells] = 0
     pass[field.numRecords] = 0
-    this.#start = pass[field.at]!
+    this.#start = pass[field.at]
   }
 
   #goAhead(): void {

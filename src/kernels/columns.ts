@@ -1,3 +1,4 @@
+import type { F32, I32 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 import { padded } from './products.ts'
@@ -9,13 +10,13 @@ export const mostBlockRows = 512
 /** A block of rows by column, and products of its columns, in the segment of the rows. */
 export interface ColumnMemory {
   /** What columns are counted from, as the rows hold them, `[padded(d)]`. */
-  readonly origin: Float32Array<ArrayBuffer>
+  readonly origin: F32
   /** `[padded(d), rows]` */
-  readonly columns: Float32Array<ArrayBuffer>
+  readonly columns: F32
   /** Which they are, `[padded(d)]`. */
-  readonly numbers: Int32Array<ArrayBuffer>
+  readonly numbers: I32
   /** Columns up to the last of some, times these. */
-  readonly products: Float32Array<ArrayBuffer>
+  readonly products: F32
 }
 
 /** What stands before and behind a native product of matrices (assembly/columns.ts). */

@@ -54,23 +54,23 @@ test('sweeps end where every slope is 0, or presses a multiplier against its bou
           largest: here('float64', [1]),
           share,
         }
-        for (let sweep = 0; sweep < 20_000 && machine.largest[0]! > 1e-7; sweep++)
+        for (let sweep = 0; sweep < 20_000 && machine.largest[0] > 1e-7; sweep++)
           expect(kernels.sweep(rows, machine, n, { most: Number.POSITIVE_INFINITY, least: 0, seed: sweep })).toBe(n)
         expect(Array.from(machine.order).sort((a, b) => a - b)).toEqual(Array.from(y.keys()))
 
-        const multipliers = y.map((_, row) => machine.kept[row * dualWords]!)
-        const sum = (of: (row: number) => number): number => y.reduce((all, sign, row) => all + sign * multipliers[row]! * of(row), 0)
-        const followed = [...Array.from({ length: d }, (_, j) => sum((row) => x[row * d + j]!)), share * sum(() => 1)]
+        const multipliers = y.map((_, row) => machine.kept[row * dualWords])
+        const sum = (of: (row: number) => number): number => y.reduce((all, sign, row) => all + sign * multipliers[row] * of(row), 0)
+        const followed = [...Array.from({ length: d }, (_, j) => sum((row) => x[row * d + j])), share * sum(() => 1)]
         for (const [j, weight] of followed.entries()) expect(machine.weights[j]).toBeCloseTo(weight, 9)
         for (const [row, multiplier] of multipliers.entries()) {
-          const score = followed.reduce((all, weight, j) => all + weight * (j === d ? 1 : x[row * d + j]!), 0)
-          const slope = y[row]! * score - 1 + bend * multiplier
+          const score = followed.reduce((all, weight, j) => all + weight * (j === d ? 1 : x[row * d + j]), 0)
+          const slope = y[row] * score - 1 + bend * multiplier
           if (multiplier > 0) expect(slope).toBeLessThan(1e-6)
           if (multiplier < bound) expect(slope).toBeGreaterThan(-1e-6)
         }
         return machine.weights
       })
-      for (let j = 0; j <= d; j++) expect(others![j]).toBeCloseTo(weights![j]!, 5)
+      for (let j = 0; j <= d; j++) expect(others[j]).toBeCloseTo(weights[j], 5)
     }),
     { seed: 8, numRuns: 60 },
   )

@@ -7,8 +7,6 @@ import { requireRoom } from './checks.ts'
 import type { DesignRows } from './linear.ts'
 import { exportsFor } from './load.ts'
 
-type F64 = Float64Array
-
 /**
  * What is kept of a row: its multiplier, the step for a slope of 1 (0 until it is needed), what the loss adds to the slope for each unit of the multiplier, and the
  * multiplier's bound, negative for rows of the other class.
@@ -18,14 +16,14 @@ export const dualWords = 4
 /** A machine, and the order in which its rows are visited. */
 export interface DualMachine {
   /** `[rows, dualWords]` */
-  readonly kept: F64
+  readonly kept: Float64Array
   /** `[width + 1]`, the last the intercept. */
-  readonly weights: F64
+  readonly weights: Float64Array
   /** Square of the value of the intercept's column, 0 for none. */
   readonly share: number
   readonly order: Int32Array
   /** Gets the largest slope that was met, `[1]`. */
-  readonly largest: F64
+  readonly largest: Float64Array
 }
 
 /** How a sweep treats slopes. */

@@ -1,7 +1,6 @@
+import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** HAH = A − puᵀ − upᵀ, where H = 1 − uuᵀ/h with h = |u|²/2. */
 export interface Reflection {

@@ -24,16 +24,16 @@ it.each([
   const [expectedSums, expectedCounts] = [new Float64Array(k * d), new Float64Array(k)]
   let expected = 0
   for (const i of upTo(n)) {
-    const apart = upTo(k).map((c) => upTo(d).reduce((sum, j) => sum + (rows[i * d + j]! - centers[c * d + j]!) ** 2, 0))
+    const apart = upTo(k).map((c) => upTo(d).reduce((sum, j) => sum + (rows[i * d + j] - centers[c * d + j]) ** 2, 0))
     expect(labels[i]).toBe(apart.indexOf(Math.min(...apart)))
     for (const c of upTo(k)) {
-      const share = (1 / apart.reduce((sum, other) => sum + apart[c]! / other, 0)) ** 2
-      expected += share * apart[c]!
-      expectedCounts[c]! += share
-      for (const j of upTo(d)) expectedSums[c * d + j]! += share * rows[i * d + j]!
+      const share = (1 / apart.reduce((sum, other) => sum + apart[c] / other, 0)) ** 2
+      expected += share * apart[c]
+      expectedCounts[c] += share
+      for (const j of upTo(d)) expectedSums[c * d + j] += share * rows[i * d + j]
     }
   }
   expect(objective).toBeCloseTo(expected, 10)
-  for (const c of upTo(k)) expect(counts[c]).toBeCloseTo(expectedCounts[c]!, 10)
-  for (const at of upTo(k * d)) expect(sums[at]).toBeCloseTo(expectedSums[at]!, 10)
+  for (const c of upTo(k)) expect(counts[c]).toBeCloseTo(expectedCounts[c], 10)
+  for (const at of upTo(k * d)) expect(sums[at]).toBeCloseTo(expectedSums[at], 10)
 })

@@ -1,13 +1,11 @@
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-type F64 = Float64Array
-
 /** Centres `[k, d]`, and what rows are added to. */
 export interface FuzzyCentres {
-  readonly centers: F64
-  readonly sums: F64
-  readonly counts: F64
+  readonly centers: Float64Array
+  readonly sums: Float64Array
+  readonly counts: Float64Array
 }
 
 /**
@@ -21,9 +19,9 @@ export function addFuzzily(
   rows: Float32Array,
   { centers, sums, counts }: FuzzyCentres,
   m: number,
-  weights: F64 | undefined,
+  weights: Float64Array | undefined,
   labels: Int32Array,
-  scratch: F64,
+  scratch: Float64Array,
 ): number {
   const { fuzzyRows } = exportsFor(Segment.of(rows) as Segment) as unknown as { fuzzyRows(...of: number[]): number }
   const k = counts.length

@@ -2,13 +2,10 @@
  * Kernels of trees by impurity: the typed face of assembly/impurity.ts, codes.ts and draw.ts on one segment.
  * @packageDocumentation
  */
+import type { F32, F64, I32, U8 } from '../memory/dtype.ts'
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { exportsFor } from './load.ts'
-
-type F32 = Float32Array<ArrayBuffer>
-type F64 = Float64Array<ArrayBuffer>
-type I32 = Int32Array<ArrayBuffer>
 
 /** Most codes of a column; one more is that of missing values. */
 export const mostCodes = 4095
@@ -16,7 +13,7 @@ export const mostCodes = 4095
 /** Columns as codes: places among their values. */
 export interface Codes {
   /** `[columns, rows]`, two bytes each. */
-  readonly codes: Uint8Array<ArrayBuffer>
+  readonly codes: U8
   /** Lowest and highest value of each code, `[columns, codes]`. Thresholds between them are as exact. */
   readonly lowest: F32 | F64
   readonly highest: F32 | F64

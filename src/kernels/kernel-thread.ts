@@ -40,7 +40,7 @@ export class KernelThread {
   end(): number {
     waitWhile(this.#words, threadStates.running)
     if (!this.isIdle) throw new BackendError(`kernels: ${this.#kernel} failed in its thread — expected it to return (report this)`)
-    return this.#words[1]!
+    return this.#words[1]
   }
 
   /** Lets the thread end, now or when the kernel has returned. */

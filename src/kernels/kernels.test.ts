@@ -23,7 +23,7 @@ function both<D extends Numeric>(dtype: D, values: readonly number[], offset = 0
 
 /** What a kernel must not touch: the element behind the array. */
 function guarded<D extends Numeric>(array: ArrayOf[D]): number {
-  return new (array.constructor as Float32ArrayConstructor)(array.buffer, array.byteOffset, array.length + 1)[array.length] as number
+  return new (array.constructor as Float32ArrayConstructor)(array.buffer, array.byteOffset, array.length + 1)[array.length]
 }
 
 const length = fc.integer({ min: 0, max: 67 })
@@ -229,7 +229,7 @@ test('exp is right to the last bits of float32, whatever stands beside a number'
       const [x, plainX] = both('float32', values, at)
       kernels.exp(x)
       plain.exp(plainX)
-      for (const [i, value] of x.entries()) expect(Math.abs(value - plainX[i]!)).toBeLessThanOrEqual(3e-7 * plainX[i]! + 2e-38)
+      for (const [i, value] of x.entries()) expect(Math.abs(value - plainX[i])).toBeLessThanOrEqual(3e-7 * plainX[i] + 2e-38)
       expect(guarded(x)).toBe(0)
     }),
   )
@@ -241,11 +241,11 @@ test('updates follow their published formulas', () => {
   const [m, v] = [arena.allocate('float32', 1), arena.allocate('float32', 1)]
   kernels.momentum(w, g, m, 0.1, 0.9, 0.01, false)
   expect(w[0]).toBeCloseTo(1 - 0.1 * (0.5 + 0.01), 6)
-  const before = w[0] as number
+  const before = w[0]
   kernels.momentum(w, g, m, 0.1, 0.9, 0, true)
   expect(w[0]).toBeCloseTo(before - 0.1 * (0.5 + 0.9 * (0.9 * 0.51 + 0.5)), 6)
   m[0] = 0
-  const start = w[0] as number
+  const start = w[0]
   kernels.adam(w, g, m, v, 0.01, 0.9, 0.999, 1e-8, 1, 0.1, true)
   // The first step of Adam has length learningRate, whatever the gradient; AdamW shrinks the weights beside it.
   expect(w[0]).toBeCloseTo(start * (1 - 0.01 * 0.1) - 0.01, 6)
@@ -341,7 +341,7 @@ test('philox gives the words of rng.ts', () => {
       plain.philox(seed, stream, row, first, plainInto)
       expect(into).toEqual(plainInto)
       expect(guarded(into)).toBe(0)
-      for (let i = 0; i < n; i++) expect((into[i] as number) >>> 0).toBe(word(seed, stream, row, first + i))
+      for (let i = 0; i < n; i++) expect(into[i] >>> 0).toBe(word(seed, stream, row, first + i))
     }),
   )
 })

@@ -53,14 +53,14 @@ function formsOf(x: readonly number[], n: number, d: number): DesignRows[] {
 
 function near(found: ArrayLike<number>, wanted: ArrayLike<number>): void {
   expect(found.length).toBe(wanted.length)
-  const off = Array.from(found, (each, i) => Math.abs(each - wanted[i]!) / (1 + Math.abs(wanted[i]!)))
+  const off = Array.from(found, (each, i) => Math.abs(each - wanted[i]) / (1 + Math.abs(wanted[i])))
   expect(Math.max(...off)).toBeLessThanOrEqual(1e-9)
 }
 
 test('scores, sums by slopes, squares and products are those of plain loops', () => {
   fc.assert(
     fc.property(some, ({ n, d, lanes, x, w, r }) => {
-      const at = (i: number, j: number): number => x[i * d + j]!
+      const at = (i: number, j: number): number => x[i * d + j]
       const over = (count: number, each: (i: number) => number): number =>
         Array.from({ length: count }, (_, i) => each(i)).reduce((a, b) => a + b, 0)
       const h = here(
@@ -72,36 +72,36 @@ test('scores, sums by slopes, squares and products are those of plain loops', ()
         kernels.scores(rows, 0, n, here('float64', w), lanes, scores)
         near(
           scores,
-          scores.map((_, p) => over(d, (j) => at(Math.floor(p / lanes), j) * w[j * lanes + (p % lanes)]!)),
+          scores.map((_, p) => over(d, (j) => at(Math.floor(p / lanes), j) * w[j * lanes + (p % lanes)])),
         )
         const sums = here('float64', new Float64Array(d * lanes).fill(1))
         kernels.addSlopes(rows, 0, n, here('float64', r), lanes, sums)
         near(
           sums,
-          sums.map((_, p) => 1 + over(n, (i) => at(i, Math.floor(p / lanes)) * r[i * lanes + (p % lanes)]!)),
+          sums.map((_, p) => 1 + over(n, (i) => at(i, Math.floor(p / lanes)) * r[i * lanes + (p % lanes)])),
         )
         const [offsets, slopeSums, bent] = [lanes, lanes, d * lanes].map((size) => here('float64', new Float64Array(size).fill(0.5)))
-        const slopeOf = (i: number, k: number): number => r[i * lanes + k]! * (0.5 + over(d, (j) => at(i, j) * w[j * lanes + k]!))
+        const slopeOf = (i: number, k: number): number => r[i * lanes + k] * (0.5 + over(d, (j) => at(i, j) * w[j * lanes + k]))
         const scratch = here('float64', new Float64Array(lanes))
         kernels.addBent(rows, 0, n, here('float64', r), here('float64', w), lanes, {
-          into: bent!,
-          offsets: offsets!,
-          sums: slopeSums!,
+          into: bent,
+          offsets: offsets,
+          sums: slopeSums,
           scratch,
         })
         near(
-          bent!,
-          bent!.map((_, p) => 0.5 + over(n, (i) => at(i, Math.floor(p / lanes)) * slopeOf(i, p % lanes))),
+          bent,
+          bent.map((_, p) => 0.5 + over(n, (i) => at(i, Math.floor(p / lanes)) * slopeOf(i, p % lanes))),
         )
         near(
-          slopeSums!,
-          slopeSums!.map((_, k) => 0.5 + over(n, (i) => slopeOf(i, k))),
+          slopeSums,
+          slopeSums.map((_, k) => 0.5 + over(n, (i) => slopeOf(i, k))),
         )
         const squares = here('float64', new Float64Array(d))
         kernels.addSquares(rows, 0, n, h, squares)
         near(
           squares,
-          squares.map((_, j) => over(n, (i) => h[i]! * at(i, j) ** 2)),
+          squares.map((_, j) => over(n, (i) => h[i] * at(i, j) ** 2)),
         )
         if (!rows.starts) continue
         const size = d + 1
@@ -115,7 +115,7 @@ test('scores, sums by slopes, squares and products are those of plain loops', ()
         near(
           products,
           products.map((_, p) =>
-            p % size < Math.floor(p / size) ? 0 : over(n, (i) => h[i]! * one(i, Math.floor(p / size)) * one(i, p % size)),
+            p % size < Math.floor(p / size) ? 0 : over(n, (i) => h[i] * one(i, Math.floor(p / size)) * one(i, p % size)),
           ),
         )
       }
@@ -129,10 +129,10 @@ test('a factor solves its equations, and leaves out unknowns that depend on othe
     const n = 7
     const root = Array.from({ length: n * n }, (_, i) => Math.sin(i * i + 1) + (i % (n + 1) === 0 ? 3 : 0))
     const a = Array.from({ length: n * n }, (_, p) =>
-      root.slice(0, n).reduce((sum, _, k) => sum + root[k * n + Math.floor(p / n)]! * root[k * n + (p % n)]!, 0),
+      root.slice(0, n).reduce((sum, _, k) => sum + root[k * n + Math.floor(p / n)] * root[k * n + (p % n)], 0),
     )
     const x = Array.from({ length: n * lanes }, (_, i) => Math.cos(i))
-    const b = x.map((_, p) => x.slice(0, n).reduce((sum, _, j) => sum + a[Math.floor(p / lanes) * n + j]! * x[j * lanes + (p % lanes)]!, 0))
+    const b = x.map((_, p) => x.slice(0, n).reduce((sum, _, j) => sum + a[Math.floor(p / lanes) * n + j] * x[j * lanes + (p % lanes)], 0))
     const [matrix, solution, scratch] = [here('float64', a), here('float64', b), here('float64', new Float64Array(16))]
     expect(kernels.factor(matrix, n, 1e-12, scratch)).toBe(-1)
     kernels.solve(matrix, n, solution, lanes, scratch)
@@ -168,7 +168,7 @@ test.each(losses)('the slopes of %s are the differences of its losses, and its c
     if (i % lanes >= outputs) continue
     const moved = (by: number) => at(scores.map((each, j) => (i === j ? each + by : each)))
     const [up, down] = [moved(1e-5), moved(-1e-5)]
-    expect((up.sum - down.sum) / 2e-5).toBeCloseTo(slopes[i]!, 5)
-    expect((up.slopes[i]! - down.slopes[i]!) / 2e-5).toBeCloseTo(curvatures[i]!, 4)
+    expect((up.sum - down.sum) / 2e-5).toBeCloseTo(slopes[i], 5)
+    expect((up.slopes[i] - down.slopes[i]) / 2e-5).toBeCloseTo(curvatures[i], 4)
   }
 })

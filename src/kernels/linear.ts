@@ -6,15 +6,12 @@ import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { exportsFor } from './load.ts'
 
-type F64 = Float64Array
-type I32 = Int32Array
-
 /** Rows `[n, width]`; with `starts` and `columns` sparse ones, of which `values` has the entries. */
 export interface DesignRows {
-  readonly values: Float32Array | F64
+  readonly values: Float32Array | Float64Array
   readonly width: number
-  readonly starts?: I32
-  readonly columns?: I32
+  readonly starts?: Int32Array
+  readonly columns?: Int32Array
 }
 
 /** Losses of a score z: of values y, ½(z − y)² or what lies further off than ε, or its square; of classes, 1 against 0 or each against all others. */
@@ -33,44 +30,53 @@ export interface LossShape {
 /** Scores of rows, and what their loss depends on. */
 export interface ScoredRows {
   /** `[count, lanes]`: become the slopes. */
-  readonly scores: F64
+  readonly scores: Float64Array
   /** `[lanes]`, added to the scores of every row. */
-  readonly offsets: F64
+  readonly offsets: Float64Array
   /** `[lanes]`, to which the slopes are added. */
-  readonly sums: F64
+  readonly sums: Float64Array
   /** Values or class numbers, `[count]`. */
-  readonly targets: F64
-  readonly weights: F64 | undefined
+  readonly targets: Float64Array
+  readonly weights: Float64Array | undefined
   /** `[outputs]`, for one-vs-rest: the factor for the weights of the rows of each class. */
-  readonly classWeights?: F64 | undefined
+  readonly classWeights?: Float64Array | undefined
   /** Like `scores`: become the curvatures, where they are wanted. */
-  readonly curvatures?: F64 | undefined
+  readonly curvatures?: Float64Array | undefined
 }
 
 /** Where {@link LinearKernels.addBent} works: `into` `[width, lanes]`, the others `[lanes]`. */
 export interface Bent {
-  readonly into: F64
-  readonly offsets: F64
-  readonly sums: F64
-  readonly scratch: F64
+  readonly into: Float64Array
+  readonly offsets: Float64Array
+  readonly sums: Float64Array
+  readonly scratch: Float64Array
 }
 
 /** What linear models are learned with. Weights are `[width, lanes]`: one output, or an even number with an empty one. */
 export interface LinearKernels {
   /** scores[i, :] = xᵢ·w for rows [start, end). */
-  scores(rows: DesignRows, start: number, end: number, w: F64, lanes: number, scores: F64): void
+  scores(rows: DesignRows, start: number, end: number, w: Float64Array, lanes: number, scores: Float64Array): void
   /** into += Σ xᵢ·r[i, :]ᵀ over rows [start, end). */
-  addSlopes(rows: DesignRows, start: number, end: number, r: F64, lanes: number, into: F64): void
+  addSlopes(rows: DesignRows, start: number, end: number, r: Float64Array, lanes: number, into: Float64Array): void
   /** into += Σ xᵢ·tᵢᵀ over rows [start, end), tᵢ = hᵢ·(xᵢ·v + offsets), of which `sums` gets the sum. @param h - `[end − start, lanes]` */
-  addBent(rows: DesignRows, start: number, end: number, h: F64, v: F64, lanes: number, bent: Bent): void
+  addBent(rows: DesignRows, start: number, end: number, h: Float64Array, v: Float64Array, lanes: number, bent: Bent): void
   /** into[j] += Σ hᵢ·xᵢⱼ² over rows [start, end). */
-  addSquares(rows: DesignRows, start: number, end: number, h: F64, into: F64): void
+  addSquares(rows: DesignRows, start: number, end: number, h: Float64Array, into: Float64Array): void
   /**
    * Adds the upper triangle of Σ hᵢ·[xᵢ, 1][xᵢ, 1]ᵀ over sparse rows [start, end) to `gram` `[size, size]`.
    * @param places - Of each column in `gram`, rising, −1 for those that are left out
    * @param scratch - At least 2·size elements
    */
-  addProducts(rows: DesignRows, start: number, end: number, h: F64, places: I32, size: number, gram: F64, scratch: F64): void
+  addProducts(
+    rows: DesignRows,
+    start: number,
+    end: number,
+    h: Float64Array,
+    places: Int32Array,
+    size: number,
+    gram: Float64Array,
+    scratch: Float64Array,
+  ): void
   /** Slopes of a loss in place of the scores, times the weights of the rows. @returns the sum of the losses */
   slopes(shape: LossShape, rows: ScoredRows, count: number, lanes: number, outputs: number): number
   /**
@@ -79,9 +85,9 @@ export interface LinearKernels {
    * @param scratch - At least n elements
    * @returns the first row that depends on those before it, or −1
    */
-  factor(matrix: F64, n: number, least: number, scratch: F64): number
+  factor(matrix: Float64Array, n: number, least: number, scratch: Float64Array): number
   /** The solution in place of b `[n, lanes]`. @param scratch - At least `lanes` elements */
-  solve(factor: F64, n: number, b: F64, lanes: number, scratch: F64): void
+  solve(factor: Float64Array, n: number, b: Float64Array, lanes: number, scratch: Float64Array): void
 }
 
 type Address = number

@@ -22,7 +22,7 @@ test('nearer keeps the lesser of what is known and the distance to the centre, a
       const expected = distances.slice()
       const total = kernels.nearer(rows, scale, start, start + n, center, d, distances)
       const plainTotal = plainKernels.nearer(rows, scale, start, start + n, center, d, expected)
-      for (let i = 0; i < n; i++) expect(distances[i]).toBeCloseTo(expected[i] as number, 2)
+      for (let i = 0; i < n; i++) expect(distances[i]).toBeCloseTo(expected[i], 2)
       if (n > 0) expect(total / Math.max(plainTotal, 1e-9)).toBeCloseTo(1, 4)
     }),
   )

@@ -2,8 +2,6 @@ import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 import { lloydScratchBytes } from './scratch.ts'
 
-type F64 = Float64Array
-
 /** Rows whose neighbours are looked for. */
 export interface Questions {
   /** `[questions, d]` */
@@ -13,15 +11,15 @@ export interface Questions {
   /** Their survey (`Kernels.survey`). */
   readonly records: Uint8Array
   /** Squared distance of each to a point `mean` near all rows. */
-  readonly apart: F64
-  readonly mean: F64
+  readonly apart: Float64Array
+  readonly mean: Float64Array
   /** p of Minkowski's distance, ∞ for the largest difference; distances are powers of it: Σ|x − m|^p. */
   readonly power: number
 }
 
 /** The nearest rows so far, of each question, `[questions, k]`: filled with ∞ at first. */
 export interface Nearest {
-  readonly distances: F64
+  readonly distances: Float64Array
   readonly places: Int32Array
 }
 
@@ -46,7 +44,7 @@ export function askRows(rows: Float32Array, first: number, questions: Questions,
   const count = values.length / d
   const k = nearest.places.length / count
   const isScored = power === 2 && count >= worthScores
-  wasm['neighbourTable']!(table.byteOffset, rows.byteOffset, rows.length / d, d, mean.byteOffset, Number(isScored))
+  wasm['neighbourTable'](table.byteOffset, rows.byteOffset, rows.length / d, d, mean.byteOffset, Number(isScored))
   const known = [records.byteOffset, apart.byteOffset, k, power, nearest.distances.byteOffset, nearest.places.byteOffset]
-  wasm['neighbourSearch']!(table.byteOffset, values.byteOffset, count, first, questions.first, ...known)
+  wasm['neighbourSearch'](table.byteOffset, values.byteOffset, count, first, questions.first, ...known)
 }

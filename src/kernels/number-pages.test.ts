@@ -36,7 +36,7 @@ it('looks numbers up in a dictionary, however many bits their places take', () =
       for (const [i, place] of places.entries()) {
         for (let b = 0; b < width; b++) {
           const bit = i * width + b
-          packed[start + (bit >> 3)]! |= ((place >> b) & 1) << (bit & 7)
+          packed[start + (bit >> 3)] |= ((place >> b) & 1) << (bit & 7)
         }
       }
       const pages = readers.get(type)!

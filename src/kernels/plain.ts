@@ -34,15 +34,15 @@ export const plainKernels: Kernels = {
     requireSameKind('reduce', a, b, into)
     requireSameLength('reduce', a, b, into)
     const of = combine[op]
-    for (let i = 0; i < a.length; i++) into[i] = of(a[i]!, b[i]!)
+    for (let i = 0; i < a.length; i++) into[i] = of(a[i], b[i])
   },
   reduceBoth(op, a, b) {
     requireSameKind('reduceBoth', a, b)
     requireSameLength('reduceBoth', a, b)
     const of = combine[op]
     for (let i = 0; i < a.length; i++) {
-      a[i] = of(a[i]!, b[i]!)
-      b[i] = a[i]!
+      a[i] = of(a[i], b[i])
+      b[i] = a[i]
     }
   },
   copy(from, into) {
@@ -58,54 +58,54 @@ export const plainKernels: Kernels = {
     requireSameLength('axpy', x, y)
     const round = rounding(x)
     const factor = round(alpha)
-    for (let i = 0; i < x.length; i++) y[i] = y[i]! + round(factor * x[i]!)
+    for (let i = 0; i < x.length; i++) y[i] = y[i] + round(factor * x[i])
   },
   scale(alpha, x) {
     const factor = rounding(x)(alpha)
-    for (let i = 0; i < x.length; i++) x[i] = factor * x[i]!
+    for (let i = 0; i < x.length; i++) x[i] = factor * x[i]
   },
   dot(x, y) {
     requireSameKind('dot', x, y)
     requireSameLength('dot', x, y)
     let sum = 0
-    for (let i = 0; i < x.length; i++) sum += x[i]! * y[i]!
+    for (let i = 0; i < x.length; i++) sum += x[i] * y[i]
     return sum
   },
   sum(x) {
     let sum = 0
-    for (let i = 0; i < x.length; i++) sum += x[i]!
+    for (let i = 0; i < x.length; i++) sum += x[i]
     return sum
   },
   max(x) {
     let largest = Number.NEGATIVE_INFINITY
-    for (let i = 0; i < x.length; i++) largest = Math.max(largest, x[i]!)
+    for (let i = 0; i < x.length; i++) largest = Math.max(largest, x[i])
     return largest
   },
 
   sgd(w, g, learningRate, decay) {
     requireSameLength('sgd', w, g)
     const [rate, wd] = [f32(learningRate), f32(decay)]
-    for (let i = 0; i < w.length; i++) w[i] = w[i]! - f32(rate * f32(g[i]! + f32(wd * w[i]!)))
+    for (let i = 0; i < w.length; i++) w[i] = w[i] - f32(rate * f32(g[i] + f32(wd * w[i])))
   },
   momentum(w, g, v, learningRate, momentum, decay, nesterov) {
     requireSameLength('momentum', w, g, v)
     const [rate, mu, wd] = [f32(learningRate), f32(momentum), f32(decay)]
     for (let i = 0; i < w.length; i++) {
-      const d = f32(g[i]! + f32(wd * w[i]!))
-      v[i] = settled(f32(mu * v[i]!) + d)
-      const direction = nesterov ? f32(d + f32(mu * v[i]!)) : v[i]!
-      w[i] = w[i]! - f32(rate * direction)
+      const d = f32(g[i] + f32(wd * w[i]))
+      v[i] = settled(f32(mu * v[i]) + d)
+      const direction = nesterov ? f32(d + f32(mu * v[i])) : v[i]
+      w[i] = w[i] - f32(rate * direction)
     }
   },
   adam(w, g, m, v, learningRate, beta1, beta2, epsilon, step, decay, decoupled) {
     requireSameLength('adam', w, g, m, v)
     const c = adamConstants(learningRate, beta1, beta2, epsilon, step, decay, decoupled)
     for (let i = 0; i < w.length; i++) {
-      const d = f32(g[i]! + f32(c.decay * w[i]!))
-      m[i] = settled(f32(c.beta1 * m[i]!) + f32(c.keep1 * d))
-      v[i] = raised(f32(c.beta2 * v[i]!) + f32(c.keep2 * square(d)), 2 ** -100)
-      const divisor = f32(f32(f32(Math.sqrt(v[i]!)) / c.root) + c.epsilon)
-      w[i] = f32(c.shrink * w[i]!) - f32(f32(c.stepSize * m[i]!) / divisor)
+      const d = f32(g[i] + f32(c.decay * w[i]))
+      m[i] = settled(f32(c.beta1 * m[i]) + f32(c.keep1 * d))
+      v[i] = raised(f32(c.beta2 * v[i]) + f32(c.keep2 * square(d)), 2 ** -100)
+      const divisor = f32(f32(f32(Math.sqrt(v[i])) / c.root) + c.epsilon)
+      w[i] = f32(c.shrink * w[i]) - f32(f32(c.stepSize * m[i]) / divisor)
     }
   },
   adamDirection(w, g, m, v, beta1, beta2, epsilon, step, decay) {
@@ -113,19 +113,19 @@ export const plainKernels: Kernels = {
     const c = adamConstants(1, beta1, beta2, epsilon, step, 0, false)
     const wd = f32(decay)
     for (let i = 0; i < w.length; i++) {
-      m[i] = settled(f32(c.beta1 * m[i]!) + f32(c.keep1 * g[i]!))
-      v[i] = raised(f32(c.beta2 * v[i]!) + f32(c.keep2 * square(g[i]!)), 2 ** -100)
-      const divisor = f32(f32(f32(Math.sqrt(v[i]!)) / c.root) + c.epsilon)
-      g[i] = f32(f32(c.stepSize * m[i]!) / divisor) + f32(wd * w[i]!)
+      m[i] = settled(f32(c.beta1 * m[i]) + f32(c.keep1 * g[i]))
+      v[i] = raised(f32(c.beta2 * v[i]) + f32(c.keep2 * square(g[i])), 2 ** -100)
+      const divisor = f32(f32(f32(Math.sqrt(v[i])) / c.root) + c.epsilon)
+      g[i] = f32(f32(c.stepSize * m[i]) / divisor) + f32(wd * w[i])
     }
   },
   adagrad(w, g, a, learningRate, epsilon, decay) {
     requireSameLength('adagrad', w, g, a)
     const [rate, eps, wd] = [f32(learningRate), f32(epsilon), f32(decay)]
     for (let i = 0; i < w.length; i++) {
-      const d = f32(g[i]! + f32(wd * w[i]!))
-      a[i] = a[i]! + square(d)
-      w[i] = w[i]! - f32(f32(rate * d) / f32(f32(Math.sqrt(a[i]!)) + eps))
+      const d = f32(g[i] + f32(wd * w[i]))
+      a[i] = a[i] + square(d)
+      w[i] = w[i] - f32(f32(rate * d) / f32(f32(Math.sqrt(a[i])) + eps))
     }
   },
   rmsprop(w, g, squares, average, velocity, constants) {
@@ -134,27 +134,27 @@ export const plainKernels: Kernels = {
     const [inside, outside] = [f32(constants.epsilonInside), f32(constants.epsilonOutside)]
     const [mu, wd] = [f32(constants.momentum), f32(constants.decay)]
     for (let i = 0; i < w.length; i++) {
-      const d = f32(g[i]! + f32(wd * w[i]!))
-      squares[i] = raised(f32(rho * squares[i]!) + f32(keep * square(d)), 2 ** -100)
-      let variance = squares[i]!
+      const d = f32(g[i] + f32(wd * w[i]))
+      squares[i] = raised(f32(rho * squares[i]) + f32(keep * square(d)), 2 ** -100)
+      let variance = squares[i]
       if (average !== undefined) {
-        average[i] = settled(f32(rho * average[i]!) + f32(keep * d))
-        variance = Math.max(0, f32(squares[i]! - f32(average[i]! * average[i]!)))
+        average[i] = settled(f32(rho * average[i]) + f32(keep * d))
+        variance = Math.max(0, f32(squares[i] - f32(average[i] * average[i])))
       }
       let step = f32(d / f32(f32(Math.sqrt(f32(variance + inside))) + outside))
       if (velocity !== undefined) {
-        velocity[i] = settled(f32(mu * velocity[i]!) + step)
-        step = velocity[i]!
+        velocity[i] = settled(f32(mu * velocity[i]) + step)
+        step = velocity[i]
       }
-      w[i] = w[i]! - f32(rate * step)
+      w[i] = w[i] - f32(rate * step)
     }
   },
   addRows(values, rows, width, into) {
     requireRowUses('addRows', values, rows, width, into)
     for (let i = 0; i < rows.length; i++) {
-      const to = rows[i]! * width
-      if (to < 0 || to >= into.length) refuseRow(rows[i]!, into.length / width)
-      for (let j = 0; j < width; j++) into[to + j] = into[to + j]! + values[i * width + j]!
+      const to = rows[i] * width
+      if (to < 0 || to >= into.length) refuseRow(rows[i], into.length / width)
+      for (let j = 0; j < width; j++) into[to + j] = into[to + j] + values[i * width + j]
     }
   },
   clearRows(rows, width, into) {
@@ -187,7 +187,7 @@ export const plainKernels: Kernels = {
           for (let x = 0; x < width; x++) {
             const [row, column] = [y - down, x - right]
             const isInside = row >= 0 && row < height && column >= 0 && column < width
-            images[start + y * width + x] = isInside ? from[row * width + (mirrored ? width - 1 - column : column)]! : fill
+            images[start + y * width + x] = isInside ? from[row * width + (mirrored ? width - 1 - column : column)] : fill
           }
         }
       }
@@ -195,29 +195,29 @@ export const plainKernels: Kernels = {
   },
   clamp(x, limit) {
     const most = f32(limit)
-    for (let i = 0; i < x.length; i++) x[i] = Math.min(most, Math.max(-most, x[i]!))
+    for (let i = 0; i < x.length; i++) x[i] = Math.min(most, Math.max(-most, x[i]))
   },
   exp(x) {
-    for (let i = 0; i < x.length; i++) x[i] = Math.exp(Math.min(88, Math.max(-87, x[i]!)))
+    for (let i = 0; i < x.length; i++) x[i] = Math.exp(Math.min(88, Math.max(-87, x[i])))
   },
 
   gather(source, rows, width, into, scale, shift) {
     requireRoom('gather', 'into', into, rows.length * width)
     const [factor, offset] = [f32(scale), f32(shift)]
     for (let i = 0; i < rows.length; i++) {
-      const from = rows[i]! * width
-      for (let j = 0; j < width; j++) into[i * width + j] = f32(source[from + j]! * factor) + offset
+      const from = rows[i] * width
+      for (let j = 0; j < width; j++) into[i * width + j] = f32(source[from + j] * factor) + offset
     }
   },
   gatherInt32(source, rows, into) {
     const width = requireRows('gatherInt32', 'into', into, rows.length)
-    for (let i = 0; i < rows.length; i++) for (let j = 0; j < width; j++) into[i * width + j] = source[rows[i]! * width + j]!
+    for (let i = 0; i < rows.length; i++) for (let j = 0; j < width; j++) into[i * width + j] = source[rows[i] * width + j]
   },
 
   survey(rows, start, end, d, records) {
     requireRange('survey', start, end, Math.floor(rows.length / d))
     let squares = 0
-    for (let i = start * d; i < end * d; i++) squares += rows[i]! ** 2
+    for (let i = start * d; i < end * d; i++) squares += rows[i] ** 2
     return { start, end, d, records, squares }
   },
   lloyd(rows, scale, { start, end, d }, centers, k, sums, counts, labels, _, kept) {
@@ -235,14 +235,14 @@ export const plainKernels: Kernels = {
         // Even and odd elements apart, as the kernel has them: equal rounding makes equal labels where two centres tie.
         let [even, odd] = [0, 0]
         for (let j = 0; j < d; j++) {
-          const difference = rows[i * d + j]! * scale - centers[c * d + j]!
+          const difference = rows[i * d + j] * scale - centers[c * d + j]
           if (j % 2 === 0) even += difference * difference
           else odd += difference * difference
         }
         if (even + odd < least) [label, least] = [c, even + odd]
       }
-      for (let j = 0; j < d; j++) sums[label * d + j] = sums[label * d + j]! + rows[i * d + j]! * scale
-      counts[label] = counts[label]! + 1
+      for (let j = 0; j < d; j++) sums[label * d + j] = sums[label * d + j] + rows[i * d + j] * scale
+      counts[label] = counts[label] + 1
       if (kept && labels[i] !== label) kept.changed++
       if (labels.length > 0) labels[i] = label
       total += least
@@ -253,9 +253,9 @@ export const plainKernels: Kernels = {
     let total = 0
     for (let row = start; row < end; row++) {
       let value = 0
-      for (let j = 0; j < d; j++) value += (rows[row * d + j]! * scale - center[j]!) ** 2
-      if (value < distances[row - start]!) distances[row - start] = value
-      total += distances[row - start]!
+      for (let j = 0; j < d; j++) value += (rows[row * d + j] * scale - center[j]) ** 2
+      if (value < distances[row - start]) distances[row - start] = value
+      total += distances[row - start]
     }
     return total
   },
@@ -265,11 +265,11 @@ export const plainKernels: Kernels = {
     const size = d + 1
     const row = new Float64Array(size)
     for (let i = start; i < end; i++) {
-      for (let j = 0; j < d; j++) row[j] = rows[i * d + j]!
-      row[d] = targets[i]!
+      for (let j = 0; j < d; j++) row[j] = rows[i * d + j]
+      row[d] = targets[i]
       for (let a = 0; a < size; a++) {
-        sums[a] = sums[a]! + row[a]!
-        for (let b = a; b < size; b++) gram[a * size + b] = gram[a * size + b]! + row[a]! * row[b]!
+        sums[a] = sums[a] + row[a]
+        for (let b = a; b < size; b++) gram[a * size + b] = gram[a * size + b] + row[a] * row[b]
       }
     }
   },
@@ -279,7 +279,7 @@ export const plainKernels: Kernels = {
     for (let n = 0; n < into.length; n++) {
       const j = first + n
       if (n === 0 || j % 4 === 0) philoxBlock(seed, stream, row >>> 0, Math.floor(row / two32), j >>> 2, 0, words)
-      into[n] = words[j % 4]!
+      into[n] = words[j % 4]
     }
   },
   dropoutMask(seed, stream, step, samples, width, keepProbability, into) {
@@ -287,8 +287,8 @@ export const plainKernels: Kernels = {
     const words = new Uint32Array(4)
     for (let b = 0; b < samples.length; b++) {
       for (let j = 0; j < width; j++) {
-        if (j % 4 === 0) philoxBlock(seed, stream, samples[b]!, 0, j >>> 2, step, words)
-        into[b * width + j] = (words[j % 4]! + 0.5) / two32 < keepProbability ? 1 / keepProbability : 0
+        if (j % 4 === 0) philoxBlock(seed, stream, samples[b], 0, j >>> 2, step, words)
+        into[b * width + j] = (words[j % 4] + 0.5) / two32 < keepProbability ? 1 / keepProbability : 0
       }
     }
   },

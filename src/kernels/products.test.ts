@@ -18,7 +18,7 @@ it.each(['float32', 'uint8', 'float64', 'int32'] as const)('adds up products of 
   for (let i = 0; i < width; i++)
     for (let j = i; j < width; j++) {
       let sum = 0
-      for (let row = 0; row < rows; row++) sum += features[row * width + i]! * features[row * width + j]!
+      for (let row = 0; row < rows; row++) sum += features[row * width + i] * features[row * width + j]
       expect(gram[i * padded(width) + j]).toBe(sum)
     }
 })
@@ -36,7 +36,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
   }
   if (kind !== 'sparse') features.set(stored)
   sparse.columns.set(filled.map((at) => at % d))
-  sparse.values.set(filled.map((at) => stored[at]!))
+  sparse.values.set(filled.map((at) => stored[at]))
   sparse.starts.set(Array.from({ length: n + 1 }, (_, row) => filled.filter((at) => at < row * d).length))
   const numbers = (length: number) => segment.allocate('float64', length)
   const origin = numbers(d)
@@ -44,7 +44,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
   const weights = numbers(n)
   for (let row = 0; row < n; row++) weights[row] = row % 3
   const kernels = productKernels({ features, sparse: kind === 'sparse' ? sparse : undefined, width: d, scale: 0.5 })
-  const x = (row: number, j: number): number => stored[row * d + j]! * 0.5 - origin[j]!
+  const x = (row: number, j: number): number => stored[row * d + j] * 0.5 - origin[j]
   const rows = Array.from({ length: n - 10 }, (_, i) => i + 5)
   const sum = (of: (row: number) => number): number => rows.reduce((all, row) => all + of(row), 0)
 
@@ -53,12 +53,12 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
     kernels.scatter(5, n - 5, origin, weights, gram, sums, scratch)
     for (let i = 0; i < d; i++) {
       expect(sums[i]).toBeCloseTo(
-        sum((row) => weights[row]! * x(row, i)),
+        sum((row) => weights[row] * x(row, i)),
         9,
       )
       for (let j = i; j < d; j++)
         expect(gram[i * padded(d) + j]).toBeCloseTo(
-          sum((row) => weights[row]! * x(row, i) * x(row, j)),
+          sum((row) => weights[row] * x(row, i) * x(row, j)),
           9,
         )
     }
@@ -69,7 +69,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
     for (let at = 0; at < d * padded(k); at++) factors.weights[at] = random.normal()
     for (let o = 0; o < k; o++) factors.offsets[o] = o
     const answer = (row: number, o: number): number =>
-      Array.from({ length: d }, (_, j) => x(row, j) * factors.weights[j * padded(k) + o]!).reduce((a, b) => a + b, factors.offsets[o]!)
+      Array.from({ length: d }, (_, j) => x(row, j) * factors.weights[j * padded(k) + o]).reduce((a, b) => a + b, factors.offsets[o])
     const [into, powers, scratch] = [numbers(n * padded(k)), numbers(d * padded(k)), segment.allocate('uint8', powerBytes(d, k))]
     kernels.multiply(5, n - 5, origin, factors, into, scratch)
     kernels.power(5, n - 5, origin, weights, factors, powers, scratch)
@@ -77,7 +77,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
       for (const row of rows) expect(into[(row - 5) * padded(k) + o]).toBeCloseTo(answer(row, o), 9)
       for (let j = 0; j < d; j++)
         expect(powers[j * padded(k) + o]).toBeCloseTo(
-          sum((row) => weights[row]! * x(row, j) * answer(row, o)),
+          sum((row) => weights[row] * x(row, j) * answer(row, o)),
           8,
         )
     }
@@ -89,7 +89,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
     const into = { counts: numbers(2), sums: numbers(2 * d), squares: numbers(2 * d) }
     kernels.moments(5, n - 5, origin, weights, classes, into)
     for (let c = 0; c < 2; c++) {
-      const own = (row: number): number => (row % 2 === c ? weights[row]! : 0)
+      const own = (row: number): number => (row % 2 === c ? weights[row] : 0)
       expect(into.counts[c]).toBe(sum(own))
       for (let j = 0; j < d; j++) {
         expect(into.sums[c * d + j]).toBeCloseTo(

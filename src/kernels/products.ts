@@ -6,9 +6,6 @@ import { ShapeError } from '../errors.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-type F64 = Float64Array
-type U8 = Uint8Array
-
 /** Rows as data sets hold them. An element is worth value·scale − origin of its column; sparse rows have no origin. */
 export interface RowsOfProducts {
   readonly features: Float32Array | Uint8Array | Float64Array | Int32Array
@@ -19,27 +16,50 @@ export interface RowsOfProducts {
 
 /** W `[d, padded(k)]` and b `[padded(k)]`, what rows are multiplied with. */
 export interface Factors {
-  readonly weights: F64
-  readonly offsets: F64
+  readonly weights: Float64Array
+  readonly offsets: Float64Array
 }
 
 /** The kernels on the segment of the rows, in which all other arrays lie, too. */
 export interface ProductKernels {
   /** gram `[padded(d), padded(d)]` += Σ w·xxᵀ on and above its diagonal, sums `[d]` += Σ w·x. `weights`: of all rows. @param scratch - {@link scatterBytes} */
-  scatter(start: number, end: number, origin: F64, weights: F64 | undefined, gram: F64, sums: F64, scratch: U8): void
+  scatter(
+    start: number,
+    end: number,
+    origin: Float64Array,
+    weights: Float64Array | undefined,
+    gram: Float64Array,
+    sums: Float64Array,
+    scratch: Uint8Array,
+  ): void
   /** into `[end − start, padded(k)]` = x·W + b. @param scratch - {@link powerBytes} */
-  multiply(start: number, end: number, origin: F64, factors: Factors, into: F64, scratch: U8): void
+  multiply(start: number, end: number, origin: Float64Array, factors: Factors, into: Float64Array, scratch: Uint8Array): void
   /** into `[d, padded(k)]` += Σ w·x(x·W + b)ᵀ. @param scratch - {@link powerBytes} */
-  power(start: number, end: number, origin: F64, weights: F64 | undefined, factors: Factors, into: F64, scratch: U8): void
+  power(
+    start: number,
+    end: number,
+    origin: Float64Array,
+    weights: Float64Array | undefined,
+    factors: Factors,
+    into: Float64Array,
+    scratch: Uint8Array,
+  ): void
   /** Of every class its counts `[classes]` += Σ w, sums and squares `[classes, d]` += Σ w·x and Σ w·x². `classes`: of all rows (absent: one class). */
-  moments(start: number, end: number, origin: F64, weights: F64 | undefined, classes: Int32Array | undefined, into: Moments): void
+  moments(
+    start: number,
+    end: number,
+    origin: Float64Array,
+    weights: Float64Array | undefined,
+    classes: Int32Array | undefined,
+    into: Moments,
+  ): void
 }
 
 /** What {@link ProductKernels.moments} adds up. */
 export interface Moments {
-  readonly counts: F64
-  readonly sums: F64
-  readonly squares: F64
+  readonly counts: Float64Array
+  readonly sums: Float64Array
+  readonly squares: Float64Array
 }
 
 /** Columns that a matrix of these kernels has in memory: a multiple of four. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ShapeError } from '../errors.ts'
-import type { ArrayOf } from '../memory/dtype.ts'
+import type { ArrayOf, F32 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { kernelsFor } from './load.ts'
 import { plainKernels as plain } from './plain.ts'
@@ -19,8 +19,8 @@ function both<D extends 'float32' | 'int32'>(dtype: D, values: readonly number[]
 }
 
 /** What a kernel must not touch: the element behind the array. */
-function guarded(array: Float32Array<ArrayBuffer>): number {
-  return new Float32Array(array.buffer, array.byteOffset, array.length + 1)[array.length] as number
+function guarded(array: F32): number {
+  return new Float32Array(array.buffer, array.byteOffset, array.length + 1)[array.length]
 }
 
 /** Tables of `numRows` rows of any width, and any list of their row numbers. */
@@ -49,7 +49,7 @@ test('rows are added and cleared as a plain loop does it, duplicates in order', 
       kernels.addRows(values, rows, width, into)
       plain.addRows(plainValues, plainRows, width, plainInto)
       const looped = Float32Array.from(w)
-      for (const [row, gradient] of uses) for (const [j, value] of gradient.entries()) looped[row * width + j]! += value
+      for (const [row, gradient] of uses) for (const [j, value] of gradient.entries()) looped[row * width + j] += value
       expect(into).toEqual(plainInto)
       expect(plainInto).toEqual(looped)
       kernels.clearRows(rows, width, into)

@@ -139,7 +139,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
       requireRowUses('addRows', values, rows, width, into)
       const numRows = into.length / width
       const done = wasm.addRows(values.byteOffset, rows.byteOffset, rows.length, width, into.byteOffset, numRows)
-      if (done < rows.length) refuseRow(rows[done] as number, numRows)
+      if (done < rows.length) refuseRow(rows[done], numRows)
     },
     clearRows(rows, width, into) {
       requireHere('clearRows', rows, into)

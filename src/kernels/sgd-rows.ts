@@ -7,8 +7,6 @@ import { requireRoom } from './checks.ts'
 import type { DesignRows } from './linear.ts'
 import { exportsFor } from './load.ts'
 
-type F64 = Float64Array
-
 /** Losses of classes, then of values. */
 export const sgdLosses = [
   'hinge',
@@ -37,9 +35,9 @@ export const sgdState = { scale: 0, intercept: 1, step: 2, rate: 3, shrunk: 4, a
 /** One output of a model that is learned row by row. */
 export interface SgdOutput {
   /** {@link sgdState} */
-  readonly state: F64
+  readonly state: Float64Array
   /** Weights, what the penalty has taken of them, and their averages `[3, d]`. */
-  readonly weights: F64
+  readonly weights: Float64Array
 }
 
 export interface SgdKernels {
@@ -48,7 +46,15 @@ export interface SgdKernels {
    * @param targets - Class numbers of which `positive` stands against all others; values where it is NaN
    * @returns the sum of the losses, each before the step of its row
    */
-  visit(rows: DesignRows, order: Int32Array, targets: F64, weights: F64 | undefined, positive: number, settings: F64, of: SgdOutput): number
+  visit(
+    rows: DesignRows,
+    order: Int32Array,
+    targets: Float64Array,
+    weights: Float64Array | undefined,
+    positive: number,
+    settings: Float64Array,
+    of: SgdOutput,
+  ): number
 }
 
 type Visit = (...all: number[]) => number

@@ -33,7 +33,7 @@ const binned = fc.record({ n: fc.integer({ min: 1, max: 40 }), blocks: fc.intege
 
 function bothBins(bins: readonly number[], width: number): [Bins, Bins] {
   const n = bins.length / width
-  const columns = Array.from({ length: bins.length }, (_, i) => bins[(i % n) * width + Math.floor(i / n)]!)
+  const columns = Array.from({ length: bins.length }, (_, i) => bins[(i % n) * width + Math.floor(i / n)])
   const [values, plainValues] = both('uint8', bins)
   const [ofColumns, plainColumns] = both('uint8', columns)
   return [
@@ -73,8 +73,8 @@ test('the best bin is that of the plain search, and what is left of a leaf is th
     fc.property(fc.array(fc.oneof(cell, missing), { maxLength: 40 }), fc.nat(3), fc.nat(2 ** 20), (cells, l2, leastHessian) => {
       const sums = new Int32Array(4 * numBins)
       for (const { bin, h, g } of cells) {
-        sums[2 * bin]! += h
-        sums[2 * bin + 1]! += g
+        sums[2 * bin] += h
+        sums[2 * bin + 1] += g
       }
       const all = { hessian: 1, gradient: 0 }
       for (const { h, g } of cells) {
@@ -185,7 +185,7 @@ test.each([
     fc.property(scored, fc.boolean(), (rows, isWeighted) => {
       const stride = Math.ceil(rows.length / 4) * 4
       const scores = new Float32Array(outputs * stride)
-      for (let k = 0; k < outputs; k++) for (const [i, { F }] of rows.entries()) scores[k * stride + i] = F[k]!
+      for (let k = 0; k < outputs; k++) for (const [i, { F }] of rows.entries()) scores[k * stride + i] = F[k]
       const columns = {
         scores: both('float32', scores),
         targets: both(
@@ -222,7 +222,7 @@ test.each([
       }
       for (let k = 0; k < outputs; k++)
         for (let i = 2 * k * stride; i < 2 * (k * stride + rows.length); i++)
-          expect([i, columns.pairs[0][i], near(columns.pairs[0][i]!, columns.pairs[1][i]!)]).toEqual([i, columns.pairs[0][i], true])
+          expect([i, columns.pairs[0][i], near(columns.pairs[0][i], columns.pairs[1][i])]).toEqual([i, columns.pairs[0][i], true])
     }),
     { seed: 4, numRuns: 100 },
   )

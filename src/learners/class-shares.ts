@@ -7,8 +7,8 @@ export function classShares(scores: Float64Array, classes: number): Float64Array
     const shares = new Float64Array(2 * scores.length)
     for (let row = 0; row < scores.length; row++) {
       // Each by itself: 1 minus the other would round a small probability to 0.
-      shares[2 * row] = 1 / (1 + Math.exp(scores[row]!))
-      shares[2 * row + 1] = 1 / (1 + Math.exp(-scores[row]!))
+      shares[2 * row] = 1 / (1 + Math.exp(scores[row]))
+      shares[2 * row + 1] = 1 / (1 + Math.exp(-scores[row]))
     }
     return shares
   }

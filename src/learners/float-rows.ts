@@ -1,8 +1,9 @@
 import type { DesignRows } from '../kernels/linear.ts'
+import type { F32, F64 } from '../memory/dtype.ts'
 import type { PlacedRows } from '../train/rows/batch-source.ts'
 
 /** Rows [start, end) as models know them, as float32. See {@link rowsAs}. */
-export function floatRows(data: PlacedRows, start: number, end: number, into?: Float32Array<ArrayBuffer>): Float32Array<ArrayBuffer> {
+export function floatRows(data: PlacedRows, start: number, end: number, into?: F32): F32 {
   return rowsAs(Float32Array, data, start, end, into)
 }
 
@@ -10,7 +11,7 @@ export function floatRows(data: PlacedRows, start: number, end: number, into?: F
  * Rows [start, end) as models know them, in an array of type `Kind`. Rows that are stored like this are not copied.
  * @param into - Array for the copy (default: a new one)
  */
-export function rowsAs<Values extends Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>>(
+export function rowsAs<Values extends F32 | F64>(
   Kind: new (length: number) => Values,
   { features, width: d, scale, shift }: PlacedRows,
   start: number,
@@ -33,5 +34,5 @@ export function rowsInPlace({ features, sparse, width, scale, shift }: PlacedRow
 
 /** into = values·scale + shift */
 export function copyFloats(values: PlacedRows['features'], scale: number, shift: number, into: Float32Array | Float64Array): void {
-  for (let i = 0; i < values.length; i++) into[i] = (values[i] as number) * scale + shift
+  for (let i = 0; i < values.length; i++) into[i] = values[i] * scale + shift
 }

@@ -1,10 +1,12 @@
+import type { I32 } from '../memory/dtype.ts'
+
 /** argmax over the columns of each row of `scores` `[n, classes]`; ties to the lowest class. */
-export function highestClass(scores: Float64Array, classes: number): Int32Array<ArrayBuffer> {
+export function highestClass(scores: Float64Array, classes: number): I32 {
   const highest = new Int32Array(scores.length / classes)
   for (let row = 0; row < highest.length; row++) {
     const first = row * classes
     let best = 0
-    for (let c = 1; c < classes; c++) if ((scores[first + c] as number) > (scores[first + best] as number)) best = c
+    for (let c = 1; c < classes; c++) if (scores[first + c] > scores[first + best]) best = c
     highest[row] = best
   }
   return highest

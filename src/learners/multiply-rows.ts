@@ -3,6 +3,7 @@ import { tensorBlocks } from '../data/disk/blocks.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { sparseOf, widthOf } from '../data/sparse.ts'
 import { padded, powerBytes, productKernels } from '../kernels/products.ts'
+import type { F64 } from '../memory/dtype.ts'
 import { workbench } from './workbench.ts'
 
 /** Bytes of rows that are multiplied at a time. */
@@ -21,13 +22,13 @@ export function multiplyRows(
   offsets: ArrayLike<number>,
   origin?: ArrayLike<number>,
   answers = new Float64Array(data.rows * offsets.length),
-): Float64Array<ArrayBuffer> {
+): F64 {
   const { features, rows, normalize } = data
   const width = widthOf(data)
   const k = offsets.length
   if (lazyOf(features)) {
     for (const { first, block } of tensorBlocks(features))
-      multiplyRows({ features: block, rows: block.shape[0]!, normalize }, weights, offsets, origin, answers.subarray(first * k))
+      multiplyRows({ features: block, rows: block.shape[0], normalize }, weights, offsets, origin, answers.subarray(first * k))
     return answers
   }
   const sparse = sparseOf(features)
@@ -36,7 +37,7 @@ export function multiplyRows(
   const step = Math.max(1, Math.min(rows, Math.floor(blockBytes / (perRow + 8 * k))))
   const ends = (first: number): number => Math.min(rows, first + step)
   let most = 0
-  if (sparse) for (let first = 0; first < rows; first += step) most = Math.max(most, sparse.starts[ends(first)]! - sparse.starts[first]!)
+  if (sparse) for (let first = 0; first < rows; first += step) most = Math.max(most, sparse.starts[ends(first)] - sparse.starts[first])
   const memory = workbench((allocate) => ({
     features: allocate(features.dtype, sparse ? 0 : step * width, 'rows'),
     sparse: sparse && {
@@ -53,16 +54,16 @@ export function multiplyRows(
   factors.weights.fill(0)
   factors.offsets.fill(0)
   factors.offsets.set(offsets)
-  for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.weights[j * padded(k) + o] = weights[o * width + j]!
+  for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.weights[j * padded(k) + o] = weights[o * width + j]
   for (let j = 0; j < width; j++) memory.origin[j] = (origin?.[j] ?? 0) - normalize.shift
   // Of sparse rows the kernel sees what is not 0: their origin goes into the offsets.
-  if (sparse) for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.offsets[o]! -= weights[o * width + j]! * memory.origin[j]!
+  if (sparse) for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.offsets[o] -= weights[o * width + j] * memory.origin[j]
   const kernels = productKernels({ features: memory.features, sparse: memory.sparse, width, scale: normalize.scale })
   for (let first = 0; first < rows; first += step) {
     const end = ends(first)
     if (sparse && memory.sparse) {
-      const [from, to] = [sparse.starts[first]!, sparse.starts[end]!]
-      for (let row = first; row <= end; row++) memory.sparse.starts[row - first] = sparse.starts[row]! - from
+      const [from, to] = [sparse.starts[first], sparse.starts[end]]
+      for (let row = first; row <= end; row++) memory.sparse.starts[row - first] = sparse.starts[row] - from
       memory.sparse.columns.set(sparse.columns.subarray(from, to))
       memory.sparse.values.set(sparse.values.subarray(from, to))
     } else memory.features.set(stored.subarray(first * width, end * width))

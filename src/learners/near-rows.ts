@@ -1,9 +1,8 @@
 import { copyDense } from '../data/disk/blocks.ts'
 import { countOf, numberAt, type RowNumbers } from '../data/row-numbers.ts'
 import { copySparse } from '../data/sparse.ts'
+import type { F32 } from '../memory/dtype.ts'
 import type { PlacedRows } from '../train/rows/batch-source.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 /**
  * Some rows as float32, less the origin of their columns and without the shift of their data set: distances do not depend on either, and time stamps keep their digits.
@@ -25,12 +24,11 @@ export function nearRows(
   else if (sparse) {
     const { starts, columns, values } = sparse
     for (let i = 0, to = 0; i < count; i++, to += d) {
-      for (let j = 0; j < d; j++) rows[to + j] = -origin[j]!
-      for (let from = starts[at(i)]!; from < starts[at(i) + 1]!; from++)
-        rows[to + columns[from]!] = values[from]! * scale - origin[columns[from]!]!
+      for (let j = 0; j < d; j++) rows[to + j] = -origin[j]
+      for (let from = starts[at(i)]; from < starts[at(i) + 1]; from++)
+        rows[to + columns[from]] = values[from] * scale - origin[columns[from]]
     }
   } else
-    for (let i = 0, to = 0; i < count; i++)
-      for (let j = 0, from = at(i) * d; j < d; j++) rows[to++] = features[from++]! * scale - origin[j]!
+    for (let i = 0, to = 0; i < count; i++) for (let j = 0, from = at(i) * d; j < d; j++) rows[to++] = features[from++] * scale - origin[j]
   return rows
 }

@@ -2,13 +2,13 @@
 export function softmax(scores: Float64Array, classes: number): Float64Array {
   for (let first = 0; first < scores.length; first += classes) {
     let most = Number.NEGATIVE_INFINITY
-    for (let c = first; c < first + classes; c++) most = Math.max(most, scores[c]!)
+    for (let c = first; c < first + classes; c++) most = Math.max(most, scores[c])
     let sum = 0
     for (let c = first; c < first + classes; c++) {
-      scores[c] = Math.exp(scores[c]! - most)
-      sum += scores[c]!
+      scores[c] = Math.exp(scores[c] - most)
+      sum += scores[c]
     }
-    for (let c = first; c < first + classes; c++) scores[c]! /= sum
+    for (let c = first; c < first + classes; c++) scores[c] /= sum
   }
   return scores
 }

@@ -8,12 +8,12 @@ export function solvePositive(a: Float64Array, size: number, all: readonly Float
   let isPositive = true
   for (let i = 0; i < size; i++) {
     const row = i * size
-    const diagonal = a[row + i]!
+    const diagonal = a[row + i]
     for (let j = 0; j <= i; j++) {
       const other = j * size
-      let sum = a[row + j]!
-      for (let k = 0; k < j; k++) sum -= a[row + k]! * a[other + k]!
-      if (j < i) a[row + j] = sum / a[other + j]!
+      let sum = a[row + j]
+      for (let k = 0; k < j; k++) sum -= a[row + k] * a[other + k]
+      if (j < i) a[row + j] = sum / a[other + j]
       else {
         if (!(sum > least * Math.abs(diagonal))) isPositive = false
         a[row + i] = Math.sqrt(Math.max(sum, least * Math.abs(diagonal), Number.MIN_VALUE))
@@ -22,14 +22,14 @@ export function solvePositive(a: Float64Array, size: number, all: readonly Float
   }
   for (const b of all) {
     for (let i = 0; i < size; i++) {
-      let sum = b[i]!
-      for (let k = 0; k < i; k++) sum -= a[i * size + k]! * b[k]!
-      b[i] = sum / a[i * size + i]!
+      let sum = b[i]
+      for (let k = 0; k < i; k++) sum -= a[i * size + k] * b[k]
+      b[i] = sum / a[i * size + i]
     }
     for (let i = size - 1; i >= 0; i--) {
-      let sum = b[i]!
-      for (let k = i + 1; k < size; k++) sum -= a[k * size + i]! * b[k]!
-      b[i] = sum / a[i * size + i]!
+      let sum = b[i]
+      for (let k = i + 1; k < size; k++) sum -= a[k * size + i] * b[k]
+      b[i] = sum / a[i * size + i]
     }
   }
   return isPositive

@@ -1,13 +1,19 @@
+/** Typed arrays on an `ArrayBuffer`, which kernels, ONNX Runtime and MPI need. Use these names instead of local aliases. */
+export type F32 = Float32Array<ArrayBuffer>
+export type F64 = Float64Array<ArrayBuffer>
+export type I32 = Int32Array<ArrayBuffer>
+export type U8 = Uint8Array<ArrayBuffer>
+
 /** Element kinds that live in memory. `bool` is one byte, 0 or 1. int64 exists only as casts in the ONNX lowering. */
 export type DType = 'float32' | 'float64' | 'int32' | 'uint8' | 'bool'
 
 /** The typed array of each element kind. */
 export interface ArrayOf {
-  float32: Float32Array<ArrayBuffer>
-  float64: Float64Array<ArrayBuffer>
-  int32: Int32Array<ArrayBuffer>
-  uint8: Uint8Array<ArrayBuffer>
-  bool: Uint8Array<ArrayBuffer>
+  float32: F32
+  float64: F64
+  int32: I32
+  uint8: U8
+  bool: U8
 }
 
 /** A typed array of any element kind. */

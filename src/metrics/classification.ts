@@ -16,7 +16,7 @@ export function accuracyScore(truth: Truth, answers: ArrayLike<Label>, options: 
 /** Mean over the classes of the share of their rows that are answered right: a class of few rows counts as much as one of many. */
 export function balancedAccuracyScore(truth: Truth, answers: ArrayLike<Label>, options: ClassOptions = {}): number {
   const { hits, support } = countClasses(pairsOf('balancedAccuracyScore', truth, answers, options))
-  const shares = hits.map((count, label) => count / support[label]!).filter((share) => !Number.isNaN(share))
+  const shares = hits.map((count, label) => count / support[label]).filter((share) => !Number.isNaN(share))
   if (shares.length < support.length) warn('balancedAccuracyScore: a class has no rows — expected rows of every class that was predicted')
   return sumOf(shares) / shares.length
 }
@@ -40,9 +40,9 @@ export function confusionMatrix(truth: Truth, answers: ArrayLike<Label>, options
   const { normalize } = options
   if (normalize === undefined) return matrix
   const rows = matrix.map(sumOf)
-  const columns = matrix.map((_, column) => sumOf(matrix.map((row) => row[column]!)))
+  const columns = matrix.map((_, column) => sumOf(matrix.map((row) => row[column])))
   const whole = (row: number, column: number): number =>
-    normalize === 'true' ? rows[row]! : normalize === 'pred' ? columns[column]! : sumOf(rows)
+    normalize === 'true' ? rows[row] : normalize === 'pred' ? columns[column] : sumOf(rows)
   return matrix.map((row, at) => row.map((count, column) => (count === 0 ? 0 : count / whole(at, column))))
 }
 
@@ -58,10 +58,10 @@ export interface ClassCounts {
 export function countClasses({ labels, truth, answers, weightOf }: Pairs): ClassCounts {
   const [hits, answered, support] = [labels.map(() => 0), labels.map(() => 0), labels.map(() => 0)]
   for (let row = 0; row < truth.length; row++) {
-    const [right, given, weight] = [truth[row]!, answers[row]!, weightOf(row)]
-    support[right]! += weight
-    answered[given]! += weight
-    if (right === given) hits[right]! += weight
+    const [right, given, weight] = [truth[row], answers[row], weightOf(row)]
+    support[right] += weight
+    answered[given] += weight
+    if (right === given) hits[right] += weight
   }
   return { hits, answered, support }
 }
@@ -69,7 +69,7 @@ export function countClasses({ labels, truth, answers, weightOf }: Pairs): Class
 /** Weights of the rows by what is right and what was answered. */
 function countPairs({ labels, truth, answers, weightOf }: Pairs): number[][] {
   const matrix = labels.map(() => Array<number>(labels.length).fill(0))
-  for (let row = 0; row < truth.length; row++) matrix[truth[row]!]![answers[row]!]! += weightOf(row)
+  for (let row = 0; row < truth.length; row++) matrix[truth[row]][answers[row]] += weightOf(row)
   return matrix
 }
 

@@ -59,12 +59,12 @@ function overlapOf(who: string, truth: Truth, clusters: ArrayLike<Label>): Overl
   // There may be as many groups as rows, so only pairs that occur are counted.
   const pairs = new Map<number, number>()
   for (let row = 0; row < right.length; row++) {
-    const [first, second] = [a.of[row]!, b.of[row]!]
-    own[first]!++
-    theirs[second]!++
+    const [first, second] = [a.of[row], b.of[row]]
+    own[first]++
+    theirs[second]++
     pairs.set(first * b.count + second, (pairs.get(first * b.count + second) ?? 0) + 1)
   }
-  const shared = Array.from(pairs, ([pair, count]) => ({ count, own: own[Math.floor(pair / b.count)]!, theirs: theirs[pair % b.count]! }))
+  const shared = Array.from(pairs, ([pair, count]) => ({ count, own: own[Math.floor(pair / b.count)], theirs: theirs[pair % b.count] }))
   return { shared, own, theirs, rows: right.length }
 }
 
@@ -92,8 +92,8 @@ function informationOf({ shared, rows }: Overlap): number {
 function expectedInformation({ own, theirs, rows }: Overlap): number {
   // log n!
   const factorials = new Float64Array(rows + 1)
-  for (let n = 2; n <= rows; n++) factorials[n] = factorials[n - 1]! + Math.log(n)
-  const f = (n: number): number => factorials[n]!
+  for (let n = 2; n <= rows; n++) factorials[n] = factorials[n - 1] + Math.log(n)
+  const f = (n: number): number => factorials[n]
   let sum = 0
   for (const a of own) {
     for (const b of theirs) {

@@ -24,7 +24,7 @@ it.each([...new Set(cases.flatMap(({ found }) => Object.keys(found)))])('%s is t
     expect(ours, `case ${at}`).toHaveLength(theirs.length)
     for (const [i, value] of ours.entries()) {
       if (Number.isFinite(theirs[i]))
-        expect(Math.abs(value - theirs[i]!), `case ${at}`).toBeLessThanOrEqual(1e-7 * Math.max(1, Math.abs(theirs[i]!)))
+        expect(Math.abs(value - theirs[i]), `case ${at}`).toBeLessThanOrEqual(1e-7 * Math.max(1, Math.abs(theirs[i])))
       else expect(value, `case ${at}`).toBe(theirs[i])
     }
   }

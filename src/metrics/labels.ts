@@ -71,7 +71,7 @@ type Names = Map<string, Label>
 function namesOf(values: ArrayLike<Label>, classes: readonly Label[] | undefined): Map<Label, Label> {
   const names = new Map<Label, Label>()
   for (let row = 0; row < values.length; row++) {
-    const value = values[row]!
+    const value = values[row]
     if (names.has(value)) continue
     const name = typeof value === 'number' ? classes?.[value] : undefined
     names.set(value, typeof name === 'string' ? name : value)

@@ -18,7 +18,7 @@ export function logLoss(truth: Truth, probabilities: Scores, options: ClassOptio
   let [sum, all] = [0, 0]
   for (let row = 0; row < right.length; row++) {
     const weight = weightAt(options.sampleWeight, row)
-    const given = width === 1 ? (right[row] === 1 ? scores[row]! : 1 - scores[row]!) : scores[row * width + right[row]!]!
+    const given = width === 1 ? (right[row] === 1 ? scores[row] : 1 - scores[row]) : scores[row * width + right[row]]
     sum -= weight * Math.log(Math.min(1 - least, Math.max(least, given)))
     all += weight
   }

@@ -19,7 +19,7 @@ function given(name: string, variant: string): readonly [unknown, unknown, objec
     return [truth, shares, kind === 'shares' ? {} : { average: kind }]
   }
   if (kind === 'two') return [truth, two, {}]
-  if (name === 'confusionMatrix') return [truth, answers, { ...some, ...(['true', 'pred', 'all'].includes(kind!) && { normalize: kind }) }]
+  if (name === 'confusionMatrix') return [truth, answers, { ...some, ...(['true', 'pred', 'all'].includes(kind) && { normalize: kind }) }]
   return [truth, answers, kind === 'classes' ? {} : { average: kind, ...some }]
 }
 
@@ -39,12 +39,12 @@ describe('scikit-learn', () => {
     const found = flat(score(right, other, isWeighted ? { ...options, sampleWeight: weights } : options))
     const wanted = flat(expected)
     expect(found).toHaveLength(wanted.length)
-    for (const [i, value] of found.entries()) expect(value).toBeCloseTo(wanted[i]!, 10)
+    for (const [i, value] of found.entries()) expect(value).toBeCloseTo(wanted[i], 10)
   })
 
   it('classificationReport', () => {
     expect(metrics.classificationReport(truth, answers)).toBe(golden.report.plain)
-    const named = [truth, answers].map((side) => side.map((number) => words[number]!)) as [string[], string[]]
+    const named = [truth, answers].map((side) => side.map((number) => words[number])) as [string[], string[]]
     expect(metrics.classificationReport(...named, { digits: 4 })).toBe(golden.report.words)
     expect(metrics.classificationReport(truth, answers, { labels: [1, 3], targetNames: ['one', 'three'] })).toBe(golden.report.some)
   })

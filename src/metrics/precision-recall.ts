@@ -77,14 +77,14 @@ function averaged(who: string, score: Score, truth: Truth, answers: ArrayLike<La
   const ratio = ratioOf(who, options.zeroDivision)
   const pairs = pairsOf(who, truth, answers, options)
   if (average === 'binary')
-    return ratio(score(countsOf(pairs, [positive(who, pairs, options.posLabel, "average: 'macro', 'weighted' or 'micro'")])[0]!))
+    return ratio(score(countsOf(pairs, [positive(who, pairs, options.posLabel, "average: 'macro', 'weighted' or 'micro'")])[0]))
   const counts = countsOf(pairs, options.labels)
   if (average === 'micro') {
     const total = (of: keyof Counts): number => sumOf(counts.map((own) => own[of]))
     return ratio(score({ hits: total('hits'), answered: total('answered'), support: total('support') }))
   }
   const weights = counts.map(({ support }) => (average === 'weighted' ? support : 1))
-  return ratio([sumOf(counts.map((own, at) => weights[at]! * ratio(score(own)))), sumOf(weights)])
+  return ratio([sumOf(counts.map((own, at) => weights[at] * ratio(score(own)))), sumOf(weights)])
 }
 
 function countsOf(pairs: Pairs, labels: readonly Label[] | undefined): Counts[] {

@@ -48,7 +48,7 @@ export function rocAucScore(truth: Truth, scores: Scores, options: RankingOption
       `rocAucScore: ${present} of ${weights.length} classes have rows — expected rows of each, and at least two classes`,
     )
   return ofEachClass('rocAucScore', scored, options, ({ hits, falls }) => {
-    const area = hits.reduce((sum, high, at) => sum + ((falls[at]! - (falls[at - 1] ?? 0)) * (high + (hits[at - 1] ?? 0))) / 2, 0)
+    const area = hits.reduce((sum, high, at) => sum + ((falls[at] - (falls[at - 1] ?? 0)) * (high + (hits[at - 1] ?? 0))) / 2, 0)
     return area / (hits.at(-1)! * falls.at(-1)!)
   })
 }
@@ -59,7 +59,7 @@ export function averagePrecisionScore(truth: Truth, scores: Scores, options: Ran
   return ofEachClass(who, scoredRows(who, truth, scores, options), options, ({ hits, falls }) => {
     const all = hits.at(-1)!
     if (all === 0) warn(`${who}: a class has no rows, and scores 0 — expected rows of every class`)
-    return all === 0 ? 0 : hits.reduce((sum, high, at) => sum + ((high - (hits[at - 1] ?? 0)) / all) * precisionOf(high, falls[at]!), 0)
+    return all === 0 ? 0 : hits.reduce((sum, high, at) => sum + ((high - (hits[at - 1] ?? 0)) / all) * precisionOf(high, falls[at]), 0)
   })
 }
 
@@ -75,10 +75,10 @@ export function rocCurve(
     ['tpr', hits, 'the class'],
   ] as const)
     if (of.at(-1) === 0) warn(`rocCurve: ${name} is NaN, because there are no rows of ${which} — expected some`)
-  const bends = (of: readonly number[], at: number): boolean => of[at + 1]! - of[at]! !== of[at]! - of[at - 1]!
+  const bends = (of: readonly number[], at: number): boolean => of[at + 1] - of[at] !== of[at] - of[at - 1]
   const kept = hits.flatMap((_, at) => (at === 0 || at === hits.length - 1 || bends(hits, at) || bends(falls, at) ? [at] : []))
-  const shares = (of: readonly number[]): number[] => [0, ...kept.map((at) => of[at]!)].map((count) => count / of.at(-1)!)
-  return { fpr: shares(falls), tpr: shares(hits), thresholds: [Number.POSITIVE_INFINITY, ...kept.map((at) => thresholds[at]!)] }
+  const shares = (of: readonly number[]): number[] => [0, ...kept.map((at) => of[at])].map((count) => count / of.at(-1)!)
+  return { fpr: shares(falls), tpr: shares(hits), thresholds: [Number.POSITIVE_INFINITY, ...kept.map((at) => thresholds[at])] }
 }
 
 /** Precision and recall of the rows from each threshold on, the lowest first; last come 1 and 0, which have none. */
@@ -90,7 +90,7 @@ export function precisionRecallCurve(
   const { hits, falls, thresholds } = cutsOfOne('precisionRecallCurve', truth, scores, options)
   const all = hits.at(-1)!
   if (all === 0) warn('precisionRecallCurve: recall is 1 at all thresholds, because there are no rows of the class — expected some')
-  const precision = hits.map((high, at) => precisionOf(high, falls[at]!))
+  const precision = hits.map((high, at) => precisionOf(high, falls[at]))
   return {
     precision: [...precision.reverse(), 1],
     recall: [...hits.map((high) => (all === 0 ? 1 : high / all)).reverse(), 0],
@@ -108,7 +108,7 @@ function cutsOfOne(who: string, truth: Truth, scores: Scores, options: CurveOpti
 
 function weightsOfClasses({ labels, truth }: Scored, { sampleWeight }: ClassOptions): number[] {
   const weights = labels.map(() => 0)
-  for (const [row, label] of truth.entries()) weights[label]! += weightAt(sampleWeight, row)
+  for (const [row, label] of truth.entries()) weights[label] += weightAt(sampleWeight, row)
   return weights
 }
 
@@ -117,17 +117,17 @@ function ofEachClass(who: string, scored: Scored, options: RankingOptions, score
   if (labels.length === 1) return score(cutsOf(scored, labels.indexOf(positive(who, scored, undefined, '')), options))
   if (labels.length === 2) return score(cutsOf(scored, 1, options))
   const factors = options.average === 'weighted' ? weightsOfClasses(scored, options) : labels.map(() => 1)
-  return sumOf(labels.map((_, label) => factors[label]! * score(cutsOf(scored, label, options)))) / sumOf(factors)
+  return sumOf(labels.map((_, label) => factors[label] * score(cutsOf(scored, label, options)))) / sumOf(factors)
 }
 
 /** Rows from the highest score down, those of the same score at once. */
 function cutsOf({ truth, scores, width }: Scored, label: number, { sampleWeight }: ClassOptions): Cuts {
-  const scoreOf = (row: number): number => scores[width === 1 ? row : row * width + label]!
+  const scoreOf = (row: number): number => scores[width === 1 ? row : row * width + label]
   const own = Float64Array.from(truth, (_, row) => scoreOf(row))
   // Rows that weigh nothing make no threshold.
   const order = Int32Array.from(truth, (_, row) => row)
     .filter((row) => weightAt(sampleWeight, row) !== 0)
-    .sort((a, b) => own[b]! - own[a]!)
+    .sort((a, b) => own[b] - own[a])
   const cuts: Cuts = { hits: [], falls: [], thresholds: [] }
   let [hits, falls] = [0, 0]
   order.forEach((row, at) => {
@@ -138,7 +138,7 @@ function cutsOf({ truth, scores, width }: Scored, label: number, { sampleWeight 
     if (next !== undefined && own[next] === own[row]) return
     cuts.hits.push(hits)
     cuts.falls.push(falls)
-    cuts.thresholds.push(own[row]!)
+    cuts.thresholds.push(own[row])
   })
   return cuts
 }

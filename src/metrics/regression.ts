@@ -15,7 +15,7 @@ function meanOf(
   let [sum, all] = [0, 0]
   for (let row = 0; row < truth.length; row++) {
     const weight = weightAt(sampleWeight, row)
-    sum += weight * cost(truth[row]!, answers[row]!)
+    sum += weight * cost(truth[row], answers[row])
     all += weight
   }
   return sum / all

@@ -30,9 +30,9 @@ export function classificationReport(truth: Truth, answers: ArrayLike<Label>, op
     const own = { ...options, average }
     const [precision, recall, f1] = [precisionScore, recallScore, f1Score].map((score) => score(truth, answers, own))
     const isAccuracy = average === 'micro' && coversAll(scores, truth, answers, options)
-    return isAccuracy ? line('accuracy', ['', '', f1!], rows) : line(`${average} avg`, [precision!, recall!, f1!], rows)
+    return isAccuracy ? line('accuracy', ['', '', f1], rows) : line(`${average} avg`, [precision, recall, f1], rows)
   })
-  const classes = names.map((name, at) => line(name, [scores.precision[at]!, scores.recall[at]!, scores.f1[at]!], scores.support[at]!))
+  const classes = names.map((name, at) => line(name, [scores.precision[at], scores.recall[at], scores.f1[at]], scores.support[at]))
   return [line('', ['precision', 'recall', 'f1-score'], 'support'), '', ...classes, '', ...averages, ''].join('\n')
 }
 
@@ -69,10 +69,10 @@ export function report(truth: Truth, answers: ArrayLike<Label>, options: ClassOp
   const matrix = confusionMatrix(truth, answers, { ...options, labels })
   const names = labels.map(String)
   const cells = [names, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
-  const widths = names.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)))
+  const widths = names.map((_, column) => Math.max(...cells.map((row) => row[column].length)))
   const margin = Math.max('right ↓'.length, ...names.map(({ length }) => length))
   const lines = cells.map((row, at) =>
-    [(at === 0 ? 'right ↓' : names[at - 1]!).padStart(margin), ...row.map((cell, column) => cell.padStart(widths[column]!))].join('  '),
+    [(at === 0 ? 'right ↓' : names[at - 1]).padStart(margin), ...row.map((cell, column) => cell.padStart(widths[column]))].join('  '),
   )
   return `${scores}\n${' '.repeat(margin)}  answered →\n${lines.join('\n')}\n`
 }

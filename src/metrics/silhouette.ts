@@ -40,7 +40,7 @@ export function silhouetteScore(
   const whole = isDataset(x)
     ? x
     : isListOfRows(x)
-      ? fromArrays({ features: x, shape: [x.length, x[0]!.length] })
+      ? fromArrays({ features: x, shape: [x.length, x[0].length] })
       : fromArrays({ features: x.values, shape: [x.rows, x.values.length / x.rows] })
   requireComparable('silhouetteScore', upTo(whole.rows), labels, undefined)
   refuseMissing('silhouetteScore', 'x', whole.features.values)
@@ -48,7 +48,7 @@ export function silhouetteScore(
   const data = drawn ? take(whole, drawn) : whole
   const { rows: n } = data
   const d = widthOf(data)
-  const names = Array.from({ length: n }, (_, row) => labels[drawn ? drawn[row]! : row]!)
+  const names = Array.from({ length: n }, (_, row) => labels[drawn ? drawn[row] : row])
   const clusters = [...new Set(names)]
   const numbers = new Map(clusters.map((name, number) => [name, number]))
   const own = Int32Array.from(names, (name) => numbers.get(name)!)
@@ -56,34 +56,34 @@ export function silhouetteScore(
   if (k < 2 || k >= n)
     throw new DataError(`silhouetteScore: the clusters cannot be compared — expected 2 to ${n - 1} of ${n} rows, got ${k}`)
   const counts = new Float64Array(k)
-  for (const cluster of own) counts[cluster]! += 1
+  for (const cluster of own) counts[cluster] += 1
 
   // |x − y|² = |x|² + |y|² − 2x·y, counted from the mean of the rows.
   const { values } = data.features
   const { scale, shift } = data.normalize
   const mean = new Float64Array(d)
-  for (let at = 0; at < values.length; at++) mean[at % d]! += (values[at]! * scale + shift) / n
-  const centred = Float64Array.from(values, (value, at) => value * scale + shift - mean[at % d]!)
+  for (let at = 0; at < values.length; at++) mean[at % d] += (values[at] * scale + shift) / n
+  const centred = Float64Array.from(values, (value, at) => value * scale + shift - mean[at % d])
   const squares = new Float64Array(n)
-  for (let at = 0; at < centred.length; at++) squares[Math.floor(at / d)]! += centred[at]! ** 2
+  for (let at = 0; at < centred.length; at++) squares[Math.floor(at / d)] += centred[at] ** 2
   const sums = new Float64Array(n * k)
   for (let first = 0; first < n; first += blockRows) {
     const count = Math.min(blockRows, n - first)
     const products = multiplyRows(data, centred.subarray(first * d, (first + count) * d), new Float64Array(count), mean)
     for (let row = 0, at = 0; row < n; row++) {
       for (let other = first; other < first + count; other++, at++) {
-        if (other !== row) sums[row * k + own[other]!]! += Math.sqrt(Math.max(0, squares[row]! + squares[other]! - 2 * products[at]!))
+        if (other !== row) sums[row * k + own[other]] += Math.sqrt(Math.max(0, squares[row] + squares[other] - 2 * products[at]))
       }
     }
   }
   let score = 0
   for (let row = 0; row < n; row++) {
-    const cluster = own[row]!
+    const cluster = own[row]
     // A row that is alone in its cluster counts 0.
     if (counts[cluster] === 1) continue
-    const within = sums[row * k + cluster]! / (counts[cluster]! - 1)
+    const within = sums[row * k + cluster] / (counts[cluster] - 1)
     let between = Number.POSITIVE_INFINITY
-    for (let c = 0; c < k; c++) if (c !== cluster) between = Math.min(between, sums[row * k + c]! / counts[c]!)
+    for (let c = 0; c < k; c++) if (c !== cluster) between = Math.min(between, sums[row * k + c] / counts[c])
     score += (between - within) / (Math.max(within, between) || 1)
   }
   return score / n

@@ -56,10 +56,10 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   const folds = foldsOf(model, x, y, cv, groups)
   const [scores] = (await scoreFolds({ models: [model], x, y, folds, scorers, returnTrainScore, how, onFold })) as [FoldScore[]]
   const columns = (of: (score: FoldScore) => Readonly<Record<string, number>>): Record<string, Float64Array> =>
-    Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name]!)]))
+    Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name])]))
   const testScores = columns((score) => score.testScores)
   return {
-    testScore: Object.values(testScores)[0]!,
+    testScore: Object.values(testScores)[0],
     testScores,
     ...(returnTrainScore && { trainScores: columns((score) => score.trainScores!) }),
     fitSeconds: Float64Array.from(scores, ({ fitSeconds }) => fitSeconds),

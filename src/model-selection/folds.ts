@@ -83,7 +83,7 @@ export class KFold extends Folds {
     const order = this.inOrder(folds.map((_, row) => row))
     const sizes = shares(rows, this.options.nSplits)
     let at = 0
-    for (const [fold, size] of sizes.entries()) for (const end = at + size; at < end; at++) folds[order[at]!] = fold
+    for (const [fold, size] of sizes.entries()) for (const end = at + size; at < end; at++) folds[order[at]] = fold
     return folds
   }
 }
@@ -99,10 +99,10 @@ export class StratifiedKFold extends Folds {
     let dealt = 0
     for (const [label, own] of [...byClass.values()].entries()) {
       const sizes = Array<number>(nSplits).fill(0)
-      for (const _ of own) sizes[dealt++ % nSplits]!++
+      for (const _ of own) sizes[dealt++ % nSplits]++
       const order = this.inOrder(Int32Array.from(own), label)
       let at = 0
-      for (const [fold, size] of sizes.entries()) for (const end = at + size; at < end; at++) folds[order[at]!] = fold
+      for (const [fold, size] of sizes.entries()) for (const end = at + size; at < end; at++) folds[order[at]] = fold
     }
     return folds
   }
@@ -127,14 +127,14 @@ export class GroupKFold extends Folds {
       const order = this.inOrder(numbers)
       let at = 0
       for (const [fold, size] of shares(byGroup.length, nSplits).entries())
-        for (const end = at + size; at < end; at++) put(byGroup[order[at]!]!, fold)
+        for (const end = at + size; at < end; at++) put(byGroup[order[at]], fold)
       return folds
     }
     // The largest first, each to the smallest fold; of equal ones the last first.
     const sizes = Array<number>(nSplits).fill(0)
     for (const own of byGroup.reverse().sort((a, b) => b.length - a.length)) {
       const fold = sizes.indexOf(Math.min(...sizes))
-      sizes[fold]! += own.length
+      sizes[fold] += own.length
       put(own, fold)
     }
     return folds
@@ -149,9 +149,9 @@ const shares = (whole: number, parts: number): number[] =>
 function rowsBy(labels: ArrayLike<Label>): Map<Label, number[]> {
   const found = new Map<Label, number[]>()
   for (let row = 0; row < labels.length; row++) {
-    const own = found.get(labels[row]!)
+    const own = found.get(labels[row])
     if (own) own.push(row)
-    else found.set(labels[row]!, [row])
+    else found.set(labels[row], [row])
   }
   return found
 }

@@ -58,7 +58,7 @@ export async function scoreFolds({ models, x, y, folds, how, onFold, ...scored }
       each.signal.throwIfAborted()
       const weights = sampleWeight && { sampleWeight: pick(sampleWeight, rows[0]) }
       const score = { model, fold, ...(await scoreFold(given, { x, y, rows, how: { ...each, ...weights }, ...scored })) }
-      scores[model]![fold] = score
+      scores[model][fold] = score
       onFold?.(score, ++done, tasks.length)
     }
   }
@@ -84,15 +84,15 @@ async function scoreFold(
   const [train, test] = rows.map((numbers) => ({ x: pickRows(x, numbers), y: y && pick(y, numbers) }))
   const started = performance.now()
   const estimator = given.clone() as AnyModel
-  await estimator.fit(train!.x as never, train!.y, how)
+  await estimator.fit(train.x as never, train.y, how)
   const learned = performance.now()
   const scoresOf = async (some: { readonly x: RawRows; readonly y: Target | undefined }): Promise<Record<string, number>> => {
     const found: Record<string, number> = {}
     for (const [name, scorer] of scorers) found[name] = await scorer(estimator, some.x, some.y)
     return found
   }
-  const testScores = await scoresOf(test!)
+  const testScores = await scoresOf(test)
   const scoreSeconds = (performance.now() - learned) / 1000
-  const trainScores = returnTrainScore ? { trainScores: await scoresOf(train!) } : {}
+  const trainScores = returnTrainScore ? { trainScores: await scoresOf(train) } : {}
   return { testScores, ...trainScores, fitSeconds: (learned - started) / 1000, scoreSeconds, estimator }
 }

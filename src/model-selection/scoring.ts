@@ -40,9 +40,9 @@ const ofScores =
       throw new ConfigError(
         `scoring: ${last.constructor.name} has no ${methods.join(' or ')} — expected a scoring of its answers, such as accuracy`,
       )
-    const scores = await (last as unknown as Readonly<Record<string, (x: Rows) => ArrayLike<number> | Promise<ArrayLike<number>>>>)[
-      method
-    ]!(rows)
+    const scores = await (last as unknown as Readonly<Record<string, (x: Rows) => ArrayLike<number> | Promise<ArrayLike<number>>>>)[method](
+      rows,
+    )
     return sign * metric((y ?? rows) as Dataset, scores, options)
   }
 

@@ -2,7 +2,7 @@ import { flatten, isListOfRows, type Numbers } from '../data/numbers.ts'
 import { ConfigError, DataError, ShapeError } from '../errors.ts'
 import { kinds, requireOptions, shown } from '../option-checks.ts'
 import { elementsPerSample, outputNamed, parameterPrefix } from '../graph/graph.ts'
-import type { NumericArray } from '../memory/dtype.ts'
+import type { NumericArray, F32 } from '../memory/dtype.ts'
 import { arrayConstructor } from '../memory/dtype.ts'
 import { compile } from '../runtime/compile.ts'
 import type { Bound, Executable } from '../runtime/executable.ts'
@@ -25,11 +25,11 @@ export interface Predictions {
   /** Rows, then the shape of one row's answer: `[5, 10]`, ten scores for each of five rows. Positions of a row come before its scores: `[5, 64, 65]`. */
   readonly shape: readonly number[]
   /** Row after row. */
-  readonly values: Float32Array<ArrayBuffer>
+  readonly values: F32
   /** Of a classifier whose classes have names: that of the most likely one, for each row. */
   readonly labels?: readonly string[]
   /** Of such a classifier: the probability of each class, row after row, in the order of `classes` of the model. */
-  readonly probabilities?: Float32Array<ArrayBuffer>
+  readonly probabilities?: F32
 }
 
 /** Rows of numbers: one after the other in one array, or a list. */
@@ -51,7 +51,7 @@ export class Predictor implements AsyncDisposable {
   readonly #bound: Bound
   readonly #inputs: Readonly<Record<string, NumericArray>>
   readonly #parameters: Readonly<Record<string, NumericArray>>
-  readonly #output: Float32Array<ArrayBuffer>
+  readonly #output: F32
   readonly #batchSize: number
   /** Of the int32 inputs. */
   readonly #ranges: ReadonlyMap<string, TokenRanges>
@@ -66,7 +66,7 @@ export class Predictor implements AsyncDisposable {
     bound: Bound,
     inputs: Readonly<Record<string, NumericArray>>,
     parameters: Readonly<Record<string, NumericArray>>,
-    output: Float32Array<ArrayBuffer>,
+    output: F32,
     batchSize: number,
     shape: readonly number[],
     ranges: ReadonlyMap<string, TokenRanges>,
@@ -113,7 +113,7 @@ export class Predictor implements AsyncDisposable {
       const ofRow = [...(positions === 1 ? [] : [positions]), ...rest.map(Number)]
       const numbers = graph.inputs.filter(({ name, dtype }) => dtype === 'int32' && name in inputs)
       const ranges = new Map(numbers.map(({ name }) => [name, tokenRanges(graph, name)]))
-      const output = outputs.output as Float32Array<ArrayBuffer>
+      const output = outputs.output as F32
       return new Predictor(executable, bound, inputs, parameters, output, batchSize, ofRow, ranges, form)
     } catch (error) {
       await executable.close()

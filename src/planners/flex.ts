@@ -38,7 +38,7 @@ export const flex: Planner = (layers, machines) => {
   const { workers } = machines
   const rng = rngOf(1)
   const choices = configurationsOf(workers)
-  const any = (): Configuration => choices[rng.integer(choices.length)] as Configuration
+  const any = (): Configuration => choices[rng.integer(choices.length)]
   const rowsOnly = layers.map(() => ({ rows: workers, units: 1, first: 0 }))
   const rowsOnlyCost = stepOf(layers, machines, rowsOnly).run()
 
@@ -62,7 +62,7 @@ export const flex: Planner = (layers, machines) => {
   const { strategy, cost } = starts.map(search).reduce((best, found) => (found.cost < best.cost ? found : best))
   return {
     layers: strategy.map(({ rows, units, first }, l) => ({
-      layer: (layers[l] as NetworkLayer).name,
+      layer: layers[l].name,
       ranks: upTo(rows * units).map((n) => first + n),
       cuts: [cut('rows', rows), cut('units', units)].filter(({ parts }) => parts > 1),
     })),
@@ -97,10 +97,10 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
   const there = upTo(layers.length)
   let [before, done]: [number, Task[]] = [0, []]
   for (const [place, l] of [...there, ...there.toReversed()].entries()) {
-    const { forward, backward, weightBytes } = layers[l] as NetworkLayer
-    const [own, from, earlier] = [strategy[l] as Configuration, strategy[before] as Configuration, done]
+    const { forward, backward, weightBytes } = layers[l]
+    const [own, from, earlier] = [strategy[l], strategy[before], done]
     const isForward = place < layers.length
-    const bytes = between(layers, before, l) / (strategy[Math.min(before, l)] as Configuration).units
+    const bytes = between(layers, before, l) / strategy[Math.min(before, l)].units
     done = upTo(own.rows * own.units).map((part) => {
       const rank = own.first + part
       const row = Math.floor(part / own.units)
@@ -111,7 +111,7 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
         const first = Math.floor(n / from.units) * own.rows
         if (first >= end) break
         const share = (Math.min(end, first + own.rows) - Math.max(start, first)) / (own.rows * from.rows)
-        const task = earlier[n] as Task
+        const task = earlier[n]
         needed.push(task.device === rank ? task : send(task.device, rank, bytes * share, 1, [task]))
       }
       return graph.add(rank, (isForward ? forward : backward) / (own.rows * own.units) / operationsPerS, needed)
@@ -122,7 +122,7 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
       const ring = done.filter((_, part) => part % own.units === unit)
       const rounds = 2 * (own.rows - 1)
       for (const [n, { device }] of ring.entries())
-        send(device, (ring[(n + 1) % own.rows] as Task).device, (rounds * weightBytes) / own.units / own.rows, rounds, ring)
+        send(device, ring[(n + 1) % own.rows].device, (rounds * weightBytes) / own.units / own.rows, rounds, ring)
     }
   }
   return graph
@@ -132,6 +132,6 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
  * Bytes between two steps of computing: what the later layer reads, or the scores, of which the loss needs whole rows. Errors are as large.
  */
 function between(layers: readonly NetworkLayer[], one: number, other: number): number {
-  const later = layers[Math.max(one, other)] as NetworkLayer
+  const later = layers[Math.max(one, other)]
   return one === other ? later.outputBytes : later.inputBytes
 }

@@ -19,7 +19,7 @@ test('the search comes within a twentieth of what trying every placement finds',
       const least = Math.min(...combinations(layers.length, [0, 1, 2]).map(makespan))
       const machines = { workers: 3, operationsPerS: 1000, bandwidthBytesPerS: 10_000, latencyMs: 100 }
       const { cost, layers: shares } = spreadLayers('gabra', layers, machines)
-      expect(cost).toBeCloseTo(makespan(shares.map(({ ranks }) => ranks[0] as number)), 9)
+      expect(cost).toBeCloseTo(makespan(shares.map(({ ranks }) => ranks[0])), 9)
       expect(cost).toBeGreaterThanOrEqual(least - 1e-9)
       expect(cost).toBeLessThanOrEqual(1.05 * least)
     }),

@@ -35,23 +35,23 @@ export const gabra: Planner = (layers, machines) => {
     all.map((genes) => ({ genes, seconds: makespan(layers, machines, genes) })).sort((a, b) => a.seconds - b.seconds)
   // The best of some that chance picks: the first, since the fittest come first.
   const winner = (all: readonly Individual[]): Individual =>
-    all[Math.min(...Array.from({ length: tournament }, () => rng.integer(all.length)))] as Individual
+    all[Math.min(...Array.from({ length: tournament }, () => rng.integer(all.length)))]
   const child = (all: readonly Individual[]): number[] => {
     const [mother, father] = [winner(all), winner(all)]
     const point = rng.uniform() < crossoverRate ? rng.integer(length) : length
-    return layers.map((_, j) => (rng.uniform() < 1 / length ? rng.integer(workers) : ((j < point ? mother : father).genes[j] as number)))
+    return layers.map((_, j) => (rng.uniform() < 1 / length ? rng.integer(workers) : (j < point ? mother : father).genes[j]))
   }
   const inOrder = layers.map((_, j) => Math.floor((j * workers) / length))
   let all = ranked([inOrder, ...Array.from({ length: population - 1 }, () => layers.map(() => rng.integer(workers)))])
   for (let generation = 0, idle = 0; generation < generations && idle < patience; generation++) {
     const children = Array.from({ length: population - elite }, () => child(all))
     const next = ranked([...all.slice(0, elite).map(({ genes }) => genes), ...children])
-    idle = (next[0] as Individual).seconds < (all[0] as Individual).seconds ? 0 : idle + 1
+    idle = next[0].seconds < all[0].seconds ? 0 : idle + 1
     all = next
   }
-  const { genes, seconds } = all[0] as Individual
+  const { genes, seconds } = all[0]
   return {
-    layers: layers.map(({ name }, j) => ({ layer: name, ranks: [genes[j] as number], cuts: [] })),
+    layers: layers.map(({ name }, j) => ({ layer: name, ranks: [genes[j]], cuts: [] })),
     cost: seconds,
     rowsOnlyCost: rowsOnlySeconds(layers, machines),
     unit: 'seconds',
@@ -63,8 +63,8 @@ function makespan(layers: readonly NetworkLayer[], machines: Required<Machines>,
   const busy = new Float64Array(workers)
   let travels = 0
   for (const [j, { forward, backward, inputBytes }] of layers.entries()) {
-    const machine = genes[j] as number
-    busy[machine] = (busy[machine] as number) + (forward + backward) / operationsPerS
+    const machine = genes[j]
+    busy[machine] = busy[machine] + (forward + backward) / operationsPerS
     if (j > 0 && machine !== genes[j - 1]) travels += 2 * (latencyMs / 1000 + inputBytes / bandwidthBytesPerS)
   }
   return Math.max(...busy) + travels

@@ -24,7 +24,7 @@ test('stages get the machines that trying all numbers of them finds', () => {
         const machines = { ...links, types: [cpu, gpu] }
         const stages = stagesOf(types.slice(0, layers.length))
         const all = combinations(stages.length, upTo(6)).flatMap((more) => {
-          const grown = stages.map((stage, n) => ({ ...stage, machines: 1 + (more[n] as number) }))
+          const grown = stages.map((stage, n) => ({ ...stage, machines: 1 + more[n] }))
           const used = (type: MachineType): number => grown.reduce((sum, stage) => (stage.type === type ? sum + stage.machines : sum), 0)
           const seconds = Math.max(...grown.map((stage) => stageSeconds(layers, machines, stage)))
           if (seconds > most || used(cpu) > cpu.count || used(gpu) > gpu.count) return []

@@ -47,7 +47,7 @@ export const hps: Planner = (layers, machines) => {
     const key = choices.join()
     const earlier = known.get(key)
     if (earlier) return earlier
-    const found = provision(layers, machines, stagesOf(choices.map((type) => types[type] as MachineType)), most)
+    const found = provision(layers, machines, stagesOf(choices.map((type) => types[type])), most)
     const plan = { choices, found, cost: found?.dollars ?? refused * rowsOnlyCost }
     known.set(key, plan)
     return plan
@@ -73,7 +73,7 @@ export const hps: Planner = (layers, machines) => {
   const { choices, found } = cheapest([best, ...ofOneType].map((plan) => improved(plan, types.length, planOf)))
   const { stages, dollars, seconds } = found as Provision
   return {
-    layers: sharesOf(layers, stages).map((share, l) => ({ ...share, machine: types[choices[l] as number] as MachineType })),
+    layers: sharesOf(layers, stages).map((share, l) => ({ ...share, machine: types[choices[l]] })),
     cost: dollars,
     rowsOnlyCost,
     unit: 'dollars',

@@ -34,7 +34,7 @@ interface Part {
 export const hypar: Planner = (layers, { workers }) => {
   const { cost, levels } = spread(layers, workers)
   return {
-    layers: layers.map(({ name }, k) => ({ layer: name, ranks: upTo(workers), cuts: cutsOf(levels.map((level) => level[k] as Half)) })),
+    layers: layers.map(({ name }, k) => ({ layer: name, ranks: upTo(workers), cuts: cutsOf(levels.map((level) => level[k])) })),
     cost,
     rowsOnlyCost: ringBytes(layers, workers),
     unit: 'bytes',
@@ -53,7 +53,7 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
   let cost = 0
   const levels: (readonly Half[])[] = []
   for (let groups = 1; groups < workers; groups *= 2) {
-    const level = cheapestPath(parts.length, sides, (k, before, half) => between(parts, k, before, half) + within(parts[k] as Part, half))
+    const level = cheapestPath(parts.length, sides, (k, before, half) => between(parts, k, before, half) + within(parts[k], half))
     cost += 2 * groups * level.cost
     levels.push(level.states)
     parts = parts.map((part, k) => halfOf(part, level.states[k] as Half))
@@ -69,9 +69,9 @@ function within({ weights, sums }: Part, half: Half): number {
 /** What it gets to go from the layer before to layer `k`, and back. */
 function between(parts: readonly Part[], k: number, before: Half | undefined, half: Half): number {
   if (before === undefined) return 0
-  const { error } = parts[k - 1] as Part
+  const { error } = parts[k - 1]
   if (before === 'inputs') return error / 2
-  return half === 'rows' ? 0 : ((parts[k] as Part).input + error) / 4
+  return half === 'rows' ? 0 : (parts[k].input + error) / 4
 }
 
 function halfOf({ weights, input, sums, error }: Part, half: Half): Part {

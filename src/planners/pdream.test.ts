@@ -21,7 +21,7 @@ function everyPipeline(layers: readonly NetworkLayer[], machines: number, bounda
         ) / m,
       )
       if (rest.length === 0) return [own]
-      return everyPipeline(rest, machines - m, (2 * (rest[0] as NetworkLayer).inputBytes) / 1000).map((others) => Math.max(own, others))
+      return everyPipeline(rest, machines - m, (2 * rest[0].inputBytes) / 1000).map((others) => Math.max(own, others))
     })
   })
 }

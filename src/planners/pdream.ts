@@ -1,5 +1,4 @@
 import { upTo } from '../up-to.ts'
-import type { NetworkLayer } from './network.ts'
 import type { Planner } from './plan.ts'
 import { sharesOf, type Stage } from './stages.ts'
 
@@ -40,9 +39,9 @@ export const pdream: Planner = (layers, { workers, operationsPerS, bandwidthByte
     const row = upTo(workers).map((rank) => {
       let found = alone(end, rank + 1)
       for (let start = 1; start < end; start++) {
-        const boundary = (2 * (layers[start] as NetworkLayer).inputBytes) / bandwidthBytesPerS
+        const boundary = (2 * layers[start].inputBytes) / bandwidthBytesPerS
         for (let machines = 1; machines <= rank; machines++) {
-          const before = best[start - 1]?.[rank - machines] as Pipeline
+          const before = best[start - 1]?.[rank - machines]
           const stage = { start, end, machines }
           const slowest = Math.max(before.slowest, boundary, stageSeconds(stage))
           if (slowest < found.slowest) found = { slowest, stages: [...before.stages, stage] }

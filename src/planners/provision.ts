@@ -18,7 +18,7 @@ export interface Provision {
 /** Layers of one type that follow each other are a stage. */
 export function stagesOf(typeOf: readonly MachineType[]): TypedStage[] {
   const starts = [...typeOf.keys()].filter((l) => typeOf[l] !== typeOf[l - 1])
-  return starts.map((start, n) => ({ start, end: starts[n + 1] ?? typeOf.length, machines: 1, type: typeOf[start] as MachineType }))
+  return starts.map((start, n) => ({ start, end: starts[n + 1] ?? typeOf.length, machines: 1, type: typeOf[start] }))
 }
 
 /**
@@ -44,7 +44,7 @@ export function provision(
     const dollars = (seconds * now.reduce((sum, stage) => sum + stage.machines * stage.type.dollarsPerHour, 0)) / 3600
     if (seconds <= most && dollars < (best?.dollars ?? Number.POSITIVE_INFINITY)) best = { stages: now, seconds, dollars }
     const slowest = times.indexOf(seconds)
-    const stage = now[slowest] as TypedStage
+    const stage = now[slowest]
     const larger = { ...stage, machines: stage.machines + 1 }
     const time = secondsOf(larger)
     if (time >= seconds || !isLeft(stage.type, 1)) return best
@@ -68,7 +68,7 @@ export function stageSeconds(
     work += (forward + backward) / type.operationsPerS + (kind === 'embedding' ? (2 * touched) / type.tableBytesPerS : 0)
     gradients += touched
   }
-  const bytes = start === 0 ? 0 : (layers[start] as NetworkLayer).inputBytes
+  const bytes = start === 0 ? 0 : layers[start].inputBytes
   const sent = (2 * (bytes + (machines - 1) * gradients)) / machines / bandwidthBytesPerS
   const messages = (start === 0 ? 0 : 2) + 2 * (machines - 1)
   return Math.max(work / machines, sent + (messages * latencyMs) / 1000)

@@ -41,9 +41,9 @@ export class RecurrentPolicy {
       const before = states.at(-1)
       if (before) {
         add(state, 1, this.#choices[choices.at(-1) as number] as Float64Array)
-        for (let i = 0; i < size; i++) state[i] = (state[i] as number) + dot(this.#recurrent[i] as Float64Array, before)
+        for (let i = 0; i < size; i++) state[i] = state[i] + dot(this.#recurrent[i] as Float64Array, before)
       }
-      for (let i = 0; i < size; i++) state[i] = Math.tanh(state[i] as number)
+      for (let i = 0; i < size; i++) state[i] = Math.tanh(state[i])
       const all = softmax(this.#out.map((row) => dot(row, state)))
       states.push(state)
       chances.push(all)
@@ -57,24 +57,24 @@ export class RecurrentPolicy {
     const like = (matrix: Matrix): Matrix => matrix.map(zeros)
     const [places, choices, recurrent, out] = [like(this.#places), like(this.#choices), like(this.#recurrent), like(this.#out)]
     for (const [n, { choices: made, states, chances }] of draws.entries()) {
-      const advantage = advantages[n] as number
+      const advantage = advantages[n]
       /** Of the state behind place l. */
       let gradient = zeros()
       for (let l = made.length - 1; l >= 0; l--) {
-        const state = states[l] as Float64Array
+        const state = states[l]
         for (const [a, row] of this.#out.entries()) {
-          const wanted = advantage * ((made[l] === a ? 1 : 0) - (chances[l]?.[a] as number))
+          const wanted = advantage * ((made[l] === a ? 1 : 0) - chances[l]?.[a])
           add(gradient, wanted, row)
           add(out[a] as Float64Array, wanted, state)
         }
-        for (let i = 0; i < size; i++) gradient[i] = (gradient[i] as number) * (1 - (state[i] as number) ** 2)
+        for (let i = 0; i < size; i++) gradient[i] = gradient[i] * (1 - state[i] ** 2)
         add(places[l] as Float64Array, 1, gradient)
         if (l === 0) break
-        add(choices[made[l - 1] as number] as Float64Array, 1, gradient)
+        add(choices[made[l - 1]] as Float64Array, 1, gradient)
         const earlier = zeros()
         for (let i = 0; i < size; i++) {
-          add(recurrent[i] as Float64Array, gradient[i] as number, states[l - 1] as Float64Array)
-          add(earlier, gradient[i] as number, this.#recurrent[i] as Float64Array)
+          add(recurrent[i] as Float64Array, gradient[i], states[l - 1])
+          add(earlier, gradient[i], this.#recurrent[i] as Float64Array)
         }
         gradient = earlier
       }
@@ -93,7 +93,7 @@ export class RecurrentPolicy {
 function drawn(chances: Float64Array, rng: Rng): number {
   let left = rng.uniform()
   let choice = 0
-  while (choice < chances.length - 1 && left >= (chances[choice] as number)) left -= chances[choice++] as number
+  while (choice < chances.length - 1 && left >= chances[choice]) left -= chances[choice++]
   return choice
 }
 
@@ -101,13 +101,13 @@ const zeros = (): Float64Array => new Float64Array(size)
 
 function dot(a: Float64Array, b: Float64Array): number {
   let sum = 0
-  for (let i = 0; i < size; i++) sum += (a[i] as number) * (b[i] as number)
+  for (let i = 0; i < size; i++) sum += a[i] * b[i]
   return sum
 }
 
 /** into ← into + scale · from */
 function add(into: Float64Array, scale: number, from: Float64Array): void {
-  for (let i = 0; i < size; i++) into[i] = (into[i] as number) + scale * (from[i] as number)
+  for (let i = 0; i < size; i++) into[i] = into[i] + scale * from[i]
 }
 
 function softmax(scores: readonly number[]): Float64Array {

@@ -48,7 +48,7 @@ function trainingStep(layers: readonly NetworkLayer[]): Operator[] {
 function bytesOf(step: readonly Operator[], held: ReadonlyMap<string, string>): number {
   const costOf = (tensors: Operator['tensors'], form: string): number =>
     tensors.reduce((sum, [bytes, name], n) => {
-      const [own, wanted] = [held.get(name) as string, form[n] as string]
+      const [own, wanted] = [held.get(name) as string, form[n]]
       return sum + bytes * (travels[n === tensors.length - 1 ? wanted + own : own + wanted] ?? 0)
     }, 0)
   return step.reduce((sum, { tensors, forms }) => sum + Math.min(...forms.map((form) => costOf(tensors, form))), 0)
@@ -59,9 +59,7 @@ test('two groups: the search finds what trying every way to hold every tensor fi
     fc.property(smallNetworks(2), (layers) => {
       const step = trainingStep(layers)
       const names = [...new Set(step.flatMap(({ tensors }) => tensors.map(([, name]) => name)))]
-      const all = combinations(names.length, ['R', 'C', 'r']).map((held) =>
-        bytesOf(step, new Map(held.map((tile, n) => [names[n] as string, tile]))),
-      )
+      const all = combinations(names.length, ['R', 'C', 'r']).map((held) => bytesOf(step, new Map(held.map((tile, n) => [names[n], tile]))))
       const least = Math.min(...all)
       expect(spreadLayers('soyb', layers, { workers: 2 }).cost).toBeCloseTo(least, 3)
     }),

@@ -100,7 +100,7 @@ export const soyb: Planner = (layers, { workers }) => {
     layers: layers.map(({ name }, k) => ({
       layer: name,
       ranks: upTo(workers),
-      cuts: cutsOf(levels.map((level) => (level[k] as LayerTiles).shares)),
+      cuts: cutsOf(levels.map((level) => level[k].shares)),
     })),
     cost,
     rowsOnlyCost: ringBytes(layers, workers),
@@ -126,14 +126,14 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
     const level = path.states.map((state, k) => cheapestTiles(held, k, path.states[k - 1], state))
     cost += groups * path.cost
     levels.push(level)
-    parts = parts.map((part, k) => halfOf(part, level[k] as LayerTiles))
+    parts = parts.map((part, k) => halfOf(part, level[k]))
   }
   return { cost, levels }
 }
 
 /** How layer `k` computes best between two boundaries; the first reads data, which are there as it wants them. */
 function cheapestTiles(parts: readonly Part[], k: number, before: Boundary | undefined, output: Boundary): LayerTiles {
-  const { input, inputError, weights, sums, sumsError } = parts[k] as Part
+  const { input, inputError, weights, sums, sumsError } = parts[k]
   const next = parts[k + 1]
   let best: LayerTiles | undefined
   for (const from of before ? [before] : tiles.map((values) => ({ values, errors: values }))) {

@@ -25,7 +25,7 @@ function systemOfAll(shares: readonly LayerShare[], layers: readonly NetworkLaye
   const isWhole = (parts: number): boolean => parts === 1
   if (byWeights.every(isWhole)) return 'bsp'
   if (byRows.every(isWhole)) return 'tp'
-  const isTrick = layers.every(({ kind }, k) => isWhole((kind === 'convolution' ? byWeights : byRows)[k] as number))
+  const isTrick = layers.every(({ kind }, k) => isWhole((kind === 'convolution' ? byWeights : byRows)[k]))
   if (isTrick) return 'owt'
   // Pairs that share a model, unless yadan is told otherwise.
   return byWeights.every((parts) => parts === 2) ? 'yadan' : undefined

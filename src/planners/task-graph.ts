@@ -41,7 +41,7 @@ export class TaskGraph {
     let last = 0
     // Whatever becomes ready does so no earlier than the task that it waited for: tasks leave the queue in the order in which devices do them.
     for (let task = queue.pop(); task !== undefined; task = queue.pop()) {
-      const end = Math.max(task.readyAt, freeAt[task.device] as number) + task.seconds
+      const end = Math.max(task.readyAt, freeAt[task.device]) + task.seconds
       freeAt[task.device] = end
       last = Math.max(last, end)
       for (const next of task.next) {

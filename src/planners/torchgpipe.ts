@@ -41,8 +41,8 @@ export function blockPartition(numbers: readonly number[], runs: number): number
     const p = now.indexOf(most)
     // The smallest run that is closest to the largest.
     const q = now.reduce((best, size, k) => (size === least && (now[best] !== least || Math.abs(k - p) < Math.abs(best - p)) ? k : best), 0)
-    if (p < q) ends[q - 1] = (ends[q - 1] as number) - 1
-    else ends[q] = (ends[q] as number) + 1
+    if (p < q) ends[q - 1] = ends[q - 1] - 1
+    else ends[q] = ends[q] + 1
   }
 }
 

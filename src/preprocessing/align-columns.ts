@@ -11,11 +11,11 @@ import { type ColumnInfo, isOtherMoment, matchColumns, type Table, tableOf } fro
  */
 export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dataset {
   const table = tableOf(rows)
-  const isSame = columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]!))
+  const isSame = columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]))
   if (!table.isNamed || isSame) return rows
   const { scaled } = rows
   const places = new Map(table.columns.map(({ name }, at) => [name, at]))
-  const inOrder = (values: readonly number[]): number[] => columns.map(({ name }) => values[places.get(name)!]!)
+  const inOrder = (values: readonly number[]): number[] => columns.map(({ name }) => values[places.get(name)!])
   return changeDataset(rows, {
     features: { dtype: table.dtype, shape: [rows.rows, columns.length], values: alignedValues(table, columns) } as Dataset['features'],
     featureNames: columns.map(({ name }) => name),
@@ -39,11 +39,11 @@ export function alignedValues(table: Table, columns: readonly ColumnInfo[]): Flo
     const column = matched.read(at, 0, rows)
     const unknown = words ? column.findIndex((code) => code >= words.length) : -1
     if (unknown >= 0) {
-      const got = `'${matched.columns[at]!.words![column[unknown]!]}' in row ${unknown}`
+      const got = `'${matched.columns[at].words![column[unknown]]}' in row ${unknown}`
       const mend = 'a model with a preparation takes any word: train({ prepare })'
       throw new DataError(faultText(`data: column ${name} of ${table.name} has a word that was not learned`, listed(words!), got, mend))
     }
-    for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]!
+    for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]
   })
   return values
 }

@@ -40,7 +40,7 @@ export function idColumns({ rows, columns, read }: Table): string[] {
     let values: Float64Array = new Float64Array(0)
     const valueAt = (row: number): number => {
       if (row >= values.length) values = read(at, 0, Math.min(rows, 8 * row + 64))
-      return values[row]!
+      return values[row]
     }
     return isRowId(column, rows, valueAt) ? [column.name] : []
   })

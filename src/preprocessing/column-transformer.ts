@@ -96,7 +96,7 @@ export function transformerFrom(json: TransformerJSON): ColumnTransformer {
   const { parts, columns: all, isNamed } = new ColumnTransformer([]).fromJSON(json).fitted
   const made = parts.map(({ name, columns, steps }): ColumnSteps => {
     const each = steps.map(({ rule, options }) => new (transformers.find((Known) => Known.name === rule.kind)!)(options))
-    return [name, each.length === 0 ? 'passthrough' : each, isNamed ? columns.map((at) => all[at]!.name) : columns]
+    return [name, each.length === 0 ? 'passthrough' : each, isNamed ? columns.map((at) => all[at].name) : columns]
   })
   return new ColumnTransformer(made, { sparseThreshold: json.sparseThreshold }).fromJSON(json)
 }
@@ -113,8 +113,8 @@ function areSteps(value: unknown): boolean {
 
 function placesOf({ name, columns }: Table, selection: ColumnSelection): number[] {
   const all = columns.map((_, at) => at)
-  if (selection === 'numbers') return all.filter((at) => !columns[at]!.words)
-  if (selection === 'words') return all.filter((at) => columns[at]!.words)
+  if (selection === 'numbers') return all.filter((at) => !columns[at].words)
+  if (selection === 'words') return all.filter((at) => columns[at].words)
   const places = new Map(columns.map((column, at) => [column.name, at]))
   return selection.map((column) => {
     const at = typeof column === 'number' ? (column < 0 ? column + columns.length : column) : places.get(column)
@@ -128,7 +128,7 @@ function placesOf({ name, columns }: Table, selection: ColumnSelection): number[
 
 /** The numbers that stand for words mean nothing to a model. */
 function requireNoWords({ columns }: Table, part: string, places: readonly number[]): void {
-  const words = places.map((at) => columns[at]!).find((column) => column.words)
+  const words = places.map((at) => columns[at]).find((column) => column.words)
   if (words === undefined) return
   throw new ConfigError(
     faultText(

@@ -19,7 +19,7 @@ const numbers = rowsOf('age', 'year', 'same')
 
 /** Rows as lists, a missing value as null. */
 function listOf({ features, rows }: data.Dataset): (number | null)[][] {
-  const width = features.shape[1]!
+  const width = features.shape[1]
   return Array.from({ length: rows }, (_, row) =>
     Array.from(features.values.subarray(row * width, (row + 1) * width), (value) => (Number.isNaN(value) ? null : value)),
   )
@@ -43,7 +43,7 @@ describe('scikit-learn', () => {
       ['var', scaler.var_],
       ['scale', scaler.scale_],
     ] as const)
-      for (const [at, value] of learned.entries()) expect(value).toBeCloseTo(golden.scaler[name][at]!, 10)
+      for (const [at, value] of learned.entries()) expect(value).toBeCloseTo(golden.scaler[name][at], 10)
     expectRows(scaler.transform(numbers), golden.scaler.rows)
   })
 

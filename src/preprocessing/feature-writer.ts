@@ -47,14 +47,14 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
   for (const piece of pieces) {
     if ('places' in piece) {
       const { places } = piece
-      for (let i = 0, row = to; i < places.length; i++, row += width) if (places[i]! >= 0) values[row + places[i]!] = 1
+      for (let i = 0, row = to; i < places.length; i++, row += width) if (places[i] >= 0) values[row + places[i]] = 1
     } else if (piece.starts) {
       const { starts, columns, values: own } = piece
       for (let i = 0, row = to; i + 1 < starts.length; i++, row += width)
-        for (let at = starts[i]!; at < starts[i + 1]!; at++) values[row + columns[at]!] = own[at]!
+        for (let at = starts[i]; at < starts[i + 1]; at++) values[row + columns[at]] = own[at]
     } else {
       const own = piece.values
-      for (let i = 0, row = to; i < own.length; i++, row += width) values[row] = own[i]!
+      for (let i = 0, row = to; i < own.length; i++, row += width) values[row] = own[i]
     }
     to += piece.width
   }
@@ -64,7 +64,7 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
 /** The same for rows of `columns` values each. */
 export function writeRows(rows: Float32Array, columns: number, width: number, values: NumericArray): number {
   if (columns === width) values.set(rows)
-  else for (let from = 0, to = 0; from < rows.length; to += width) for (let j = 0; j < columns; j++) values[to + j] = rows[from++]!
+  else for (let from = 0, to = 0; from < rows.length; to += width) for (let j = 0; j < columns; j++) values[to + j] = rows[from++]
   return columns
 }
 
@@ -80,15 +80,15 @@ export function sparseWriter({ rows, dtype, name }: Table, width: number): Featu
         let at = 0
         for (const piece of pieces) {
           if (piece.starts) {
-            for (let entry = piece.starts[i]!; entry < piece.starts[i + 1]!; entry++) {
-              columns.push(at + piece.columns[entry]!)
-              values.push(piece.values[entry]!)
+            for (let entry = piece.starts[i]; entry < piece.starts[i + 1]; entry++) {
+              columns.push(at + piece.columns[entry])
+              values.push(piece.values[entry])
             }
             at += piece.width
             continue
           }
-          const place = 'places' in piece ? piece.places[i]! : 0
-          const value = 'places' in piece ? 1 : piece.values[i]!
+          const place = 'places' in piece ? piece.places[i] : 0
+          const value = 'places' in piece ? 1 : piece.values[i]
           if (place >= 0 && value !== 0) {
             columns.push(at + place)
             values.push(value)

@@ -58,7 +58,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
   // For each raw column, the steps that have learned it so far.
   const learned = columns.map((): Step[] => [])
   const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
-    applySteps([readColumn(table, columns[i]!, start, end, steps, into)], learned[i]!)
+    applySteps([readColumn(table, columns[i], start, end, steps, into)], learned[i])
   const makePass = (passes: readonly (readonly (Pass | undefined)[])[]): void => {
     if (
       sumByKernel(
@@ -72,7 +72,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
     for (const { start, end } of cutRange({ start: 0, end: table.rows }, blockRows)) {
       for (const [i, own] of passes.entries()) {
         const made = read(i, start, end, scratch.subarray(0, end - start))
-        for (const [j, pass] of own.entries()) if (pass) addBlock(pass, made[j]!.values)
+        for (const [j, pass] of own.entries()) if (pass) addBlock(pass, made[j].values)
       }
     }
   }
@@ -80,7 +80,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
     let place = 0
     const learners = columns.map((_, i) =>
       read(i, 0, 0).map((column, j) => {
-        const learning = step.rule.learn({ ...column, rows: table.rows, whole: () => read(i, 0, table.rows)[j]! }, step.options, place++)
+        const learning = step.rule.learn({ ...column, rows: table.rows, whole: () => read(i, 0, table.rows)[j] }, step.options, place++)
         return { learning, state: learning.next() }
       }),
     )
@@ -89,24 +89,24 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
       makePass(learners.map((own) => own.map(({ state }) => (state.done ? undefined : state.value))))
       for (const learner of learners.flat()) if (!learner.state.done) learner.state = learner.learning.next()
     }
-    for (const [i, own] of learners.entries()) learned[i]!.push({ ...step, facts: own.map(({ state }) => state.value) })
+    for (const [i, own] of learners.entries()) learned[i].push({ ...step, facts: own.map(({ state }) => state.value) })
     facts[at] = learners.flat().map(({ state }) => state.value)
   }
-  return { name, columns, steps: steps.map((step, at) => ({ ...step, facts: facts[at]! })) }
+  return { name, columns, steps: steps.map((step, at) => ({ ...step, facts: facts[at] })) }
 }
 
 /** So many values of a table stay in the processor's cache. */
 const cachedValues = 2 ** 16
 
 function firstInfinite(values: Float64Array): number {
-  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]!) === Infinity) return i
+  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) === Infinity) return i
   return -1
 }
 
 /** @throws {DataError} for an infinite number that a step would compute with: a mean or a range of it says nothing of the others */
 function readColumn(table: Table, at: number, start: number, end: number, steps: readonly Step[], into?: Float64Array): Column {
   const values = table.read(at, start, end, into)
-  const column = { ...table.columns[at]!, values, isScratch: values === into }
+  const column = { ...table.columns[at], values, isScratch: values === into }
   const wrong = steps.length === 0 ? -1 : firstInfinite(values)
   if (wrong < 0) return column
   const got = `${column.values[wrong]} in row ${start + wrong}`
@@ -143,7 +143,7 @@ export function partWidths(fitted: Fitted): Record<string, number> {
 
 function namesOfPart(fitted: Fitted, { columns, steps }: Part): string[] {
   const none = new Float64Array(0)
-  const empty = columns.map((at) => ({ ...fitted.columns[at]!, values: none }))
+  const empty = columns.map((at) => ({ ...fitted.columns[at], values: none }))
   return applySteps(empty, steps).map(({ name }) => name)
 }
 

@@ -36,7 +36,7 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
     })
     // Many rows of one value would make bins that hold nothing. As in scikit-learn, but that columns of tiny numbers keep their bins.
     const least = 1e-8 * Math.min(1, last - first)
-    return strategy === 'uniform' ? edges : edges.filter((edge, i) => i === 0 || edge - edges[i - 1]! > least)
+    return strategy === 'uniform' ? edges : edges.filter((edge, i) => i === 0 || edge - edges[i - 1] > least)
   }),
 
   apply(column, edges, options) {
@@ -49,7 +49,7 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   },
 
   lower(x, { onnx, dtype, facts, options }) {
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]!
+    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const axis = onnx.constant([2], [1], 'int64')
     const most = Math.max(1, ...facts.map(({ length }) => length - 2))
     const edges = facts.flatMap((own) => Array.from({ length: most }, (_, i) => own.slice(1, -1)[i] ?? Number.POSITIVE_INFINITY))
@@ -100,7 +100,7 @@ function binsOf({ values }: Column, edges: Edges): Float64Array {
     let [low, high] = [0, inner.length]
     while (low < high) {
       const middle = (low + high) >> 1
-      if (inner[middle]! <= value) low = middle + 1
+      if (inner[middle] <= value) low = middle + 1
       else high = middle
     }
     return low
@@ -110,7 +110,7 @@ function binsOf({ values }: Column, edges: Edges): Float64Array {
 /** The least value that a share of all does not exceed; between two of them, their mean. */
 function quantileOf(sorted: Float64Array, share: number): number {
   const at = sorted.length * share - 1
-  if (at < 0) return sorted[0]!
+  if (at < 0) return sorted[0]
   const below = Math.floor(at)
-  return at === below ? (sorted[below]! + sorted[below + 1]!) / 2 : sorted[below + 1]!
+  return at === below ? (sorted[below] + sorted[below + 1]) / 2 : sorted[below + 1]
 }

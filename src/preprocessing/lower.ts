@@ -26,7 +26,7 @@ export function lowerPreparation(
   to: ElementKind = 'float32',
 ): string {
   const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]!
+    onnx.node(op, inputs, attributes, 1, domain)[0]
   const used = new Set(parts.flatMap((part) => part.columns))
   const inputs = columns.map((column, at) => {
     if (!used.has(at)) return ''
@@ -36,12 +36,12 @@ export function lowerPreparation(
   })
   const numbers = columns.map((column, at) => {
     const { words } = column
-    if (!used.has(at)) return inputs[at]!
+    if (!used.has(at)) return inputs[at]
     if (!words) {
       const constant = (value: number): string => onnx.constant([value], [1], dtype)
       return numbersIn(column.missing).reduce(
         (x, gap) => node('Where', [node('Equal', [x, constant(gap)]), constant(Number.NaN), x]),
-        inputs[at]!,
+        inputs[at],
       )
     }
     const known = new Set(words)
@@ -49,20 +49,20 @@ export function lowerPreparation(
     for (const [code, word] of words.entries())
       for (const spelling of spellingsOf(word)) if (spelling === word || !known.has(spelling)) codes.set(spelling, code)
     const attributes = { keys_strings: [...codes.keys()], values_floats: { floats: [...codes.values()] }, default_float: { float: -1 } }
-    const code = node('LabelEncoder', [inputs[at]!], attributes, 'ai.onnx.ml')
+    const code = node('LabelEncoder', [inputs[at]], attributes, 'ai.onnx.ml')
     return dtype === 'float32' ? code : node('Cast', [code], { to: elementKinds[dtype] })
   })
   return lowerParts({ columns, parts, dtype }, onnx, to, ({ columns: places, steps }) => {
     const given = steps[0]?.rule.takesTexts ? inputs : numbers
     return joined(
       onnx,
-      places.map((at) => given[at]!),
+      places.map((at) => given[at]),
     )
   })
 }
 
 const joined = (onnx: OnnxBuilder, names: readonly string[]): string =>
-  names.length === 1 ? names[0]! : onnx.node('Concat', names, { axis: 1 }, 1)[0]!
+  names.length === 1 ? names[0] : onnx.node('Concat', names, { axis: 1 }, 1)[0]
 
 /**
  * The same for rows that are numbers of the graph already.
@@ -70,10 +70,10 @@ const joined = (onnx: OnnxBuilder, names: readonly string[]): string =>
  * @param to - Element kind of the prepared rows
  */
 export function lowerNext({ columns, parts, dtype }: Fitted, onnx: OnnxBuilder, x: string, to: ElementKind = 'float32'): string {
-  const numbers = dtype === 'float32' ? x : onnx.node('Cast', [x], { to: elementKinds[dtype] }, 1)[0]!
+  const numbers = dtype === 'float32' ? x : onnx.node('Cast', [x], { to: elementKinds[dtype] }, 1)[0]
   const isWhole = (places: readonly number[]): boolean => places.length === columns.length && places.every((place, at) => place === at)
   return lowerParts({ columns, parts, dtype }, onnx, to, ({ columns: places }) =>
-    isWhole(places) ? numbers : onnx.node('Gather', [numbers, onnx.constant(places, [places.length], 'int64')], { axis: 1 }, 1)[0]!,
+    isWhole(places) ? numbers : onnx.node('Gather', [numbers, onnx.constant(places, [places.length], 'int64')], { axis: 1 }, 1)[0],
   )
 }
 
@@ -88,12 +88,12 @@ function lowerParts(
 ): string {
   const prepared = parts.map((part) => {
     let x = read(part)
-    const none = part.columns.map((at) => ({ ...columns[at]!, values: new Float64Array(0) }))
+    const none = part.columns.map((at) => ({ ...columns[at], values: new Float64Array(0) }))
     applySteps(none, part.steps, ({ rule, options, facts }, reached) => {
       x = rule.lower(x, { onnx, dtype, columns: reached, facts: facts!, options })
     })
     return x
   })
   const x = joined(onnx, prepared)
-  return dtype === to ? x : onnx.node('Cast', [x], { to: elementKinds[to] }, 1)[0]!
+  return dtype === to ? x : onnx.node('Cast', [x], { to: elementKinds[to] }, 1)[0]
 }

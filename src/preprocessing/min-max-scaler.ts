@@ -30,8 +30,8 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
     requireNumbers('MinMaxScaler', column)
     yield (values) => {
       for (let i = 0; i < values.length; i++) {
-        if (values[i]! < min) min = values[i]!
-        if (values[i]! > max) max = values[i]!
+        if (values[i] < min) min = values[i]
+        if (values[i] > max) max = values[i]
       }
     }
     // Nothing is known of a column without any value, so its later values are missing, too.
@@ -43,14 +43,14 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
     const result = resultOf(column)
     const [values, into] = [column.values, result.values]
     for (let i = 0; i < values.length; i++) {
-      const scaled = (values[i]! - from) * factor + least
+      const scaled = (values[i] - from) * factor + least
       into[i] = clip ? Math.min(largest, Math.max(least, scaled)) : scaled
     }
     return [result]
   },
 
   lower(x, { onnx, dtype, facts, options: { featureRange: [least, largest] = [0, 1], clip = false } }) {
-    const node = (op: string, inputs: readonly string[]): string => onnx.node(op, inputs, {}, 1)[0]!
+    const node = (op: string, inputs: readonly string[]): string => onnx.node(op, inputs, {}, 1)[0]
     const row = (values: readonly number[]): string => onnx.constant(values, [1, values.length], dtype)
     const [from, factors] = [facts.map(({ min }) => numberOf(min)), facts.map((fact) => (largest - least) / rangeOf(fact))]
     const scaled = node('Add', [node('Mul', [node('Sub', [x, row(from)]), row(factors)]), row([least])])
@@ -60,7 +60,7 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
 
 const range: Kind = {
   expected: 'two rising numbers, such as [0, 1]',
-  fits: (value) => Array.isArray(value) && value.length === 2 && value.every(kinds.number.fits) && value[0]! < value[1]!,
+  fits: (value) => Array.isArray(value) && value.length === 2 && value.every(kinds.number.fits) && value[0] < value[1],
 }
 
 /** Numbers from 0 to 1, column by column, as scikit-learn's of the same name: missing values do not count and stay, constant columns become 0. */

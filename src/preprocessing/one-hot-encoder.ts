@@ -57,7 +57,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
   apply(column, fact, options) {
     const { places } = this.places!(column, fact, options)
     const outputs = namesOf(column.name, fact).map((name) => ({ name, values: new Float64Array(places.length) }))
-    for (const [row, place] of places.entries()) if (place >= 0) outputs[place]!.values[row] = 1
+    for (const [row, place] of places.entries()) if (place >= 0) outputs[place].values[row] = 1
     return outputs
   },
 
@@ -73,26 +73,26 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
     const ofWords = words && new Int32Array(words.length).fill(unasked)
     const places = new Int32Array(values.length)
     for (let i = 0; i < values.length; i++) {
-      const value = values[i]!
+      const value = values[i]
       if (!ofWords || Number.isNaN(value)) {
         places[i] = placeOf(Number.isNaN(value) ? null : value)
         continue
       }
-      if (ofWords[value] === unasked) ofWords[value] = placeOf(words[value]!)
-      places[i] = ofWords[value]!
+      if (ofWords[value] === unasked) ofWords[value] = placeOf(words[value])
+      places[i] = ofWords[value]
     }
     return { width: fact.own.length + Math.min(1, fact.infrequent.length), places }
   },
 
   lower(x, step) {
     const { onnx, dtype, facts } = step
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]!
+    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const integers = (values: readonly number[]): string => onnx.constant(values, [values.length], 'int64')
     const places = lowerPlaces(x, step)
     const widths = facts.map((fact) => namesOf('', fact).length)
     const sources = widths.flatMap((width, at) => Array<number>(width).fill(at))
     const own = widths.flatMap((width) => upTo(width))
-    const all = places.length === 1 ? places[0]! : node('Concat', places, { axis: 1 })
+    const all = places.length === 1 ? places[0] : node('Concat', places, { axis: 1 })
     const spread = node('Gather', [all, integers(sources)], { axis: 1 })
     return node('Cast', [node('Equal', [spread, onnx.constant(own, [1, own.length], 'int64')])], { to: elementKinds[dtype] })
   },
@@ -126,12 +126,12 @@ export class OneHotEncoder extends Transformer {
 /** The place of each column's category in a graph, int64 `[batch, 1]` each: −1 for none. */
 export function lowerPlaces(x: string, { onnx, columns, facts, options }: Lowered<OneHotEncoderOptions, Categories>): string[] {
   const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]!
+    onnx.node(op, inputs, attributes, 1, domain)[0]
   // A missing value gets a number that no column has.
   const numbers = node('Cast', [x], { to: elementKinds.float32 })
   const present = node('Where', [node('IsNaN', [numbers]), onnx.constant([missingKey], [1], 'float32'), numbers])
   return facts.map((fact, at) => {
-    const codes = codesOfWords(columns[at]!)
+    const codes = codesOfWords(columns[at])
     const keys = [...placesOf(fact)].map(([category, place]) => [keyOf(category, codes), place] as const)
     const known = { keys_floats: { floats: keys.map(([key]) => key) }, values_int64s: keys.map(([, place]) => place) }
     const column = node('Gather', [present, onnx.constant([at], [1], 'int64')], { axis: 1 })
@@ -181,13 +181,13 @@ function* countCategories({ words }: ColumnInfo): Learning<Map<Category, number>
   let missing = 0
   yield (values) => {
     for (let i = 0; i < values.length; i++) {
-      const value = values[i]!
+      const value = values[i]
       if (Number.isNaN(value)) missing++
-      else if (words) ofWords[value]!++
+      else if (words) ofWords[value]++
       else counts.set(value, (counts.get(value) ?? 0) + 1)
     }
   }
-  for (const [code, count] of ofWords.entries()) if (count > 0) counts.set(words![code]!, count)
+  for (const [code, count] of ofWords.entries()) if (count > 0) counts.set(words![code], count)
   return missing > 0 ? counts.set(null, missing) : counts
 }
 

@@ -24,16 +24,16 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
     const placeOfMissing = fact.own.indexOf(null)
     const codeOf = (place: number): number => (place < 0 ? unknown : place === placeOfMissing ? missing : place)
     const result = resultOf(column)
-    for (let i = 0; i < places.length; i++) result.values[i] = codeOf(places[i]!)
+    for (let i = 0; i < places.length; i++) result.values[i] = codeOf(places[i])
     return [result]
   },
 
   lower(x, { options, ...step }) {
     const { unknown, missing } = codesOf(options)
     const { onnx, dtype, facts } = step
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]!
+    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const columns = lowerPlaces(x, { ...step, options: {} })
-    const places = columns.length === 1 ? columns[0]! : node('Concat', columns, { axis: 1 })
+    const places = columns.length === 1 ? columns[0] : node('Concat', columns, { axis: 1 })
     const replaced = (codes: string, where: readonly number[], by: number): string =>
       node('Where', [node('Equal', [places, onnx.constant(where, [1, where.length], 'int64')]), onnx.constant([by], [1], dtype), codes])
     const placesOfMissing = facts.map(({ own }) => (own.includes(null) ? own.indexOf(null) : -2))

@@ -91,7 +91,7 @@ export function addBlock(pass: Pass, values: Float64Array): void {
     return
   }
   for (let i = 0; i < values.length; i++) {
-    const distance = values[i]! - pass.origin
+    const distance = values[i] - pass.origin
     if (Number.isNaN(distance)) continue
     pass.count++
     pass.sum += distance

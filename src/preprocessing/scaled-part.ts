@@ -51,7 +51,7 @@ export function sumByKernel(
   passes: readonly (Pass | undefined)[],
 ): boolean {
   const kernel = kernelFor(table, columns, (at) => {
-    const [before, pass] = [scalingOf(learned[at]!, 0), passes[at]]
+    const [before, pass] = [scalingOf(learned[at], 0), passes[at]]
     return before && !('shift' in before) && typeof pass === 'object' ? { ...before, shift: pass.origin } : undefined
   })
   if (!kernel) return false

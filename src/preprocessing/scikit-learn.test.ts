@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import golden from '../../tests/golden/preparation.json' with { type: 'json' }
 import type { Dataset } from '../data/dataset.ts'
 import { sparseOf } from '../data/sparse.ts'
+import type { F32 } from '../memory/dtype.ts'
 import { OnnxBuilder } from '../runtime/onnx.ts'
 import { transformerFrom } from './column-transformer.ts'
 import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OrdinalEncoder, TfidfVectorizer, type Transformer } from './index.ts'
@@ -12,9 +13,9 @@ import type { TableRows } from './table.ts'
 type Expected = readonly (readonly (number | string | null)[])[]
 
 function expectRows({ features, rows }: Pick<Dataset, 'features' | 'rows'>, expected: Expected, digits = 10): void {
-  expect([rows, features.values.length / rows]).toEqual([expected.length, expected[0]!.length])
+  expect([rows, features.values.length / rows]).toEqual([expected.length, expected[0].length])
   for (const [i, wanted] of (expected.flat() as (number | null)[]).entries()) {
-    const value = features.values[i]!
+    const value = features.values[i]
     if (wanted === null) expect(value).toBeNaN()
     else expect(value).toBeCloseTo(wanted, digits)
   }
@@ -31,7 +32,7 @@ async function byGraph(
   onnx.output('rows', ['batch', 'width' as never], 'float32')
   const session = await InferenceSession.create(onnx.finish('preparation'))
   const columns = fitted.columns.map(({ name, words }, at) => {
-    const column = rows.map((row) => row[at]!)
+    const column = rows.map((row) => row[at])
     return [
       name,
       words
@@ -39,8 +40,8 @@ async function byGraph(
         : new Tensor('float64', Float64Array.from(column as number[]), [rows.length, 1]),
     ]
   })
-  const { data, dims } = (await session.run(Object.fromEntries(columns) as Record<string, Tensor>))['rows']!
-  return { rows: rows.length, features: { dtype: 'float32', shape: dims, values: data as Float32Array<ArrayBuffer> } }
+  const { data, dims } = (await session.run(Object.fromEntries(columns) as Record<string, Tensor>))['rows']
+  return { rows: rows.length, features: { dtype: 'float32', shape: dims, values: data as F32 } }
 }
 
 const kinds = { MinMaxScaler, KBinsDiscretizer } as const
@@ -134,7 +135,7 @@ describe('texts', () => {
     const vectorizer = new TfidfVectorizer({ ngramRange: [1, 2] }).fit(['Große Straße in Köln', 'река Волга в городе Казань'])
     const texts = [['GROSSE Straße IN KÖLN'], ['Река ВОЛГА В Городе казань']]
     const [here, graph] = [vectorizer.transform(texts.flat()), await byGraph(vectorizer, texts)]
-    for (const [at, value] of graph.features.values.entries()) expect(value).toBeCloseTo(here.features.values[at]!, 5)
+    for (const [at, value] of graph.features.values.entries()) expect(value).toBeCloseTo(here.features.values[at], 5)
     const onnx = new OnnxBuilder()
     lowerPreparation(vectorizer.fitted, onnx, ({ name }) => name)
     expect(Buffer.from(onnx.finish('texts')).toString()).not.toMatch(/C\.|UTF-8/)

@@ -26,7 +26,7 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
     if (strategy === 'mean') return mean
     const values = column.whole().values.filter((value) => !Number.isNaN(value))
     values.sort()
-    if (strategy === 'median') return (values[(values.length - 1) >> 1]! + values[values.length >> 1]!) / 2
+    if (strategy === 'median') return (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2
     return mostFrequent(values, column.words)
   },
 
@@ -46,15 +46,14 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
 
   lower(x, { onnx, dtype, columns, facts }) {
     const kept = facts.flatMap((filler, at) => (filler === null ? [] : [at]))
-    const some =
-      kept.length === facts.length ? x : onnx.node('Gather', [x, onnx.constant(kept, [kept.length], 'int64')], { axis: 1 }, 1)[0]!
+    const some = kept.length === facts.length ? x : onnx.node('Gather', [x, onnx.constant(kept, [kept.length], 'int64')], { axis: 1 }, 1)[0]
     const fillers = kept.map((at) => {
-      const [filler, words = []] = [facts[at], columns[at]!.words]
+      const [filler, words = []] = [facts[at], columns[at].words]
       // A filler that is no word of the column has the number behind them, as in `apply`.
       return typeof filler !== 'string' ? filler! : words.includes(filler) ? words.indexOf(filler) : words.length
     })
-    const isMissing = onnx.node('IsNaN', [some], {}, 1)[0]!
-    return onnx.node('Where', [isMissing, onnx.constant(fillers, [1, fillers.length], dtype), some], {}, 1)[0]!
+    const isMissing = onnx.node('IsNaN', [some], {}, 1)[0]
+    return onnx.node('Where', [isMissing, onnx.constant(fillers, [1, fillers.length], dtype), some], {}, 1)[0]
   },
 }
 
@@ -92,5 +91,5 @@ function mostFrequent(values: Float64Array, words?: readonly string[]): number |
   let most = 0
   for (const count of counts.values()) most = Math.max(most, count)
   const all = [...counts].filter(([, count]) => count === most).map(([value]) => value)
-  return words ? all.map((code) => words[code]!).sort()[0]! : all[0]!
+  return words ? all.map((code) => words[code]).sort()[0] : all[0]
 }

@@ -41,20 +41,20 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
     const { shift = 0, divisor = 1 } = this.scaling!(fact, options)!
     const result = resultOf(column)
     const [from, into] = [column.values, result.values]
-    for (let i = 0; i < from.length; i++) into[i] = (from[i]! - shift) / divisor
+    for (let i = 0; i < from.length; i++) into[i] = (from[i] - shift) / divisor
     return [result]
   },
 
   lower(x, { onnx, dtype, facts, options: { withMean = true, withStd = true } }) {
     const row = (values: readonly number[]): string => onnx.constant(values, [1, values.length], dtype)
-    const less = (from: string, values: readonly number[]): string => onnx.node('Sub', [from, row(values)], {}, 1)[0]!
+    const less = (from: string, values: readonly number[]): string => onnx.node('Sub', [from, row(values)], {}, 1)[0]
     const means = facts.map(({ mean }) => numberOf(mean))
     // What float32 leaves of a large mean is much where the deviation is small: it is taken off apart.
     const rests = means.map((mean) => (dtype === 'float32' ? mean - Math.fround(mean) : 0))
-    const areLarge = rests.some((rest, at) => Math.abs(rest) > 1e-6 * facts[at]!.scale)
+    const areLarge = rests.some((rest, at) => Math.abs(rest) > 1e-6 * facts[at].scale)
     const near = withMean ? less(x, means) : x
     const centred = withMean && areLarge ? less(near, rests) : near
-    return withStd ? onnx.node('Div', [centred, row(facts.map(({ scale }) => numberOf(scale)))], {}, 1)[0]! : centred
+    return withStd ? onnx.node('Div', [centred, row(facts.map(({ scale }) => numberOf(scale)))], {}, 1)[0] : centred
   },
 }
 

@@ -106,14 +106,14 @@ function tableOfDataset(dataset: Dataset): Table {
         copyColumn(lazy.read(at, next).values, column, width, into, at - start, next - start)
       }
       const isPlain = categories?.[column] != null || (scale === 1 && shift === 0)
-      if (!isPlain) for (let i = 0; i < into.length; i++) into[i] = into[i]! * scale + shift
+      if (!isPlain) for (let i = 0; i < into.length; i++) into[i] = into[i] * scale + shift
       return into
     },
   }
 }
 
 function copyColumn(values: ArrayLike<number>, first: number, width: number, into: Float64Array, start: number, end: number): void {
-  for (let i = start, from = first; i < end; i++, from += width) into[i] = values[from]!
+  for (let i = start, from = first; i < end; i++, from += width) into[i] = values[from]
 }
 
 function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly Cell[])[]): Table {
@@ -139,7 +139,7 @@ function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly C
     columns: columns.map(({ values: _, ...column }) => column),
     isNamed,
     dtype: 'float64',
-    read: (column, start, end) => columns[column]!.values.subarray(start, end),
+    read: (column, start, end) => columns[column].values.subarray(start, end),
   }
 }
 
@@ -192,8 +192,8 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     const asked = like.columns.filter((_, at) => needed?.has(at) !== false)
     const [expected, got] = [asked, table.columns].map((columns) => listed(columns.map(({ name }) => name)))
     const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent.map(({ name }) => name))}`
-    const nearest = nearestName(absent[0]!.name, placesByName.keys())
-    const mend = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0]!.name}`
+    const nearest = nearestName(absent[0].name, placesByName.keys())
+    const mend = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
     throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, mend))
   }
   if (!byName && table.columns.length !== like.columns.length) {
@@ -201,7 +201,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     throw new ShapeError(faultText(what, like.columns.length, table.columns.length, 'columns without names go by their places'))
   }
   const readers = like.columns.map((column, at) => {
-    const own = (needed?.has(at) === false ? undefined : table.columns[places[at]!]) ?? { name: column.name }
+    const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
     return {
       ...column,
       ...(column.words ? asWords(own, column.words, missingTexts([column])) : { translate: asNumbers(table.name, own, column) }),
@@ -211,12 +211,12 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     ...table,
     isNamed: like.isNamed,
     ...(table.floats && {
-      floats: { ...table.floats, places: readers.map(({ translate }, at) => (translate ? undefined : table.floats!.places[places[at]!])) },
+      floats: { ...table.floats, places: readers.map(({ translate }, at) => (translate ? undefined : table.floats!.places[places[at]])) },
     }),
     columns: readers.map(({ translate: _, ...info }) => info),
     read(column, start, end, into) {
-      const values = table.read(places[column]!, start, end, into)
-      const translate = readers[column]!.translate
+      const values = table.read(places[column], start, end, into)
+      const translate = readers[column].translate
       return translate ? values.map((value, i) => (Number.isNaN(value) ? value : translate(value, start + i))) : values
     },
   }
@@ -256,7 +256,7 @@ function asWords(
     return { words, translate: (value) => numberOf(wordOf(value)) }
   }
   const translated = own.words.map(numberOf)
-  return translated.every((number, code) => number === code) ? { words } : { words, translate: (code) => translated[code]! }
+  return translated.every((number, code) => number === code) ? { words } : { words, translate: (code) => translated[code] }
 }
 
 /** Whether one column has dates and the other has times of day, whose numbers cannot be compared. */
@@ -284,8 +284,8 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   }
   const numbers = words.map((word) => (word.trim() === '' || missing.includes(word) ? Number.NaN : meaningOf(word, column)))
   return (code, row) => {
-    const value = numbers[code]!
-    if (!Number.isNaN(value) || missing.includes(words[code]!)) return value
+    const value = numbers[code]
+    if (!Number.isNaN(value) || missing.includes(words[code])) return value
     const [what, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['a word', 'numbers']
     const got = `'${words[code]}' in row ${row}`
     throw new DataError(

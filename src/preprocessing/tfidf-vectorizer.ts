@@ -50,7 +50,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
     const [inTexts, inAll] = [new Map<string, number>(), new Map<string, number>()]
     // A text that stands in several rows is read once.
     for (const [code, count] of countCodes(column)) {
-      for (const [term, times] of countTerms(texts[code]!, options)) {
+      for (const [term, times] of countTerms(texts[code], options)) {
         inTexts.set(term, (inTexts.get(term) ?? 0) + count)
         inAll.set(term, (inAll.get(term) ?? 0) + count * times)
       }
@@ -83,7 +83,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
     const { starts, columns, values } = this.sparse!(column, fact, options)
     const dense = fact.terms.map((term) => ({ name: `${column.name}_${term}`, values: new Float64Array(column.values.length) }))
     for (let row = 0; row < column.values.length; row++)
-      for (let at = starts[row]!; at < starts[row + 1]!; at++) dense[columns[at]!]!.values[row] = values[at]!
+      for (let at = starts[row]; at < starts[row + 1]; at++) dense[columns[at]].values[row] = values[at]
     return dense
   },
 
@@ -93,7 +93,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
     const starts = new Int32Array(column.values.length + 1)
     const [columns, values] = [new GrowableArray('int32'), new GrowableArray('float64')]
     for (const [row, code] of column.values.entries()) {
-      const found = Number.isNaN(code) ? [] : weighed(texts[code]!, places, idf, options)
+      const found = Number.isNaN(code) ? [] : weighed(texts[code], places, idf, options)
       for (const [place, value] of found) {
         columns.push(place)
         values.push(value)
@@ -109,7 +109,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
       const [column] = onnx.node('Gather', [x, onnx.constant([at], [1], 'int64')], { axis: 1 }, 1) as [string]
       return lowerColumn(column, fact, step)
     })
-    return each.length === 1 ? each[0]! : onnx.node('Concat', each, { axis: 1 }, 1)[0]!
+    return each.length === 1 ? each[0] : onnx.node('Concat', each, { axis: 1 }, 1)[0]
   },
 }
 
@@ -138,12 +138,12 @@ export class TfidfVectorizer extends Transformer {
 
   /** Terms of the first column of texts, in the order of their columns. */
   get vocabulary_(): readonly string[] {
-    return this.facts<Vocabulary>()[0]!.terms
+    return this.facts<Vocabulary>()[0].terms
   }
 
   /** What each of them is weighed with. */
   get idf_(): readonly number[] {
-    return this.facts<Vocabulary>()[0]!.idf
+    return this.facts<Vocabulary>()[0].idf
   }
 }
 
@@ -194,7 +194,7 @@ function countTerms(
   const counts = new Map<string, number>()
   for (let length = fewest; length <= most; length++)
     for (let at = 0; at + length <= kept.length; at++) {
-      const term = length === 1 ? kept[at]! : kept.slice(at, at + length).join(' ')
+      const term = length === 1 ? kept[at] : kept.slice(at, at + length).join(' ')
       counts.set(term, (counts.get(term) ?? 0) + 1)
     }
   return counts
@@ -223,7 +223,7 @@ function weighed(
   for (const [term, times] of countTerms(text, options)) {
     const place = places.get(term)
     if (place === undefined) continue
-    const value = (sublinearTf ? 1 + Math.log(times) : times) * idf[place]!
+    const value = (sublinearTf ? 1 + Math.log(times) : times) * idf[place]
     length += norm === 'l1' ? value : value * value
     entries.push([place, value])
   }
@@ -247,7 +247,7 @@ function lowerColumn(x: string, { terms, idf }: Vocabulary, { onnx, dtype, optio
   if (most > 1 && stopSet(options.stopWords ?? null).size > 0)
     throw new ConfigError('TfidfVectorizer: stopWords with terms of several words cannot be written as ONNX — expected one or the other')
   const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]!
+    onnx.node(op, inputs, attributes, 1, domain)[0]
   const flat = node('Reshape', [x, onnx.constant([-1], [1], 'int64')])
   // The locale C lower-cases English letters. It is the only one that all systems have.
   const text = lowercase ? node('StringNormalizer', [flat], { case_change_action: 'LOWER', locale: 'C' }) : flat

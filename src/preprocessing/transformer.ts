@@ -111,7 +111,7 @@ export abstract class Transformer {
 
   /** An estimator with the same options that has learned nothing yet. */
   clone(): this {
-    return new (this.constructor as new (options: object) => this)(this.steps[0]!.options)
+    return new (this.constructor as new (options: object) => this)(this.steps[0].options)
   }
 
   /** Whether it has learned. */
@@ -142,7 +142,7 @@ export abstract class Transformer {
 
   /** What the one step has learned. */
   protected facts<Fact>(): readonly Fact[] {
-    return this.fitted.parts[0]!.steps[0]!.facts as readonly Fact[]
+    return this.fitted.parts[0].steps[0].facts as readonly Fact[]
   }
 
   toJSON(): TransformerJSON {

@@ -41,7 +41,6 @@ export function actorCriticGraph(
     loss,
     model.parameters.map((spec) => builder.value(parameterPrefix + spec.name)),
   )
-  for (const [i, spec] of model.parameters.entries())
-    builder.output(gradientPrefix + spec.name, gradients[i] as NonNullable<(typeof gradients)[0]>)
+  for (const [i, spec] of model.parameters.entries()) builder.output(gradientPrefix + spec.name, gradients[i])
   return builder.build()
 }

@@ -4,7 +4,7 @@ import { bestAction, drawAction, logProbability } from './choose.ts'
 
 it('actions are drawn as often as the softmax says', () => {
   const [scores, random, drawn] = [Float32Array.of(99, 1, 3, 2), rng(1), [0, 0, 0]]
-  for (let i = 0; i < 20_000; i++) drawn[drawAction(scores, 1, 3, random)]! += 1 / 20_000
+  for (let i = 0; i < 20_000; i++) drawn[drawAction(scores, 1, 3, random)] += 1 / 20_000
   for (const [action, share] of drawn.entries()) expect(Math.abs(share - Math.exp(logProbability(scores, 1, 3, action)))).toBeLessThan(0.01)
   expect(Math.exp(logProbability(scores, 1, 3, 1))).toBeCloseTo(Math.exp(2) / (1 + Math.exp(1) + Math.exp(2)), 6)
   expect(bestAction(scores, 1, 3)).toBe(1)

@@ -3,16 +3,16 @@ import type { Rng } from '../rng.ts'
 /** The action with the highest of `count` scores from position `from` on. */
 export function bestAction(scores: Float32Array, from: number, count: number): number {
   let best = 0
-  for (let a = 1; a < count; a++) if ((scores[from + a] as number) > (scores[from + best] as number)) best = a
+  for (let a = 1; a < count; a++) if (scores[from + a] > scores[from + best]) best = a
   return best
 }
 
 /** log π(a) of the softmax over `count` scores from position `from` on. */
 export function logProbability(scores: Float32Array, from: number, count: number, action: number): number {
-  const most = scores[from + bestAction(scores, from, count)] as number
+  const most = scores[from + bestAction(scores, from, count)]
   let sum = 0
-  for (let a = 0; a < count; a++) sum += Math.exp((scores[from + a] as number) - most)
-  return (scores[from + action] as number) - most - Math.log(sum)
+  for (let a = 0; a < count; a++) sum += Math.exp(scores[from + a] - most)
+  return scores[from + action] - most - Math.log(sum)
 }
 
 /** An action drawn from the softmax over `count` scores from position `from` on. */

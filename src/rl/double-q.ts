@@ -1,3 +1,4 @@
+import type { F32 } from '../memory/dtype.ts'
 import type { OptimizerSpec } from '../nn/optimizer-spec.ts'
 import type { Network } from '../train/roles/network.ts'
 import type { Site, Task } from '../train/roles/role.ts'
@@ -5,8 +6,6 @@ import { timed } from './agent.ts'
 import { bestAction } from './choose.ts'
 import { readTransition } from './n-step.ts'
 import { valueGraph } from './value-graph.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 /** The values of actions, `[batch, actions]`, learned from transitions with a target network (van Hasselt et al. 2016). */
 export class DoubleQ {
@@ -84,13 +83,13 @@ export class DoubleQ {
     for (let i = 0; i < batch; i++) {
       const { reward, discount, action } = readTransition(transitions(i), width)
       const best = bestAction(this.#values, (batch + i) * actions, actions)
-      const own = this.#values[i * actions + action] as number
-      const delta = reward + discount * (this.#targetValues[i * actions + best] as number) - own
+      const own = this.#values[i * actions + action]
+      const delta = reward + discount * this.#targetValues[i * actions + best] - own
       this.errors[i] = Math.abs(delta)
       this.#chosen[i * actions + action] = 1
       // The gradient of the square of a clipped error is that of Huber's loss.
       this.#value[i] = own + Math.max(-1, Math.min(1, delta))
-      this.#weight[i] = (weights[i] as number) / batch
+      this.#weight[i] = weights[i] / batch
     }
     yield* learn()
     this.#network.update(optimizer, learningRate, { gradClipNorm: clipNorm })

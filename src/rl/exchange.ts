@@ -2,6 +2,7 @@
  * Letters between a learner and its actors: experience goes up, parameters come down.
  * @packageDocumentation
  */
+import type { F32, U8 } from '../memory/dtype.ts'
 import type { Site, Task } from '../train/roles/role.ts'
 
 type Post = Pick<Site, 'send' | 'receive' | 'poll' | 'ranksOf'>
@@ -9,17 +10,17 @@ type Post = Pick<Site, 'send' | 'receive' | 'poll' | 'ranksOf'>
 const tags = { experience: 1, parameters: 2, end: 3 } as const
 
 /** A letter of experience, for a learner. */
-export function* experience({ receive }: Post): Task<{ readonly from: number; readonly bytes: Uint8Array<ArrayBuffer> }> {
+export function* experience({ receive }: Post): Task<{ readonly from: number; readonly bytes: U8 }> {
   return yield* receive(tags.experience)
 }
 
 /** The same, if one has come. */
-export function* experienceSoFar({ poll }: Post): Task<{ readonly from: number; readonly bytes: Uint8Array<ArrayBuffer> } | undefined> {
+export function* experienceSoFar({ poll }: Post): Task<{ readonly from: number; readonly bytes: U8 } | undefined> {
   return yield* poll(tags.experience)
 }
 
 /** Answers letters of experience with the newest parameters. */
-export function* answer({ send }: Post, senders: readonly number[], { buffer, byteOffset, byteLength }: Float32Array<ArrayBuffer>): Task {
+export function* answer({ send }: Post, senders: readonly number[], { buffer, byteOffset, byteLength }: F32): Task {
   for (const to of senders) yield* send(to, tags.parameters, new Uint8Array(buffer, byteOffset, byteLength))
 }
 
@@ -45,7 +46,7 @@ export class LearnerLine {
   /** Sends experience, and takes the newest parameters that there are. @returns false when learning is over */
   *tell(bytes: Uint8Array): Task<boolean> {
     const { send, receive, poll, ranksOf } = this.#site
-    yield* send(ranksOf('learner')[0] as number, tags.experience, bytes)
+    yield* send(ranksOf('learner')[0], tags.experience, bytes)
     this.#unanswered++
     for (;;) {
       const kinds = [tags.parameters, tags.end]

@@ -1,12 +1,13 @@
-type F32 = Float32Array
-
 /** Numbers of a transition: state, the state n steps later, the n-step return R, what the later state's value counts Γ, and the action. */
 export function transitionWidth(width: number): number {
   return 2 * width + 3
 }
 
 /** Views on the numbers of a transition. */
-export function readTransition(row: F32, width: number): { state: F32; next: F32; reward: number; discount: number; action: number } {
+export function readTransition(
+  row: Float32Array,
+  width: number,
+): { state: Float32Array; next: Float32Array; reward: number; discount: number; action: number } {
   const [reward, discount, action] = [row[2 * width], row[2 * width + 1], row[2 * width + 2]] as [number, number, number]
   return { state: row.subarray(0, width), next: row.subarray(width, 2 * width), reward, discount, action }
 }
@@ -20,7 +21,7 @@ export class NStep {
   readonly #n: number
   readonly #gamma: number
   readonly #width: number
-  readonly #states: F32
+  readonly #states: Float32Array
   readonly #actions: Int32Array
   readonly #rewards: Float64Array
   readonly #worths: Float64Array
@@ -38,7 +39,7 @@ export class NStep {
   }
 
   /** A step from `state`, which is copied. @param worth - Q(x, a), as whoever acted saw it */
-  add(state: F32, action: number, reward: number, worth: number): void {
+  add(state: Float32Array, action: number, reward: number, worth: number): void {
     const slot = (this.#first + this.#length++) % this.#n
     this.#states.set(state, slot * this.#width)
     this.#actions[slot] = action
@@ -60,17 +61,17 @@ export class NStep {
    * @param worth - max Q(next, ·)
    * @returns |δ| = |R + Γ·worth − Q(x, a)|, the first priority
    */
-  take(next: F32, terminated: boolean, worth: number, into: F32): number {
+  take(next: Float32Array, terminated: boolean, worth: number, into: Float32Array): number {
     const [n, width] = [this.#n, this.#width]
     let reward = 0
-    for (let i = this.#length - 1; i >= 0; i--) reward = (this.#rewards[(this.#first + i) % n] as number) + this.#gamma * reward
+    for (let i = this.#length - 1; i >= 0; i--) reward = this.#rewards[(this.#first + i) % n] + this.#gamma * reward
     into.set(this.#states.subarray(this.#first * width, (this.#first + 1) * width))
     into.set(next, width)
     into[2 * width] = reward
     const discount = terminated ? 0 : this.#gamma ** this.#length
     into[2 * width + 1] = discount
-    into[2 * width + 2] = this.#actions[this.#first] as number
-    const error = Math.abs(reward + discount * worth - (this.#worths[this.#first] as number))
+    into[2 * width + 2] = this.#actions[this.#first]
+    const error = Math.abs(reward + discount * worth - this.#worths[this.#first])
     this.#first = (this.#first + 1) % n
     this.#length--
     return error

@@ -1,10 +1,9 @@
+import type { F32 } from '../memory/dtype.ts'
 import type { Rng } from '../rng.ts'
 import type { Task } from '../train/roles/role.ts'
 import { drawAction, logProbability } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import type { Unrolls } from './unrolls.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 /** Steps E environments with a stochastic policy, one pass of its network for a step of all. */
 export class PolicyActor {
@@ -41,7 +40,7 @@ export class PolicyActor {
   }
 
   #step(e: number, { action, reward, bootstrap, trace, valid, logProbability: log }: Unrolls, row: number): void {
-    const environment = this.#environments[e] as Environment
+    const environment = this.#environments[e]
     valid[row] = trace[row] = bootstrap[row] = this.#hasEnded[e] === true ? 0 : 1
     reward[row] = action[row] = log[row] = 0
     if (this.#hasEnded[e] === true) {

@@ -1,11 +1,9 @@
 import type { Unrolls } from './unrolls.ts'
 
-type F32 = Float32Array
-
 /** What a learner is told of each row: what the state was worth, and how much better than expected the action was. */
 export interface Targets {
-  readonly value: F32
-  readonly advantage: F32
+  readonly value: Float32Array
+  readonly advantage: Float32Array
 }
 
 /** Calls `visit` for every step from the last to the first, one environment after the other: row, the row behind it, and whether it is the unroll's last. */
@@ -25,13 +23,13 @@ export function backwards({ count, steps, environments: E }: Unrolls, visit: (ro
  *
  * @param values - V(x) of all rows
  */
-export function nStepReturns(unrolls: Unrolls, values: F32, gamma: number, { value, advantage }: Targets): void {
+export function nStepReturns(unrolls: Unrolls, values: Float32Array, gamma: number, { value, advantage }: Targets): void {
   const { reward, bootstrap, trace, valid } = unrolls
   let R = 0
   backwards(unrolls, (row, next, isLast) => {
-    if (isLast || trace[row] === 0) R = (bootstrap[row] as number) * (values[next] as number)
-    R = (reward[row] as number) + gamma * R
+    if (isLast || trace[row] === 0) R = bootstrap[row] * values[next]
+    R = reward[row] + gamma * R
     value[row] = R
-    advantage[row] = (valid[row] as number) * (R - (values[row] as number))
+    advantage[row] = valid[row] * (R - values[row])
   })
 }

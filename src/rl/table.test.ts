@@ -20,8 +20,8 @@ describe('Table', () => {
     for (let round = 0; round < 100; round++) {
       table.sample(sample, 0.4, random)
       for (const [i, key] of sample.key.entries()) {
-        drawn[key]! += 1 / 100_000
-        weights[key] = sample.weight[i]!
+        drawn[key] += 1 / 100_000
+        weights[key] = sample.weight[i]
       }
     }
     for (const [i, share] of [0.1482295, 0.22467391, 0.28655461, 0.34054197].entries()) expect(drawn[i]).toBeCloseTo(share, 3)
@@ -80,16 +80,16 @@ it('priorities find the one success among the failures of a blind walk (Schaul e
       }
     const Q = Float64Array.from({ length: 2 * n }, () => 0.1 * random.normal())
     const worth = (place: number, goesOn: number): number =>
-      goesOn === 0 ? 0 : place === n - 1 ? 1 : gamma * Math.max(Q[2 * place + 2] as number, Q[2 * place + 3] as number)
+      goesOn === 0 ? 0 : place === n - 1 ? 1 : gamma * Math.max(Q[2 * place + 2], Q[2 * place + 3])
     const error = (): number => Q.reduce((sum, q, i) => sum + (q - (i % 2) * gamma ** (n - 1 - (i >> 1))) ** 2 / (2 * n), 0)
     const one = places(1)
     let count = 0
     for (; error() > 1e-3; count++) {
       table.sample(one, 0, random)
-      const [place, goesOn] = table.row(one.key[0]!) as unknown as [number, number]
-      const delta = worth(place, goesOn) - Q[2 * place + goesOn]!
-      Q[2 * place + goesOn]! += delta / 4
-      table.prioritise(one.key[0]!, Math.abs(delta) + 1e-4)
+      const [place, goesOn] = table.row(one.key[0]) as unknown as [number, number]
+      const delta = worth(place, goesOn) - Q[2 * place + goesOn]
+      Q[2 * place + goesOn] += delta / 4
+      table.prioritise(one.key[0], Math.abs(delta) + 1e-4)
     }
     return count
   }

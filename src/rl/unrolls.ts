@@ -1,4 +1,4 @@
-type F32 = Float32Array<ArrayBuffer>
+import type { F32, I32 } from '../memory/dtype.ts'
 
 /** How many numbers of 4 bytes a step has in each field, beside those of its observation. */
 const fields = ['action', 'reward', 'bootstrap', 'trace', 'valid', 'logProbability'] as const
@@ -13,7 +13,7 @@ export class Unrolls {
   readonly environments: number
   /** x, `[rows, width]`. */
   readonly state: F32
-  readonly action: Int32Array<ArrayBuffer>
+  readonly action: I32
   readonly reward: F32
   /** b: 0 where the task ended, and its value with it. */
   readonly bootstrap: F32

@@ -1,10 +1,9 @@
+import type { F32 } from '../memory/dtype.ts'
 import type { Rng } from '../rng.ts'
 import type { Task } from '../train/roles/role.ts'
 import { bestAction } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import { NStep, transitionWidth } from './n-step.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 /** Steps E environments by the values of actions, one pass of the network for a step of all; with probability ε an action is any. */
 export class ValueActor {
@@ -68,14 +67,14 @@ export class ValueActor {
   }
 
   #step(e: number, environment: Environment): void {
-    const window = this.#windows[e] as NStep
+    const window = this.#windows[e]
     const [state, from] = [this.#at(e), e * this.#actions]
     const best = bestAction(this.values, from, this.#actions)
-    const worth = this.values[from + best] as number
+    const worth = this.values[from + best]
     if (window.isFull) this.#keep(window, state, false, worth)
     const action = this.#random.uniform() < this.#epsilon ? this.#random.integer(this.#actions) : best
     const reward = environment.step(action, this.#next)
-    window.add(state, action, reward, this.values[from + action] as number)
+    window.add(state, action, reward, this.values[from + action])
     state.set(this.#next)
     if (!environment.terminated && !environment.truncated) return
     while (!window.isEmpty) this.#keep(window, state, environment.terminated, worth)

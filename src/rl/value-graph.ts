@@ -20,6 +20,6 @@ export function valueGraph(model: Model): Graph {
     loss,
     parameters.map((name) => builder.value(parameterPrefix + name)),
   )
-  for (const [i, name] of parameters.entries()) builder.output(gradientPrefix + name, gradients[i] as NonNullable<(typeof gradients)[0]>)
+  for (const [i, name] of parameters.entries()) builder.output(gradientPrefix + name, gradients[i])
   return builder.build()
 }

@@ -28,6 +28,7 @@ import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, type TrainPlan, withChosenDriver } from './prepare/train-plan.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
+import type { F32 } from '../memory/dtype.ts'
 
 /** A finished training run: its record, and the model. */
 export interface TrainRun extends RunRecord {
@@ -64,10 +65,7 @@ async function trainModel(spec: TrainSpec, options: RunOptions): Promise<TrainRu
   using _ = keepRows(plan.rows)
   const ofModel = new Set(model.parameters.map(({ name }) => name))
   const ranges = job.layout.ranges.filter(({ name }) => ofModel.has(name))
-  const withValues = (
-    results: readonly (RankResult | undefined)[],
-    own: (result: RankResult) => Float32Array<ArrayBuffer> | undefined,
-  ): TrainedModel => {
+  const withValues = (results: readonly (RankResult | undefined)[], own: (result: RankResult) => F32 | undefined): TrainedModel => {
     const parts = results.map((result) => result && own(result))
     const flat = putTogether(job, parts)
     const values = ranges.map(({ name, offset, length }) => [name, flat.slice(offset, offset + length)])

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { BackendError } from '../errors.ts'
+import type { F32 } from '../memory/dtype.ts'
 import { OnnxBuilder } from './onnx.ts'
 import { OrtSession } from './ort.ts'
 
@@ -19,7 +20,7 @@ describe('OrtSession', () => {
     const session = OrtSession.create(doubling(3), options)
     const memory = new Float32Array(12).fill(7)
     const call = (() => {
-      const tensor = (data: Float32Array<ArrayBuffer>) => ({ shape: [3], type: 'float32' as const, data })
+      const tensor = (data: F32) => ({ shape: [3], type: 'float32' as const, data })
       return session.bind(new Map([['x', tensor(memory.subarray(2, 5))]]), new Map([['y', tensor(memory.subarray(6, 9))]]))
     })()
     for (let round = 1; round <= 50; round++) {

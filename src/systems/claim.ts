@@ -99,8 +99,8 @@ export function learnedDistance(a: Tried, b: Tried): number {
   for (const [name, { values }] of Object.entries(b.learned)) {
     const other = a.learned[name]?.values ?? []
     for (let i = 0; i < values.length; i++) {
-      off += ((other[i] ?? Number.NaN) - (values[i] as number)) ** 2
-      norm += (values[i] as number) ** 2
+      off += ((other[i] ?? Number.NaN) - values[i]) ** 2
+      norm += values[i] ** 2
     }
   }
   return Math.sqrt(off / norm)
@@ -110,7 +110,6 @@ export function learnedDistance(a: Tried, b: Tried): number {
 export function largestDifference({ learned }: Tried, other: Tried): number {
   let most = 0
   for (const [name, { values }] of Object.entries(learned))
-    for (let i = 0; i < values.length; i++)
-      most = Math.max(most, Math.abs((values[i] as number) - (other.learned[name]?.values[i] ?? Number.NaN)))
+    for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i] - (other.learned[name]?.values[i] ?? Number.NaN)))
   return most
 }

@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { fabricNames } from '../fabric/launch.ts'
-import { type AnySystem, defineRoleSystem, defineStatisticSystem, defineSystem, isSystem, option, resolveOptions } from './define.ts'
+import type { F64 } from '../memory/dtype.ts'
+import { defineRoleSystem, defineStatisticSystem, defineSystem, isSystem, option, resolveOptions } from './define.ts'
 import { systems } from './index.ts'
 
 const build = () => ({ setup: [], body: [], drain: [], replicasDiffer: false, divisor: 'global' }) as const
@@ -47,7 +48,7 @@ describe('a system of one’s own', () => {
         statisticLength: ({ options }) => options.k,
         layOut: ({ options }, allocate) => ({ sums: allocate('float64', options.k, 'sums') }),
         open({ memory }) {
-          expectTypeOf(memory.sums).toEqualTypeOf<Float64Array<ArrayBuffer>>()
+          expectTypeOf(memory.sums).toEqualTypeOf<F64>()
           return learner.open()
         },
       },
@@ -87,7 +88,7 @@ describe('the systems of this package', () => {
   })
 
   it('check their options', () => {
-    const local = systems['local'] as AnySystem
+    const local = systems['local']
     expect(() => resolveOptions(local, { localSteps: 0 })).toThrow(/local: option localSteps/)
   })
 })

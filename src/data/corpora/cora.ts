@@ -1,3 +1,4 @@
+import type { F32 } from '../../memory/dtype.ts'
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { makeDataset } from '../make-dataset.ts'
@@ -32,13 +33,13 @@ interface Paper {
 export const cora: Corpus = {
   options: [],
   async read(name, [nodesPath, edgesPath, splitsPath], _options, context) {
-    const papers = (await readLines(nodesPath!, context)).map((line, i) => parsePaper(nodesPath!, line, i))
-    const edges = await readEdges(edgesPath!, papers.length, context)
-    const splits = await readSplits(splitsPath!, context)
+    const papers = (await readLines(nodesPath, context)).map((line, i) => parsePaper(nodesPath, line, i))
+    const edges = await readEdges(edgesPath, papers.length, context)
+    const splits = await readSplits(splitsPath, context)
     const features = { dtype: 'float32', shape: [1, papers.length, words], values: wordShares(papers) } as const
     const part = (own: string, nodes: readonly number[]): Dataset => {
       const values = new Int32Array(papers.length).fill(-1)
-      for (const node of nodes) values[node] = papers[node]!.topic
+      for (const node of nodes) values[node] = papers[node].topic
       const target = { dtype: 'int32', shape: [1, papers.length], values } as const
       return makeDataset({ name: own, features, target, classes: topics, edges, normalize: { scale: 1, shift: 0 } })
     }
@@ -89,7 +90,7 @@ async function readSplits(
   return JSON.parse(new TextDecoder().decode(await readBytes(path, context))) as { train: number[]; test: number[] }
 }
 
-function wordShares(papers: readonly Paper[]): Float32Array<ArrayBuffer> {
+function wordShares(papers: readonly Paper[]): F32 {
   const values = new Float32Array(papers.length * words)
   for (const [node, paper] of papers.entries()) for (const word of paper.words) values[node * words + word] = 1 / paper.words.length
   return values

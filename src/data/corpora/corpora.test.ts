@@ -22,12 +22,12 @@ for (const id of Object.keys(corpora) as CorpusId[]) found[id] = (await whereIs(
 /** As tests/golden/text_sets.py has it. */
 function digest({ values }: Pick<Tensor, 'values'>): number {
   let sum = 0
-  for (let n = 0; n < values.length; n++) sum += ((n % 997) + 1) * (values[n]! + 2)
+  for (let n = 0; n < values.length; n++) sum += ((n % 997) + 1) * (values[n] + 2)
   return sum
 }
 
 const rowOf = ({ values, shape }: Tensor, row: number): number[] => {
-  const width = values.length / shape[0]!
+  const width = values.length / shape[0]
   return [...values.subarray(row * width, (row + 1) * width)]
 }
 
@@ -48,7 +48,7 @@ describe.skipIf(!found.ptb)('ptb', () => {
     const batches = new Batches({ rows: small.rows, globalBatchSize: 4, order: small.order })
     for (let batch = 0; batch + 1 < batches.batchesPerEpoch; batch++) {
       const [now, next] = [0, 1].map((ahead) => [...batches.at(1, batch + ahead).rows])
-      for (const q of [0, 3]) expect(rowOf(small.target!, now![q]!).at(-1)).toBe(rowOf(small.features, next![q]!)[0])
+      for (const q of [0, 3]) expect(rowOf(small.target!, now[q]).at(-1)).toBe(rowOf(small.features, next[q])[0])
     }
     const { test } = small
     expect(test!.target!.values.filter((id) => id >= 0)).toHaveLength(4 * (Math.floor(73_760 / 4) - 1))
@@ -130,7 +130,7 @@ it.skipIf(!found.movielens)('movielens: users and films by number, a tenth of th
   expect(categories!.map((names) => names!.length)).toEqual([671, 9066])
   const mean = (part: Dataset): number => Array.from(part.target!.values).reduce((sum, stars) => sum + stars, 0) / part.rows
   expect((mean({ target, rows } as Dataset) * rows + mean(test!) * test!.rows) / (rows + test!.rows)).toBeCloseTo(3.5436, 4)
-  expect([categories![0]![features.values[0]!], categories![1]![features.values[1]!], target!.values[0]]).toEqual(['1', '31', 2.5])
+  expect([categories![0]![features.values[0]], categories![1]![features.values[1]], target!.values[0]]).toEqual(['1', '31', 2.5])
   expect(() => partition({ name: 'x', rows, target: target! }, 2, { kind: 'byLabel' })).toThrow(/has no classes/)
 })
 
@@ -156,10 +156,10 @@ it.skipIf(!found.cora)('cora-drawn: papers with neighbours of theirs, and what i
   }
   for (let row = 0; row < drawn.rows; row++) {
     const tree = rowOf(drawn.features, row)
-    expect(drawn.target!.values[row]).toBe(graph.target!.values[tree[0]!])
+    expect(drawn.target!.values[row]).toBe(graph.target!.values[tree[0]])
     const isNear = (node: number, other: number) => node === other || joined.has(`${node} ${other}`)
-    for (let near = 0; near < 11; near++) expect(isNear(tree[0]!, tree[11 * near]!)).toBe(true)
-    for (let at = 0; at < tree.length; at++) expect(isNear(tree[at - (at % 11)]!, tree[at]!)).toBe(true)
+    for (let near = 0; near < 11; near++) expect(isNear(tree[0], tree[11 * near])).toBe(true)
+    for (let at = 0; at < tree.length; at++) expect(isNear(tree[at - (at % 11)], tree[at])).toBe(true)
   }
   expect(drawn.table!.values.subarray(1440, 1440 + 1433)).toEqual(graph.features.values.subarray(1433, 2 * 1433))
   expect((await load('cora-drawn', { rows: 140, seed: 2 })).hash).not.toBe(drawn.hash)

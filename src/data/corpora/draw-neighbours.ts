@@ -27,10 +27,10 @@ export function drawNeighbours(graph: Dataset, { fanOut, draws, seed }: DrawOpti
   const draw = rng(seed, neighbourStream)
   /** So many of a node's neighbours: none twice where there are enough, itself where there are none. */
   const some = (node: number, count: number): number[] => {
-    const others = joined[node]!.length > 0 ? joined[node]! : [node]
-    if (others.length < count) return Array.from({ length: count }, () => others[draw.integer(others.length)]!)
+    const others = joined[node].length > 0 ? joined[node] : [node]
+    if (others.length < count) return Array.from({ length: count }, () => others[draw.integer(others.length)])
     const left = [...others]
-    return Array.from({ length: count }, () => left.splice(draw.integer(left.length), 1)[0]!)
+    return Array.from({ length: count }, () => left.splice(draw.integer(left.length), 1)[0])
   }
   const around = (node: number, [count, ...more]: readonly number[]): number[] =>
     count === undefined ? [node] : [node, ...some(node, count)].flatMap((each) => around(each, more))
@@ -52,8 +52,8 @@ export function drawNeighbours(graph: Dataset, { fanOut, draws, seed }: DrawOpti
 function neighboursOf(nodes: number, edges: Int32Array): readonly (readonly number[])[] {
   const joined = Array.from({ length: nodes }, (): number[] => [])
   for (let edge = 0; edge < edges.length; edge += 2) {
-    joined[edges[edge]!]!.push(edges[edge + 1]!)
-    joined[edges[edge + 1]!]!.push(edges[edge]!)
+    joined[edges[edge]].push(edges[edge + 1])
+    joined[edges[edge + 1]].push(edges[edge])
   }
   return joined
 }

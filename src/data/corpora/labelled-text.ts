@@ -41,7 +41,7 @@ function labelledText(readLine: LineReader, labels: readonly string[], classes: 
       const length = wholeOption(name, 'length', options.length ?? 128, 2)
       const most = wholeOption(name, 'vocabulary', options.vocabulary ?? 10_000, 5)
       const parts = []
-      for (const path of [trainPath!, testPath!]) {
+      for (const path of [trainPath, testPath]) {
         const texts = await readTexts(path, readLine, labels, context)
         parts.push(alternates ? inTurn(texts, labels.length) : texts)
       }

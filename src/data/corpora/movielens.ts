@@ -22,8 +22,8 @@ interface Rating {
 export const movielens: Corpus = {
   options: [],
   async read(name, [path], _options, context) {
-    const lines = await readLines(path!, context)
-    const ratings = lines.slice(1).map((line, i) => parse(path!, line, i + 2))
+    const lines = await readLines(path, context)
+    const ratings = lines.slice(1).map((line, i) => parse(path, line, i + 2))
     const users = ranks(ratings.map(({ user }) => user))
     const films = ranks(ratings.map(({ film }) => film))
     const isTest = ratings.map((_, i) => u(0, splitStream, i, 0) < testShare)

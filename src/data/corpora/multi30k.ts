@@ -28,8 +28,8 @@ export const multi30k: Corpus = {
     const [trainSource, trainTarget, testSource, testTarget] = texts as [string[][], string[][], string[][], string[][]]
     const [source, target] = [trainSource, trainTarget].map((text) => countVocabulary(text.slice(0, vocabularyRows), { leastCount: 2 }))
     return {
-      train: paired(name, trainSource, trainTarget, source!, target!, length),
-      test: paired(`${name} test`, testSource, testTarget, source!, target!, length),
+      train: paired(name, trainSource, trainTarget, source, target, length),
+      test: paired(`${name} test`, testSource, testTarget, source, target, length),
     }
   },
 }
@@ -56,8 +56,8 @@ function paired(
   const features = new Int32Array(rows * 2 * width)
   const targets = new Int32Array(rows * width).fill(-1)
   for (let row = 0; row < rows; row++) {
-    const own = idsOf(sources[row]!, source, length)
-    const other = idsOf(translations[row]!, target, length)
+    const own = idsOf(sources[row], source, length)
+    const other = idsOf(translations[row], target, length)
     features.set([...own, endId], row * 2 * width)
     features.set([beginId, ...other], (row * 2 + 1) * width)
     targets.set([...other, endId], row * width)

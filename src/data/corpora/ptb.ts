@@ -21,13 +21,13 @@ import { readLines } from './read-content.ts'
 export const ptb: Corpus = {
   options: ['tokens', 'window', 'streams'],
   async read(name, [trainPath, validationPath], options, context) {
-    const training = await readTokens(trainPath!, context)
+    const training = await readTokens(trainPath, context)
     const ids = new Map<string, number>()
     for (const token of training) if (!ids.has(token)) ids.set(token, ids.size)
     const unknown = ids.get('<unk>') ?? 0
     const { tokens = training.length } = options
     const text = Int32Array.from(training.slice(0, wholeOption(name, 'tokens', tokens, 1)), (token) => ids.get(token)!)
-    const validation = Int32Array.from(await readTokens(validationPath!, context), (token) => ids.get(token) ?? unknown)
+    const validation = Int32Array.from(await readTokens(validationPath, context), (token) => ids.get(token) ?? unknown)
     const words = [...ids.keys()]
     return {
       train: windowed(name, text, words, options, false),

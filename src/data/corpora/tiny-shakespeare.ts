@@ -22,11 +22,11 @@ export const tinyShakespeare: Corpus = {
     const streams = wholeOption(name, 'streams', options.streams ?? 32, 1)
     const seed = wholeOption(name, 'seed', options.seed ?? 1, 0)
     const rows = wholeOption(name, 'rows', options.rows ?? defaultRows, 1)
-    const bytes = await readBytes(path!, context)
+    const bytes = await readBytes(path, context)
     const codes = [...new Set(bytes)].sort((a, b) => a - b)
     const idOfCode = new Int32Array(256)
     for (const [id, code] of codes.entries()) idOfCode[code] = id
-    const text = Int32Array.from(bytes, (code) => idOfCode[code]!)
+    const text = Int32Array.from(bytes, (code) => idOfCode[code])
     const end = Math.floor(0.9 * text.length)
     const characters = codes.map((code) => String.fromCharCode(code))
     const training = text.subarray(0, end)

@@ -14,7 +14,7 @@ import { cutRange, emptyArray, lazyOf, type LazyRows, requireLoadable, rowLength
 export function* tensorBlocks<T extends Tensor>(tensor: T): Generator<{ readonly first: number; readonly block: T }> {
   const lazy = lazyOf(tensor)
   if (!lazy) return yield { first: 0, block: tensor }
-  for (const { start, end } of cutRange({ start: 0, end: tensor.shape[0]! }, lazy.blockRows))
+  for (const { start, end } of cutRange({ start: 0, end: tensor.shape[0] }, lazy.blockRows))
     yield { first: start, block: lazy.read(start, end) as T }
 }
 
@@ -50,7 +50,7 @@ export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray
     const part = into.subarray(from * width, (from + count) * width)
     const rows = places ? part.slice() : part
     copyTensor(lazy.read(span.start - first, span.end - first), some, rows, span.start)
-    for (let i = 0; places && i < count; i++) into.set(rows.subarray(i * width, (i + 1) * width), places[from + i]! * width)
+    for (let i = 0; places && i < count; i++) into.set(rows.subarray(i * width, (i + 1) * width), places[from + i] * width)
     from += count
   }
 }
@@ -62,20 +62,20 @@ function* piecesOf(rising: RowNumbers, blockRows: number): Generator<{ readonly 
     return
   }
   for (let from = 0, to = 0; from < rising.length; from = to) {
-    const start = rising[from]!
-    while (to < rising.length && rising[to]! < start + blockRows) to++
-    yield { span: { start, end: rising[to - 1]! + 1 }, some: rising.subarray(from, to) }
+    const start = rising[from]
+    while (to < rising.length && rising[to] < start + blockRows) to++
+    yield { span: { start, end: rising[to - 1] + 1 }, some: rising.subarray(from, to) }
   }
 }
 
 /** Row numbers in rising order. `places` says where each one was, unless they were in order already. */
 function sorted(numbers: Int32Array): { readonly rising: Int32Array; readonly places?: Int32Array } {
   let at = 1
-  while (at < numbers.length && numbers[at - 1]! <= numbers[at]!) at++
+  while (at < numbers.length && numbers[at - 1] <= numbers[at]) at++
   if (at >= numbers.length) return { rising: numbers }
   const places = numbers.map((_, i) => i)
   sortByKey(new Uint32Array(numbers), places)
-  return { rising: places.map((place) => numbers[place]!), places }
+  return { rising: places.map((place) => numbers[place]), places }
 }
 
 /** A loop copies fewer elements than this faster than `set` does. */
@@ -88,10 +88,10 @@ export function copyDense(from: NumericArray, width: number, numbers: RowNumbers
     return
   }
   for (let i = 0, next = 1; i < numbers.length; i = next++) {
-    while (next < numbers.length && numbers[next] === numbers[next - 1]! + 1) next++
-    const at = (numbers[i]! - first) * width
+    while (next < numbers.length && numbers[next] === numbers[next - 1] + 1) next++
+    const at = (numbers[i] - first) * width
     const length = (next - i) * width
-    if (length < shortRun) for (let j = 0, to = i * width; j < length; j++) into[to + j] = from[at + j]!
+    if (length < shortRun) for (let j = 0, to = i * width; j < length; j++) into[to + j] = from[at + j]
     else into.set(from.subarray(at, at + length), i * width)
   }
 }
@@ -99,10 +99,10 @@ export function copyDense(from: NumericArray, width: number, numbers: RowNumbers
 /** Reads single values of a dense tensor. Fast if the rows are visited in order. */
 export function valueReader(tensor: Tensor): (row: number, column: number) => number {
   const [lazy, width] = [lazyOf(tensor), rowLength(tensor)]
-  if (!lazy) return (row, column) => tensor.values[row * width + column]!
+  if (!lazy) return (row, column) => tensor.values[row * width + column]
   return (row, column) => {
     const start = row - (row % lazy.blockRows)
-    return lazy.read(start, Math.min(start + lazy.blockRows, tensor.shape[0]!)).values[(row - start) * width + column]!
+    return lazy.read(start, Math.min(start + lazy.blockRows, tensor.shape[0])).values[(row - start) * width + column]
   }
 }
 
@@ -128,7 +128,7 @@ export function* sparseArrays(
   first = 0,
 ): Generator<readonly [Int32Array, Int32Array, SparseRows['values']]> {
   for (const { starts, columns, values } of sparseBlocks(features, numbers, first))
-    yield [starts.subarray(1).map((end, row) => end - starts[row]!), columns, values]
+    yield [starts.subarray(1).map((end, row) => end - starts[row]), columns, values]
 }
 
 /** Rows of a block of sparse rows. */

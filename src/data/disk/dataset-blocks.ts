@@ -8,7 +8,7 @@ export function* datasetBlocks(dataset: Dataset): Generator<{ readonly first: nu
   const { target } = dataset
   if (!lazyOf(dataset.features)) return yield { first: 0, block: dataset }
   for (const { first, block: features } of tensorBlocks(dataset.features)) {
-    const some = target && copiedRows(target, { start: first, end: first + features.shape[0]! })
+    const some = target && copiedRows(target, { start: first, end: first + features.shape[0] })
     yield { first, block: changeDataset(dataset, { features, target: some, source: undefined, test: undefined }) }
   }
 }

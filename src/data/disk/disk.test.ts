@@ -83,11 +83,11 @@ it('drawRows takes the smallest keys of each group', () => {
     fc.array(fc.tuple(key, fc.nat(2)), { minLength: 1, maxLength: 3000, size: 'max' }),
     fc.nat(10),
     (rows, tenths) => {
-      const sorted = [...rows.keys()].sort((a, b) => rows[a]![0] - rows[b]![0])
-      const groups = [0, 1, 2].map((group) => sorted.filter((row) => rows[row]![1] === group))
+      const sorted = [...rows.keys()].sort((a, b) => rows[a][0] - rows[b][0])
+      const groups = [0, 1, 2].map((group) => sorted.filter((row) => rows[row][1] === group))
       const counts = groups.map(({ length }) => Math.floor((length * tenths) / 10))
       const labels = { dtype: 'int32', shape: [rows.length], values: Int32Array.from(rows, ([, group]) => group) } as const
-      const drawn = drawRows(rows.length, { labels, counts }, (row) => rows[row]![0])
+      const drawn = drawRows(rows.length, { labels, counts }, (row) => rows[row][0])
       const expected = groups.flatMap((own, group) => own.slice(0, counts[group])).sort((a, b) => a - b)
       expect([...drawn.numbers()]).toEqual(expected)
       expect([...drawn.numbers(drawn.size >> 1)]).toEqual(expected.slice(drawn.size >> 1))

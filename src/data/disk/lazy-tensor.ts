@@ -96,7 +96,7 @@ export function rowLength({ shape }: Pick<Tensor, 'shape'>): number {
 
 /** Bytes of all rows if they are dense. */
 export function denseBytes(tensor: TensorType): number {
-  return tensor.shape[0]! * rowLength(tensor) * bytesPerElement(tensor.dtype)
+  return tensor.shape[0] * rowLength(tensor) * bytesPerElement(tensor.dtype)
 }
 
 /** Rows of one block. Wide rows get larger blocks, because preprocessing has a fixed cost for each column of a block. */
@@ -119,7 +119,7 @@ export function emptyArray(dtype: DType, length: number): NumericArray {
 export function requireLoadable(tensor: TensorType): void {
   const askedBytes = denseBytes(tensor)
   if (askedBytes <= 16 * blockBytes) return
-  const what = `an array of ${tensor.shape[0]!.toLocaleString('en')} rows × ${rowLength(tensor)}`
+  const what = `an array of ${tensor.shape[0].toLocaleString('en')} rows × ${rowLength(tensor)}`
   requireRowMemory(askedBytes, what)
   if (askedBytes <= largestDenseBytes) return
   const mend = 'ask for fewer rows with the option rows'
@@ -130,7 +130,7 @@ export function requireLoadable(tensor: TensorType): void {
 function loadAll(rows: LazyRows): Tensor {
   const { dtype, shape } = rows
   const width = rowLength(rows)
-  const ranges = cutRange({ start: 0, end: shape[0]! }, rows.blockRows)
+  const ranges = cutRange({ start: 0, end: shape[0] }, rows.blockRows)
   if (rows.isSparse) {
     const blocks = function* (): Generator<SparseRows> {
       for (const { start, end } of ranges) yield sparseOf(rows.read(start, end) as Dataset['features'])!
@@ -138,7 +138,7 @@ function loadAll(rows: LazyRows): Tensor {
     return sparseFeatures(joinSparse(blocks(), dtype as 'float32'), width, 'these rows')
   }
   requireLoadable(rows)
-  const values = emptyArray(dtype, shape[0]! * width)
+  const values = emptyArray(dtype, shape[0] * width)
   for (const { start, end } of ranges) values.set(rows.read(start, end).values, start * width)
   return { dtype, shape, values }
 }

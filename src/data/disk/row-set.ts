@@ -1,3 +1,4 @@
+import type { I32 } from '../../memory/dtype.ts'
 import { joinSparse, sparseFeatures } from '../sparse.ts'
 import { copyLazy, sparseBlocks } from './blocks.ts'
 import { denseRows, type LazyRows, lazyTensor } from './lazy-tensor.ts'
@@ -19,7 +20,7 @@ export class RowSet {
     let size = 0
     for (let at = 0; at < bits.length; at++) {
       if (at % indexWords === 0) this.#before[at / indexWords] = size
-      for (let word = bits[at]! | 0; word !== 0; word &= word - 1) size++
+      for (let word = bits[at] | 0; word !== 0; word &= word - 1) size++
     }
     this.size = size
   }
@@ -28,8 +29,8 @@ export class RowSet {
   static from(numbers: ArrayLike<number>, rows: number): RowSet | undefined {
     const bits = new Uint32Array(Math.ceil(rows / 32))
     for (let i = 0; i < numbers.length; i++) {
-      if (i > 0 && numbers[i]! <= numbers[i - 1]!) return undefined
-      bits[numbers[i]! >> 5]! |= 1 << (numbers[i]! & 31)
+      if (i > 0 && numbers[i] <= numbers[i - 1]) return undefined
+      bits[numbers[i] >> 5] |= 1 << (numbers[i] & 31)
     }
     return new RowSet(bits)
   }
@@ -37,20 +38,20 @@ export class RowSet {
   /** The other rows of a dataset with `rows` rows. */
   complement(rows: number): RowSet {
     const bits = this.bits.map((word) => ~word)
-    if (rows % 32 > 0) bits[bits.length - 1]! &= 2 ** (rows % 32) - 1
+    if (rows % 32 > 0) bits[bits.length - 1] &= 2 ** (rows % 32) - 1
     return new RowSet(bits)
   }
 
   /** The numbers in the dataset of rows `[start, end)` of the set. */
-  numbers(start = 0, end = this.size, into = new Int32Array(end - start)): Int32Array<ArrayBuffer> {
+  numbers(start = 0, end = this.size, into = new Int32Array(end - start)): I32 {
     let [group, last] = [0, this.#before.length - 1]
     while (group < last) {
       const middle = (group + last + 1) >> 1
-      if (this.#before[middle]! <= start) group = middle
+      if (this.#before[middle] <= start) group = middle
       else last = middle - 1
     }
-    for (let at = group * indexWords, place = this.#before[group]!; place < end; at++) {
-      for (let word = this.bits[at]! | 0; word !== 0 && place < end; word &= word - 1, place++)
+    for (let at = group * indexWords, place = this.#before[group]; place < end; at++) {
+      for (let word = this.bits[at] | 0; word !== 0 && place < end; word &= word - 1, place++)
         if (place >= start) into[place - start] = 32 * at + 31 - Math.clz32(word & -word)
     }
     return into.subarray(0, end - start)
@@ -63,7 +64,7 @@ export class RowSet {
     if (all.isSparse) {
       const blocksOf = (start: number, end: number) => sparseBlocks(lazyTensor(all), this.numbers(start, end))
       const read = (start: number, end: number) =>
-        sparseFeatures(joinSparse(blocksOf(start, end), all.dtype as 'float32'), all.shape[1]!, 'these rows')
+        sparseFeatures(joinSparse(blocksOf(start, end), all.dtype as 'float32'), all.shape[1], 'these rows')
       return { ...all, ...type, recipe, read }
     }
     const rows = denseRows(type, (start, end, into) => copyLazy(all, this.numbers(start, end, numbers), into), recipe)

@@ -26,7 +26,7 @@ function sparseRecipe(features: Dataset['features']): WrittenRecipe {
   const [starts, columns, values] = [ScratchFile.create(), ScratchFile.create(), ScratchFile.create()]
   let entries = 0
   starts.write(Float64Array.of(0))
-  for (const block of sparseBlocks(features, { start: 0, end: shape[0]! })) {
+  for (const block of sparseBlocks(features, { start: 0, end: shape[0] })) {
     starts.write(Float64Array.from(block.starts.subarray(1), (at) => entries + at))
     columns.write(block.columns)
     values.write(block.values)
@@ -39,7 +39,7 @@ function sparseRecipe(features: Dataset['features']): WrittenRecipe {
     file,
   })
   const arrays = {
-    starts: stored(starts, 'float64', shape[0]! + 1),
+    starts: stored(starts, 'float64', shape[0] + 1),
     columns: stored(columns, 'int32', entries),
     values: stored(values, dtype, entries),
   }

@@ -1,3 +1,5 @@
+import type { U8 } from '../../memory/dtype.ts'
+
 /** Bytes of a `Block` in the footer: where a message begins (8), and the sizes of its head (4, and 4 unused) and its body (8). */
 const blockBytes = 24
 
@@ -12,7 +14,7 @@ interface Blocks {
  * other content comes back as it is.
  * @see Apache Arrow, IPC File Format; format/File.fbs
  */
-export function dictionariesFirst(content: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+export function dictionariesFirst(content: U8): U8 {
   if (Buffer.from(content.subarray(0, 6)).toString('latin1') !== 'ARROW1' || content.length < 18) return content
   const view = new DataView(content.buffer, content.byteOffset, content.length)
   const [dictionaries, rows] = [blocksOf(view, 2), blocksOf(view, 3)]
@@ -24,13 +26,13 @@ export function dictionariesFirst(content: Uint8Array<ArrayBuffer>): Uint8Array<
   ordered.set(content.subarray(0, 8))
   ordered.set(content, shift)
   const footer = new DataView(ordered.buffer)
-  for (const [i, place] of rows.places.entries()) footer.setBigInt64(shift + place, BigInt(shift + rows.starts[i]!), true)
+  for (const [i, place] of rows.places.entries()) footer.setBigInt64(shift + place, BigInt(shift + rows.starts[i]), true)
   let at = 8
   for (const [i, place] of dictionaries.places.entries()) {
-    const start = dictionaries.starts[i]!
-    ordered.set(content.subarray(start, start + sizes[i]!), at)
+    const start = dictionaries.starts[i]
+    ordered.set(content.subarray(start, start + sizes[i]), at)
     footer.setBigInt64(shift + place, BigInt(at), true)
-    at += Math.ceil(sizes[i]! / 8) * 8
+    at += Math.ceil(sizes[i] / 8) * 8
   }
   return ordered
 }

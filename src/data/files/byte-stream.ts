@@ -1,5 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { basename } from 'node:path'
+import type { U8 } from '../../memory/dtype.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { largestDenseBytes } from '../sparse.ts'
 import { contentSample } from './content-sample.ts'
@@ -127,7 +128,7 @@ export async function readHead(path: string, limit: number): Promise<Uint8Array>
 }
 
 /** The whole content of a file. @throws {MemoryError} above the limit; at once, unless the file unpacks to more than its beginning suggests */
-export async function readAll(path: string, limit: WholeLimit, context: ReadContext = {}): Promise<Uint8Array<ArrayBuffer>> {
+export async function readAll(path: string, limit: WholeLimit, context: ReadContext = {}): Promise<U8> {
   const stream = await openByteStream(path, context)
   try {
     const { isPacked, fileBytes } = stream
@@ -199,7 +200,7 @@ async function* rawChunks(
     const { bytes } = piece
     if (bytes.length === 0) return
     cursor.byte += bytes.length
-    ahead = cursor.chunks && cursor.byte < fileBytes ? read(cursor.chunks[1 - turn]!, cursor.byte) : undefined
+    ahead = cursor.chunks && cursor.byte < fileBytes ? read(cursor.chunks[1 - turn], cursor.byte) : undefined
     // Who stops early does not learn of a fault behind.
     ahead?.catch(() => undefined)
     context.onProgress?.({ phase: 'read', name, done: cursor.byte, total: fileBytes, unit: 'bytes' })

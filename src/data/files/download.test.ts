@@ -74,7 +74,7 @@ describe('download', () => {
     expect(await partExists()).toBe(false)
     const fetched = seen.filter(({ phase }) => phase === 'download')
     expect(fetched.at(-1)).toEqual({ phase: 'download', name: 'file.bin', done: content.length, total: content.length, unit: 'bytes' })
-    expect(fetched.every(({ done }, i) => i === 0 || done > fetched[i - 1]!.done)).toBe(true)
+    expect(fetched.every(({ done }, i) => i === 0 || done > fetched[i - 1].done)).toBe(true)
   })
 
   it('goes on after a broken connection where it stopped', async () => {
@@ -122,7 +122,7 @@ describe('download', () => {
       else response.end(content)
     }
     await download([`${base}/file.bin`], path, options)
-    expect(requests[1]!.range).toBe('bytes=90000-')
+    expect(requests[1].range).toBe('bytes=90000-')
     await expectContent(path)
   })
 

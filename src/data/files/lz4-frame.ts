@@ -1,11 +1,13 @@
+import type { U8 } from '../../memory/dtype.ts'
+
 /**
  * The content of an LZ4 frame, whose blocks may refer to earlier ones.
  * @see Y. Collet, LZ4 Frame Format Description 1.6
  */
-export function decompressLz4Frame(frame: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
+export function decompressLz4Frame(frame: Uint8Array, length: number): U8 {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.length)
   const output = new Uint8Array(length)
-  const flags = frame[4]!
+  const flags = frame[4]
   const hasChecksums = (flags & 16) !== 0
   let at = 7 + (flags & 8 ? 8 : 0) + (flags & 1 ? 4 : 0)
   let into = 0
@@ -24,7 +26,7 @@ export function decompressLz4Frame(frame: Uint8Array, length: number): Uint8Arra
 }
 
 /** The content of a block by itself. */
-export function decompressLz4Block(block: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
+export function decompressLz4Block(block: Uint8Array, length: number): U8 {
   const output = new Uint8Array(length)
   decompressBlock(block, output, 0)
   return output
@@ -36,20 +38,20 @@ function decompressBlock(block: Uint8Array, output: Uint8Array, start: number): 
   let at = 0
   const longer = (length: number): number => {
     let whole = length
-    for (let more = length === 15 ? 255 : 0; more === 255; whole += more) more = block[at++]!
+    for (let more = length === 15 ? 255 : 0; more === 255; whole += more) more = block[at++]
     return whole
   }
   while (at < block.length) {
-    const token = block[at++]!
+    const token = block[at++]
     const literals = longer(token >> 4)
     output.set(block.subarray(at, at + literals), into)
     at += literals
     into += literals
     if (at >= block.length) break
-    const distance = block[at]! | (block[at + 1]! << 8)
+    const distance = block[at] | (block[at + 1] << 8)
     at += 2
     const end = into + longer(token & 15) + 4
-    for (; into < end; into++) output[into] = output[into - distance]!
+    for (; into < end; into++) output[into] = output[into - distance]
   }
   return into
 }

@@ -92,9 +92,9 @@ function sizeOf(file: string): number {
 
 function sameFormat(path: string, files: readonly string[]): readonly string[] {
   const endingOf = (file: string): string => /\.[a-z]{3,}$/i.exec(file.replace(/\.(gz|zst|zip)$/i, ''))?.[0].toLowerCase() ?? ''
-  const other = files.find((file) => endingOf(file) !== endingOf(files[0]!))
+  const other = files.find((file) => endingOf(file) !== endingOf(files[0]))
   if (other === undefined) return files
-  const mend = `choose the files with a pattern such as '${join(dirname(files[0]!), `*${endingOf(files[0]!) || endingOf(other)}*`)}'`
+  const mend = `choose the files with a pattern such as '${join(dirname(files[0]), `*${endingOf(files[0]) || endingOf(other)}*`)}'`
   throw fileFault({ area: 'data', path, what: 'the parts have different formats', expected: `files like ${files[0]}`, got: other, mend })
 }
 
@@ -129,7 +129,7 @@ function matches(pattern: string): string[] {
   const [folders, name] = [matches(dirname(pattern)), basename(pattern)]
   if (name === '**') return folders.flatMap((folder) => [...foldersFrom(folder)])
   const source = name.replaceAll(/\[([!^]?)((?:\w-\w|\w)+)\]|[^\w\u0080-\uFFFF]/g, (all, not: string, set?: string) => {
-    if (set !== undefined) return `[${not && '^'}${set.replaceAll(/\w-\w/g, (range) => (range[0]! <= range[2]! ? range : ''))}]`
+    if (set !== undefined) return `[${not && '^'}${set.replaceAll(/\w-\w/g, (range) => (range[0] <= range[2] ? range : ''))}]`
     return all === '*' ? '.*' : all === '?' ? '.' : `\\${all}`
   })
   const fitting = new RegExp(`^${source}$`)

@@ -51,10 +51,10 @@ export function markedEncoding(head: Uint8Array): string | undefined {
   // Without a mark: every other byte of plain letters is zero.
   const some = head.subarray(0, Math.min(64, head.length) & ~1)
   const zeros = [0, 0]
-  for (let i = 0; i < some.length; i++) if (some[i] === 0) zeros[i % 2]!++
+  for (let i = 0; i < some.length; i++) if (some[i] === 0) zeros[i % 2]++
   const half = some.length / 2
-  if (half >= 2 && zeros[1]! >= half * 0.8 && zeros[0] === 0) return 'utf-16le'
-  if (half >= 2 && zeros[0]! >= half * 0.8 && zeros[1] === 0) return 'utf-16be'
+  if (half >= 2 && zeros[1] >= half * 0.8 && zeros[0] === 0) return 'utf-16le'
+  if (half >= 2 && zeros[0] >= half * 0.8 && zeros[1] === 0) return 'utf-16be'
   return undefined
 }
 

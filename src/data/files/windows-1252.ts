@@ -6,5 +6,5 @@ export const windows1252 = {
   decode: (bytes: Uint8Array = new Uint8Array(0)): string =>
     Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
       .toString('latin1')
-      .replaceAll(/[\u0080-\u009F]/g, (character) => own[character.charCodeAt(0) - 128]!),
+      .replaceAll(/[\u0080-\u009F]/g, (character) => own[character.charCodeAt(0) - 128]),
 }

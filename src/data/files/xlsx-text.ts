@@ -73,7 +73,7 @@ function formatsIn(styles = ''): readonly Shown[] {
     const code = codes.get(id)
     if (code === undefined) return builtIn(Number(id))
     // Removes texts, escapes and brackets, except for the hours, minutes and seconds of a duration.
-    const letters = code.replaceAll(/"[^"]*"|\\.|[_*].|\[(?!h+\]|m+\]|s+\])[^\]]*\]|general/gi, '').split(';')[0]!
+    const letters = code.replaceAll(/"[^"]*"|\\.|[_*].|\[(?!h+\]|m+\]|s+\])[^\]]*\]|general/gi, '').split(';')[0]
     if (/[dy]/i.test(letters) || (/m/i.test(letters) && !/[hs]/i.test(letters))) return 'date'
     if (/[hs]/i.test(letters)) return 'time'
     return letters.includes('%') ? 'percent' : undefined
@@ -162,9 +162,9 @@ function cellText(attributes: string, content: string, texts: readonly string[],
   }
   if (type === 'e') return ''
   if (type === 'b') return value === '1' ? 'true' : 'false'
-  if (type !== 'n') return quoted(type === 's' ? texts[Number(value)]! : type === 'inlineStr' ? textIn(content) : plain(value!))
+  if (type !== 'n') return quoted(type === 's' ? texts[Number(value)] : type === 'inlineStr' ? textIn(content) : plain(value))
   const shown = formats[Number(attribute(attributes, 's') ?? 0)]
-  if (!shown || value === '') return value!
+  if (!shown || value === '') return value
   if (shown === 'percent') return percents.format(Number(value))
   // Excel counts a 29th of February in 1900.
   const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) < 60 ? 25_568 : 25_569]

@@ -1,5 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import { inflateRawSync } from 'node:zlib'
+import type { U8 } from '../../memory/dtype.ts'
 import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 /** A file in a zip archive, as the directory at the end of the archive describes it. */
@@ -22,14 +23,10 @@ const mostTailBytes = 2 ** 16 + 2 ** 12
  * @param isWanted - Whether a file is needed
  * @throws {MemoryError} for one that does not fit unpacked
  */
-export function zipEntries(
-  archive: Uint8Array<ArrayBuffer>,
-  limit: WholeLimit,
-  isWanted: (name: string) => boolean,
-): ReadonlyMap<string, Uint8Array<ArrayBuffer>> | undefined {
+export function zipEntries(archive: U8, limit: WholeLimit, isWanted: (name: string) => boolean): ReadonlyMap<string, U8> | undefined {
   const directory = directoryOf(archive, 0)
   if (!directory) return undefined
-  const entries = new Map<string, Uint8Array<ArrayBuffer>>()
+  const entries = new Map<string, U8>()
   for (const { name, isStored, packedBytes, sizeBytes, header } of directory) {
     if (!isWanted(name)) continue
     const from = header + headerBytes(archive.subarray(header))

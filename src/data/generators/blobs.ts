@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { fillNormals } from './bulk.ts'
 import type { Generator } from './generator.ts'
@@ -16,14 +17,14 @@ export const blobs: Generator = {
       const cluster = Math.floor(classes * u(seed, 1, row, 0))
       fillNormals(seed, 2, row, dims, into)
       const offset = cluster * dims
-      for (let j = 0; j < dims; j++) into[j] = centers[offset + j]! + noise * into[j]!
+      for (let j = 0; j < dims; j++) into[j] = centers[offset + j] + noise * into[j]
       return cluster
     }
   },
 }
 
 /** The true centres of {@link blobs}, `[classes, dims]`. */
-export function blobCenters(seed: number, classes: number, dims: number): Float64Array<ArrayBuffer> {
+export function blobCenters(seed: number, classes: number, dims: number): F64 {
   const centers = new Float64Array(classes * dims)
   for (let c = 0; c < classes; c++) fillNormals(seed, 0, c, dims, centers.subarray(c * dims, (c + 1) * dims))
   return centers

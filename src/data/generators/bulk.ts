@@ -25,7 +25,7 @@ export function fillUniforms(seed: number, stream: number, row: number, count: n
   for (let start = 0; start < count; start += chunkWords) {
     const length = Math.min(chunkWords, count - start)
     fillWords(scratch, seed, stream, row, start, length)
-    for (let i = 0; i < length; i++) into[start + i] = (words[i]! + 0.5) * unit
+    for (let i = 0; i < length; i++) into[start + i] = (words[i] + 0.5) * unit
   }
 }
 
@@ -37,8 +37,8 @@ export function fillNormals(seed: number, stream: number, row: number, count: nu
     const length = Math.min(chunkWords, count - start)
     fillWords(scratch, seed, stream, row, start, length)
     for (let i = 0; i < length; i += 2) {
-      const radius = Math.sqrt(-2 * Math.log((words[i]! + 0.5) * unit))
-      const angle = turn * ((words[i + 1]! + 0.5) * unit)
+      const radius = Math.sqrt(-2 * Math.log((words[i] + 0.5) * unit))
+      const angle = turn * ((words[i + 1] + 0.5) * unit)
       into[start + i] = radius * Math.cos(angle)
       if (i + 1 < length) into[start + i + 1] = radius * Math.sin(angle)
     }
@@ -73,5 +73,5 @@ function kernelsOf(segment: Segment): Kernels {
 }
 
 function fillWords({ kernels, views }: Scratch, seed: number, stream: number, row: number, first: number, count: number): void {
-  kernels.philox(seed, stream, row, first, views[Math.ceil(count / stepWords)]!)
+  kernels.philox(seed, stream, row, first, views[Math.ceil(count / stepWords)])
 }

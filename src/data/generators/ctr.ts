@@ -24,11 +24,11 @@ export const ctr: Generator = {
       fillUniforms(seed, 1, row, fields, into)
       let sum = 0
       for (let field = 0; field < fields; field++) {
-        into[field] = Math.floor(values * into[field]! ** 4) + field * values
-        sum += weights[into[field]!]!
+        into[field] = Math.floor(values * into[field] ** 4) + field * values
+        sum += weights[into[field]]
       }
-      const pair = (31 * into[0]! + (into[1]! - values)) % values
-      const logit = -2 + 0.4 * sum + weights[pair]!
+      const pair = (31 * into[0] + (into[1] - values)) % values
+      const logit = -2 + 0.4 * sum + weights[pair]
       return u(seed, 2, row, 0) < 1 / (1 + Math.exp(-logit)) ? 1 : 0
     }
   },

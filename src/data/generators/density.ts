@@ -27,11 +27,11 @@ export const density: Generator = {
     const sum = waveSum()
     return (row, into) => {
       fillUniforms(seed, 1, row, drawn.length, drawn)
-      const exponent = 0.5 + 3 * drawn[0]!
+      const exponent = 0.5 + 3 * drawn[0]
       sum(drawn, exponent, field)
       standardise(field)
       fillNormals(seed, 2, row, voxels, into)
-      for (let voxel = 0; voxel < voxels; voxel++) into[voxel] = field[voxel]! + noise * into[voxel]!
+      for (let voxel = 0; voxel < voxels; voxel++) into[voxel] = field[voxel] + noise * into[voxel]
       return (exponent - 0.5) / 3
     }
   },
@@ -54,40 +54,40 @@ function waveSum(): (drawn: Float64Array, exponent: number, into: Float64Array) 
     for (let wave = 0; wave < waves; wave++) {
       const [ka, kb, kc] = waveNumber(drawn, wave)
       const amplitude = (ka * ka + kb * kb + kc * kc) ** (-exponent / 4)
-      const phase = 2 * Math.PI * drawn[196 + wave]!
+      const phase = 2 * Math.PI * drawn[196 + wave]
       const [real, imaginary] = [amplitude * Math.cos(phase), amplitude * Math.sin(phase)]
-      const cos = even[Math.abs(kc)]!
-      const sin = odd[Math.abs(kc)]!
+      const cos = even[Math.abs(kc)]
+      const sin = odd[Math.abs(kc)]
       const sign = Math.sign(kc)
       for (let a = 0; a < side; a++) {
         for (let b = 0; b < side; b++) {
           const n = turn(ka * a + kb * b)
-          const re = real * cosines[n]! - imaginary * sines[n]!
-          const im = real * sines[n]! + imaginary * cosines[n]!
-          cos[a * side + b]! += re
-          sin[a * side + b]! -= sign * im
+          const re = real * cosines[n] - imaginary * sines[n]
+          const im = real * sines[n] + imaginary * cosines[n]
+          cos[a * side + b] += re
+          sin[a * side + b] -= sign * im
         }
       }
     }
     into.fill(0)
     for (let k = 0; k <= largest; k++) {
-      const cos = even[k]!
-      const sin = odd[k]!
+      const cos = even[k]
+      const sin = odd[k]
       for (let c = 0; c < side; c++) {
-        lineCosines[c] = cosines[turn(k * c)]!
-        lineSines[c] = sines[turn(k * c)]!
+        lineCosines[c] = cosines[turn(k * c)]
+        lineSines[c] = sines[turn(k * c)]
       }
       for (let at = 0; at < plane; at++) {
-        const p = cos[at]!
-        const q = sin[at]!
-        for (let c = 0; c < side; c++) into[at * side + c]! += p * lineCosines[c]! + q * lineSines[c]!
+        const p = cos[at]
+        const q = sin[at]
+        for (let c = 0; c < side; c++) into[at * side + c] += p * lineCosines[c] + q * lineSines[c]
       }
     }
   }
 }
 
 function waveNumber(drawn: Float64Array, wave: number): [number, number, number] {
-  const axis = (d: number): number => Math.floor(17 * drawn[4 + 3 * wave + d]!) - largest
+  const axis = (d: number): number => Math.floor(17 * drawn[4 + 3 * wave + d]) - largest
   const k: [number, number, number] = [axis(0), axis(1), axis(2)]
   return k.every((part) => part === 0) ? [1, 0, 0] : k
 }
@@ -100,5 +100,5 @@ function standardise(values: Float64Array): void {
   let squares = 0
   for (const value of values) squares += (value - mean) ** 2
   const factor = 1 / Math.sqrt(squares / values.length)
-  for (let i = 0; i < values.length; i++) values[i] = (values[i]! - mean) * factor
+  for (let i = 0; i < values.length; i++) values[i] = (values[i] - mean) * factor
 }

@@ -17,8 +17,8 @@ export const friedman: Generator = {
   prepare({ seed, dims, noise }) {
     return (row, into) => {
       fillUniforms(seed, 1, row, dims, into)
-      const wave = 10 * Math.sin(Math.PI * into[0]! * into[1]!)
-      return wave + 20 * (into[2]! - 0.5) ** 2 + 10 * into[3]! + 5 * into[4]! + noise * z(seed, 2, row, 0)
+      const wave = 10 * Math.sin(Math.PI * into[0] * into[1])
+      return wave + 20 * (into[2] - 0.5) ** 2 + 10 * into[3] + 5 * into[4] + noise * z(seed, 2, row, 0)
     }
   },
 }

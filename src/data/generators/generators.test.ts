@@ -11,7 +11,7 @@ import { linearCoefficients } from './linear.ts'
 
 const ids = Object.keys(generators) as GeneratorId[]
 const rowOf = (dataset: Dataset, row: number): number[] => {
-  const width = dataset.features.values.length / dataset.features.shape[0]!
+  const width = dataset.features.values.length / dataset.features.shape[0]
   return [...dataset.features.values.subarray(row * width, (row + 1) * width)]
 }
 
@@ -53,7 +53,7 @@ describe.each(ids)('generator %s', (id) => {
     else expect([...test!.target!.values.subarray(3 * targetWidth, 4 * targetWidth)]).toEqual([...targets])
     // Displays of bits repeat by nature.
     if (id === 'led-24') return
-    const seen = new Set(Array.from({ length: features.shape[0]! }, (_, row) => rowOf({ features } as Dataset, row).join()))
+    const seen = new Set(Array.from({ length: features.shape[0] }, (_, row) => rowOf({ features } as Dataset, row).join()))
     for (let row = 0; row < test!.rows; row++) expect(seen.has(rowOf(test!, row).join())).toBe(false)
     expect(target!.shape).toEqual(targetWidth === 1 ? [options.rows] : [options.rows, targetWidth])
   })
@@ -107,7 +107,7 @@ describe('formulas', () => {
       const x = [...features.values.subarray(6 * i, 6 * i + 6)]
       expect(x).toEqual([...z])
       fillNormals(seed, 2, i, 1, z)
-      expect(target!.values[i]! - x.reduce((sum, value, j) => sum + value * b[j]!, 0)).toBeCloseTo(z[0]! / 2, 12)
+      expect(target!.values[i] - x.reduce((sum, value, j) => sum + value * b[j], 0)).toBeCloseTo(z[0] / 2, 12)
     }
   })
 
@@ -119,7 +119,7 @@ describe('formulas', () => {
       const c = Math.floor(4 * u(seed, 1, i, 0))
       fillNormals(seed, 2, i, 3, z)
       expect(target!.values[i]).toBe(c)
-      for (let j = 0; j < 3; j++) expect(features.values[3 * i + j]).toBe(centers[3 * c + j]! + z[j]!)
+      for (let j = 0; j < 3; j++) expect(features.values[3 * i + j]).toBe(centers[3 * c + j] + z[j])
     }
   })
 
@@ -131,7 +131,7 @@ describe('formulas', () => {
       fillUniforms(seed, 1, i, 7, x)
       fillNormals(seed, 2, i, 1, z)
       expect([...features.values.subarray(7 * i, 7 * i + 7)]).toEqual([...x])
-      const y = 10 * Math.sin(Math.PI * x[0]! * x[1]!) + 20 * (x[2]! - 0.5) ** 2 + 10 * x[3]! + 5 * x[4]! + z[0]!
+      const y = 10 * Math.sin(Math.PI * x[0] * x[1]) + 20 * (x[2] - 0.5) ** 2 + 10 * x[3] + 5 * x[4] + z[0]
       expect(target!.values[i]).toBeCloseTo(y, 12)
     }
   })
@@ -150,10 +150,10 @@ describe('formulas', () => {
         let count = 0
         target!.values.forEach((own, i) => {
           if (own !== label) return
-          sum += features.values[21 * i + j]!
+          sum += features.values[21 * i + j]
           count++
         })
-        const [a, b] = pairs[label]!
+        const [a, b] = pairs[label]
         expect(Math.abs(sum / count - (wave(a, j) + wave(b, j)) / 2)).toBeLessThan(0.15)
       }
     }
@@ -192,7 +192,7 @@ describe('formulas', () => {
     for (let i = 0; i < 40_000; i++) {
       const bits = Float64Array.from(features.values.subarray(24 * i, 24 * i + 24))
       const distance = digits.map((digit) => Array.from(digit).filter((bit, j) => Number(bit) !== bits[j]).length)
-      flips += distance[target!.values[i]!]!
+      flips += distance[target!.values[i]]
       if (distance.indexOf(Math.min(...distance)) === target!.values[i]) right++
       coins += bits.subarray(7).reduce((a, b) => a + b, 0)
     }
@@ -205,7 +205,7 @@ describe('formulas', () => {
     const { features, target } = await generate('spirals', { rows: 500, testRows: 0, seed, noise: 0, dtype: 'float64' })
     for (let i = 0; i < 500; i++) {
       const sign = target!.values[i] === 0 ? 1 : -1
-      const [x, y] = [sign * features.values[2 * i]!, sign * features.values[2 * i + 1]!]
+      const [x, y] = [sign * features.values[2 * i], sign * features.values[2 * i + 1]]
       const w = (3 * Math.hypot(x, y) - 1) / 2
       expect(x).toBeCloseTo(((2 * w + 1) / 3) * Math.cos(2 * Math.PI * w), 10)
       expect(y).toBeCloseTo(((2 * w + 1) / 3) * Math.sin(2 * Math.PI * w), 10)

@@ -21,10 +21,10 @@ export const led: Generator = {
     const lit = segments.map((digit) => Array.from(digit, Number))
     return (row, into) => {
       const digit = Math.floor(10 * u(seed, 1, row, 0))
-      const bits = lit[digit]!
+      const bits = lit[digit]
       fillUniforms(seed, 2, row, dims, into)
-      for (let j = 0; j < 7; j++) into[j] = into[j]! < noise ? 1 - bits[j]! : bits[j]!
-      for (let j = 7; j < dims; j++) into[j] = into[j]! < 0.5 ? 1 : 0
+      for (let j = 0; j < 7; j++) into[j] = into[j] < noise ? 1 - bits[j] : bits[j]
+      for (let j = 7; j < dims; j++) into[j] = into[j] < 0.5 ? 1 : 0
       return digit
     }
   },

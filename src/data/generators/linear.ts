@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import { z } from '../../rng.ts'
 import { fillNormals } from './bulk.ts'
 import type { Generator } from './generator.ts'
@@ -15,13 +16,13 @@ export const linear: Generator = {
     return (row, into) => {
       fillNormals(seed, 1, row, dims, into)
       let y = 0
-      for (let j = 0; j < dims; j++) y += into[j]! * b[j]!
+      for (let j = 0; j < dims; j++) y += into[j] * b[j]
       return y + noise * z(seed, 2, row, 0)
     }
   },
 }
 
 /** The true coefficients b of {@link linear}, `[dims]`. */
-export function linearCoefficients(seed: number, dims: number): Float64Array<ArrayBuffer> {
+export function linearCoefficients(seed: number, dims: number): F64 {
   return Float64Array.from({ length: dims }, (_, j) => z(seed, 0, j, 0))
 }

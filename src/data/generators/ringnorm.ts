@@ -20,7 +20,7 @@ export const ringnorm: Generator = {
     return (row, into) => {
       const label = Math.floor(2 * u(seed, 1, row, 0))
       fillNormals(seed, 2, row, dims, into)
-      for (let j = 0; j < dims; j++) into[j] = label === 0 ? 2 * into[j]! : a + into[j]!
+      for (let j = 0; j < dims; j++) into[j] = label === 0 ? 2 * into[j] : a + into[j]
       return label
     }
   },

@@ -24,12 +24,12 @@ export const shapes: Generator = {
     const covered = new Float64Array(pixels)
     return (row, into, targets) => {
       fillUniforms(seed, 1, row, 16, drawn)
-      const count = 1 + Math.floor(3 * drawn[0]!)
+      const count = 1 + Math.floor(3 * drawn[0])
       covered.fill(0)
       targets.fill(0)
       for (let shape = 0; shape < count; shape++) cover(drawn.subarray(1 + 5 * shape, 6 + 5 * shape), covered, targets)
       fillNormals(seed, 2, row, pixels, into)
-      for (let pixel = 0; pixel < pixels; pixel++) into[pixel] = noise * into[pixel]! + covered[pixel]!
+      for (let pixel = 0; pixel < pixels; pixel++) into[pixel] = noise * into[pixel] + covered[pixel]
       return 0
     }
   },
@@ -37,8 +37,8 @@ export const shapes: Generator = {
 
 /** Draws one shape: values into `image`, its kind into `labels`. */
 function cover(drawn: Float64Array, image: Float64Array, labels: Float64Array): void {
-  const kind = Math.floor(3 * drawn[0]!)
-  const [y, x, radius, value] = [8 + 48 * drawn[1]!, 8 + 48 * drawn[2]!, 4 + 8 * drawn[3]!, 0.4 + 0.6 * drawn[4]!]
+  const kind = Math.floor(3 * drawn[0])
+  const [y, x, radius, value] = [8 + 48 * drawn[1], 8 + 48 * drawn[2], 4 + 8 * drawn[3], 0.4 + 0.6 * drawn[4]]
   for (let row = 0; row < side; row++) {
     for (let column = 0; column < side; column++) {
       const dy = Math.abs(row - y)

@@ -20,7 +20,7 @@ export const twonorm: Generator = {
       const label = Math.floor(2 * u(seed, 1, row, 0))
       fillNormals(seed, 2, row, dims, into)
       const mean = label === 0 ? a : -a
-      for (let j = 0; j < dims; j++) into[j]! += mean
+      for (let j = 0; j < dims; j++) into[j] += mean
       return label
     }
   },

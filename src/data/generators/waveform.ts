@@ -26,9 +26,9 @@ export const waveform: Generator = {
     return (row, into) => {
       const label = Math.floor(3 * u(seed, 1, row, 0))
       const mixture = u(seed, 1, row, 1)
-      const [a, b] = pairs[label]!
+      const [a, b] = pairs[label]
       fillNormals(seed, 2, row, dims, into)
-      for (let j = 0; j < dims; j++) into[j] = mixture * a[j]! + (1 - mixture) * b[j]! + into[j]!
+      for (let j = 0; j < dims; j++) into[j] = mixture * a[j] + (1 - mixture) * b[j] + into[j]
       return label
     }
   },

@@ -24,8 +24,8 @@ function valueType(type: DataType): DataType {
 export function dayUnit(columnType: DataType): { readonly order: DateOrder; readonly unit: Unit } | undefined {
   const type = valueType(columnType)
   if (type.typeId === Type.Date) return { order: 'year', unit: 'ms' }
-  if (type.typeId === Type.Timestamp) return { order: 'year', unit: units[type.unit]! }
-  return type.typeId === Type.Time || type.typeId === Type.Duration ? { order: 'time', unit: units[type.unit]! } : undefined
+  if (type.typeId === Type.Timestamp) return { order: 'year', unit: units[type.unit] }
+  return type.typeId === Type.Time || type.typeId === Type.Duration ? { order: 'time', unit: units[type.unit] } : undefined
 }
 
 /** The values of a column as tables take them: numbers, texts, and dates and times as days. */
@@ -38,6 +38,6 @@ export function arrowColumn(column: Column<unknown>): ArrayLike<unknown> {
 
 /** The columns that hold dates or times, of those at some places of the schema. */
 export function dayColumns({ schema }: Table, places: readonly number[]): ReadonlyMap<number, DateOrder> {
-  const found = places.map((place) => dayUnit(schema.fields[place]!.type)?.order)
+  const found = places.map((place) => dayUnit(schema.fields[place].type)?.order)
   return new Map(found.flatMap((order, column) => (order ? [[column, order]] : [])))
 }

@@ -45,7 +45,7 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
     const index = indexNames(table.schema.metadata?.get('pandas'), options)
     // Several columns may have one name.
     const places = table.names.flatMap((name, place) => (index.includes(name) ? [] : [place]))
-    const names = places.map((place) => table.names[place]!)
+    const names = places.map((place) => table.names[place])
     const rows = table.numRows
     requireRowMemory(rows * names.length * (options.dtype === 'float64' ? 8 : 4), `${rows.toLocaleString('en')} rows × ${names.length}`)
     const columns = places.map((place) => arrowColumn(table.getChildAt(place)))
@@ -56,7 +56,7 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
       days: dayColumns(table, places),
       assumed: indexNote(table.names, index),
       async *blocks(order) {
-        yield { columns: order.map((place) => columns[place]!), rows, line: 1 }
+        yield { columns: order.map((place) => columns[place]), rows, line: 1 }
       },
       [Symbol.asyncDispose]: () => Promise.resolve(),
     }

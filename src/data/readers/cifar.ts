@@ -29,7 +29,7 @@ export const cifar: Reader<CifarOptions> = {
 
 function isCifar(head: Uint8Array): boolean {
   if (head.length < recordBytes) return false
-  for (let at = 0; at < head.length; at += recordBytes) if (head[at]! >= names.length) return false
+  for (let at = 0; at < head.length; at += recordBytes) if (head[at] >= names.length) return false
   return true
 }
 
@@ -41,7 +41,7 @@ async function readCifar(path: string, options: CifarOptions = {}, context: Read
   const labels = new Int32Array(count)
   for (let row = 0; row < count; row++) {
     const at = row * recordBytes
-    const label = records[at]!
+    const label = records[at]
     if (label >= classes.length) {
       const expected = `a label from 0 to ${classes.length - 1}`
       throw fault(path, (row + skipRows) * recordBytes, `label ${row} cannot be used`, expected, String(label))

@@ -76,7 +76,7 @@ function firstValues({ columns, cells, rows }: ColumnBlock, c: number, most: num
 
 function judgeColumns({ area, path, facts }: ColumnSource, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, days } = facts()
-  const { columns, line } = blocks[0]!
+  const { columns, line } = blocks[0]
   // Numbers need no closer look, unless the first column may be an index.
   const areNumbers = columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
@@ -84,7 +84,7 @@ function judgeColumns({ area, path, facts }: ColumnSource, blocks: readonly Colu
   const judged = sample ?? columns.map((_, c) => blocks.flatMap((block) => firstValues(block, c, length)))
   // An infinite number is refused where it stands, and makes no words of its column.
   const textAt = (r: number, c: number): string => {
-    const value = judged[c]![r]
+    const value = judged[c][r]
     return (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY ? undefined : textOf(value, days?.get(c))) ?? ''
   }
   const rows = Array.from({ length }, (_, r) => columns.map((_, c) => textAt(r, c)))
@@ -99,13 +99,13 @@ export async function readColumns(source: ColumnSource, options: TableOptions): 
   let reading: { readonly table: Table; readonly cells: ValueCells; readonly assumed: readonly Assumption[] } | undefined
   read: for await (const blocks of sampleFirst(source.blocks(wanted))) {
     if (!reading) {
-      const { days, assumed = [], rows = blocks[0]!.rows } = source.facts()
+      const { days, assumed = [], rows = blocks[0].rows } = source.facts()
       const found = parts.settled ? settledColumns(area, path, parts.settled.columns) : judgeColumns(source, blocks, options)
       const cells = new ValueCells(found, days)
       const label = found.roles.indexOf('label')
       // Days are values, and need not become texts first.
       const task = days?.has(label) && found.dates.has(label) ? { task: 'regression' as const } : {}
-      const table = new Table(found, { ...options, ...task }, (number) => cells.texts[number]!, rows)
+      const table = new Table(found, { ...options, ...task }, (number) => cells.texts[number], rows)
       reading = { table, cells, assumed: [...assumed, ...found.assumed] }
       wanted.skip = options.skipRows ?? 0
       wanted.ignored = new Set(found.roles.flatMap((role, column) => (role === 'ignored' ? [column] : [])))

@@ -14,7 +14,7 @@ export async function* csvBlocks(path: string, options: CsvOptions, context: Rea
     assumed ??= layout.assumed
     const roles = columns.roles.map((role) => (role === 'label' ? 'ignored' : role))
     const table = new Table({ ...columns, roles, path: file }, options, (number) => texts.at(number))
-    table.add(parser.block, at, layout.width, end - first, (r) => parser.records[2 * (first + r) + 1]!)
+    table.add(parser.block, at, layout.width, end - first, (r) => parser.records[2 * (first + r) + 1])
     if (table.rows === 0) continue
     yield table.finish(assumed)
     assumed = []
@@ -29,7 +29,7 @@ export async function csvColumns(
   // Whatever is not said to hold words is no question then.
   for await (const { columns } of csvRecords(path, { ...options, categorical: [], dates: [] }, {})) {
     const { names, roles } = columns
-    return roles.flatMap((role, column) => (role === 'numeric' ? [{ column, ...(names ? { name: names[column]! } : {}) }] : []))
+    return roles.flatMap((role, column) => (role === 'numeric' ? [{ column, ...(names ? { name: names[column] } : {}) }] : []))
   }
   return []
 }

@@ -61,8 +61,8 @@ export class TextHead {
     for (let end = parser.next(); ; end = parser.next()) {
       for (let r = 0, at = 0; r < parser.numRecords && found.length < limit; r++) {
         const fields: string[] = []
-        for (const last = parser.records[2 * r]!; at < last; at++) fields.push(texts.at(parser.block.words[2 * at]!))
-        found.push({ fields, line: parser.records[2 * r + 1]! })
+        for (const last = parser.records[2 * r]; at < last; at++) fields.push(texts.at(parser.block.words[2 * at]))
+        found.push({ fields, line: parser.records[2 * r + 1] })
       }
       if (end !== 'full' || found.length >= limit) return found
     }

@@ -13,7 +13,7 @@ function rowsOf({ rows, features, categories, target, classes }: Dataset): Cell[
   const width = features.values.length / rows
   return Array.from({ length: rows }, (_, r) => {
     const row = Array.from({ length: width }, (_, c): Cell => {
-      const value = features.values[r * width + c]!
+      const value = features.values[r * width + c]
       return Number.isNaN(value) ? null : (categories?.[c]?.[value] ?? Number(value.toPrecision(6)))
     })
     const label = target?.values[r]
@@ -451,7 +451,7 @@ describe('csv', () => {
 
   it('reads numbers that can be meant in two ways as usualDecimal says', async () => {
     const first = async (text: string, usualDecimal: '.' | ','): Promise<number> =>
-      (await read(text, { label: 'none', usualDecimal })).features.values[0]!
+      (await read(text, { label: 'none', usualDecimal })).features.values[0]
     expect(await first('a\n1.200\n', ',')).toBe(1200)
     expect(await first('a;b\n1,200;x\n', '.')).toBe(1200)
     expect(await first('a\n1.25\n', ',')).toBe(1.25)

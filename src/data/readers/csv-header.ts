@@ -26,7 +26,7 @@ export function findHeader(records: readonly TextRecord[], width: number, point:
   const evidence = evidenceOf(first, rest, point, new Set(options.missingValues ?? missingWords))
   if (evidence === 'none') return none
   if (evidence === 'sure') return { isThere: true, names }
-  return { isThere: true, names, assumed: `line ${records[0]!.line} is read as the names of the columns: header: false reads it as a row` }
+  return { isThere: true, names, assumed: `line ${records[0].line} is read as the names of the columns: header: false reads it as a row` }
 }
 
 /** Whether a label stands in the first record as a name, not as one of the values of its column. */
@@ -71,7 +71,7 @@ function evidenceOf(
   const counted = isIndexed ? first.slice(1) : first
   if (counted.every((field, i) => field === String(i))) {
     const hasFractions = rest.some((row) => row.some((field) => /^-?\d*[.,]\d+/.test(field)))
-    if (isIndexed ? new Set(columns[0]!.below).size === rest.length : counted.length > 3 && hasFractions) return 'guess'
+    if (isIndexed ? new Set(columns[0].below).size === rest.length : counted.length > 3 && hasFractions) return 'guess'
   }
   if (recurs) return 'none'
   const years = numbers.every(({ field, below }) => isYear(field) && !below.some(isYear))

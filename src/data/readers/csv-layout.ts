@@ -56,14 +56,14 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
   const records = head.records(syntax, sampledRows({ width, skip: 0 }))
   const titles = countTitles(records, width, declared !== undefined)
   if (titles > (declared === undefined ? 0 : 1))
-    assumed.push({ kind: 'rows', text: `the rows begin below line ${records[titles]!.line - 1}: what stands above was taken for a title` })
+    assumed.push({ kind: 'rows', text: `the rows begin below line ${records[titles].line - 1}: what stands above was taken for a title` })
   const body = records.slice(titles)
   const { point, notes } = settlePoint(body, delimiter, options)
   const header = findHeader(body, width, point, options)
   if (header.assumed !== undefined) assumed.push({ kind: 'header', text: header.assumed })
   const sample = header.isThere ? body.slice(1) : body
   const skip = titles + (header.isThere ? 1 : 0)
-  const above = { skip, skipLines: records[skip - 1]?.line ?? 0, header: header.isThere ? body[0]!.fields : undefined }
+  const above = { skip, skipLines: records[skip - 1]?.line ?? 0, header: header.isThere ? body[0].fields : undefined }
   return { ...syntax, ...above, point, width, names: options.columns ?? header.names, sample, assumed: [...assumed, ...notes] }
 }
 
@@ -144,7 +144,7 @@ function isInsideValues(records: readonly (readonly string[])[], delimiter: stri
   if (delimiter === ',') return false
   const cells = rows.flat()
   const numbers = cells.filter((cell) => isNumber(cell) || isDate(cell)).length / cells.length
-  const hasUnit = rows.length > 1 && rows.every((row) => row.length === 2 && row[1] === rows[0]![1] && !isNumber(row[1]!))
+  const hasUnit = rows.length > 1 && rows.every((row) => row.length === 2 && row[1] === rows[0][1] && !isNumber(row[1]))
   return isNamed ? numbers < 0.75 : hasUnit
 }
 

@@ -64,7 +64,7 @@ export async function* csvRecords(
   const rows = sample.map(({ fields }) => fields)
   const columns = settled
     ? settledColumns('csv', path, settled.columns)
-    : findColumns({ area: 'csv', path, width, names, point, rows, lineOf: (row) => sample[row]!.line }, options)
+    : findColumns({ area: 'csv', path, width, names, point, rows, lineOf: (row) => sample[row].line }, options)
   const kinds = Uint8Array.from(columns.roles, (role, column) => {
     if (role === 'ignored') return cellKinds.unwanted
     if (refusesNumbers(columns, column)) return cellKinds.text
@@ -124,7 +124,7 @@ async function* recordsOf(
         'error' in next ? (next.error as Error) : parser.push(next.value ?? new Uint8Array(0), isWhole) ? undefined : tooLong(path, line)
     }
     let first = 0
-    while (first < numRecords && parser.records[2 * first + 1]! <= skipLines) first++
+    while (first < numRecords && parser.records[2 * first + 1] <= skipLines) first++
     const at = square(parser, first, width, path)
     if (order) reorder(parser.block.words, at, numRecords - first, order)
     yield { first, end: numRecords, at }
@@ -135,7 +135,7 @@ async function* recordsOf(
 function reorder(words: Uint32Array, at: number, count: number, order: readonly number[]): void {
   const row = new Uint32Array(2 * order.length)
   for (let r = 0, start = 2 * at; r < count; r++, start += row.length) {
-    for (let i = 0; i < row.length; i++) row[i] = words[start + 2 * order[i >> 1]! + (i & 1)]!
+    for (let i = 0; i < row.length; i++) row[i] = words[start + 2 * order[i >> 1] + (i & 1)]
     words.set(row, start)
   }
 }
@@ -144,22 +144,22 @@ function reorder(words: Uint32Array, at: number, count: number, order: readonly 
 function square(parser: CellParser, first: number, width: number, path: string): number {
   const { records, numRecords, block } = parser
   const { cells, words } = block
-  const start = first > 0 ? records[2 * first - 2]! : 0
+  const start = first > 0 ? records[2 * first - 2] : 0
   let at = start
   let into = start
   for (let r = first; r < numRecords; r++) {
-    const end = records[2 * r]!
+    const end = records[2 * r]
     const length = end - at
     let isRight = length === width
     if (length > width) {
       isRight = true
-      for (let i = at + width; i < end; i++) if (!Number.isNaN(cells[i]!) || words[2 * i] !== 0) isRight = false
+      for (let i = at + width; i < end; i++) if (!Number.isNaN(cells[i]) || words[2 * i] !== 0) isRight = false
     }
     if (!isRight) {
       throw fileFault({
         area: 'csv',
         path,
-        line: records[2 * r + 1]!,
+        line: records[2 * r + 1],
         what: 'another number of fields',
         expected: `${width} as in the first line`,
         got: `${length}`,

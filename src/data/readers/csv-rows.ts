@@ -52,19 +52,19 @@ export async function* csvRows(
         rows = 0
       }
       for (let j = 0; j < width; j++) {
-        const cell = block.at + (r - block.first) * layout.width + features[j]!
-        const value = parser.block.cells[cell]!
+        const cell = block.at + (r - block.first) * layout.width + features[j]
+        const value = parser.block.cells[cell]
         if (!Number.isNaN(value)) {
           values[rows * width + j] = value
           continue
         }
-        const text = texts.at(parser.block.words[2 * cell]!)
+        const text = texts.at(parser.block.words[2 * cell])
         const read = numberOf(text, layout.point)
         if (Number.isNaN(read)) {
           throw fileFault({
             area: 'csv',
             path: block.path,
-            line: parser.records[2 * r + 1]!,
+            line: parser.records[2 * r + 1],
             what: `column ${features[j]} is no number`,
             expected: 'a finite number',
             got: excerpt(text),

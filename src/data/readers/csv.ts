@@ -104,7 +104,7 @@ export async function readTable(
     const { width } = layout
     const before = table.rows
     table.enter(block.path)
-    table.add(parser.block, at + (from - first) * width, width, end - from, (r) => parser.records[2 * (from + r) + 1]!, limit)
+    table.add(parser.block, at + (from - first) * width, width, end - from, (r) => parser.records[2 * (from + r) + 1], limit)
     parts.count(block.path, table.rows - before, from - first)
     if (table.rows >= limit) break
     if (table.labelColumn >= 0 && !table.label.wantsText && !refusesNumbers(columns, table.labelColumn))

@@ -20,7 +20,7 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
   const { dates } = options
   const found = readDates(texts, typeof dates === 'string' ? dates : undefined)
   if (found?.order === 'time') {
-    const [example, days] = [excerpt(texts[0]!), Number(found.days[0]!.toPrecision(4))]
+    const [example, days] = [excerpt(texts[0]), Number(found.days[0].toPrecision(4))]
     return { ...found, note: `has times: they are read as days, so ${example} is ${days}` }
   }
   if (found) {
@@ -29,7 +29,7 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
     return { ...found, note: `has dates${order}: they are read as days since 1970-01-01` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
-  const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]!))
+  const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))
   if (other !== undefined)
     return { note: `has dates, but also ${excerpt(other)}: it is read as words, missingValues lists what is no date` }
   const example = excerpt(texts.find((text) => Number.isNaN(daysOf(text, 'year')))!)

@@ -16,7 +16,7 @@ export async function extrapolate(files: readonly string[], rowsOf: (file: strin
   let before = 0
   for (const [i, size] of sizes.entries()) {
     const shares = Math.round((before + size) / share) - Math.round(before / share)
-    if (shares > 0) rows += ((await rowsOf(files[i]!)) / size) * shares * share
+    if (shares > 0) rows += ((await rowsOf(files[i])) / size) * shares * share
     before += size
   }
   return Math.round(rows)

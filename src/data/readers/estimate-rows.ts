@@ -17,7 +17,7 @@ export async function estimateRows(path: string, options: ReadFileOptions = {}):
   try {
     const { id } = await findReader(path)
     const files = partFiles(path) ?? [path]
-    const rowsOf = await counterOf(options.reader ?? id, files[0]!, options as CsvOptions)
+    const rowsOf = await counterOf(options.reader ?? id, files[0], options as CsvOptions)
     if (!rowsOf) return undefined
     const { rows = Number.POSITIVE_INFINITY, skipRows = 0 } = options
     return Math.min(rows, Math.max(0, (await extrapolate(files, rowsOf)) - skipRows))

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { bytesPerElement, type DType } from '../../memory/dtype.ts'
+import { bytesPerElement, type DType, type F32, type F64, type I32, type U8 } from '../../memory/dtype.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { mostBytesInMemory, requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
@@ -24,7 +24,7 @@ export interface IdxArray {
   readonly shape: readonly number[]
   /** Bytes of one element in the file. */
   readonly fileBytes: number
-  readonly values: Uint8Array<ArrayBuffer> | Int32Array<ArrayBuffer> | Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+  readonly values: U8 | I32 | F32 | F64
 }
 
 interface Element {
@@ -55,14 +55,14 @@ export const idx: Reader<IdxOptions> = {
   title: 'IDX arrays (MNIST), labels in a second file',
   extensions: ['-ubyte', '.idx', '.idx1', '.idx3'],
   options: { ...readOptions, labels: kinds.text },
-  detect: (head) => head.length >= 4 && head[0] === 0 && head[1] === 0 && head[2]! in elements && head[3]! >= 1 && head[3]! <= 8,
+  detect: (head) => head.length >= 4 && head[0] === 0 && head[1] === 0 && head[2] in elements && head[3] >= 1 && head[3] <= 8,
   read: readImages,
 }
 
 async function readImages(path: string, options: IdxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   const { tensor: images } = await readIdxTensor(path, options, context, 'float64')
   const labelPath = labelFile(path, options.labels ?? 'auto')
-  const labels = labelPath === undefined ? undefined : await readLabels(labelPath, options, images.shape[0]!, context)
+  const labels = labelPath === undefined ? undefined : await readLabels(labelPath, options, images.shape[0], context)
   // Images of bytes are pixels; other integers have no natural scale.
   const isImage = images.dtype === 'uint8' && images.shape.length >= 3
   return makeDataset({
@@ -95,7 +95,7 @@ async function readLabels(
   }
   const column = new LabelColumn({ task: 'classification', ...options })
   for (let row = 0; row < rows; row++) {
-    const expected = column.add(String(values[row]!))
+    const expected = column.add(String(values[row]))
     if (expected === undefined) continue
     const byte = 8 + (row + (options.skipRows ?? 0)) * fileBytes
     throw fileFault({
@@ -162,8 +162,8 @@ async function readIdxTensor(
     }
     const magic = new Uint8Array(4)
     await fill(magic, 'its magic number')
-    const element = elements[magic[2]!]
-    const rank = magic[3]!
+    const element = elements[magic[2]]
+    const rank = magic[3]
     if (magic[0] !== 0 || magic[1] !== 0 || !element || rank < 1 || rank > 8) {
       const got = `0x${Buffer.from(magic).toString('hex')}`
       throw fault(0, 'the magic number is wrong', '0x00000803 (images), 0x00000801 (labels) or another IDX type', got)
@@ -171,7 +171,7 @@ async function readIdxTensor(
     const header = new Uint8Array(4 * rank)
     await fill(header, 'its header')
     const sizes = Array.from({ length: rank }, (_, axis) => new DataView(header.buffer).getUint32(4 * axis))
-    const total = sizes[0]!
+    const total = sizes[0]
     const rowElements = sizes.slice(1).reduce((a, b) => a * b, 1)
     const skip = options.skipRows ?? 0
     const rows = Math.max(0, Math.min(total - skip, options.rows ?? total))
@@ -215,7 +215,7 @@ function imageWriter<D extends DType>(dtype: D, length: number): Pick<RowWriter<
   }
 }
 
-function decode(bytes: Uint8Array<ArrayBuffer>, element: Element): IdxArray['values'] {
+function decode(bytes: U8, element: Element): IdxArray['values'] {
   if (element.dtype === 'uint8') return bytes
   const values = new arrays[element.dtype](bytes.length / element.sizeBytes)
   const view = new DataView(bytes.buffer)

@@ -132,7 +132,7 @@ async function decodeAll(
       throw fault(file, 'the image cannot be read', `a whole ${formats} image`, got, mend, error)
     }
   }
-  const { height, width } = await decode(files[0]!)
+  const { height, width } = await decode(files[0])
   const pixels = height * width
   requireRoomToStore(files.length, channels * pixels, `${files.length.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
   const writer = new RowWriter('uint8', files.length * channels * pixels)
@@ -143,11 +143,11 @@ async function decodeAll(
     while (next < end) {
       const row = next++
       throwIfAborted(signal, 'reading images')
-      const image = await decode(files[row]!)
+      const image = await decode(files[row])
       if (image.height !== height || image.width !== width) {
         const mend = `size: [${height}, ${width}] stretches all to one`
         throw fault(
-          files[row]!,
+          files[row],
           'the images have different sizes',
           `${height} × ${width} as the first`,
           `${image.height} × ${image.width}`,
@@ -156,9 +156,8 @@ async function decodeAll(
       }
       const { data } = image
       let at = (row % blockRows) * channels * pixels
-      if (channels === 1)
-        for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from]!, data[from + 1]!, data[from + 2]!)
-      else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) values[at++] = data[from]!
+      if (channels === 1) for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from], data[from + 1], data[from + 2])
+      else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) values[at++] = data[from]
       onProgress?.({ phase: 'read', name: 'images', done: row + 1, total: files.length, unit: 'rows' })
     }
   }
@@ -174,9 +173,9 @@ async function decodeAll(
 function screenColours(inks: Uint8Array): Uint8Array {
   const colours = new Uint8Array((inks.length / 4) * 3)
   for (let from = 0, at = 0; from < inks.length; from += 4) {
-    const light = 255 - inks[from + 3]!
+    const light = 255 - inks[from + 3]
     for (let ink = from; ink < from + 3; ink++) {
-      const product = inks[ink]! * light + 128
+      const product = inks[ink] * light + 128
       colours[at++] = light - (((product >> 8) + product) >> 8)
     }
   }

@@ -49,7 +49,7 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const { files, settled } = parts
   const keys: Keys = new Map(settled?.columns.names?.map((name) => [name, []]))
   const limit = options.rows ?? Number.POSITIVE_INFINITY
-  const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]!))
+  const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
   const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
   const facts = () => {
     const what = `${basename(path)}, some ${rows?.toLocaleString('en')} rows × ${keys.size}`
@@ -192,7 +192,7 @@ function parsed(text: string, path: string, line: number): unknown {
     return JSON.parse(text)
   } catch (error) {
     // Python writes numbers that JSON does not have.
-    const mended = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word]!)
+    const mended = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word])
     if (mended !== text) return parsed(mended, path, line)
     const got = error instanceof Error ? error.message : excerpt(text)
     const mend = 'mend the line; a file cut short ends like this'
@@ -222,7 +222,7 @@ function recordsIn(document: unknown, path: string): readonly unknown[] {
   const columns = Object.entries(fields).map(([name, column]) => [name, Object.values(column ?? {})] as const)
   const length = columns[0]?.[1].length ?? 0
   const lists = columns.filter(([, values]) => values.length > 0 && values.every((value) => typeof value === 'object' && value !== null))
-  if (lists.length === 1) return lists[0]![1]
+  if (lists.length === 1) return lists[0][1]
   if (length > 0 && columns.every(([name, values]) => typeof fields[name] === 'object' && values.length === length))
     return areRowsByNumber(fields)
       ? Object.values(fields)

@@ -109,7 +109,7 @@ export class LabelColumn {
   }
 
   #becomeValues(): void {
-    for (const codes of storedValues(this.#rowCodes!.finish([]))) for (const code of codes) this.#values.push(this.#numbers[code]!)
+    for (const codes of storedValues(this.#rowCodes!.finish([]))) for (const code of codes) this.#values.push(this.#numbers[code])
     this.#codes = undefined
     this.#rowCodes = undefined
   }
@@ -138,7 +138,7 @@ export class LabelColumn {
     const rank = new Map(classes.map((name, position) => [name, position]))
     const position = Int32Array.from(names, (name) => rank.get(name)!)
     const target = this.#rowCodes!.finish([], (codes) => {
-      for (let row = 0; row < codes.length; row++) codes[row] = position[codes[row]!]!
+      for (let row = 0; row < codes.length; row++) codes[row] = position[codes[row]]
     })
     return { target, classes }
   }

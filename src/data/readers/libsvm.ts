@@ -64,8 +64,8 @@ async function readLibsvmText(
     rows.path = file
     for await (const { first, lines } of textLines(textBytes(await openByteStream(file, own), file, 'libsvm'), file)) {
       for (let i = 0; i < lines.length && rows.count < limit; i++) {
-        const hash = lines[i]!.indexOf('#')
-        const line = (hash < 0 ? lines[i]! : lines[i]!.slice(0, hash)).trim()
+        const hash = lines[i].indexOf('#')
+        const line = (hash < 0 ? lines[i] : lines[i].slice(0, hash)).trim()
         if (line === '') continue
         if (skip > 0) skip--
         else rows.add(line, first + i)
@@ -131,12 +131,12 @@ class LibsvmRows {
   add(text: string, line: number): void {
     const entries = text.split(/[ \t]+/)
     const [label] = entries
-    if (!label!.includes(':')) entries.shift()
+    if (!label.includes(':')) entries.shift()
     else if (this.label)
-      throw this.#fault(line, 'the line has no label', 'a label before the first index', excerpt(label!), 'put the label first')
-    const expected = this.label?.add(label!)
+      throw this.#fault(line, 'the line has no label', 'a label before the first index', excerpt(label), 'put the label first')
+    const expected = this.label?.add(label)
     if (expected !== undefined)
-      throw this.#fault(line, 'the label cannot be used', expected, excerpt(label!), 'mend the line or give its class in classes')
+      throw this.#fault(line, 'the label cannot be used', expected, excerpt(label), 'mend the line or give its class in classes')
     const base = this.#base ?? 0
     // Until a 0 comes, the largest index is one more.
     const most = this.#dims === undefined ? Number.POSITIVE_INFINITY : this.#dims - (this.#base === undefined && !this.#hasZero ? 0 : 1)

@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import type { F32, F64, U8 } from '../../memory/dtype.ts'
 import { cutRange } from '../disk/lazy-tensor.ts'
 import type { Content } from '../files/content.ts'
 import { fileFault } from '../files/file-fault.ts'
@@ -8,7 +9,7 @@ import { type NumpyElement, numpyElement } from './numpy-element.ts'
 /** An array as NumPy saved it, or some of its rows, row after row. */
 export interface NumpyArray {
   readonly shape: readonly number[]
-  readonly values: Uint8Array<ArrayBuffer> | Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | readonly string[]
+  readonly values: U8 | F32 | F64 | readonly string[]
   /** The columns of a structured array; `values` is empty then. */
   readonly fields?: readonly NumpyArray['values'][]
 }
@@ -61,8 +62,8 @@ export async function openArray(content: Content, path: string): Promise<StoredA
   const found = fields.map(([, type, extents]) => (typeof type === 'string' && !extents ? numpyElement(type) : undefined))
   const unknown = found.indexOf(undefined)
   if (unknown >= 0) {
-    const [, type, extents] = fields[unknown]!
-    const got = type === '|O' ? 'Python objects' : extents ? `arrays in the field ${String(fields[unknown]![0])}` : String(type)
+    const [, type, extents] = fields[unknown]
+    const got = type === '|O' ? 'Python objects' : extents ? `arrays in the field ${String(fields[unknown][0])}` : String(type)
     const mend = 'save numbers or texts, for instance with array.astype(str)'
     throw fault(10, 'the elements cannot be read', 'numbers, texts or dates', got, mend)
   }
@@ -80,14 +81,14 @@ export async function openArray(content: Content, path: string): Promise<StoredA
     const count = await content.read(into, from + byte)
     if (count < into.length) throw tooShort(from + byte + count)
   }
-  const allBytes = async (mend: string, copies: number): Promise<Uint8Array<ArrayBuffer>> => {
+  const allBytes = async (mend: string, copies: number): Promise<U8> => {
     requireWhole(basename(path), rows * rowBytes, { mend, copies })
     const bytes = new Uint8Array(rows * rowBytes)
     for (const piece of cutRange({ start: 0, end: bytes.length }, mostBlockBytes))
       await fill(bytes.subarray(piece.start, piece.end), piece.start)
     return bytes
   }
-  const decode = (bytes: Uint8Array<ArrayBuffer>, count: number): NumpyArray => {
+  const decode = (bytes: U8, count: number): NumpyArray => {
     const own = [count, ...row]
     let at = 0
     const columns = elements.map((element) => {
@@ -95,7 +96,7 @@ export async function openArray(content: Content, path: string): Promise<StoredA
       at += element.sizeBytes
       return isByColumns ? byRows(values, own) : values
     })
-    return names ? { shape: own, values: [], fields: columns } : { shape: own, values: columns[0]! }
+    return names ? { shape: own, values: [], fields: columns } : { shape: own, values: columns[0] }
   }
   async function* blocks(firstRow: number, endRow: number): AsyncGenerator<NumpyArray> {
     const size = isByColumns ? Math.min(mostBlockBytes, Math.max(blockBytes, 2 ** 16 * width)) : blockBytes
@@ -119,7 +120,7 @@ export async function openArray(content: Content, path: string): Promise<StoredA
 }
 
 function valuesOf(
-  content: Uint8Array<ArrayBuffer>,
+  content: U8,
   from: number,
   step: number,
   length: number,
@@ -157,11 +158,11 @@ function byRows(values: NumpyArray['values'], shape: readonly number[]): NumpyAr
   const index = shape.map(() => 0)
   const steps = shape.map((_, dim) => shape.slice(0, dim).reduce((product, extent) => product * extent, 1))
   for (let i = 0, from = 0; i < values.length; i++) {
-    result[i] = values[from]!
+    result[i] = values[from]
     for (let dim = shape.length - 1; dim >= 0; dim--) {
-      from += steps[dim]!
-      if (++index[dim]! < shape[dim]!) break
-      from -= steps[dim]! * shape[dim]!
+      from += steps[dim]
+      if (++index[dim] < shape[dim]) break
+      from -= steps[dim] * shape[dim]
       index[dim] = 0
     }
   }

@@ -75,7 +75,7 @@ function timeElement(kind: 'M' | 'm', isLittle: boolean, many: number, time: str
   if (kind === 'M' && (time === 'Y' || time === 'M'))
     return element((count) => Date.UTC(1970, Number(count) * (time === 'Y' ? 12 : 1)) / 86_400_000)
   const [factor, unit] = timeUnits[time ?? ''] ?? []
-  return factor === undefined ? undefined : element((count) => daysIn(count * BigInt(factor), unit!))
+  return factor === undefined ? undefined : element((count) => daysIn(count * BigInt(factor), unit))
 }
 
 function unicode(view: DataView, at: number, letters: number, isLittle: boolean): string {

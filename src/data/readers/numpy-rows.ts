@@ -35,7 +35,7 @@ export interface DenseSource {
 export async function denseDataset(source: DenseSource, options: TableOptions, isExact = false): Promise<Dataset> {
   const { path, parts, open, first } = source
   const [row, width] = [first.rows.shape.slice(1), rowLength(first.rows)]
-  const dtype = first.rows.elements[0]!.isByte ? 'uint8' : (options.dtype ?? (isExact ? 'float64' : 'float32'))
+  const dtype = first.rows.elements[0].isByte ? 'uint8' : (options.dtype ?? (isExact ? 'float64' : 'float32'))
   let { rows: left = Number.POSITIVE_INFINITY, skipRows: skip = 0 } = options
   const all = await extrapolate(parts.files, async (name) => {
     await using file = await open(name)
@@ -106,7 +106,7 @@ export async function sparseDataset(
 /** What all parts must have in common. */
 function kindOf({ rows, labels }: ArchiveArrays): string {
   if ('loadSparse' in rows) return 'a sparse matrix'
-  const elements = rows.names ? 'records' : rows.elements[0]!.isByte ? 'bytes' : 'numbers'
+  const elements = rows.names ? 'records' : rows.elements[0].isByte ? 'bytes' : 'numbers'
   return `rows of ${rows.shape.slice(1).join(' × ') || 1} ${elements} ${labels ? 'with' : 'without'} labels`
 }
 
@@ -114,7 +114,7 @@ function kindOf({ rows, labels }: ArchiveArrays): string {
 function extremesOf(values: Float64Array): readonly number[] {
   let [least, most, worst, largestError] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NaN, 0]
   for (let at = 0; at < values.length; at++) {
-    const value = values[at]!
+    const value = values[at]
     const error = Math.abs(value - Math.fround(value))
     if (value < least) least = value
     if (value > most) most = value
@@ -131,7 +131,7 @@ async function addLabels(column: LabelColumn, path: string, labels: StoredArray,
   let row = start - (start % width)
   for await (const { values } of labels.blocks(row / width, Math.ceil(end / width)))
     for (let at = 0; at < values.length && row < end; at++, row++) {
-      const value = values[at]!
+      const value = values[at]
       if (row < start) continue
       if (typeof value === 'number' && !column.wantsText && Number.isFinite(value)) {
         // Adding 0 turns −0 into 0, as the way through a text does.

@@ -18,16 +18,16 @@ const formats: Readonly<Record<string, (find: (name: string) => ArrayLike<number
   coo: (find, _, { values }) => {
     const [rows, columns] = [find('row'), find('col')]
     return (take) => {
-      for (let i = 0; i < values.length; i++) take(rows[i]!, columns[i]!, Number(values[i]))
+      for (let i = 0; i < values.length; i++) take(rows[i], columns[i], Number(values[i]))
     }
   },
   bsr: (find, _, { values, shape: [, height = 1, width = 1] }) => {
     const [starts, columns] = [find('indptr'), find('indices')]
     return (take) => {
       for (let row = 0, at = 0; row + 1 < starts.length; row++)
-        for (let block = starts[row]!; block < starts[row + 1]!; block++)
+        for (let block = starts[row]; block < starts[row + 1]; block++)
           for (let r = 0; r < height; r++)
-            for (let c = 0; c < width; c++) take(row * height + r, columns[block]! * width + c, Number(values[at++]))
+            for (let c = 0; c < width; c++) take(row * height + r, columns[block] * width + c, Number(values[at++]))
     }
   },
   dia: (find, numRows, { values, shape: [, width = 0] }) => {
@@ -35,7 +35,7 @@ const formats: Readonly<Record<string, (find: (name: string) => ArrayLike<number
     return (take) => {
       for (let diagonal = 0, at = 0; diagonal < offsets.length; diagonal++)
         for (let column = 0; column < width; column++, at++) {
-          const row = column - offsets[diagonal]!
+          const row = column - offsets[diagonal]
           if (row >= 0 && row < numRows) take(row, column, Number(values[at]))
         }
     }
@@ -50,7 +50,7 @@ function compressed(
   const [starts, indices] = [find('indptr'), find('indices')]
   return (take) => {
     for (let major = 0; major + 1 < starts.length; major++)
-      for (let at = starts[major]!; at < starts[major + 1]!; at++) takeIn(major, indices[at]!, take, Number(values[at]))
+      for (let at = starts[major]; at < starts[major + 1]; at++) takeIn(major, indices[at], take, Number(values[at]))
   }
 }
 
@@ -64,18 +64,18 @@ export const sparseFormats: readonly string[] = Object.keys(formats)
  */
 export function sparseMatrix(format: string, find: (name: string) => NumpyArray): SparseMatrix {
   const [numRows = 0, width = 0] = find('shape').values as Float64Array
-  const visit = formats[format]!((name) => find(name).values as Float64Array, numRows, find('data'))
+  const visit = formats[format]((name) => find(name).values as Float64Array, numRows, find('data'))
   const starts = new Int32Array(numRows + 1)
   visit((row, column) => {
     if (!(row >= 0 && row < numRows && column >= 0 && column < width)) throw new RangeError(`a value at ${row}, ${column}`)
-    starts[row + 1]!++
+    starts[row + 1]++
   })
-  for (let row = 0; row < numRows; row++) starts[row + 1]! += starts[row]!
+  for (let row = 0; row < numRows; row++) starts[row + 1] += starts[row]
   const next = starts.slice()
-  const columns = new Int32Array(starts[numRows]!)
+  const columns = new Int32Array(starts[numRows])
   const values = new Float64Array(columns.length)
   visit((row, column, value) => {
-    const at = next[row]!++
+    const at = next[row]++
     columns[at] = column
     values[at] = value
   })
@@ -87,24 +87,24 @@ function tidy({ starts, columns, values }: SparseRows & { readonly values: Float
   const ends = new Int32Array(starts.length)
   let into = 0
   for (let row = 0; row + 1 < starts.length; row++) {
-    const [start, end] = [starts[row]!, starts[row + 1]!]
+    const [start, end] = [starts[row], starts[row + 1]]
     let isRising = true
-    for (let at = start + 1; at < end; at++) if (columns[at]! <= columns[at - 1]!) isRising = false
+    for (let at = start + 1; at < end; at++) if (columns[at] <= columns[at - 1]) isRising = false
     if (!isRising) sortRow(columns.subarray(start, end), values.subarray(start, end))
     const first = into
     for (let at = start; at < end; at++) {
-      if (into > first && columns[into - 1] === columns[at]) values[into - 1]! += values[at]!
+      if (into > first && columns[into - 1] === columns[at]) values[into - 1] += values[at]
       else {
-        columns[into] = columns[at]!
-        values[into++] = values[at]!
+        columns[into] = columns[at]
+        values[into++] = values[at]
       }
     }
     const last = into
     into = first
     for (let at = first; at < last; at++) {
       if (values[at] === 0) continue
-      columns[into] = columns[at]!
-      values[into++] = values[at]!
+      columns[into] = columns[at]
+      values[into++] = values[at]
     }
     ends[row + 1] = into
   }
@@ -112,7 +112,7 @@ function tidy({ starts, columns, values }: SparseRows & { readonly values: Float
 }
 
 function sortRow(columns: Int32Array, values: Float64Array): void {
-  const order = Array.from(columns, (column, at) => ({ column, value: values[at]! })).sort((a, b) => a.column - b.column)
+  const order = Array.from(columns, (column, at) => ({ column, value: values[at] })).sort((a, b) => a.column - b.column)
   for (const [at, { column, value }] of order.entries()) {
     columns[at] = column
     values[at] = value

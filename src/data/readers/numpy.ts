@@ -50,8 +50,8 @@ export async function numpyRows(path: string, options: NumpyOptions): Promise<nu
 
 async function readNumpy(path: string, given: NumpyOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
   const { files } = parts
-  const options = withLabels(files[0]!, given)
-  await using first = await openNumpy(files[0]!, options, context)
+  const options = withLabels(files[0], given)
+  await using first = await openNumpy(files[0], options, context)
   if (files.length > 1) {
     const hasLabelFile = options.labels?.includes('.npy') === true
     const got = 'loadSparse' in first.rows ? 'sparse matrices' : first.test ? 'test rows' : hasLabelFile ? 'a separate file of labels' : ''
@@ -131,7 +131,7 @@ async function columnFile(path: string, file: ArchiveArrays & AsyncDisposable): 
     async *blocks(order, wanted) {
       let line = 1
       for await (const block of array.blocks(0, rows)) {
-        const count = block.shape[0]!
+        const count = block.shape[0]
         yield { columns: order.map((place) => (wanted.skip >= count ? [] : columnOf(block, place))), rows: count, line }
         line += count
       }
@@ -141,7 +141,7 @@ async function columnFile(path: string, file: ArchiveArrays & AsyncDisposable): 
 }
 
 function columnOf({ shape: [rows = 0, width = 1], values, fields }: NumpyArray, place: number): ArrayLike<unknown> {
-  if (fields) return fields[place]!
+  if (fields) return fields[place]
   if (typeof values[0] === 'string') return Array.from({ length: rows }, (_, r) => values[r * width + place])
   const column = new Float64Array(rows)
   for (let r = 0; r < rows; r++) column[r] = values[r * width + place] as number

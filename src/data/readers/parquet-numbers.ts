@@ -1,6 +1,7 @@
 import type { ColumnMetaData, SchemaElement } from 'hyparquet'
 import { parquetHeader } from 'hyparquet/src/column.js'
 import { NumberPages, type numberTypes } from '../../kernels/number-pages.ts'
+import type { U8 } from '../../memory/dtype.ts'
 import type { Segment } from '../../memory/segment.ts'
 import type { FileBytes } from '../files/file-bytes.ts'
 import { pageCodecs } from '../files/page-codecs.ts'
@@ -32,7 +33,7 @@ export function numberType(element: SchemaElement, chunks: readonly ColumnMetaDa
 /** A column of numbers: its bytes go from the file to a segment, and from there to cells. */
 export class ParquetNumbers {
   readonly #isOptional: boolean
-  readonly #packed: Uint8Array<ArrayBuffer>
+  readonly #packed: U8
   readonly #unpacked: Uint8Array
   readonly #dictionary: Uint8Array
   readonly #pages: NumberPages

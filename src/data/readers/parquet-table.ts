@@ -58,7 +58,7 @@ export class ParquetBuffers {
     })
     const key = columns.map(({ element }, c) => `${types[c]} ${element.repetition_type}`).join()
     const known = this.#byTypes.get(key)
-    if (known?.numbers.every((column, c) => column?.fits(columns[c]!.chunks) !== false)) return known
+    if (known?.numbers.every((column, c) => column?.fits(columns[c].chunks) !== false)) return known
     const cells = CellBlock.ofColumns(columns.length, blockRows, bytes)
     const numbers = columns.map(({ element, chunks }, c) => types[c] && new ParquetNumbers(cells.segment, types[c], element, chunks))
     this.#byTypes.set(key, { cells, numbers })
@@ -131,7 +131,7 @@ export class ParquetTable {
     let first = 0
     for (const [g, group] of this.#metadata.row_groups.entries()) {
       const rows = Number(group.num_rows)
-      for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g]!)
+      for (const [c, column] of columns.entries()) numbers[c]?.load(this.#file, column.chunks[g])
       for (let start = 0, end = 0; start < rows; start = end) {
         check()
         if (wanted.skip >= rows - start) {
@@ -173,9 +173,9 @@ export class ParquetTable {
       utf8: false,
       parsers,
     })
-    const { data, skipped } = await assembleAsync(group!, parquetSchema(this.#metadata), parsers).asyncColumns[0]!.data
+    const { data, skipped } = await assembleAsync(group, parquetSchema(this.#metadata), parsers).asyncColumns[0].data
     // Whole pages are decoded, so they may begin before the first row.
-    const first = group!.groupStart + skipped
+    const first = group.groupStart + skipped
     const values = flatten(data).slice(rowStart - first, rowEnd - first)
     if (unit) return dayColumn(values, unit)
     const { type = '', converted_type: converted, logical_type: logical } = element

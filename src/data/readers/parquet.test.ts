@@ -91,7 +91,7 @@ const content = inflateSync(
 const contentOf = (name: string): Buffer => {
   const at = files.findIndex(([each]) => each === name)
   const start = files.slice(0, at).reduce((sum, [, bytes]) => sum + bytes, 0)
-  return content.subarray(start, start + files[at]![1])
+  return content.subarray(start, start + files[at][1])
 }
 
 const numRows = 60
@@ -102,7 +102,7 @@ const columns = {
   u: (k: number) => k * 70_000_000,
   l: (k: number) => (k >= 20 && k < 40 ? Number.NaN : (k % 3) * 1e9),
   // Codes of blue, green and red.
-  s: (k: number) => [2, 1, 0][k % 3]!,
+  s: (k: number) => [2, 1, 0][k % 3],
   b: (k: number) => (k % 4 === 0 ? 1 : 0),
 }
 const rows = Array.from({ length: numRows }, (_, k) => Object.values(columns).map((value) => value(k)))

@@ -37,7 +37,7 @@ export async function parquetRows(path: string): Promise<number> {
 
 function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
-  const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]!
+  const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]
   const mend = 'fetch or write the file again'
   return fileFault({ area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Parquet file', got, mend }, error)
 }
@@ -67,7 +67,7 @@ async function readParquet(
         days: table.days(names),
         assumed: indexNote(table.names, index),
         async *blocks(order, wanted) {
-          const ordered = order.map((place) => names[place]!)
+          const ordered = order.map((place) => names[place])
           try {
             const rowBytes = totalBytes([part]) / table.rows
             for await (const block of table.blocks(ordered, wanted, buffers, check)) {

@@ -172,7 +172,7 @@ describe('large data', () => {
     const all = [...blocks(large, { rows: 2 })]
     expect(factsOf(large)).toEqual(factsOf(small))
     expect(all.map(({ rows }) => rows)).toEqual([2, 1])
-    expect(isSparse(all[0]!.features)).toBe(isSparse(small.features))
+    expect(isSparse(all[0].features)).toBe(isSparse(small.features))
     expect(all.flatMap(({ features }) => [...features.values])).toEqual([...small.features.values])
     expect(lazyOf(large.features)).toBeDefined()
   })

@@ -80,7 +80,7 @@ export function columnOrder(area: string, path: string, names: readonly string[]
   for (const [place, name] of own.entries()) places.set(name, [...(places.get(name) ?? []), place])
   const order = names.map((name) => places.get(name)?.shift() ?? -1)
   const absent = names.filter((_, at) => order[at] === -1)
-  const extra = [...places.values()].flat().map((place) => own[place]!)
+  const extra = [...places.values()].flat().map((place) => own[place])
   if (absent.length + extra.length === 0) return order
   const got = [...(absent.length > 0 ? [`no ${listed(absent)}`] : []), ...(extra.length > 0 ? [`also ${listed(extra)}`] : [])]
   throw partFault(area, path, `the columns ${listed(names)}`, got.join(', but '))

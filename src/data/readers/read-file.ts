@@ -95,7 +95,7 @@ export async function readParts<O extends ReadOptions>(
     const [what, mend] = ['files of this format cannot be joined', 'name one of them, or save them as CSV, Parquet or .npy']
     throw fileFault({ area: reader.id, path, what, expected: 'one file', got: `${files.length}`, mend })
   }
-  return await reader.read(files.length === 1 ? files[0]! : path, options, context, parts).catch((error: unknown) => {
+  return await reader.read(files.length === 1 ? files[0] : path, options, context, parts).catch((error: unknown) => {
     throw openFault(path, error)
   })
 }
@@ -103,7 +103,7 @@ export async function readParts<O extends ReadOptions>(
 /** Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. */
 function partitionNote(files: readonly string[], { featureNames = [], targetName }: Dataset): Assumption[] {
   const folders = new Set(files.flatMap((file) => dirname(file).match(/[^/\\=]+=[^/\\]*/g) ?? []))
-  const keys = Array.from(folders, (folder) => folder.split('=')[0]!)
+  const keys = Array.from(folders, (folder) => folder.split('=')[0])
   const varying = new Set(keys.filter((key, at) => keys.indexOf(key) < at && key !== targetName && !featureNames.includes(key)))
   return Array.from(varying, (key) => ({ kind: 'header', text: `${key} is only in the names of folders, so it is not a column` }))
 }
@@ -130,7 +130,7 @@ export async function findReader(path: string): Promise<Reader> {
   if (!files) return isFolder(path) ? (readers.images as Reader) : await readerOfFile(path)
   // An empty part has some bytes if it is compressed.
   for (const file of files) if ((await readHead(file, 64)).some((byte) => byte !== 10 && byte !== 13)) return await readerOfFile(file)
-  return await readerOfFile(files[0]!)
+  return await readerOfFile(files[0])
 }
 
 async function readerOfFile(path: string): Promise<Reader> {

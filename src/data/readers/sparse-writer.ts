@@ -36,10 +36,10 @@ export class SparseWriter {
     const columns = this.#columns.finish([])
     const read = (start: number, end: number): Dataset['features'] => {
       const own = copiedRows(starts, { start, end: end + 1 }).values
-      const range = { start: own[0]!, end: own.at(-1)! }
+      const range = { start: own[0], end: own.at(-1)! }
       const places = copiedRows(columns, range).values
       const local = new Int32Array(own.map((at) => at - range.start))
-      for (let at = 0; at < places.length; at++) places[at]! -= firstColumn
+      for (let at = 0; at < places.length; at++) places[at] -= firstColumn
       return sparseFeatures({ starts: local, columns: places, values: copiedRows(values, range).values }, width, name)
     }
     const lazy = lazyTensor({ dtype, shape: [rows, width], blockRows: sparseBlockRows, isSparse: true, read })

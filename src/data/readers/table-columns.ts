@@ -121,14 +121,14 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const dropped = new Set<number>()
   for (
     let last = width - 1;
-    last > 0 && rows.length > 0 && (names?.[last] ?? '') === '' && columns[last]!.every((text) => text === '');
+    last > 0 && rows.length > 0 && (names?.[last] ?? '') === '' && columns[last].every((text) => text === '');
     last--
   )
     dropped.add(last)
   const namedLabel = typeof options.label === 'number' ? columnOf(options.label) : undefined
   const { categorical = 'auto' } = options
   const words = categorical === 'auto' ? undefined : listed(categorical)
-  const isIndex = names !== undefined && mayBeIndex(names[0]!) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
+  const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
   if (isIndex && namedLabel !== 0 && !words?.has(0)) {
     dropped.add(0)
     assumed.push({ kind: 'index', column: 0, text: 'the first column has no name and tells the rows apart: it was left out as an index' })
@@ -150,7 +150,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const arePercents = (column: number, present: readonly string[]): boolean => {
     if (present.length === 0 || !present.every(isPercent) || numeric.has(column) || words?.has(column)) return false
     percents.add(column)
-    const text = `${nameOf(column)} has percents: ${present[0]} is read as ${amountOf(present[0]!, point)}`
+    const text = `${nameOf(column)} has percents: ${present[0]} is read as ${amountOf(present[0], point)}`
     assumed.push({ kind: 'numbers', column, text })
     return true
   }
@@ -158,12 +158,12 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const requirePercents = (column: number, present: readonly string[], otherwise: string): void => {
     const examples = present.filter(isPercent)
     if (examples.length * 2 <= present.length) return
-    const row = columns[column]!.findIndex((text) => !missing.has(text) && !isPercent(text))
+    const row = columns[column].findIndex((text) => !missing.has(text) && !isPercent(text))
     throw fileFault({
       area,
       path,
       line: sample.lineOf(row),
-      ...percentFault(sample, column, columns[column]![row]!, examples[0]!, otherwise),
+      ...percentFault(sample, column, columns[column][row], examples[0], otherwise),
     })
   }
   const noteUnits = (column: number, present: readonly string[]): void => {
@@ -220,7 +220,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
         assumed.push({ kind: 'numbers', column, text })
       }
       if (new Set(others).size < mostWords) return 'numeric'
-      const text = `${nameOf(column)} has numbers and codes such as ${excerpt(others[0]!)}: it is read as categories`
+      const text = `${nameOf(column)} has numbers and codes such as ${excerpt(others[0])}: it is read as categories`
       assumed.push({ kind: 'numbers', column, text })
       return 'categorical'
     }
@@ -244,12 +244,12 @@ function doubt(
   const other = point === '.' ? ',' : '.'
   const amounts = texts.filter(isAmount)
   if (amounts.length * 2 > texts.length)
-    return { expected: 'plain numbers', got: excerpt(amounts[0]!), mend: `numeric: [${column}] reads the numbers in them, ${otherwise}` }
+    return { expected: 'plain numbers', got: excerpt(amounts[0]), mend: `numeric: [${column}] reads the numbers in them, ${otherwise}` }
   const others = texts.filter((text) => Number.isNaN(numberOf(text, point)) && !Number.isNaN(numberOf(text, other)))
   if (others.length * 2 > texts.length)
     return {
       expected: `numbers such as 1${point}5`,
-      got: excerpt(others[0]!),
+      got: excerpt(others[0]),
       mend: `decimal: '${other}' reads them as numbers, ${otherwise}`,
     }
   return undefined
@@ -274,7 +274,7 @@ export function named(names: readonly string[] | undefined, column: number): str
 
 function labelColumn(label: TableOptions['label'], kept: readonly number[], columnOf: (column: string | number) => number): number {
   if (label === undefined || label === 'last') return kept.at(-1)!
-  if (label === 'first') return kept[0]!
+  if (label === 'first') return kept[0]
   if (label === 'none') return -1
   return columnOf(label)
 }

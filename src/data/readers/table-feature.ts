@@ -79,7 +79,7 @@ export class CategoryLimit {
 
   #fault(features: readonly Feature[], expected: string, got: string, otherwise: string): Error {
     const { area, path, names } = this.#columns
-    const what = `${nameOfColumn(names, features[0]!.column)} has too many different texts`
+    const what = `${nameOfColumn(names, features[0].column)} has too many different texts`
     const mend = `leave it out with ignore: [${features.map(({ column }) => named(names, column)).join(', ')}]${otherwise}`
     return fileFault({ area, path, what, expected, got, mend })
   }
@@ -119,7 +119,7 @@ export function codeReplacer(facts: readonly FeatureFacts[]): ((values: NumericA
     for (const [feature, { numbers, codedRows = Number.POSITIVE_INFINITY }] of facts.entries()) {
       if (!numbers) continue
       const end = Math.min(values.length, (codedRows - first) * width)
-      for (let at = feature; at < end; at += width) if (!Number.isNaN(values[at])) values[at] = numbers[values[at]!]!
+      for (let at = feature; at < end; at += width) if (!Number.isNaN(values[at])) values[at] = numbers[values[at]]
     }
     first += values.length / width
   }

@@ -136,7 +136,7 @@ export class Table {
       }
       if (isDone || this.rows >= limit) break
       const { cell, cells, words } = block
-      block.judge(this.#read(this.#features[block.feature]!, cells[cell]!, words[2 * cell]!, lineOf(record)))
+      block.judge(this.#read(this.#features[block.feature], cells[cell], words[2 * cell], lineOf(record)))
     }
     this.#values.append(block.rows.subarray(first * width, record * width))
     if (this.rows >= this.#judgedRows) this.#judgeTexts()
@@ -151,7 +151,7 @@ export class Table {
     const features = this.#values.finish([this.width], codeReplacer(facts))
     const valueAt = valueReader(features)
     const ids = this.#features.filter(({ column }, i) =>
-      isRowId({ ...facts[i]!, name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
+      isRowId({ ...facts[i], name: names?.[column] }, this.rows, (row) => valueAt(row, i)),
     )
     const areGrades = amounts.has(this.labelColumn) || dates.has(this.labelColumn)
     const labelled = this.label.rows > 0 ? this.label.finish(dtype, areGrades) : undefined
@@ -169,7 +169,7 @@ export class Table {
       target: labelled?.target,
       targetName: labelled && names?.[this.labelColumn],
       classes: labelled?.classes,
-      featureNames: names && this.#features.map(({ column }) => names[column]!),
+      featureNames: names && this.#features.map(({ column }) => names[column]),
       columnNumbers: names ? undefined : this.#features.map(({ column }) => column),
       categories: facts.some(({ words }) => words) ? facts.map(({ words }) => words ?? null) : undefined,
       dates: facts.some(({ date }) => date) ? facts.map(({ date }) => date ?? null) : undefined,
@@ -191,7 +191,7 @@ export class Table {
   settle(dataset: Dataset): PlainColumns {
     const { names, point, amounts, percents } = this.#columns
     const dates = new Map(this.#columns.dates)
-    for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i]!.column, order)
+    for (const [i, order] of (dataset.dates ?? []).entries()) if (order) dates.set(this.#features[i].column, order)
     const roles = this.#columns.roles.map((role, column) => (role === 'categorical' && dates.has(column) ? 'numeric' : role))
     return { names, point, roles, amounts: [...amounts], percents: [...percents], dates: [...dates] }
   }
@@ -217,7 +217,7 @@ export class Table {
 
   /** Whether records have all their values and plain numbers as labels, as most have: takes them at once. */
   #takesAll({ cells, missing }: CellBlock, label: number, step: number, count: number): boolean {
-    for (let record = 0; record < count; record++) if (missing[record]! > 0) return false
+    for (let record = 0; record < count; record++) if (missing[record] > 0) return false
     if (this.labelColumn >= 0) {
       if (step !== 1 || this.label.wantsText || this.#missingNumbers.size > 0) return false
       for (let cell = label; cell < label + count; cell++) if (Number.isNaN(cells[cell])) return false
@@ -229,14 +229,14 @@ export class Table {
 
   /** Whether a record becomes a row: takes its label, and looks at what is missing. */
   #takes({ cells, words, missing }: CellBlock, record: number, label: number, lineOf: (record: number) => number): boolean {
-    const count = missing[record]!
+    const count = missing[record]
     const { missing: policy } = this.#options
     if (count > 0 && policy === 'error') {
       const mend = `choose missing: 'nan', 'mean' or 'drop'`
       throw this.#fault(lineOf(record), `${count} missing value(s)`, 'a value in every field', 'none', mend)
     }
     if (count > 0 && policy === 'drop') return false
-    if (this.labelColumn >= 0 && !this.#addLabel(cells[label]!, words[2 * label]!, record, lineOf)) return false
+    if (this.labelColumn >= 0 && !this.#addLabel(cells[label], words[2 * label], record, lineOf)) return false
     this.#missingCount += count
     return true
   }

@@ -30,11 +30,11 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string)
   let first = 1
   for await (const piece of bytes) {
     const lines = decode(piece).split('\n')
-    if (rest.length + lines[0]!.length > mostTextBytes) {
+    if (rest.length + lines[0].length > mostTextBytes) {
       const [what, mend] = ['the line is too long', 'write one row per line']
       throw fileFault({ area: 'data', path, line: first, what, expected: 'at most 512 MiB', got: 'more', mend })
     }
-    lines[0] = rest + lines[0]!
+    lines[0] = rest + lines[0]
     rest = lines.pop()!
     if (lines.length === 0) continue
     yield { first, lines: withoutReturns(lines) }
@@ -46,7 +46,7 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string)
 
 function withoutReturns(lines: string[]): string[] {
   for (let i = 0; i < lines.length; i++) {
-    const line = lines[i]!
+    const line = lines[i]
     if (line.charCodeAt(line.length - 1) === 13) lines[i] = line.slice(0, -1)
   }
   return lines

@@ -77,7 +77,7 @@ it('times and durations are days, whatever the format and its unit', async () =>
     const dataset = await readFile(path, { ignore: path.endsWith('.parquet') ? ['word'] : [], label: 'y', dtype: 'float64' })
     const values = [...dataset.features.values]
     expect(values.length, path).toBe(8)
-    for (const [i, value] of values.entries()) expect(value, `${path} ${i}`).toBeCloseTo(expected[i]!, 14)
+    for (const [i, value] of values.entries()) expect(value, `${path} ${i}`).toBeCloseTo(expected[i], 14)
     expect(dataset.dates).toEqual(['time', 'time', 'time', 'time'])
     expect(dataset.assumed?.find(({ kind }) => kind === 'dates')?.text).toMatch(
       /^column 0 \(ms\) has times: they are read as days, so '08:00.*' is 0\.3333$/,

@@ -14,7 +14,7 @@ export function unitOf(text: string): string | undefined {
   const [, code] = before.exec(text) ?? []
   if (code !== undefined) return currencies.has(code) ? code : undefined
   const [, blank, unit] = behind.exec(text) ?? []
-  return blank === '' && codeEnding.test(unit!) ? undefined : unit
+  return blank === '' && codeEnding.test(unit) ? undefined : unit
 }
 
 /**
@@ -26,5 +26,5 @@ export function unitNote(texts: readonly string[], readAs: 'categories' | 'class
   const units = [...new Set(examples.map(unitOf))]
   if (examples.length * 2 <= texts.length || units.length > mostUnits) return undefined
   const fix = units.length === 1 ? `remove '${units[0]}'` : `convert ${units.join(' and ')} to one unit, and remove it`
-  return `has numbers with a unit, such as ${excerpt(examples[0]!)}, which are read as ${readAs}. To have them read as numbers, ${fix} from the fields`
+  return `has numbers with a unit, such as ${excerpt(examples[0])}, which are read as ${readAs}. To have them read as numbers, ${fix} from the fields`
 }

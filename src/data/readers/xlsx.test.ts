@@ -54,7 +54,7 @@ const workbook = (sheets: Readonly<Record<string, string>>, properties = ''): st
     'xl/styles.xml':
       '<styleSheet><numFmts><numFmt numFmtId="170" formatCode="[h]:mm&quot; day&quot;"/><numFmt numFmtId="171" formatCode="0.0%;[Red]-0.0%"/></numFmts><cellStyleXfs><xf numFmtId="14"/></cellStyleXfs>' +
       '<cellXfs><xf numFmtId="0"/><xf numFmtId="22"/><xf numFmtId="170"/><xf numFmtId="9"/><xf numFmtId="171"/></cellXfs></styleSheet>',
-    ...Object.fromEntries(names.map((name, i) => [`xl/worksheets/s${i}.xml`, sheets[name]!])),
+    ...Object.fromEntries(names.map((name, i) => [`xl/worksheets/s${i}.xml`, sheets[name]])),
   }
   writeFileSync(path, zip(files))
   return path

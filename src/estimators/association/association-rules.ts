@@ -39,7 +39,7 @@ export function associationRules(baskets: readonly (readonly Item[])[], options:
     // Who does not say `others` surely enough says no more than these, either.
     const extend = (others: readonly Item[], from: number): void => {
       for (let next = from; next < all.length && others.length + 1 < all.length; next++) {
-        const more = [...others, all[next]!]
+        const more = [...others, all[next]]
         const items = all.filter((item) => !more.includes(item))
         const confidence = support / supports.get(keyOf(items))!
         if (confidence < minConfidence) continue

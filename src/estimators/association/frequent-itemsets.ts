@@ -44,7 +44,7 @@ export function frequentItemsets(baskets: readonly (readonly Item[])[], options:
   const least = Math.max(1, Math.ceil(minSupport * baskets.length - 1e-9))
   const found: Itemset[] = []
   const starts = new Int32Array(rows.length)
-  for (let i = 1; i < rows.length; i++) starts[i] = starts[i - 1]! + rows[i - 1]!.length
+  for (let i = 1; i < rows.length; i++) starts[i] = starts[i - 1] + rows[i - 1].length
   // Of all calls of `grow`: there may be many items, of which a few baskets have few.
   const counts = new Int32Array(items.length)
   const places = new Int32Array(items.length).fill(-1)
@@ -54,22 +54,22 @@ export function frequentItemsets(baskets: readonly (readonly Item[])[], options:
   /** @param starts - What is left of each basket that has all of `set` */
   function grow(set: readonly Item[], starts: Int32Array): void {
     const seen: number[] = []
-    for (const start of starts) for (let at = start; all[at]! >= 0; at++) if (counts[all[at]!]!++ === 0) seen.push(all[at]!)
-    const frequent = seen.filter((number) => counts[number]! >= least).sort((a, b) => a - b)
-    const rests = frequent.map((number) => new Int32Array(counts[number]!))
+    for (const start of starts) for (let at = start; all[at] >= 0; at++) if (counts[all[at]]++ === 0) seen.push(all[at])
+    const frequent = seen.filter((number) => counts[number] >= least).sort((a, b) => a - b)
+    const rests = frequent.map((number) => new Int32Array(counts[number]))
     for (const number of seen) counts[number] = 0
     for (const [place, number] of frequent.entries()) places[number] = place
     for (const start of starts)
-      for (let at = start; all[at]! >= 0; at++) {
-        const number = all[at]!
-        if (places[number]! >= 0) rests[places[number]!]![counts[number]!++] = at + 1
+      for (let at = start; all[at] >= 0; at++) {
+        const number = all[at]
+        if (places[number] >= 0) rests[places[number]][counts[number]++] = at + 1
       }
     for (const number of frequent) {
       counts[number] = 0
       places[number] = -1
     }
     for (const [place, rest] of rests.entries()) {
-      const larger = [...set, items[frequent[place]!]!]
+      const larger = [...set, items[frequent[place]]]
       found.push({ items: larger, support: rest.length / baskets.length })
       if (larger.length < maxLength) grow(larger, rest)
     }

@@ -3,6 +3,7 @@ import { flatten, isListOfRows, type Numbers, storedNumbers } from '../../data/n
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, ShapeError } from '../../errors.ts'
 import { middleOf } from '../../learners/clustering/middle-of.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { Estimator } from '../estimator.ts'
 import { defineForm } from '../form.ts'
@@ -12,7 +13,7 @@ import { inertiaOf, nearestCentres } from './nearest-centres.ts'
 /** Centres `[k, d]`. */
 export interface Centres extends NamedTensor {
   /** For mini-batch k-means: how many rows each centre is the mean of. */
-  readonly counts?: Float64Array<ArrayBuffer>
+  readonly counts?: F64
   /** The results for the last block of `partialFit`. They are not saved. */
   readonly lastBlock?: { readonly labels: Int32Array; readonly inertia: number }
 }
@@ -22,7 +23,7 @@ const centres = defineForm<Centres>(
   ['centers'],
   ({ centers, exactCenters, 'batch:seen': seen }) => ({
     ...((exactCenters ?? centers) as NamedTensor),
-    ...(seen && { counts: new Float64Array(seen.values.subarray(0, centers!.shape[0])) }),
+    ...(seen && { counts: new Float64Array(seen.values.subarray(0, centers.shape[0])) }),
   }),
   ({ shape, values, counts }) => ({
     centers: { shape, values },
@@ -32,12 +33,12 @@ const centres = defineForm<Centres>(
   ({ values, shape: [k = 0, d = 0] }, { onnx, x, dtype }) => {
     if (dtype === 'float32') requireApart(values, k, d)
     const origin = Array.from(middleOf(values, k, d, 0), (value) => (dtype === 'float32' ? Math.fround(value) : value))
-    const at = (c: number, j: number): number => values[c * d + j]! - origin[j]!
+    const at = (c: number, j: number): number => values[c * d + j] - origin[j]
     const twice = Array.from({ length: d * k }, (_, i) => 2 * at(i % k, Math.floor(i / k)))
     const squares = Array.from({ length: k }, (_, c) => Array.from({ length: d }, (_, j) => at(c, j) ** 2).reduce((a, b) => a + b, 0))
     const [moved] = onnx.node('Sub', [x, onnx.constant(origin, [d], dtype)], {}, 1) as [string]
     const [products] = onnx.node('MatMul', [moved, onnx.constant(twice, [d, k], dtype)], {}, 1) as [string]
-    return { clusters: onnx.node('Sub', [products, onnx.constant(squares, [k], dtype)], {}, 1)[0]! }
+    return { clusters: onnx.node('Sub', [products, onnx.constant(squares, [k], dtype)], {}, 1)[0] }
   },
 )
 
@@ -47,7 +48,7 @@ function requireApart(values: ArrayLike<number>, k: number, d: number): void {
     for (let other = 0; other < c; other++) {
       let [apart, unit] = [0, 0]
       for (let j = 0; j < d; j++) {
-        const [a, b] = [values[c * d + j]!, values[other * d + j]!]
+        const [a, b] = [values[c * d + j], values[other * d + j]]
         apart = Math.max(apart, Math.abs(a - b))
         unit = Math.max(unit, 2 ** -23 * Math.abs(a))
       }
@@ -78,7 +79,7 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
       throw new ConfigError(`${who}: ${name} — expected a whole number from 1 to ${data.rows} rows, got ${k}`)
     if (init === 'k-means++') return {}
     const d = widthOf(data)
-    const centers = isListOfRows(init) ? flatten(init, 'init') : storedNumbers(init as Numbers, `init of ${who}`)
+    const centers = isListOfRows(init) ? flatten(init, 'init') : storedNumbers(init, `init of ${who}`)
     if (centers.length !== k * d)
       throw new ShapeError(`${who}: init has ${centers.length} elements — expected [k, d] = [${k}, ${d}] = ${k * d}`)
     return { extra: { initialCenters: centers instanceof Float64Array ? centers : Float32Array.from(centers) } }

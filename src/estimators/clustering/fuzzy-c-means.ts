@@ -41,16 +41,16 @@ export class FuzzyCMeans extends Clusters<FuzzyCMeansOptions> {
   predictProba(x: Rows): Float64Array {
     const { clusterCenters_: centers } = this
     const power = 1 / (this.options.m - 1)
-    const k = this.model.shape[0]!
+    const k = this.model.shape[0]
     return this.eachBlock(x, k, (rows, width) => {
       const shares = new Float64Array((rows.length / width) * k)
       for (let row = 0, first = 0; first < shares.length; row += width, first += k) {
         const own = shares.subarray(first, first + k)
-        for (let c = 0, at = 0; c < k; c++) for (let j = row; j < row + width; j++) own[c]! += (rows[j]! - centers[at++]!) ** 2
+        for (let c = 0, at = 0; c < k; c++) for (let j = row; j < row + width; j++) own[c] += (rows[j] - centers[at++]) ** 2
         const least = Math.min(...own)
-        for (let c = 0; c < k; c++) own[c] = own[c] === least ? 1 : (least / own[c]!) ** power
+        for (let c = 0; c < k; c++) own[c] = own[c] === least ? 1 : (least / own[c]) ** power
         const sum = own.reduce((a, b) => a + b, 0)
-        for (let c = 0; c < k; c++) own[c]! /= sum
+        for (let c = 0; c < k; c++) own[c] /= sum
       }
       return shares
     })

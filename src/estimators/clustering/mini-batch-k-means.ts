@@ -73,6 +73,6 @@ export class MiniBatchKMeans extends Clusters<MiniBatchKMeansOptions> {
 
   /** Σ of squared distances of the rows to their centres; after `partialFit`, of the rows of the last block. */
   get inertia_(): number {
-    return this.model.lastBlock?.inertia ?? (this.run_.state['inertia']!.values[0] as number)
+    return this.model.lastBlock?.inertia ?? this.run_.state['inertia'].values[0]
   }
 }

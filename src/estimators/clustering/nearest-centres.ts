@@ -47,19 +47,19 @@ function* assignedDense({ values: centres, shape: [k = 0, d = 0] }: NamedTensor,
   const { normalize } = data
   // 2x·c − |c|² would lose the digits of time stamps, so both are measured from an origin. Other columns have the origin 0, which is faster for zeros.
   const origin = middleOf(centres, k, d)
-  const apart = new Float64Array(centres).map((value, at) => value - origin[at % d]!)
+  const apart = new Float64Array(centres).map((value, at) => value - origin[at % d])
   const squares = new Float64Array(k).map((_, c) => -apart.subarray(c * d, (c + 1) * d).reduce((sum, value) => sum + value * value, 0))
   const twice = apart.map((value) => 2 * value)
   const scores = new Float64Array(Math.min(data.rows, blockRows) * k)
   for (const { block } of tensorBlocks(data.features))
-    for (const { start, end } of cutRange({ start: 0, end: block.shape[0]! }, blockRows)) {
+    for (const { start, end } of cutRange({ start: 0, end: block.shape[0] }, blockRows)) {
       const [rows, values] = [end - start, block.values.subarray(start * d, end * d)]
       const features = { dtype: block.dtype, shape: [rows, d], values } as Dataset['features']
       const labels = highestClass(multiplyRows({ features, rows, normalize }, twice, squares, origin, scores.subarray(0, rows * k)), k)
       const distance = (row: number): number => {
         const { scale, shift } = normalize
         let sum = 0
-        for (let j = 0, of = labels[row]! * d; j < d; j++) sum += (values[row * d + j]! * scale + shift - centres[of + j]!) ** 2
+        for (let j = 0, of = labels[row] * d; j < d; j++) sum += (values[row * d + j] * scale + shift - centres[of + j]) ** 2
         return sum
       }
       yield { labels, distance }
@@ -73,6 +73,6 @@ function* assignedSparse({ values, shape: [k = 0, d = 0] }: NamedTensor, data: D
   for (const block of sparseBlocks(data.features, { start: 0, end: data.rows })) {
     const rows = { ...block, scale }
     const labels = new Int32Array(rows.starts.length - 1).map((_, row) => table.nearest(rows, row))
-    yield { labels, distance: (row) => table.distance(rows, row, labels[row]!) }
+    yield { labels, distance: (row) => table.distance(rows, row, labels[row]) }
   }
 }

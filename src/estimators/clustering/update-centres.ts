@@ -30,7 +30,7 @@ export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k
   setOrigin(sample, d, range, origin)
   const features = nearRows(sample, range, origin, new Float32Array(numbers.length * d))
   const centres = seedCentres({ data: { features, scale: 1 }, range, width: d }, k, rng(seed, 0))
-  return Float64Array.from(centres, (value, at) => value + origin[at % d]! + shift)
+  return Float64Array.from(centres, (value, at) => value + origin[at % d] + shift)
 }
 
 /** Rising row numbers: all of them, or `size` draws by weight. */
@@ -56,7 +56,7 @@ export function updateCentres(before: ArrayLike<number>, counts: Float64Array, d
   const shape = { k, width: d, batchRows: Math.min(data.rows, 1024), isSparse: isSparse(data.features) }
   const centres = shifted(before, -shift, new Float64Array(k * d))
   const origin = shape.isSparse ? new Float64Array(d) : middleOf(centres, k, d, 100)
-  for (let at = 0; at < centres.length; at++) centres[at]! -= origin[at % d]!
+  for (let at = 0; at < centres.length; at++) centres[at] -= origin[at % d]
   const layOut = (allocate: Allocate) => layOutBatch(shape, allocate)
   // Lazy rows may be computed with the workbench while they are read.
   const own = lazyOf(data.features) && Segment.create(countBytes(layOut), 'mini-batch')
@@ -70,7 +70,7 @@ export function updateCentres(before: ArrayLike<number>, counts: Float64Array, d
     for (const { first, block } of tensorBlocks(data.features)) {
       const sparse = sparseOf(block)
       const rows = { features: (sparse ?? block).values as BatchRows['features'], ...(sparse && { sparse }), scale }
-      for (const { start, end } of cutRange({ start: 0, end: block.shape[0]! }, shape.batchRows)) {
+      for (const { start, end } of cutRange({ start: 0, end: block.shape[0] }, shape.batchRows)) {
         inertia += batches.add(rows, { start, end }, weights?.subarray(first + start, first + end))
         labels.set(memory.labels.subarray(0, end - start), first + start)
       }
@@ -82,6 +82,6 @@ export function updateCentres(before: ArrayLike<number>, counts: Float64Array, d
   assignAll()
   moveCentres(centres, seen, memory.statistic)
   const inertia = assignAll()
-  for (let at = 0; at < centres.length; at++) centres[at]! += origin[at % d]! + shift
+  for (let at = 0; at < centres.length; at++) centres[at] += origin[at % d] + shift
   return { shape: [k, d], values: centres, counts: seen, lastBlock: { labels, inertia } }
 }

@@ -19,9 +19,9 @@ const components = defineForm<Components>(
   (model, { onnx, x, width, dtype }) => {
     const { center, scales } = model
     const k = scales.length
-    const weights = Array.from({ length: width * k }, (_, i) => model.components[(i % k) * width + Math.floor(i / k)]! / scales[i % k]!)
+    const weights = Array.from({ length: width * k }, (_, i) => model.components[(i % k) * width + Math.floor(i / k)] / scales[i % k])
     const [apart] = onnx.node('Sub', [x, onnx.constant([...center], [width], dtype)], {}, 1) as [string]
-    return { values: onnx.node('MatMul', [apart, onnx.constant(weights, [width, k], dtype)], {}, 1)[0]!, columns: k }
+    return { values: onnx.node('MatMul', [apart, onnx.constant(weights, [width, k], dtype)], {}, 1)[0], columns: k }
   },
 )
 
@@ -40,11 +40,11 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     const rows = this.rowsOf(x)
     const { center, scales, components, totalVariance } = this.model
     const { nFeaturesIn_: d } = this
-    const weights = components.map((value, at) => value / scales[Math.floor(at / d)]!)
+    const weights = components.map((value, at) => value / scales[Math.floor(at / d)])
     // Columns far from 0 are counted from their means; others keep their zeros, and the mean is taken off the sums.
     const isFar = (mean: number): boolean => mean ** 2 > 1e6 * totalVariance
     const offsets = Float64Array.from(scales, (_, v) =>
-      center.reduce((sum, mean, j) => (isFar(mean) ? sum : sum - mean * weights[v * d + j]!), 0),
+      center.reduce((sum, mean, j) => (isFar(mean) ? sum : sum - mean * weights[v * d + j]), 0),
     )
     const origin = center.map((mean) => (isFar(mean) ? mean : 0))
     const features = this.#multiplied(rows, weights, offsets, origin)
@@ -62,7 +62,7 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     const { center, scales, components } = this.model
     const { nFeaturesIn_: d } = this
     const k = scales.length
-    const weights = Float64Array.from({ length: d * k }, (_, at) => components[(at % k) * d + Math.floor(at / k)]! * scales[at % k]!)
+    const weights = Float64Array.from({ length: d * k }, (_, at) => components[(at % k) * d + Math.floor(at / k)] * scales[at % k])
     const features = this.#multiplied(rows, weights, center)
     return this.#change(rows, z, { features, featureNames: this.featureNamesIn_ }, (test) => this.inverseTransform(test))
   }
@@ -78,7 +78,7 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     }
     const writer = new RowWriter(dtype, rows.rows * width)
     for (const { block } of tensorBlocks(rows.features))
-      writer.append(multiplyRows({ features: block, rows: block.shape[0]!, normalize: rows.normalize }, weights, offsets, origin))
+      writer.append(multiplyRows({ features: block, rows: block.shape[0], normalize: rows.normalize }, weights, offsets, origin))
     return writer.finish([width])
   }
 

@@ -82,12 +82,12 @@ export class PCA extends Decomposition<PCAOptions> {
       const memory = workbench((allocate) => layOutEigen(d, allocate))
       let [at, spread] = [0, 0]
       for (let i = 0; i < d; i++) {
-        spread += runningSums[at]!
-        for (let j = i; j < d; j++) memory.matrix[j * d + i] = runningSums[at++]!
+        spread += runningSums[at]
+        for (let j = i; j < d; j++) memory.matrix[j * d + i] = runningSums[at++]
       }
       const { values, vectors } = findDirections(memory, d, nComponents, spread)
       const found = { vectors, squares: values.subarray(0, vectors.length / d), spread }
-      const all = { weight: runningSums[at]!, mean: runningSums.slice(at + 1) }
+      const all = { weight: runningSums[at], mean: runningSums.slice(at + 1) }
       return { model: { ...asComponents(found, all, { center: true, whiten }), runningSums } }
     })
   }

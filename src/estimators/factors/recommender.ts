@@ -3,6 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { DataError } from '../../errors.ts'
 import { type Factors, factorsFrom, ratingsOf } from '../../learners/factors/factors.ts'
 import { groupRatings, startsOf } from '../../learners/factors/ratings.ts'
+import type { I32 } from '../../memory/dtype.ts'
 import { rootMeanSquaredError } from '../../metrics/regression.ts'
 import type { Weighted } from '../../metrics/weights.ts'
 import { kinds, requireKind } from '../../option-checks.ts'
@@ -23,12 +24,12 @@ const factors = defineForm<Known>(
   (state) => ({ ...factorsFrom(state), state }),
   ({ state }) => state,
   ({ users, items, mean, factors: f }, { onnx, x, dtype }) => {
-    const node = (kind: string, inputs: string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]!
+    const node = (kind: string, inputs: string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
     const numbers = node('Cast', [x], { to: 7 }) // int64
     // A column of ones for the bias of the other side.
     const widened = (table: Float32Array, isUser: boolean): string => {
       const rows = Array.from({ length: table.length / (f + 1) }, (_, row) => [...table.subarray(row * (f + 1), (row + 1) * (f + 1))])
-      const wide = rows.map((row) => [...row.slice(0, f), ...(isUser ? [row[f]!, 1] : [1, row[f]!])])
+      const wide = rows.map((row) => [...row.slice(0, f), ...(isUser ? [row[f], 1] : [1, row[f]])])
       const column = node('Gather', [numbers, onnx.constant([isUser ? 0 : 1], [], 'int64')], { axis: 1 })
       return node('Gather', [onnx.constant(wide.flat(), [rows.length, f + 2], dtype), column])
     }
@@ -55,9 +56,9 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
     const [features, targets] = [data.features.values, data.target!.values]
     const range = { start: 0, end: data.rows }
     const run = await super.learn(data, plan, how)
-    const all = startsOf({ features } as never, range, 0, run.state['users']!.shape[0]!)
+    const all = startsOf({ features } as never, range, 0, run.state['users'].shape[0])
     const { starts, other } = groupRatings({ features, targets } as never, range, 0, all)
-    const vector = (values: Int32Array) => ({ shape: [values.length], values: values as Int32Array<ArrayBuffer> })
+    const vector = (values: Int32Array) => ({ shape: [values.length], values: values as I32 })
     return { ...run, state: { ...run.state, ratedStarts: vector(starts), rated: vector(other) } }
   }
 
@@ -81,16 +82,16 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
   recommend(user: number, n = 10): Recommended {
     requireKind('recommend', 'n', kinds.count, n)
     const { items: table, factors: f, state } = this.model
-    const starts = state['ratedStarts']!.values
+    const starts = state['ratedStarts'].values
     if (!(Number.isInteger(user) && user >= 0 && user < starts.length - 1))
       throw new DataError(`${this.constructor.name}: no user ${user} was learned from — expected one from 0 to ${starts.length - 2}`)
-    const rated = new Set(state['rated']!.values.subarray(starts[user]!, starts[user + 1]!))
+    const rated = new Set(state['rated'].values.subarray(starts[user], starts[user + 1]))
     const items = Int32Array.from({ length: table.length / (f + 1) }, (_, item) => item).filter((item) => !rated.has(item))
     const ratings = ratingsOf(this.model, Array.from(items, (item) => [user, item]).flat())
     const best = Array.from(items.keys())
-      .sort((a, b) => ratings[b]! - ratings[a]! || a - b)
+      .sort((a, b) => ratings[b] - ratings[a] || a - b)
       .slice(0, n)
-    return { items: Int32Array.from(best, (at) => items[at]!), ratings: Float64Array.from(best, (at) => ratings[at]!) }
+    return { items: Int32Array.from(best, (at) => items[at]), ratings: Float64Array.from(best, (at) => ratings[at]) }
   }
 
   /** Factors of users, then their bias, `[users, factors + 1]`. */

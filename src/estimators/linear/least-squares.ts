@@ -1,4 +1,5 @@
 import { widthOf } from '../../data/sparse.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { solveNormalEquations } from '../../systems/linear/normal-equations.ts'
 import type { Rows, Target } from '../matrix.ts'
 import type { PartialFitOptions } from '../partial-fit.ts'
@@ -24,7 +25,7 @@ export abstract class LeastSquares<Options extends LeastSquaresOptions> extends 
       const owner = { who: this.constructor.name, instead: 'SGDRegressor', withTarget: true }
       const sums = addToSums(owner, before && { sums: before['runningSums']?.values }, data, sampleWeight)
       const { coefficients, intercept } = solveNormalEquations(sums, widthOf(data), { lambda, fitIntercept })
-      const vector = (values: Float64Array<ArrayBuffer>) => ({ shape: [values.length], values })
+      const vector = (values: F64) => ({ shape: [values.length], values })
       return { model: { coef: vector(coefficients.slice()), intercept: vector(Float64Array.of(intercept)), runningSums: vector(sums) } }
     })
   }

@@ -52,7 +52,7 @@ function linearForm(lower: (scores: string, graph: Graph, outputs: number) => Lo
     ({ coef, intercept }, graph) => {
       const { onnx, x, width, dtype } = graph
       const outputs = intercept.values.length
-      const weights = Array.from({ length: width * outputs }, (_, i) => coef.values[(i % outputs) * width + Math.floor(i / outputs)]!)
+      const weights = Array.from({ length: width * outputs }, (_, i) => coef.values[(i % outputs) * width + Math.floor(i / outputs)])
       const [products] = onnx.node('MatMul', [x, onnx.constant(weights, [width, outputs], dtype)], {}, 1) as [string]
       const [scores] = onnx.node('Add', [products, onnx.constant([...intercept.values], [outputs], dtype)], {}, 1) as [string]
       return lower(scores, graph, outputs)
@@ -66,24 +66,24 @@ const ofValues = linearForm((values) => ({ values, columns: 1 }))
 const ofClasses = linearForm((scores, { onnx }, outputs) => {
   if (outputs > 1) return { scores }
   const [others] = onnx.node('Neg', [scores], {}, 1) as [string]
-  return { scores: onnx.node('Concat', [others, scores], { axis: 1 }, 1)[0]! }
+  return { scores: onnx.node('Concat', [others, scores], { axis: 1 }, 1)[0] }
 })
 
 const ofShares = linearForm((scores, { onnx, dtype }, outputs) => {
-  if (outputs > 1) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]! }
+  if (outputs > 1) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] }
   const [second] = onnx.node('Sigmoid', [scores], {}, 1) as [string]
   const [first] = onnx.node('Sub', [onnx.constant([1], [1], dtype), second], {}, 1) as [string]
-  return { probabilities: onnx.node('Concat', [first, second], { axis: 1 }, 1)[0]! }
+  return { probabilities: onnx.node('Concat', [first, second], { axis: 1 }, 1)[0] }
 })
 
 /** Weight of every class, by its number. */
 function weightsOfClasses(who: string, data: Dataset, classWeight: ClassWeight, sampleWeight?: ArrayLike<number>): readonly number[] {
   if (typeof classWeight === 'object') return weightsOfLabels(who, classWeight, data)
   const sums = new Float64Array(data.classes!.length)
-  for (const [row, label] of data.target!.values.entries()) sums[label]! += sampleWeight?.[row] ?? 1
+  for (const [row, label] of data.target!.values.entries()) sums[label] += sampleWeight?.[row] ?? 1
   const balanced = sums.slice()
   balanceClasses(balanced, [...sums.keys()], sums.length)
-  return Array.from(balanced, (weight, label) => (sums[label]! > 0 ? weight / sums[label]! : 1))
+  return Array.from(balanced, (weight, label) => (sums[label] > 0 ? weight / sums[label] : 1))
 }
 
 /** A regressor that answers with w·x + b. */
@@ -105,7 +105,7 @@ export abstract class LinearRegressor<Options extends object> extends Regressor<
   }
 
   get intercept_(): number {
-    return this.model.intercept.values[0] as number
+    return this.model.intercept.values[0]
   }
 
   /** Steps that it took. */
@@ -159,8 +159,8 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     if (this.intercept_.length > 1) return scores
     const both = new Float64Array(2 * scores.length)
     for (let row = 0; row < scores.length; row++) {
-      both[2 * row] = -scores[row]!
-      both[2 * row + 1] = scores[row]!
+      both[2 * row] = -scores[row]
+      both[2 * row + 1] = scores[row]
     }
     return both
   }

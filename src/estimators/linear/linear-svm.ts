@@ -78,7 +78,7 @@ const fewProducts = 2 ** 26
 function withNewton(plan: Plan, data: Dataset, C: number, sampleWeight: ArrayLike<number> = []): Plan {
   if (plan.system !== 'lin-lbfgs') return plan
   let sum = 0
-  for (let row = 0; row < sampleWeight.length; row++) sum += sampleWeight[row]!
+  for (let row = 0; row < sampleWeight.length; row++) sum += sampleWeight[row]
   const isHeavy = C * (sampleWeight.length > 0 ? sum / data.rows : 1) > heavyRows
   const { outputs } = outputsOf({ classes: data.classes?.length ?? 0 })
   if (!isHeavy && data.rows * widthOf(data) ** 2 * outputs > fewProducts) return plan
@@ -106,7 +106,7 @@ function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean 
     entries += values.length
     if (entries > mostEntries) return false
     const stride = Math.ceil(values.length / looks)
-    for (let at = 0; at < values.length; at += stride) squares += stride * values[at]! ** 2
+    for (let at = 0; at < values.length; at += stride) squares += stride * values[at] ** 2
   }
   return C * (squares / data.rows + interceptScaling ** 2) <= longestRows
 }
@@ -131,7 +131,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
       throw new ConfigError('LinearSVC: penalty l1 goes with squaredHinge alone — expected loss squaredHinge, got hinge')
     // As in LIBLINEAR: few rows of a class say little at the start.
     const counts = new Int32Array(data.classes!.length)
-    for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]!++
+    for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]++
     const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...counts))) / data.rows })
     if (penalty === 'l1') {
       const systemOptions = { ...plan.systemOptions, l1: 1 / C, l2: 0, interceptL2: 0 }

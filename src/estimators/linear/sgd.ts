@@ -166,7 +166,7 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
     for (let first = 0; first < shares.length; first += classes) {
       const own = shares.subarray(first, first + classes)
       const sum = own.reduce((a, b) => a + b)
-      for (let k = 0; k < classes; k++) own[k] = sum === 0 ? 1 / classes : own[k]! / sum
+      for (let k = 0; k < classes; k++) own[k] = sum === 0 ? 1 / classes : own[k] / sum
     }
     return shares
   }

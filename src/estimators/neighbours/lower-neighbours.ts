@@ -22,7 +22,7 @@ const spare = 8
  * be the nearest, their differences decide. Of equals the first counts. Unlike a mean, the median stays near time stamps among which a few are 0.
  */
 export function lowerNeighbours({ rows, target, k, weights, isCosine }: Asked, { onnx, x, width, classes, dtype }: Graph): Lowered {
-  const node = (kind: string, inputs: readonly string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]!
+  const node = (kind: string, inputs: readonly string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
   const cast = (name: string, to: keyof typeof elementKinds): string => node('Cast', [name], { to: elementKinds[to] })
   const number = (value: number): string => onnx.constant([value], [1], 'float64')
   const whole = (value: number): string => onnx.constant([value], [1], 'int64')
@@ -47,7 +47,7 @@ export function lowerNeighbours({ rows, target, k, weights, isCosine }: Asked, {
   }
   const asked = isCosine ? directions() : given
   const middle = onnx.constant(
-    Array.from({ length: d }, (_, j) => Float64Array.from({ length: n }, (_, row) => rows[row * d + j]!).sort()[n >> 1]!),
+    Array.from({ length: d }, (_, j) => Float64Array.from({ length: n }, (_, row) => rows[row * d + j]).sort()[n >> 1]),
     [1, d],
     'float64',
   )

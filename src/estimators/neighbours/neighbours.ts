@@ -17,6 +17,7 @@ import type { NeighbourWeights } from '../../learners/neighbours/answers.ts'
 import { layOutSearch, search } from '../../learners/neighbours/search.ts'
 import { settleNearest, spareNeighbours } from '../../learners/neighbours/settle-nearest.ts'
 import { workbench } from '../../learners/workbench.ts'
+import type { F32, F64 } from '../../memory/dtype.ts'
 import { kinds, oneOf } from '../../option-checks.ts'
 import type { OnnxBuilder } from '../../runtime/onnx.ts'
 import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
@@ -110,7 +111,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
    */
   async kneighbors(x: Rows, how: AskOptions = {}): Promise<Nearest> {
     const { metric, nNeighbors: k } = this.options
-    this.#requireRows(this.model.rows.shape[0]!)
+    this.#requireRows(this.model.rows.shape[0])
     const rows = this.rowsOf(x)
     requireFinite(rows)
     const { values: known, width } = this.#known
@@ -194,11 +195,11 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
       how,
     )
     how.signal?.throwIfAborted()
-    return { places: run.state['neighbours']!.values as Int32Array, distances: run.state['distances']!.values as Float64Array }
+    return { places: run.state['neighbours'].values as Int32Array, distances: run.state['distances'].values as Float64Array }
   }
 }
 
-type Values = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+type Values = F32 | F64
 
 /** Rows as models know them, dense. @param kind - Of their array (default: the one that holds them) */
 function valuesOf(data: Dataset, kind?: Float32ArrayConstructor | Float64ArrayConstructor): Values {
@@ -237,14 +238,14 @@ interface Directions {
 function directionsOf(rows: Values, d: number, width?: number): Directions {
   const lengths = Float64Array.from({ length: rows.length / d }, (_, row) => {
     let squares = 0
-    for (let at = row * d; at < (row + 1) * d; at++) squares += rows[at]! ** 2
+    for (let at = row * d; at < (row + 1) * d; at++) squares += rows[at] ** 2
     return squares === Infinity ? Math.hypot(...rows.subarray(row * d, (row + 1) * d)) : Math.sqrt(squares)
   })
   const zeros = Array.from(lengths.keys()).filter((row) => lengths[row] === 0)
   const columns = width ?? (zeros.length > 0 ? d + 1 : d)
   const values = new (rows.constructor as Float32ArrayConstructor)(lengths.length * columns) as Values
   for (const [row, length] of lengths.entries())
-    for (let j = 0; j < d; j++) values[row * columns + j] = length === 0 ? 0 : rows[row * d + j]! / length
+    for (let j = 0; j < d; j++) values[row * columns + j] = length === 0 ? 0 : rows[row * d + j] / length
   if (columns > d) for (const row of zeros) values[row * columns + d] = 1
   return { values, width: columns, zeros }
 }

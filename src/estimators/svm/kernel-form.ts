@@ -12,7 +12,7 @@ export const ofValues = kernelForm((values) => ({ values, columns: 1 }))
 export const ofClasses = kernelForm((answers, { onnx, dtype, classes }) => {
   if (classes === 2) {
     const [others] = onnx.node('Neg', [answers], {}, 1) as [string]
-    return { scores: onnx.node('Concat', [others, answers], { axis: 1 }, 1)[0]! }
+    return { scores: onnx.node('Concat', [others, answers], { axis: 1 }, 1)[0] }
   }
   const pairs = pairsOf(classes)
   const votes = pairs.flatMap(([first, second]) => Array.from({ length: classes }, (_, c) => Number(c === second) - Number(c === first)))
@@ -20,14 +20,14 @@ export const ofClasses = kernelForm((answers, { onnx, dtype, classes }) => {
   const [isSecond] = onnx.node('Greater', [answers, onnx.constant([0], [1], dtype)], {}, 1) as [string]
   const [ones] = onnx.node('Where', [isSecond, onnx.constant([1], [1], dtype), onnx.constant([0], [1], dtype)], {}, 1) as [string]
   const [moved] = onnx.node('MatMul', [ones, onnx.constant(votes, [pairs.length, classes], dtype)], {}, 1) as [string]
-  return { scores: onnx.node('Add', [moved, onnx.constant(forFirst, [classes], dtype)], {}, 1)[0]! }
+  return { scores: onnx.node('Add', [moved, onnx.constant(forFirst, [classes], dtype)], {}, 1)[0] }
 })
 
 /** Name of f for every pair, `[batch, pairs]`. */
 function decisionsOf(machine: KernelMachine, { onnx, x: given, dtype }: Graph): string {
   const { width: d, coef, intercepts, counts, ...kernel } = machine
   const constant = (values: readonly number[], ...shape: number[]) => onnx.constant(values, shape, dtype)
-  const node = (kind: string, ...inputs: string[]): string => onnx.node(kind, inputs, {}, 1)[0]!
+  const node = (kind: string, ...inputs: string[]): string => onnx.node(kind, inputs, {}, 1)[0]
   /** exp(z) − 1, which keeps the digits of a small z. The coefficients add up to 0, so 1 can be taken off. */
   const lessThanOne = (z: string): string => {
     const series = [4, 3, 2].reduce((sum, divisor) => node('Add', node('Mul', node('Mul', z, constant([1 / divisor], 1)), sum), one), one)
@@ -39,9 +39,9 @@ function decisionsOf(machine: KernelMachine, { onnx, x: given, dtype }: Graph): 
   // Rows far from 0 are measured from their vectors, so that squares and products keep their digits.
   const compared = comparedVectors(machine)
   const origin = compared?.isMoved && compared.origin.some((value) => value !== 0) ? compared.origin : undefined
-  const vectors = origin ? Float64Array.from(machine.vectors, (value, at) => value - origin[at % d]!) : machine.vectors
+  const vectors = origin ? Float64Array.from(machine.vectors, (value, at) => value - origin[at % d]) : machine.vectors
   const x = origin ? node('Sub', given, constant([...origin], d)) : given
-  const columns = Array.from({ length: d * m }, (_, i) => vectors[(i % m) * d + Math.floor(i / m)]!)
+  const columns = Array.from({ length: d * m }, (_, i) => vectors[(i % m) * d + Math.floor(i / m)])
   let k = node('MatMul', x, constant(columns, d, m))
   if (kernel.kernel === 'rbf') {
     const squares = Array.from({ length: m }, (_, i) =>
@@ -59,12 +59,12 @@ function decisionsOf(machine: KernelMachine, { onnx, x: given, dtype }: Graph): 
   const classOf = counts && Array.from(counts).flatMap((count, c) => Array<number>(count).fill(c))
   const factors = Array.from({ length: m }, (_, i) =>
     pairs.map(([first, second]) => {
-      if (!classOf) return coef[i]!
-      return classOf[i] === first ? coef[(second - 1) * m + i]! : classOf[i] === second ? coef[first * m + i]! : 0
+      if (!classOf) return coef[i]
+      return classOf[i] === first ? coef[(second - 1) * m + i] : classOf[i] === second ? coef[first * m + i] : 0
     }),
   )
   const offsets = Array.from(intercepts, (intercept, pair) =>
-    factors.reduce((sum, own, i) => sum + (origin ? own[pair]! * compared!.atOrigin[i]! : 0), intercept),
+    factors.reduce((sum, own, i) => sum + (origin ? own[pair] * compared!.atOrigin[i] : 0), intercept),
   )
   return node('Add', node('MatMul', k, constant(factors.flat(), m, pairs.length)), constant(offsets, pairs.length))
 }

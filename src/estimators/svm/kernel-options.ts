@@ -74,9 +74,9 @@ function varianceOf(data: Dataset): number {
   let [origin, sum, squares] = [Number.NaN, 0, 0]
   for (const { first, values } of blocksOf(data)) {
     // Counted from one of them, time stamps keep their digits.
-    if (first === 0) origin = values[0]!
+    if (first === 0) origin = values[0]
     for (let at = 0; at < values.length; at++) {
-      const value = values[at]! - origin
+      const value = values[at] - origin
       sum += value
       squares += value * value
     }

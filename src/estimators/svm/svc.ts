@@ -62,7 +62,7 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
     if (classes === 2) return ofPairs
     if (this.options.decisionFunctionShape === 'ovo') return ofPairs.map((value) => -value)
     const sums = sayOf(ofPairs, classes, 'sums')
-    return sayOf(ofPairs, classes, 'votes').map((count, i) => count + sums[i]! / (3 * (Math.abs(sums[i]!) + 1)))
+    return sayOf(ofPairs, classes, 'votes').map((count, i) => count + sums[i] / (3 * (Math.abs(sums[i]) + 1)))
   }
 
   protected classScores(x: Rows): Float64Array {
@@ -98,9 +98,9 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
 /** @throws {DataError} if only rows of one class have a weight */
 function requireWeightedClasses({ target, classes }: Dataset, sampleWeight?: ArrayLike<number>): void {
   if (!sampleWeight) return
-  const labels = target!.values.filter((_: number, row: number) => sampleWeight[row]! > 0)
+  const labels = target!.values.filter((_: number, row: number) => sampleWeight[row] > 0)
   if (labels.length === 0 || labels.some((label: number) => label !== labels[0])) return
-  throw new DataError(`SVC: all rows with a weight are of class ${shown(classes![labels[0]!])} — expected at least two classes`)
+  throw new DataError(`SVC: all rows with a weight are of class ${shown(classes![labels[0]])} — expected at least two classes`)
 }
 
 /** What pairs say for each class, `[rows, classes]`: votes, or how sure they are, summed. */
@@ -109,11 +109,11 @@ function sayOf(ofPairs: Float64Array, classes: number, what: 'votes' | 'sums'): 
   const said = new Float64Array((ofPairs.length / pairs.length) * classes)
   for (let at = 0, row = 0; at < ofPairs.length; row += classes) {
     for (const [first, second] of pairs) {
-      const value = ofPairs[at++]!
-      if (what === 'votes') said[row + (value > 0 ? second : first)]!++
+      const value = ofPairs[at++]
+      if (what === 'votes') said[row + (value > 0 ? second : first)]++
       else {
-        said[row + second]! += value
-        said[row + first]! -= value
+        said[row + second] += value
+        said[row + first] -= value
       }
     }
   }

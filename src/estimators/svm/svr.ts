@@ -49,7 +49,7 @@ export class SVR extends Regressor<SVROptions, KernelMachine> {
   }
 
   get intercept_(): number {
-    return this.model.intercepts[0]!
+    return this.model.intercepts[0]
   }
 
   /** Steps that it took. */

@@ -122,7 +122,7 @@ export class AdaBoostRegressor extends Regressor<AdaBoostRegressorOptions, Commi
 function lowerShares({ groups, votes }: Committee, graph: Graph): string {
   const { onnx, classes: K, dtype } = graph
   const groupOf = groups.flatMap((group, t) => group.map(() => t))
-  const flat = treeNodes(groups.flat(), graph, { outputs: groups.length * K, outputOf: (t) => groupOf[t]! * K })
+  const flat = treeNodes(groups.flat(), graph, { outputs: groups.length * K, outputOf: (t) => groupOf[t] * K })
   const [weights] = onnx.node('Reshape', [flat, onnx.constant([-1, groups.length, K], [3], 'int64')], {}, 1) as [string]
   const [sums] = onnx.node('ReduceSum', [weights, onnx.constant([2], [1], 'int64')], { keepdims: 1 }, 1) as [string]
   const [shares] = onnx.node('Div', [weights, sums], {}, 1) as [string]
@@ -134,7 +134,7 @@ function lowerShares({ groups, votes }: Committee, graph: Graph): string {
   )
   const [counted] = onnx.node('Mul', [shares, counts], {}, 1) as [string]
   const [scores] = onnx.node('ReduceSum', [counted, onnx.constant([1], [1], 'int64')], { keepdims: 0 }, 1) as [string]
-  return onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]!
+  return onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]
 }
 
 /** The first answer, by rising value, at which half of the votes are reached. */
@@ -149,5 +149,5 @@ function lowerMedians({ groups, votes, centre }: Committee, graph: Graph): strin
   const [isReached] = onnx.node('GreaterOrEqual', [sums, half], {}, 1) as [string]
   const [asNumbers] = onnx.node('Cast', [isReached], { to: 1 }, 1) as [string]
   const [first] = onnx.node('ArgMax', [asNumbers], { axis: 1, keepdims: 1 }, 1) as [string]
-  return centred(onnx.node('GatherElements', [sorted[0], first], { axis: 1 }, 1)[0]!, centre, graph)
+  return centred(onnx.node('GatherElements', [sorted[0], first], { axis: 1 }, 1)[0], centre, graph)
 }

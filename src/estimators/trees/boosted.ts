@@ -25,11 +25,11 @@ const boostedTrees = defineForm<BoostedTrees>(
     const { onnx, classes, dtype } = graph
     const outputs = prior.length
     const scores = treeNodes(trees, graph, { outputs, outputOf: (t) => t % outputs, base: prior })
-    if (classes === 0) return { values: isLog ? onnx.node('Exp', [scores], {}, 1)[0]! : scores, columns: 1 }
-    if (classes > 2) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]! }
+    if (classes === 0) return { values: isLog ? onnx.node('Exp', [scores], {}, 1)[0] : scores, columns: 1 }
+    if (classes > 2) return { probabilities: onnx.node('Softmax', [scores], { axis: 1 }, 1)[0] }
     const [second] = onnx.node('Sigmoid', [scores], {}, 1) as [string]
     const [first] = onnx.node('Sub', [onnx.constant([1], [1], dtype), second], {}, 1) as [string]
-    return { probabilities: classes === 2 ? onnx.node('Concat', [first, second], { axis: 1 }, 1)[0]! : second }
+    return { probabilities: classes === 2 ? onnx.node('Concat', [first, second], { axis: 1 }, 1)[0] : second }
   },
 )
 

@@ -31,8 +31,8 @@ function planOf(who: string, options: Required<DecisionTreeOptions>, data: Datas
 /** A single tree balances classes by the number of their rows, whatever these weigh. Forests go by the weights. */
 function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Record<string, number>> {
   const counts = new Float64Array(classes.length)
-  for (const label of target!.values) counts[label]!++
-  return Object.fromEntries(classes.map((name, label) => [name, rows / Math.max(1, counts[label]!)]))
+  for (const label of target!.values) counts[label]++
+  return Object.fromEntries(classes.map((name, label) => [name, rows / Math.max(1, counts[label])]))
 }
 
 /**

@@ -135,7 +135,7 @@ function categoriesOf(who: string, named: 'from_dtype' | readonly (number | stri
   for (const values of columns.length > 0 ? denseValues(data.features) : [])
     for (const column of columns)
       for (let at = column; at < values.length; at += d) {
-        const value = (values[at] as number) * scale + shift
+        const value = values[at] * scale + shift
         if (Number.isNaN(value) || (Number.isInteger(value) && value >= 0 && value < 255)) continue
         throw new ConfigError(`${who}: column ${column} holds no categories — expected whole numbers from 0 to 254, got ${value}`)
       }
@@ -173,7 +173,7 @@ export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradie
     const { sampleWeight: given, ...others } = how
     // Classes are balanced by the number of their rows, whatever these weigh.
     const { sampleWeight: ofClasses } = withClassWeight(this.constructor.name, data, this.options.classWeight, others)
-    const both = given && ofClasses ? Float64Array.from(given, (weight, row) => weight * ofClasses[row]!) : (given ?? ofClasses)
+    const both = given && ofClasses ? Float64Array.from(given, (weight, row) => weight * ofClasses[row]) : (given ?? ofClasses)
     return super.learn(data, plan, { ...others, ...(both && { sampleWeight: both }) })
   }
 

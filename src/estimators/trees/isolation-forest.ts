@@ -35,7 +35,7 @@ const isolation = defineForm<Isolation>(
   ['trees', 'samples'],
   (state) => ({
     ...forestFrom(state),
-    samples: state['samples']?.values[0] as number,
+    samples: state['samples']?.values[0],
     offset: (state['offset']?.values[0] as number | undefined) ?? -0.5,
   }),
   (model) => ({
@@ -53,7 +53,7 @@ const isolation = defineForm<Isolation>(
     const paths = treeNodes(shares, graph, { outputs: 1, aggregate: 'AVERAGE' })
     const [negative] = onnx.node('Neg', [paths], {}, 1) as [string]
     const [scores] = onnx.node('Pow', [constant(2), negative], {}, 1) as [string]
-    return { values: onnx.node('Sub', [constant(-offset), scores], {}, 1)[0]!, columns: 1 }
+    return { values: onnx.node('Sub', [constant(-offset), scores], {}, 1)[0], columns: 1 }
   },
 )
 
@@ -105,7 +105,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
     if (contamination === 'auto') return this
     const scores = this.scoreSamples(x).sort()
     const at = contamination * (scores.length - 1)
-    const [below, above] = [scores[Math.floor(at)] as number, scores[Math.ceil(at)] as number]
+    const [below, above] = [scores[Math.floor(at)], scores[Math.ceil(at)]]
     this.model.offset = below + (at % 1) * (above - below)
     return this
   }

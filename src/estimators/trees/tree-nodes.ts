@@ -23,7 +23,7 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   const isExact = dtype === 'float64' && trees.some(({ threshold }) => threshold instanceof Float64Array)
   requireOnnxSize(trees, isExact ? 8 : 4)
   // Trees with float32 thresholds compare float32 values, whatever rows they are given.
-  const rows = dtype === 'float32' || isExact ? graph.x : onnx.node('Cast', [graph.x], { to: 1 }, 1)[0]!
+  const rows = dtype === 'float32' || isExact ? graph.x : onnx.node('Cast', [graph.x], { to: 1 }, 1)[0]
   const { x, columnOf } = withSets(trees, { ...graph, x: rows, dtype: isExact ? 'float64' : 'float32' })
   /** A value for every inner node, then for every leaf, of each tree. */
   const ofNodes =
@@ -48,14 +48,14 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   const targets = (value: (tree: Tree, at: number, t: number) => number): OnnxList => OnnxList.ints(ofWeights(value))
   // In the set is 1, which is above ½: the left child is the one where that is false.
   const child = (tree: Tree, node: number, isTrue: boolean): number => {
-    const found = tree.children[2 * node + (isTrue === asksSet(tree, node) ? 1 : 0)]!
+    const found = tree.children[2 * node + (isTrue === asksSet(tree, node) ? 1 : 0)]
     return found < 0 ? tree.feature.length + ~found : found
   }
   const limits = ofNodes((tree, node) => {
     if (asksSet(tree, node)) return 0.5
-    return isExact ? tree.threshold[node]! : float32UpTo(tree.threshold[node]!)
+    return isExact ? tree.threshold[node] : float32UpTo(tree.threshold[node])
   }, none)
-  const weights = ofWeights(({ leaves }, at) => leaves[at]!)
+  const weights = ofWeights(({ leaves }, at) => leaves[at])
   const [nodeCount, weightCount] = countsOf(trees)
   const attributes = {
     n_targets: outputs,
@@ -77,7 +77,7 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
     nodes_featureids: ints((tree, node) => (asksSet(tree, node) ? columnOf(tree, node) : columnAt(tree, node))),
     nodes_truenodeids: ints((tree, node) => child(tree, node, true)),
     nodes_falsenodeids: ints((tree, node) => child(tree, node, false)),
-    nodes_missing_value_tracks_true: ints((tree, node) => (tree.feature[node]! < 0 && !asksSet(tree, node) ? 1 : 0)),
+    nodes_missing_value_tracks_true: ints((tree, node) => (tree.feature[node] < 0 && !asksSet(tree, node) ? 1 : 0)),
     target_treeids: targets((_tree, _at, t) => t),
     target_nodeids: targets((tree, at) => tree.feature.length + Math.floor(at / tree.outputs)),
     target_ids: targets((tree, at, t) => outputOf(t) + (at % tree.outputs)),
@@ -94,12 +94,12 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   if (dtype === 'float32') return sums
   // The node answers with float32 in any case.
   const [exact] = onnx.node('Cast', [sums], { to: 11 }, 1) as [string]
-  return base ? onnx.node('Add', [exact, onnx.constant(Array.from(base), [base.length], dtype)], {}, 1)[0]! : exact
+  return base ? onnx.node('Add', [exact, onnx.constant(Array.from(base), [base.length], dtype)], {}, 1)[0] : exact
 }
 
 /** The column that a node asks about, counted from `ofCategories` where it asks for a set. */
 function columnAt({ feature }: Tree, node: number): number {
-  const f = feature[node]!
+  const f = feature[node]
   return f < 0 ? ~f : f
 }
 
@@ -121,13 +121,13 @@ function float32UpTo(x: number): number {
   const near = Math.fround(x)
   if (!(near > x)) return near
   const words = new Int32Array(Float32Array.of(near).buffer)
-  words[0]! += near > 0 ? -1 : 1
-  return new Float32Array(words.buffer)[0]!
+  words[0] += near > 0 ? -1 : 1
+  return new Float32Array(words.buffer)[0]
 }
 
 /** Values from what they count from. */
 export function centred(values: string, centre: number | undefined, { onnx, dtype }: Graph): string {
-  return centre ? onnx.node('Add', [values, onnx.constant([centre], [1], dtype)], {}, 1)[0]! : values
+  return centre ? onnx.node('Add', [values, onnx.constant([centre], [1], dtype)], {}, 1)[0] : values
 }
 
 /** The rows with a column of 0 and 1 more for each node that asks whether a category is in its set. */
@@ -156,7 +156,7 @@ function withSets(
     const table = new (dtype === 'float64' ? Float64Array : Float32Array)(256 * nodes.length)
     for (let category = 0; category < 256; category++)
       for (const [at, [tree, node]] of nodes.entries())
-        table[category * nodes.length + at] = Number(isInSet(tree.sets!, tree.threshold[node]!, category) ?? tree.feature[node]! < 0)
+        table[category * nodes.length + at] = Number(isInSet(tree.sets!, tree.threshold[node], category) ?? tree.feature[node] < 0)
     const [values] = onnx.node('Gather', [x, onnx.constant([feature], [], 'int64')], { axis: 1 }, 1) as [string]
     // What is no category, missing values with it, has the last row.
     const [isLow] = onnx.node('GreaterOrEqual', [values, number(0)], {}, 1) as [string]
@@ -164,8 +164,8 @@ function withSets(
     const [isOne] = onnx.node('And', [isLow, isHigh], {}, 1) as [string]
     const [known] = onnx.node('Where', [isOne, values, number(255)], {}, 1) as [string]
     const [row] = onnx.node('Cast', [known], { to: 7 }, 1) as [string]
-    parts.push(onnx.node('Gather', [onnx.stored(table, [256, nodes.length]), row], { axis: 0 }, 1)[0]!)
+    parts.push(onnx.node('Gather', [onnx.stored(table, [256, nodes.length]), row], { axis: 0 }, 1)[0])
   }
-  const all = parts.length === 1 ? x : onnx.node('Concat', parts, { axis: 1 }, 1)[0]!
+  const all = parts.length === 1 ? x : onnx.node('Concat', parts, { axis: 1 }, 1)[0]
   return { x: all, columnOf: (tree, node) => columns.get(tree)!.get(node)! }
 }

@@ -1,3 +1,5 @@
+import type { U8 } from '../../memory/dtype.ts'
+
 /** A piece of the outbox that is in use, between its neighbours. */
 export interface Place {
   readonly start: number
@@ -14,11 +16,11 @@ const alignment = 64
  *   edge ⇄ [letter to 1] ⇄ free ⇄ [letter to 3][letter to 1] ⇄ free ⇄ edge        the search goes on behind the last one
  */
 export class Outbox {
-  readonly bytes: Uint8Array<ArrayBuffer>
+  readonly bytes: U8
   readonly #edge: Place
   #last: Place
 
-  constructor(bytes: Uint8Array<ArrayBuffer>) {
+  constructor(bytes: U8) {
     this.bytes = bytes
     const edge = { start: 0, end: 0 } as Place
     edge.before = edge

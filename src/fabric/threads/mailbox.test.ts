@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest'
+import type { I32 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { ControlBlock } from '../control/control-block.ts'
 import { controlLayout } from '../control/control-layout.ts'
@@ -88,8 +89,8 @@ describe('a mailbox, whatever other threads do between two looks', () => {
         go(sender.send(number(2), 1, tag, 0))
       })
       const got = [number(0), number(0)]
-      watched(() => go(receiver.recv(got[0] as Int32Array<ArrayBuffer>, 0, tag, 0)))
-      go(receiver.recv(got[1] as Int32Array<ArrayBuffer>, 0, tag, 0))
+      watched(() => go(receiver.recv(got[0] as I32, 0, tag, 0)))
+      go(receiver.recv(got[1] as I32, 0, tag, 0))
       expect(got.map((each) => each[0])).toEqual([1, 2])
       close()
     })

@@ -37,7 +37,7 @@ function activation(
     gradient: ({ add, output, upstream }) => [add(gradientOp, [output, upstream], {})],
     ...elementwiseLayout,
     lower: (context) => context.emit(opType, alike(context)),
-    evaluate: ({ inputs }) => (inputs[0] as ReferenceTensor).data.map(compute),
+    evaluate: ({ inputs }) => inputs[0].data.map(compute),
   }
 }
 
@@ -56,7 +56,7 @@ function activationGradient(
     },
     evaluate({ inputs }) {
       const [y, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-      return y.data.map((value, i) => compute(value, dy.data[i] as number))
+      return y.data.map((value, i) => compute(value, dy.data[i]))
     },
   }
 }
@@ -112,6 +112,6 @@ export const dropout: OpRule<OpAttributes['dropout']> = {
   lower: (context) => context.emit(context.inputTypes.length === 2 ? 'Mul' : 'Identity', alike(context)),
   evaluate({ inputs }) {
     const [x, mask] = inputs as [ReferenceTensor, ReferenceTensor | undefined]
-    return mask === undefined ? x.data.slice() : x.data.map((value, i) => value * (mask.data[i] as number))
+    return mask === undefined ? x.data.slice() : x.data.map((value, i) => value * mask.data[i])
   },
 }

@@ -7,7 +7,7 @@ import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broa
 import { requireFloat } from './elementwise.ts'
 import { requireSameShape } from './require-shape.ts'
 import { bindShapeAttribute, float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import type { LowerContext, OpRule } from './rule.ts'
 
 /** A shape as an int64 initialiser; the batch extent of an exported model is −1. */
 function shapeConstant(constant: LowerContext<unknown>['constant'], shape: Shape): string {
@@ -26,7 +26,7 @@ function countBatch(shape: Shape): number {
 export const reshape: OpRule<OpAttributes['reshape']> = {
   arity: [1, 1],
   infer(inputs, { shape }, { layer }) {
-    const input = inputs[0] as TensorType
+    const input = inputs[0]
     if (elementsPerSample(input.shape) !== elementsPerSample(shape) || countBatch(input.shape) !== countBatch(shape)) {
       throw new ShapeError(
         `${layer}: the elements do not fit — expected ${elementsPerSample(input.shape)} a sample as in ${formatShape(input.shape)}, got ${formatShape(shape)}`,
@@ -37,32 +37,32 @@ export const reshape: OpRule<OpAttributes['reshape']> = {
   },
   gradient: ({ add, inputs, upstream }) => [add('reshape', [upstream], { shape: (inputs[0] as TensorType).shape })],
   bind: bindShapeAttribute,
-  lower: ({ emit, inputs, constant, attrs }) => emit('Reshape', [inputs[0] as string, shapeConstant(constant, attrs.shape)]),
-  evaluate: ({ inputs }) => (inputs[0] as ReferenceTensor).data.slice(),
+  lower: ({ emit, inputs, constant, attrs }) => emit('Reshape', [inputs[0], shapeConstant(constant, attrs.shape)]),
+  evaluate: ({ inputs }) => inputs[0].data.slice(),
 }
 
 /** Extent d of the value is extent `permutation[d]` of the input. */
 export const transpose: OpRule<OpAttributes['transpose']> = {
   arity: [1, 1],
   infer(inputs, { permutation }, { layer }) {
-    const { shape, dtype } = inputs[0] as TensorType
+    const { shape, dtype } = inputs[0]
     const isPermutation = permutation.length === shape.length && [...permutation].sort((a, b) => a - b).every((dim, d) => dim === d)
     if (!isPermutation) {
       throw new ShapeError(`${layer}: not a permutation — expected each of 0 to ${shape.length - 1} once, got [${permutation.join(', ')}]`)
     }
-    return { shape: permutation.map((dim) => shape[dim] as Shape[number]), dtype }
+    return { shape: permutation.map((dim) => shape[dim]), dtype }
   },
   gradient: ({ add, upstream, attrs }) => [
     add('transpose', [upstream], { permutation: attrs.permutation.map((_, d) => attrs.permutation.indexOf(d)) }),
   ],
   lower: ({ emit, inputs, attrs }) => emit('Transpose', inputs, { perm: attrs.permutation }),
   evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const strides = input.shape.map((_, d) => input.shape.slice(d + 1).reduce((product, dim) => product * dim, 1))
     const result = new Float64Array(input.data.length)
-    const permuted = attrs.permutation.map((dim) => strides[dim] as number)
+    const permuted = attrs.permutation.map((dim) => strides[dim])
     forEachElement(shape, [permuted], (element, [offset]) => {
-      result[element] = input.data[offset as number] as number
+      result[element] = input.data[offset]
     })
     return result
   },
@@ -73,7 +73,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
   arity: [1, 1],
   infer(inputs, { dims }, { layer }) {
     requireFloat(inputs, layer)
-    const { shape } = inputs[0] as TensorType
+    const { shape } = inputs[0]
     if (dims.some((dim, i) => dim < 0 || dim >= shape.length || dims.indexOf(dim) !== i)) {
       throw new ShapeError(
         `${layer}: there is nothing to sum over — expected different dims of ${formatShape(shape)}, got [${dims.join(', ')}]`,
@@ -92,7 +92,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
     const dims = attrs.dims.join()
     // Bias gradients: those of a convolution over tiles, and of a dense layer with a transposed value.
     if (typeof layout === 'number' && dims === '0,2,3') {
-      const [batch, channels, height, width] = (inputTypes[0] as TensorType).shape.map(Number) as [number, number, number, number]
+      const [batch, channels, height, width] = inputTypes[0].shape.map(Number) as [number, number, number, number]
       const rows = (batch * height * width) / layout ** 2
       const ones = constant(new Array<number>(rows).fill(1), [1, rows], 'float32')
       const byPixel = emit('Reshape', [emit('Gemm', [ones, context.inputAs(0, layout)]), constant([layout ** 2, channels], [2], 'int64')])
@@ -102,16 +102,16 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
       return emit('ReduceSum', [context.inputAs(0, layout), constant([1], [1], 'int64')], { keepdims: 0 })
     }
     if (attrs.dims.length === 0) return emit('Identity', inputs)
-    return emit('ReduceSum', [inputs[0] as string, constant(attrs.dims, [attrs.dims.length], 'int64')], { keepdims: 0 })
+    return emit('ReduceSum', [inputs[0], constant(attrs.dims, [attrs.dims.length], 'int64')], { keepdims: 0 })
   },
   evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const kept = broadcastStrides(shape, shape)
     let next = 0
-    const strides = input.shape.map((_, d) => (attrs.dims.includes(d) ? 0 : (kept[next++] as number)))
+    const strides = input.shape.map((_, d) => (attrs.dims.includes(d) ? 0 : kept[next++]))
     const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
     forEachElement(input.shape, [strides], (element, [offset]) => {
-      result[offset as number] = (result[offset as number] as number) + (input.data[element] as number)
+      result[offset] = result[offset] + input.data[element]
     })
     return result
   },
@@ -122,7 +122,7 @@ export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
   arity: [1, 1],
   infer(inputs, { shape }, { layer }) {
     requireFloat(inputs, layer)
-    const input = inputs[0] as TensorType
+    const input = inputs[0]
     requireSameShape(shape, broadcastShapes(input.shape, shape, layer), layer)
     return float32(shape)
   },
@@ -130,11 +130,11 @@ export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
   bind: bindShapeAttribute,
   lower({ emit, inputs, constant, attrs, inputTypes, shapeTensor }) {
     // A value that has no rows is repeated over those of a free batch.
-    if (countBatch(attrs.shape) !== countBatch((inputTypes[0] as TensorType).shape)) {
-      return emit('Expand', [inputs[0] as string, shapeTensor(attrs.shape)])
+    if (countBatch(attrs.shape) !== countBatch(inputTypes[0].shape)) {
+      return emit('Expand', [inputs[0], shapeTensor(attrs.shape)])
     }
     return emit('Expand', [
-      inputs[0] as string,
+      inputs[0],
       constant(
         attrs.shape.map((dim) => (isBatchDim(dim) ? 1 : dim)),
         [attrs.shape.length],
@@ -143,10 +143,10 @@ export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
     ])
   },
   evaluate({ inputs, shape }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
     forEachElement(shape, [broadcastStrides(input.shape, shape)], (element, [offset]) => {
-      result[element] = input.data[offset as number] as number
+      result[element] = input.data[offset]
     })
     return result
   },

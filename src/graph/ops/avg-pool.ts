@@ -1,11 +1,11 @@
 /** Average over windows, and its gradient. */
 import { elementCount } from '../graph.ts'
-import type { Dim, TensorType } from '../graph.ts'
+import type { TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
 import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import type { LowerContext, OpRule } from './rule.ts'
 import { imageSize, unreached } from './window.ts'
 
 /** Mean of every window; padding counts as zeros. */
@@ -21,15 +21,15 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
     const { emit, attrs, layout, inputTypes } = context
     if (typeof layout === 'number') {
       const source = layout * sideOf(attrs)
-      return emit('Gemm', [context.inputAs(0, source), poolMatrix(context, inputTypes[0] as TensorType, source, layout)])
+      return emit('Gemm', [context.inputAs(0, source), poolMatrix(context, inputTypes[0], source, layout)])
     }
     return emit('AveragePool', context.inputs, { ...onnxPool(attrs), count_include_pad: 1 })
   },
   evaluate({ inputs, shape, attrs }) {
-    const image = inputs[0] as ReferenceTensor
+    const image = inputs[0]
     const result = new Float64Array(elementCount(shape))
     forEachWindowPixel(image.shape, shape, attrs, (position, pixel) => {
-      result[position] = (result[position] as number) + (image.data[pixel] as number)
+      result[position] = result[position] + image.data[pixel]
     })
     return result.map((sum) => sum / elementCount(attrs.kernel))
   },
@@ -39,8 +39,8 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
 export const avgPoolGradient: OpRule<OpAttributes['avgPoolGradient']> = {
   arity: [1, 1],
   infer(inputs, { size }) {
-    const { shape } = inputs[0] as TensorType
-    return float32([shape[0] as Dim, shape[1] as Dim, ...size])
+    const { shape } = inputs[0]
+    return float32([shape[0], shape[1], ...size])
   },
   layout: ({ inputLayouts: [tile], wanted, attrs }) => {
     const own = wanted ?? (typeof tile === 'number' ? tile * sideOf(attrs) : undefined)
@@ -49,11 +49,11 @@ export const avgPoolGradient: OpRule<OpAttributes['avgPoolGradient']> = {
   wants: ({ layout, attrs }) => [typeof layout === 'number' ? layout / sideOf(attrs) : undefined],
   lower: lowerAvgPoolGradient,
   evaluate({ inputs, shape, attrs }) {
-    const upstream = inputs[0] as ReferenceTensor
+    const upstream = inputs[0]
     const result = new Float64Array(elementCount(shape))
     const share = 1 / elementCount(attrs.kernel)
     forEachWindowPixel(shape, upstream.shape, attrs, (position, pixel) => {
-      result[pixel] = (result[pixel] as number) + (upstream.data[position] as number) * share
+      result[pixel] = result[pixel] + upstream.data[position] * share
     })
     return result
   },
@@ -61,7 +61,7 @@ export const avgPoolGradient: OpRule<OpAttributes['avgPoolGradient']> = {
 
 /** Side of a square window. */
 function sideOf({ kernel }: PoolAttributes): number {
-  return kernel[0] as number
+  return kernel[0]
 }
 
 /** True when windows do not overlap, have no padding, are square and fill tiles of this side. */
@@ -70,7 +70,7 @@ function isTiledBy({ kernel, stride, padding }: PoolAttributes, tile: Layout | u
     typeof tile === 'number' &&
     kernel.length === 2 &&
     kernel[0] === kernel[1] &&
-    tile % (kernel[0] as number) === 0 &&
+    tile % kernel[0] === 0 &&
     kernel.every((extent, d) => extent === stride[d] && padding[d] === 0)
   )
 }
@@ -97,13 +97,13 @@ function lowerAvgPoolGradient(context: LowerContext<OpAttributes['avgPoolGradien
     return emit('Gemm', [context.inputAs(0, pooled), poolMatrix(context, type, layout, pooled)], { transB: 1 })
   }
   const { kernel, stride, padding, size } = attrs
-  const [samples, channels, ...positions] = (inputTypes[0] as TensorType).shape.map(Number) as [number, number, ...number[]]
+  const [samples, channels, ...positions] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
   const reshaped = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
-  const isTiling = size.every((extent, d) => kernel[d] === stride[d] && padding[d] === 0 && extent % (kernel[d] as number) === 0)
+  const isTiling = size.every((extent, d) => kernel[d] === stride[d] && padding[d] === 0 && extent % kernel[d] === 0)
   if (isTiling) return reshaped(repeatMeans(context, samples * channels, positions), type.shape.map(Number))
   const share = 1 / elementCount(kernel)
   const filter = constant(new Array<number>(elementCount(kernel)).fill(share), [1, 1, ...kernel], 'float32')
-  const spread = emit('ConvTranspose', [reshaped(context.inputs[0] as string, [samples * channels, 1, ...positions]), filter], {
+  const spread = emit('ConvTranspose', [reshaped(context.inputs[0], [samples * channels, 1, ...positions]), filter], {
     ...onnxPool(attrs),
     output_padding: unreached(size, kernel, positions, attrs),
   })
@@ -127,12 +127,12 @@ function repeatMeans(
   )
   let rows = planes * elementCount(positions.slice(0, -1))
   let inner = extent
-  let spread = emit('Gemm', [reshaped(inputs[0] as string, [rows, width]), along])
+  let spread = emit('Gemm', [reshaped(inputs[0], [rows, width]), along])
   for (let d = kernel.length - 2; d >= 0; d--) {
-    const copies = new Array<string>(kernel[d] as number).fill(reshaped(spread, [rows, 1, inner]))
+    const copies = new Array<string>(kernel[d]).fill(reshaped(spread, [rows, 1, inner]))
     spread = emit('Concat', copies, { axis: 1 })
-    rows /= positions[d] as number
-    inner *= size[d] as number
+    rows /= positions[d]
+    inner *= size[d]
   }
   return spread
 }

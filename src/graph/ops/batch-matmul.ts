@@ -50,8 +50,8 @@ export const batchMatmul: OpRule<Attributes> = {
       return emit('FusedMatMul', inputs, flags, { domain: 'com.microsoft' })
     }
     const operand = (input: number, transpose: boolean): string => {
-      const rank = (inputTypes[input] as TensorType).shape.length
-      const name = inputs[input] as string
+      const rank = inputTypes[input].shape.length
+      const name = inputs[input]
       const swapped = [...upTo(rank - 2), rank - 1, rank - 2]
       return transpose ? emit('Transpose', [name], { perm: swapped }) : name
     }
@@ -67,15 +67,15 @@ export const batchMatmul: OpRule<Attributes> = {
       const matrix = Math.floor(element / (m * n))
       const [i, j] = [Math.floor(element / n) % m, element % n]
       for (let k = 0; k < inner; k++) {
-        const left = a.data[matrix * m * inner + (transposeA ? k * m + i : i * inner + k)] as number
-        const right = b.data[matrix * inner * n + (transposeB ? j * inner + k : k * n + j)] as number
-        result[element] = (result[element] as number) + factor * left * right
+        const left = a.data[matrix * m * inner + (transposeA ? k * m + i : i * inner + k)]
+        const right = b.data[matrix * inner * n + (transposeB ? j * inner + k : k * n + j)]
+        result[element] = result[element] + factor * left * right
       }
     }
     return result
   },
   flopsPerSample([a], type, { transposeA }) {
-    const inner = perSample((a as TensorType).shape.at(transposeA ? -2 : -1) as Dim)
+    const inner = perSample(a.shape.at(transposeA ? -2 : -1) as Dim)
     return 2 * inner * type.shape.reduce<number>((product, dim) => product * perSample(dim), 1)
   },
 }

@@ -26,7 +26,7 @@ function planesOf({ shape }: TensorType): Planes {
 
 /** n/(n − 1) for the n elements of a channel; 1 for a single one. */
 export function unbiased(shape: readonly number[]): number {
-  const n = elementCount(shape) / (shape[1] as number)
+  const n = elementCount(shape) / shape[1]
   return n > 1 ? n / (n - 1) : 1
 }
 
@@ -131,7 +131,7 @@ function row({ emit, constant, shared }: Context, name: string, number: number):
 /** Statistics as one value: from the normalisation where it is in the same graph. */
 export function lowerStatistics(context: LowerContext<OpAttributes['batchStatistics']>): string {
   const { inputs, inputTypes, shared } = context
-  const [x, type] = [inputs[0] as string, inputTypes[0] as TensorType]
+  const [x, type] = [inputs[0], inputTypes[0]]
   const moments = shared(momentsKey(x), () => momentsOf(context, x, type))
   return rows(context, moments.mean, moments.variance, Number(type.shape[1]))
 }
@@ -146,7 +146,7 @@ const longRow = 256
 export function lowerReductions(context: LowerContext<OpAttributes['batchNormReductions']>): string {
   const { emit, inputs, inputTypes, attrs } = context
   const [x, upstream, statistics] = inputs as [string, string, string]
-  const { batch, channels, pixels } = planesOf(inputTypes[0] as TensorType)
+  const { batch, channels, pixels } = planesOf(inputTypes[0])
   const [mean, variance] = [row(context, statistics, 0), row(context, statistics, 1)]
   const byRow = (name: string): string => reshape(context, name, [batch, channels])
   const flat = (name: string): string => reshape(context, name, [batch * channels, pixels])

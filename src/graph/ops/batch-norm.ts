@@ -7,7 +7,7 @@
 import { ShapeError } from '../../errors.ts'
 import type { Value } from '../builder.ts'
 import { elementCount, formatShape } from '../graph.ts'
-import type { Dim, Shape, TensorType } from '../graph.ts'
+import type { Shape, TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import {
   lowerBatchNorm,
@@ -42,21 +42,21 @@ function otherDims(shape: Shape): number[] {
 
 /** Calls `visit` with every element's number and its channel's. */
 function forEachOfChannel({ shape }: { readonly shape: readonly number[] }, visit: (element: number, channel: number) => void): void {
-  const channels = shape[1] as number
+  const channels = shape[1]
   const pixels = elementCount(shape.slice(2))
   for (let i = 0; i < elementCount(shape); i++) visit(i, Math.floor(i / pixels) % channels)
 }
 
 /** Mean and variance (divided by n) of every channel. */
 function statisticsOf(x: ReferenceTensor): { readonly mean: Float64Array; readonly variance: Float64Array } {
-  const channels = x.shape[1] as number
+  const channels = x.shape[1]
   const [mean, variance] = [new Float64Array(channels), new Float64Array(channels)]
   const n = x.data.length / channels
   forEachOfChannel(x, (i, c) => {
-    mean[c] = (mean[c] as number) + (x.data[i] as number) / n
+    mean[c] = mean[c] + x.data[i] / n
   })
   forEachOfChannel(x, (i, c) => {
-    variance[c] = (variance[c] as number) + ((x.data[i] as number) - (mean[c] as number)) ** 2 / n
+    variance[c] = variance[c] + (x.data[i] - mean[c]) ** 2 / n
   })
   return { mean, variance }
 }
@@ -70,8 +70,8 @@ function normalise(
 ): Float64Array {
   const result = new Float64Array(x.data.length)
   forEachOfChannel(x, (i, c) => {
-    const deviation = (x.data[i] as number) - (mean[c] as number)
-    result[i] = (deviation / Math.sqrt((variance[c] as number) + epsilon)) * (gamma[c] as number) + (beta[c] as number)
+    const deviation = x.data[i] - mean[c]
+    result[i] = (deviation / Math.sqrt(variance[c] + epsilon)) * gamma[c] + beta[c]
   })
   return result
 }
@@ -81,7 +81,7 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   arity: [5, 5],
   infer(inputs, _, { layer }) {
     requireChannels(inputs, layer)
-    return float32((inputs[0] as TensorType).shape)
+    return float32(inputs[0].shape)
   },
   gradient({ add, inputs, upstream, attrs, needs }) {
     const [x, gamma, , mean, variance] = inputs as [Value, Value, Value, Value, Value]
@@ -97,7 +97,7 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   lower: lowerBatchNorm,
   evaluate({ inputs, attrs }) {
     const [x, gamma, beta, mean, variance] = inputs.map((input) => input.data) as [Float64Array, ...Float64Array[]]
-    const shape = (inputs[0] as ReferenceTensor).shape
+    const shape = inputs[0].shape
     const of = (values: Float64Array | undefined): Float64Array => values ?? new Float64Array()
     return normalise({ shape, data: x }, of(gamma), of(beta), { mean: of(mean), variance: of(variance) }, attrs.epsilon)
   },
@@ -108,7 +108,7 @@ export const batchNormTrain: OpRule<OpAttributes['batchNormTrain']> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     requireChannels(inputs, layer)
-    return float32((inputs[0] as TensorType).shape)
+    return float32(inputs[0].shape)
   },
   gradient({ add, inputs, upstream, attrs, needs }) {
     const [x, gamma] = inputs as [Value, Value]
@@ -134,7 +134,7 @@ export const batchStatistics: OpRule<OpAttributes['batchStatistics']> = {
   infer: (inputs, _, { layer }) => float32([2, requireChannels(inputs, layer)]),
   lower: lowerStatistics,
   evaluate({ inputs }) {
-    const { mean, variance } = statisticsOf(inputs[0] as ReferenceTensor)
+    const { mean, variance } = statisticsOf(inputs[0])
     return Float64Array.from([...mean, ...variance])
   },
 }
@@ -144,18 +144,18 @@ export const batchNormReductions: OpRule<OpAttributes['batchNormReductions']> = 
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     const channels = requireChannels(inputs.slice(0, 1), layer)
-    requireSameShape([2, channels], (inputs[2] as TensorType).shape, layer)
+    requireSameShape([2, channels], inputs[2].shape, layer)
     return float32([2, channels])
   },
   lower: lowerReductions,
   evaluate({ inputs, attrs }) {
     const [x, upstream, statistics] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
-    const channels = x.shape[1] as number
+    const channels = x.shape[1]
     const result = new Float64Array(2 * channels)
     const normalised = normaliseBy(x, statistics, attrs.epsilon)
     forEachOfChannel(x, (i, c) => {
-      result[c] = (result[c] as number) + (upstream.data[i] as number)
-      result[channels + c] = (result[channels + c] as number) + (upstream.data[i] as number) * (normalised[i] as number)
+      result[c] = result[c] + upstream.data[i]
+      result[channels + c] = result[channels + c] + upstream.data[i] * normalised[i]
     })
     return result
   },
@@ -163,7 +163,7 @@ export const batchNormReductions: OpRule<OpAttributes['batchNormReductions']> = 
 
 /** x̂ from a `[2, channels]` value of statistics. */
 function normaliseBy(x: ReferenceTensor, statistics: ReferenceTensor, epsilon: number): Float64Array {
-  const channels = x.shape[1] as number
+  const channels = x.shape[1]
   const [mean, variance] = [statistics.data.subarray(0, channels), statistics.data.subarray(channels)]
   return normalise(x, new Float64Array(channels).fill(1), new Float64Array(channels), { mean, variance }, epsilon)
 }
@@ -190,14 +190,14 @@ export const batchNormInputGradient: OpRule<OpAttributes['batchNormInputGradient
       ReferenceTensor,
       ReferenceTensor,
     ]
-    const channels = x.shape[1] as number
+    const channels = x.shape[1]
     const n = x.data.length / channels
     const result = new Float64Array(x.data.length)
     const normalised = normaliseBy(x, statistics, attrs.epsilon)
     forEachOfChannel(x, (i, c) => {
-      const scale = (gamma.data[c] as number) / Math.sqrt((statistics.data[channels + c] as number) + attrs.epsilon)
-      const centred = (upstream.data[i] as number) - (sums.data[c] as number) / n
-      result[i] = scale * (centred - ((normalised[i] as number) * (sums.data[channels + c] as number)) / n)
+      const scale = gamma.data[c] / Math.sqrt(statistics.data[channels + c] + attrs.epsilon)
+      const centred = upstream.data[i] - sums.data[c] / n
+      result[i] = scale * (centred - (normalised[i] * sums.data[channels + c]) / n)
     })
     return result
   },
@@ -213,7 +213,7 @@ export const runningStatisticStep: OpRule<OpAttributes['runningStatisticStep']> 
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
     const [running, statistics, share] = inputs as [TensorType, TensorType, TensorType]
-    requireSameShape([2, running.shape[0] as Dim], statistics.shape, layer)
+    requireSameShape([2, running.shape[0]], statistics.shape, layer)
     requireSameShape([], share.shape, layer)
     return float32(running.shape)
   },
@@ -225,8 +225,8 @@ export const runningStatisticStep: OpRule<OpAttributes['runningStatisticStep']> 
     const row = attrs.statistic === 'mean' ? 0 : channels
     const correction = attrs.statistic === 'mean' ? 1 : unbiased(attrs.shape.map(Number))
     return running.data.map((value, c) => {
-      const statistic = correction * (statistics.data[row + c] as number)
-      return attrs.momentum * (share.data[0] as number) * (value - statistic)
+      const statistic = correction * statistics.data[row + c]
+      return attrs.momentum * share.data[0] * (value - statistic)
     })
   },
 }

@@ -29,7 +29,7 @@ export const binaryCrossEntropy: OpRule<NoAttributes> = {
   },
   gradient: ({ add, inputs, upstream }) => [add('mul', [add('binaryCrossEntropyGradient', inputs, {}), upstream], {})],
   lower({ emit, inputs, constant }) {
-    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i] as string) as [string, string, string, string]
+    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i]) as [string, string, string, string]
     const tail = emit('Log', [emit('Add', [emit('Exp', [emit('Neg', [emit('Abs', [x])])]), constant([1], [], 'float32')])])
     const losses = emit('Add', [emit('Sub', [emit('Relu', [x]), emit('Mul', [x, target])]), tail])
     return emit('Div', [emit('ReduceSum', [emit('Mul', [losses, weight])], { keepdims: 0 }), divisor])
@@ -38,10 +38,10 @@ export const binaryCrossEntropy: OpRule<NoAttributes> = {
     const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
     let sum = 0
     logits.data.forEach((x, i) => {
-      const loss = Math.max(x, 0) - x * (target.data[i] as number) + Math.log1p(Math.exp(-Math.abs(x)))
-      sum += loss * (weight.data[i] as number)
+      const loss = Math.max(x, 0) - x * target.data[i] + Math.log1p(Math.exp(-Math.abs(x)))
+      sum += loss * weight.data[i]
     })
-    return Float64Array.of(sum / (divisor.data[0] as number))
+    return Float64Array.of(sum / divisor.data[0])
   },
 }
 
@@ -50,13 +50,11 @@ export const binaryCrossEntropyGradient: OpRule<NoAttributes> = {
   arity: [4, 4],
   infer: (inputs, _, { layer }) => float32(requireInputs(inputs, layer).shape),
   lower({ emit, inputs }) {
-    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i] as string) as [string, string, string, string]
+    const [x, target, weight, divisor] = [0, 1, 2, 3].map((i) => inputs[i]) as [string, string, string, string]
     return emit('Mul', [emit('Sub', [emit('Sigmoid', [x]), target]), emit('Div', [weight, divisor])])
   },
   evaluate({ inputs }) {
     const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
-    return logits.data.map(
-      (x, i) => ((logistic(x) - (target.data[i] as number)) * (weight.data[i] as number)) / (divisor.data[0] as number),
-    )
+    return logits.data.map((x, i) => ((logistic(x) - target.data[i]) * weight.data[i]) / divisor.data[0])
   },
 }

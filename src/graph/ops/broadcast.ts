@@ -39,7 +39,7 @@ export function broadcastStrides(from: readonly number[], to: readonly number[])
   const strides = new Array<number>(to.length).fill(0)
   let stride = 1
   for (let d = from.length - 1; d >= 0; d--) {
-    const extent = from[d] as number
+    const extent = from[d]
     strides[to.length - from.length + d] = extent === 1 ? 0 : stride
     stride *= extent
   }
@@ -58,12 +58,12 @@ export function forEachElement(
   for (let element = 0; element < count; element++) {
     visit(element, offsets)
     for (let d = shape.length - 1; d >= 0; d--) {
-      const next = (index[d] as number) + 1
+      const next = index[d] + 1
       const wraps = next === shape[d]
       index[d] = wraps ? 0 : next
       for (let s = 0; s < strides.length; s++) {
-        const step = strides[s]?.[d] as number
-        offsets[s] = (offsets[s] as number) + (wraps ? -step * (next - 1) : step)
+        const step = strides[s]?.[d]
+        offsets[s] = offsets[s] + (wraps ? -step * (next - 1) : step)
       }
       if (!wraps) break
     }

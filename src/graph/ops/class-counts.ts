@@ -1,5 +1,4 @@
 /** How often each class was predicted, was true, and was both: what an intersection over union is computed from. */
-import type { TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireLossInputs } from './classification.ts'
 import { float32 } from './rule.ts'
@@ -18,7 +17,7 @@ export const classCounts: OpRule<OpAttributes['classCounts']> = {
   },
   lower({ emit, inputs, constant, inputTypes }) {
     const [logits, target, weight] = inputs as [string, string, string]
-    const classes = Number((inputTypes[0] as TensorType).shape[1])
+    const classes = Number(inputTypes[0].shape[1])
     const numbers = constant(upTo(classes), [classes], 'int32')
     const column = (name: string): string => emit('Unsqueeze', [name, constant([1], [1], 'int64')])
     const hot = (name: string): string => emit('Cast', [emit('Equal', [column(name), numbers])], { to: 1 })
@@ -33,16 +32,16 @@ export const classCounts: OpRule<OpAttributes['classCounts']> = {
   },
   evaluate({ inputs }) {
     const [logits, target, weight] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
-    const classes = logits.shape[1] as number
+    const classes = logits.shape[1]
     const counts = new Float64Array(3 * classes)
     const count = (row: number, k: number, by: number): void => {
-      counts[row * classes + k] = (counts[row * classes + k] as number) + by
+      counts[row * classes + k] = counts[row * classes + k] + by
     }
     target.data.forEach((actual, i) => {
       if (actual < 0) return
       const row = logits.data.subarray(i * classes, (i + 1) * classes)
       const predicted = row.indexOf(Math.max(...row))
-      const by = weight.data[i] as number
+      const by = weight.data[i]
       count(1, predicted, by)
       count(2, actual, by)
       if (predicted === actual) count(0, actual, by)

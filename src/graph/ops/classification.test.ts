@@ -33,11 +33,11 @@ describe('cross-entropy of classes', () => {
     const all = await run(7, [3, -1, 0, -1, 6], 'onnxruntime')
     expect([...all.gradient.subarray(7, 14), ...all.gradient.subarray(21, 28)].map(Math.abs)).toEqual(new Array(14).fill(0))
     const expected = await run(7, [3, -1, 0, -1, 6], 'reference')
-    expect(all.loss[0]).toBeCloseTo(expected.loss[0] as number, 5)
+    expect(all.loss[0]).toBeCloseTo(expected.loss[0], 5)
     expect(all.correct[0]).toBe(expected.correct[0])
     // The same rows with weight 0 in place of no target: what the others do does not depend on it.
     const others = await run(7, [3, 1, 0, 1, 6], 'reference')
-    expect(all.gradient[0]).toBeCloseTo(others.gradient[0] as number, 5)
+    expect(all.gradient[0]).toBeCloseTo(others.gradient[0], 5)
     expect(others.gradient[7]).not.toBe(0)
   })
 
@@ -50,8 +50,8 @@ describe('cross-entropy of classes', () => {
   test('agrees with the reference for thousands of classes, and scores far below the largest keep their loss', async () => {
     const target = [0, 4999, 77, -1]
     const [ours, expected] = [await run(5000, target, 'onnxruntime'), await run(5000, target, 'reference')]
-    expect((ours.loss[0] as number) / (expected.loss[0] as number)).toBeCloseTo(1, 5)
-    const worst = Math.max(...ours.gradient.map((value, i) => Math.abs(value - (expected.gradient[i] as number))))
+    expect(ours.loss[0] / expected.loss[0]).toBeCloseTo(1, 5)
+    const worst = Math.max(...ours.gradient.map((value, i) => Math.abs(value - expected.gradient[i])))
     expect(worst).toBeLessThan(1e-6)
   })
 })

@@ -15,7 +15,7 @@ import type { GradientContext, LowerContext, OpRule, ReferenceTensor, ShapeConte
 
 function inferRows(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
-  const { shape } = inputs[0] as TensorType
+  const { shape } = inputs[0]
   if (typeof shape.at(-1) !== 'number') {
     throw new ShapeError(`${layer}: there are no classes in the last dim — expected [batch, …, classes], got ${formatShape(shape)}`)
   }
@@ -30,7 +30,7 @@ function logSoftmaxRows(logits: ReferenceTensor): Float64Array {
     const row = logits.data.subarray(start, start + classes)
     const max = row.reduce((a, b) => Math.max(a, b), -Infinity)
     const logSum = max + Math.log(row.reduce((sum, x) => sum + Math.exp(x - max), 0))
-    for (let k = 0; k < classes; k++) result[start + k] = (row[k] as number) - logSum
+    for (let k = 0; k < classes; k++) result[start + k] = row[k] - logSum
   }
   return result
 }
@@ -46,11 +46,11 @@ export const logSoftmax: OpRule<NoAttributes> = {
   arity: [1, 1],
   infer: inferRows,
   gradient({ add, inputs, upstream }) {
-    const probabilities = add('softmax', [inputs[0] as Value], {})
+    const probabilities = add('softmax', [inputs[0]], {})
     return [add('sub', [upstream, add('mul', [probabilities, rowSums(add, upstream)], {})], {})]
   },
   lower: ({ emit, inputs }) => emit('LogSoftmax', inputs, { axis: -1 }),
-  evaluate: ({ inputs }) => logSoftmaxRows(inputs[0] as ReferenceTensor),
+  evaluate: ({ inputs }) => logSoftmaxRows(inputs[0]),
 }
 
 /** softmax over the last dim */
@@ -59,7 +59,7 @@ export const softmax: OpRule<NoAttributes> = {
   infer: inferRows,
   gradient: ({ add, output, upstream }) => [add('softmaxGradient', [output, upstream], {})],
   lower: ({ emit, inputs }) => emit('Softmax', inputs, { axis: -1 }),
-  evaluate: ({ inputs }) => logSoftmaxRows(inputs[0] as ReferenceTensor).map(Math.exp),
+  evaluate: ({ inputs }) => logSoftmaxRows(inputs[0]).map(Math.exp),
 }
 
 /** Inputs: y = softmax(x), dL/dy; value: dL/dx = y·dL/dy − y·Σ y·dL/dy, the sum over the row. */
@@ -79,11 +79,11 @@ export const softmaxGradient: OpRule<NoAttributes> = {
   evaluate({ inputs, shape }) {
     const [y, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
     const classes = shape.at(-1) as number
-    const products = y.data.map((probability, i) => probability * (upstream.data[i] as number))
+    const products = y.data.map((probability, i) => probability * upstream.data[i])
     return products.map((product, i) => {
       const start = i - (i % classes)
       const sum = products.subarray(start, start + classes).reduce((total, value) => total + value, 0)
-      return product - (y.data[i] as number) * sum
+      return product - y.data[i] * sum
     })
   },
 }
@@ -101,12 +101,12 @@ export function requireLossInputs(inputs: readonly TensorType[], layer: string):
 }
 
 function logProbabilities({ emit, inputs, shared }: LowerContext<unknown>): string {
-  return shared(`log softmax ${inputs[0]}`, () => emit('LogSoftmax', [inputs[0] as string], { axis: 1 }))
+  return shared(`log softmax ${inputs[0]}`, () => emit('LogSoftmax', [inputs[0]], { axis: 1 }))
 }
 
 /** The target as a column `[rows, 1]`: −1, which counts from the end, reads some class, and the weight of its row is 0. */
 function targetColumn({ emit, inputs, constant, shared }: LowerContext<unknown>): string {
-  return shared(`target column ${inputs[1]}`, () => emit('Unsqueeze', [inputs[1] as string, constant([1], [1], 'int64')]))
+  return shared(`target column ${inputs[1]}`, () => emit('Unsqueeze', [inputs[1], constant([1], [1], 'int64')]))
 }
 
 /** Weights, 0 where the target is −1, as a column `[rows, 1]`. */
@@ -114,7 +114,7 @@ function countedWeights(context: LowerContext<unknown>): string {
   const { emit, inputs, constant, shared } = context
   return shared(`counted weights ${inputs[1]} ${inputs[2]}`, () => {
     const isCounted = emit('Cast', [emit('GreaterOrEqual', [targetColumn(context), constant([0], [], 'int32')])], { to: 1 })
-    return emit('Mul', [emit('Unsqueeze', [inputs[2] as string, constant([1], [1], 'int64')]), isCounted])
+    return emit('Mul', [emit('Unsqueeze', [inputs[2], constant([1], [1], 'int64')]), isCounted])
   })
 }
 
@@ -135,17 +135,17 @@ export const softmaxCrossEntropy: OpRule<OpAttributes['softmaxCrossEntropy']> = 
     const { emit, inputs } = context
     const chosen = emit('GatherElements', [logProbabilities(context), targetColumn(context)], { axis: 1 })
     const weighted = emit('ReduceSum', [emit('Mul', [chosen, countedWeights(context)])], { keepdims: 0 })
-    return emit('Neg', [emit('Div', [weighted, inputs[3] as string])])
+    return emit('Neg', [emit('Div', [weighted, inputs[3]])])
   },
   evaluate({ inputs }) {
     const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
     const logs = logSoftmaxRows(logits)
-    const classes = logits.shape[1] as number
+    const classes = logits.shape[1]
     let sum = 0
     target.data.forEach((k, i) => {
-      if (k >= 0) sum -= (weight.data[i] as number) * (logs[i * classes + k] as number)
+      if (k >= 0) sum -= weight.data[i] * logs[i * classes + k]
     })
-    return Float64Array.of(sum / (divisor.data[0] as number))
+    return Float64Array.of(sum / divisor.data[0])
   },
 }
 
@@ -160,16 +160,16 @@ export const softmaxCrossEntropyGradient: OpRule<OpAttributes['softmaxCrossEntro
     // Adds in place where the classes are: neither a one-hot matrix nor a copy of the probabilities.
     const probabilities = emit('Exp', [logProbabilities(context)])
     const error = emit('ScatterElements', [probabilities, targetColumn(context), minusOne], { axis: 1, reduction: 'add' })
-    return emit('Mul', [error, emit('Div', [countedWeights(context), inputs[3] as string])])
+    return emit('Mul', [error, emit('Div', [countedWeights(context), inputs[3]])])
   },
   evaluate({ inputs }) {
     const [logits, target, weight, divisor] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor]
-    const classes = logits.shape[1] as number
+    const classes = logits.shape[1]
     return logSoftmaxRows(logits).map((log, element) => {
       const i = Math.floor(element / classes)
-      const k = target.data[i] as number
+      const k = target.data[i]
       if (k < 0) return 0
-      return ((Math.exp(log) - (k === element % classes ? 1 : 0)) * (weight.data[i] as number)) / (divisor.data[0] as number)
+      return ((Math.exp(log) - (k === element % classes ? 1 : 0)) * weight.data[i]) / divisor.data[0]
     })
   },
 }
@@ -189,11 +189,11 @@ export const correctCount: OpRule<OpAttributes['correctCount']> = {
   },
   evaluate({ inputs }) {
     const [logits, target, weight] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
-    const classes = logits.shape[1] as number
+    const classes = logits.shape[1]
     let sum = 0
     target.data.forEach((k, i) => {
       const row = logits.data.subarray(i * classes, (i + 1) * classes)
-      if (row.indexOf(Math.max(...row)) === k) sum += weight.data[i] as number
+      if (row.indexOf(Math.max(...row)) === k) sum += weight.data[i]
     })
     return Float64Array.of(sum)
   },

@@ -71,7 +71,7 @@ function tapStarts({ kernel }: Geometry, dilation: readonly number[]): number[][
       const inner = elementCount(kernel.slice(d + 1))
       const at = Math.floor(rest / inner) % extent
       rest %= inner
-      return at * (dilation[d] as number)
+      return at * dilation[d]
     })
   })
 }
@@ -84,10 +84,10 @@ function shifted(context: Context, geometry: Geometry): string[] {
   if (stride.some((extent) => extent > 1) && elementCount(kernel) > 1) return shiftedPhases(context, geometry)
   const dims = kernel.map((_, d) => 2 + d)
   const isPadded = padding.some((extent) => extent > 0)
-  const image = inputs[0] as string
+  const image = inputs[0]
   const padded = isPadded ? emit('Pad', [image, list(context, [0, 0, ...padding, 0, 0, ...padding])]) : image
   return tapStarts(geometry, dilation).map((starts) => {
-    const ends = starts.map((start, d) => start + ((positions[d] as number) - 1) * (stride[d] as number) + 1)
+    const ends = starts.map((start, d) => start + (positions[d] - 1) * stride[d] + 1)
     if (!isPadded && ends.every((end, d) => starts[d] === 0 && end === size[d])) return image
     return emit('Slice', [padded, list(context, starts), list(context, ends), list(context, dims), list(context, stride)])
   })
@@ -102,25 +102,25 @@ function shiftedPhases(context: Context, geometry: Geometry): string[] {
   const { stride, padding, dilation } = attrs
   const { batch, groups, depth, size, kernel, positions } = geometry
   const channels = groups * depth
-  const cells = size.map((extent, d) => Math.ceil((extent + 2 * (padding[d] as number)) / (stride[d] as number)))
-  const behind = size.map((extent, d) => (cells[d] as number) * (stride[d] as number) - extent - (padding[d] as number))
-  const padded = emit('Pad', [inputs[0] as string, list(context, [0, 0, ...padding, 0, 0, ...behind])])
-  const split = reshape(context, padded, [batch, channels, ...cells.flatMap((count, d) => [count, stride[d] as number])])
+  const cells = size.map((extent, d) => Math.ceil((extent + 2 * padding[d]) / stride[d]))
+  const behind = size.map((extent, d) => cells[d] * stride[d] - extent - padding[d])
+  const padded = emit('Pad', [inputs[0], list(context, [0, 0, ...padding, 0, 0, ...behind])])
+  const split = reshape(context, padded, [batch, channels, ...cells.flatMap((count, d) => [count, stride[d]])])
   const [counts, phases] = [size.map((_, d) => 2 + 2 * d), size.map((_, d) => 3 + 2 * d)]
   const sorted = emit('Transpose', [split], { perm: [0, ...phases, 1, ...counts] })
   const byPhase = reshape(context, sorted, [batch, elementCount(stride) * channels, ...cells])
   const dims = [1, ...kernel.map((_, d) => 2 + d)]
   return tapStarts(geometry, dilation).map((starts) => {
-    const phase = starts.reduce((number, start, d) => number * (stride[d] as number) + (start % (stride[d] as number)), 0)
-    const from = [phase * channels, ...starts.map((start, d) => Math.floor(start / (stride[d] as number)))]
-    const to = from.map((start, d) => start + (d === 0 ? channels : (positions[d - 1] as number)))
+    const phase = starts.reduce((number, start, d) => number * stride[d] + (start % stride[d]), 0)
+    const from = [phase * channels, ...starts.map((start, d) => Math.floor(start / stride[d]))]
+    const to = from.map((start, d) => start + (d === 0 ? channels : positions[d - 1]))
     return emit('Slice', [byPhase, list(context, from), list(context, to), list(context, dims)])
   })
 }
 
 /** dL/dy and something of x, `[batch, groups, …, places]` each, multiplied within samples and groups and summed over the samples. */
 function productOf(context: Context, { batch, groups, filters, places }: Geometry, ofImage: string, rows: number): string {
-  const upstream = reshape(context, context.inputs[1] as string, [batch, groups, filters / groups, places])
+  const upstream = reshape(context, context.inputs[1], [batch, groups, filters / groups, places])
   const image = reshape(context, ofImage, [batch, groups, rows, places])
   return sumOver(context, context.emit('FusedMatMul', [upstream, image], { transB: 1 }, { domain: 'com.microsoft' }), 0)
 }
@@ -128,8 +128,7 @@ function productOf(context: Context, { batch, groups, filters, places }: Geometr
 /** Products of all taps, `atOnce` of them together. */
 function byTap(context: Context, geometry: Geometry, atOnce: number): string {
   const { batch, groups, filters, depth, kernel, places } = geometry
-  const join = (names: readonly string[]): string =>
-    names.length === 1 ? (names[0] as string) : context.emit('Concat', names, { axis: 2 })
+  const join = (names: readonly string[]): string => (names.length === 1 ? names[0] : context.emit('Concat', names, { axis: 2 }))
   const images = shifted(context, geometry)
   const parts: string[] = []
   for (let tap = 0; tap < images.length; tap += atOnce) {
@@ -149,7 +148,7 @@ function shiftedPixels(context: Context, image: string, geometry: Geometry): str
   const isPadded = padding.some((extent) => extent > 0)
   const padded = isPadded ? emit('Pad', [image, list(context, [0, ...padding, 0, 0, ...padding, 0])]) : image
   return tapStarts(geometry, dilation).map((starts) => {
-    const ends = starts.map((start, d) => start + ((positions[d] as number) - 1) * (stride[d] as number) + 1)
+    const ends = starts.map((start, d) => start + (positions[d] - 1) * stride[d] + 1)
     return emit('Slice', [padded, list(context, starts), list(context, ends), list(context, dims), list(context, stride)])
   })
 }
@@ -159,9 +158,9 @@ function ofPixels(context: Context, geometry: Geometry): string {
   const { emit, inputs } = context
   const { batch, filters, depth, kernel, places } = geometry
   const spatial = kernel.map((_, d) => 2 + d)
-  const taps = shiftedPixels(context, emit('Transpose', [inputs[0] as string], { perm: [0, ...spatial, 1] }), geometry)
-  const windows = taps.length === 1 ? (taps[0] as string) : emit('Concat', taps, { axis: kernel.length + 1 })
-  const upstream = emit('Transpose', [reshape(context, inputs[1] as string, [batch, filters, places])], { perm: [0, 2, 1] })
+  const taps = shiftedPixels(context, emit('Transpose', [inputs[0]], { perm: [0, ...spatial, 1] }), geometry)
+  const windows = taps.length === 1 ? taps[0] : emit('Concat', taps, { axis: kernel.length + 1 })
+  const upstream = emit('Transpose', [reshape(context, inputs[1], [batch, filters, places])], { perm: [0, 2, 1] })
   const pixels = batch * places
   const product = emit('Gemm', [reshape(context, upstream, [pixels, filters]), reshape(context, windows, [pixels, taps.length * depth])], {
     transA: 1,
@@ -175,11 +174,11 @@ function ofDepthwise(context: Context, geometry: Geometry): string {
   const { emit, inputs } = context
   const { batch, filters, kernel, places } = geometry
   const taps = shifted(context, geometry).map((image) => {
-    const products = reshape(context, emit('Mul', [image, inputs[1] as string]), [batch * filters, places])
+    const products = reshape(context, emit('Mul', [image, inputs[1]]), [batch * filters, places])
     const sums = reshape(context, sumOver(context, products, 1), [batch, filters])
     return reshape(context, sumOver(context, sums, 0), [filters, 1])
   })
-  return reshape(context, taps.length === 1 ? (taps[0] as string) : emit('Concat', taps, { axis: 1 }), [filters, 1, ...kernel])
+  return reshape(context, taps.length === 1 ? taps[0] : emit('Concat', taps, { axis: 1 }), [filters, 1, ...kernel])
 }
 
 /**
@@ -202,7 +201,7 @@ function byConvolution(context: Context): string {
     return reshape(context, split, [depth, -1, ...size])
   }
   const positions = upstreamType.shape.slice(2).map(Number)
-  const product = emit('Conv', [byGroup(exchange(inputs[0] as string)), exchange(inputs[1] as string)], {
+  const product = emit('Conv', [byGroup(exchange(inputs[0])), exchange(inputs[1])], {
     kernel_shape: positions,
     pads: onnxPads(padding),
     dilations: stride,
@@ -210,7 +209,7 @@ function byConvolution(context: Context): string {
     group: groups,
   })
   // Where the stride does not divide, the last pixels of x were never reached and give further taps that do not exist.
-  const isExact = unreached(size, kernel, positions, attrs).every((rest, d) => rest < (dilation[d] as number))
+  const isExact = unreached(size, kernel, positions, attrs).every((rest, d) => rest < dilation[d])
   const taps = [
     list(
       context,

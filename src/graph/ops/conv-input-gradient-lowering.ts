@@ -19,7 +19,7 @@ export function lowerInputGradient(context: Context): string {
   const kernel = filter.shape.slice(2).map(Number)
   // Pixels at the end that no window reached get no gradient: they are the output padding of the transposed convolution.
   const rest = unreached(attrs.size, kernel, upstream.shape.slice(2).map(Number), attrs)
-  return emit('ConvTranspose', [inputs[1] as string, inputs[0] as string], { ...onnxConv(kernel, attrs), output_padding: rest })
+  return emit('ConvTranspose', [inputs[1], inputs[0]], { ...onnxConv(kernel, attrs), output_padding: rest })
 }
 
 /** From so many positions on, ONNX Runtime's convolution of images is faster than its transposed convolution, up to twice as fast. */
@@ -30,9 +30,9 @@ const manyPlaces = 512
  * puts between the pixels. Over images the convolution wins if these are large or the groups are thin, and there is no stride.
  */
 function prefersTurned({ inputTypes: [filter, upstream], attrs, target }: Context): boolean {
-  const [filters, , ...kernel] = (filter as TensorType).shape.map(Number) as [number, number, ...number[]]
-  const [batch, , ...positions] = (upstream as TensorType).shape
-  const isInside = kernel.every((extent, d) => (extent - 1) * (attrs.dilation[d] as number) >= (attrs.padding[d] as number))
+  const [filters, , ...kernel] = filter.shape.map(Number) as [number, number, ...number[]]
+  const [batch, , ...positions] = upstream.shape
+  const isInside = kernel.every((extent, d) => (extent - 1) * attrs.dilation[d] >= attrs.padding[d])
   const isStrided = attrs.stride.some((extent) => extent > 1)
   if (!isInside || (isStrided && (target === 'portable' || typeof batch !== 'number'))) return false
   if (kernel.length === 3) return true
@@ -44,19 +44,19 @@ function byTurnedFilters(context: Context): string {
   const { emit, inputs, inputTypes, attrs, constant } = context
   const reshape = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
   const { groups, stride, padding, dilation, size } = attrs
-  const [filters, depth, ...kernel] = (inputTypes[0] as TensorType).shape.map(Number) as [number, number, ...number[]]
+  const [filters, depth, ...kernel] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
   const taps = elementCount(kernel)
-  const byGroup = reshape(inputs[0] as string, [groups, filters / groups, depth, taps])
+  const byGroup = reshape(inputs[0], [groups, filters / groups, depth, taps])
   const reversed = Array.from({ length: taps }, (_, tap) => taps - 1 - tap)
   const turned = taps === 1 ? byGroup : emit('Gather', [byGroup, constant(reversed, [taps], 'int64')], { axis: 3 })
   const exchanged = emit('Transpose', [turned], { perm: [0, 2, 1, 3] })
   const weight = reshape(exchanged, [groups * depth, filters / groups, ...kernel])
-  const positions = (inputTypes[1] as TensorType).shape.slice(2).map(Number)
-  const before = kernel.map((extent, d) => (extent - 1) * (dilation[d] as number) - (padding[d] as number))
+  const positions = inputTypes[1].shape.slice(2).map(Number)
+  const before = kernel.map((extent, d) => (extent - 1) * dilation[d] - padding[d])
   // Behind, as much as makes the result as long as x; a stride leaves zeros behind the last pixel as well.
   const after = kernel.map((extent, d) => {
-    const spread = (positions[d] as number) * (stride[d] as number)
-    return (size[d] as number) - spread - (before[d] as number) + (extent - 1) * (dilation[d] as number)
+    const spread = positions[d] * stride[d]
+    return size[d] - spread - before[d] + (extent - 1) * dilation[d]
   })
   // Those zeros may be more than there is room for.
   const surplus = after.map((extent) => Math.max(0, -extent))
@@ -75,25 +75,25 @@ function spreadByStride(
   positions: readonly number[],
   surplus: readonly number[],
 ): string {
-  const upstream = inputs[1] as string
+  const upstream = inputs[1]
   const { stride } = attrs
   if (stride.every((extent) => extent === 1)) return upstream
   const list = (values: readonly number[]): string => constant(values, [values.length], 'int64')
-  const outer = (inputTypes[1] as TensorType).shape.slice(0, 2).map(Number)
+  const outer = inputTypes[1].shape.slice(0, 2).map(Number)
   const apart = emit('Reshape', [upstream, list([...outer, ...positions.flatMap((extent) => [extent, 1])])])
   const zeros = [0, 0, ...stride.flatMap((extent) => [0, extent - 1])]
   const padded = emit('Pad', [apart, list([...zeros.map(() => 0), ...zeros])])
-  const spread = positions.map((extent, d) => extent * (stride[d] as number))
+  const spread = positions.map((extent, d) => extent * stride[d])
   const image = emit('Reshape', [padded, list([...outer, ...spread])])
   if (surplus.every((extent) => extent === 0)) return image
-  const ends = spread.map((extent, d) => extent - (surplus[d] as number))
+  const ends = spread.map((extent, d) => extent - surplus[d])
   return emit('Slice', [image, list(ends.map(() => 0)), list(ends), list(ends.map((_, d) => 2 + d))])
 }
 
 function overTiles(context: Context, conv: TiledConv): string {
   const { emit, inputs, type, constant } = context
   const [batch, channels, height, width] = type.shape.map(Number) as [number, number, number, number]
-  const spread = spreadFilter(context, conv, inputs[0] as string)
+  const spread = spreadFilter(context, conv, inputs[0])
   const ofPatches = emit('Gemm', [context.inputAs(1, conv.tile), spread], { transB: 1 })
   const tiles = addPatches(context, conv, ofPatches, batch)
   if (conv.isAligned) return tiles

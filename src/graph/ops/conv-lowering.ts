@@ -12,12 +12,12 @@ export function onnxConv(kernel: readonly number[], { stride, padding, dilation,
 
 /** The tile of a convolution's value. */
 export function tileConv({ inputTypes: [image, filter], attrs }: LayoutContext<OpAttributes['conv']>): number | undefined {
-  return chooseTile(image as TensorType, filter as TensorType, attrs)?.tile
+  return chooseTile(image, filter, attrs)?.tile
 }
 
 /** What a convolution reads: the image in the tiles of the value, where they are the image's own. */
 export function convWants({ inputTypes: [image, filter], attrs }: LayoutContext<OpAttributes['conv']>): readonly (number | undefined)[] {
-  const conv = chooseTile(image as TensorType, filter as TensorType, attrs)
+  const conv = chooseTile(image, filter, attrs)
   return [conv?.isAligned ? conv.tile : undefined]
 }
 
@@ -27,8 +27,8 @@ export function lowerConv(context: LowerContext<OpAttributes['conv']>): string {
   const [image, filter, bias] = inputTypes as [TensorType, TensorType, TensorType?]
   const conv = layout === undefined ? undefined : chooseTile(image, filter, attrs)
   if (conv !== undefined) {
-    const operands = [patches(context, conv, 0), spreadFilter(context, conv, inputs[1] as string)]
-    if (bias !== undefined) operands.push(emit('Tile', [inputs[2] as string, constant([conv.tile ** 2], [1], 'int64')]))
+    const operands = [patches(context, conv, 0), spreadFilter(context, conv, inputs[1])]
+    if (bias !== undefined) operands.push(emit('Tile', [inputs[2], constant([conv.tile ** 2], [1], 'int64')]))
     return emit('Gemm', operands)
   }
   return emit('Conv', inputs, onnxConv(filter.shape.slice(2).map(Number), attrs))
@@ -40,7 +40,7 @@ export function convOfInputGradient({
   inputTypes: [filter],
   attrs,
 }: Pick<LayoutContext<OpAttributes['convInputGradient']>, 'type' | 'inputTypes' | 'attrs'>): TiledConv | undefined {
-  return chooseTile(type, filter as TensorType, attrs)
+  return chooseTile(type, filter, attrs)
 }
 
 /** The tile of dL/dx: that of the convolution, where the tiles are the image's own. */
@@ -60,7 +60,7 @@ export function convOfFilterGradient({
   inputTypes: [image],
   attrs,
 }: Pick<LayoutContext<OpAttributes['convFilterGradient']>, 'type' | 'inputTypes' | 'attrs'>): TiledConv | undefined {
-  return chooseTile(image as TensorType, type, attrs)
+  return chooseTile(image, type, attrs)
 }
 
 /** dL/dw reads both images in the tiles of the convolution. */

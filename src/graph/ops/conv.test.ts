@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ShapeError } from '../../errors.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { evaluate } from '../../runtime/reference.ts'
 import { lowerGraph } from '../../runtime/lower.ts'
@@ -30,7 +31,7 @@ describe('in files', () => {
     const expected = evaluate(graph, feeds).y as Float64Array
     const session = OrtSession.create(lowerGraph(graph, { target: 'portable' }).finish('graph'), { intraOpThreads: 1, arena: 'own' })
     const data = new Float32Array(expected.length)
-    const tensor = (shape: Shape, values: Float32Array<ArrayBuffer>) => ({
+    const tensor = (shape: Shape, values: F32) => ({
       shape: shape.map(Number),
       type: 'float32' as const,
       data: values,
@@ -41,7 +42,7 @@ describe('in files', () => {
     )()
     session.close()
     const scale = Math.max(...expected.map(Math.abs))
-    for (const [i, value] of expected.entries()) expect(Math.abs((data[i] as number) - value) / scale, `element ${i}`).toBeLessThan(1e-5)
+    for (const [i, value] of expected.entries()) expect(Math.abs(data[i] - value) / scale, `element ${i}`).toBeLessThan(1e-5)
   })
 })
 

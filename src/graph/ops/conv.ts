@@ -85,12 +85,12 @@ export const conv: OpRule<OpAttributes['conv']> = {
     const [image, filter, bias] = inputs as [TensorType, TensorType, TensorType?]
     requireImage(image.shape, attrs, layer)
     requireFilter(filter, image.shape[1], attrs, layer)
-    const filters = filter.shape[0] as Dim
+    const filters = filter.shape[0]
     if (bias !== undefined && (bias.shape.length !== 1 || bias.shape[0] !== filters)) {
       throw new ShapeError(`${layer}: the bias has another shape — expected [${filters}], got ${formatShape(bias.shape)}`)
     }
     const positions = windowPositions(imageSize(image.shape, layer), imageSize(filter.shape, layer), attrs, layer)
-    return float32([image.shape[0] as Dim, filters, ...positions])
+    return float32([image.shape[0], filters, ...positions])
   },
   gradient(context) {
     const { add, inputs, upstream, needs } = context
@@ -109,17 +109,17 @@ export const conv: OpRule<OpAttributes['conv']> = {
     if (bias !== undefined) {
       const places = elementCount(shape.slice(2))
       result.forEach((_, i) => {
-        result[i] = bias.data[Math.floor(i / places) % bias.data.length] as number
+        result[i] = bias.data[Math.floor(i / places) % bias.data.length]
       })
     }
     forEachProduct(image.shape, filter.shape, shape, attrs, (x, w, y) => {
-      result[y] = (result[y] as number) + (image.data[x] as number) * (filter.data[w] as number)
+      result[y] = result[y] + image.data[x] * filter.data[w]
     })
     return result
   },
   flopsPerSample([, filter, bias], type) {
     const places = elementCount(type.shape.slice(1).map(Number))
-    return 2 * places * elementCount((filter as TensorType).shape.slice(1).map(Number)) + (bias === undefined ? 0 : places)
+    return 2 * places * elementCount(filter.shape.slice(1).map(Number)) + (bias === undefined ? 0 : places)
   },
 }
 
@@ -140,7 +140,7 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
       const got = imageSize(upstream.shape, layer).join(', ')
       throw new ShapeError(`${layer}: the size fits another input — expected [${positions.join(', ')}] positions, got [${got}]`)
     }
-    return float32([upstream.shape[0] as Dim, channels, ...attrs.size])
+    return float32([upstream.shape[0], channels, ...attrs.size])
   },
   gradient(context) {
     const { add, inputs, upstream, attrs, needs } = context
@@ -157,13 +157,13 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
     const [filter, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
     const result = new Float64Array(elementCount(shape))
     forEachProduct(shape, filter.shape, upstream.shape, attrs, (x, w, y) => {
-      result[x] = (result[x] as number) + (filter.data[w] as number) * (upstream.data[y] as number)
+      result[x] = result[x] + filter.data[w] * upstream.data[y]
     })
     return result
   },
   flopsPerSample([filter, upstream]) {
-    const places = elementCount((upstream as TensorType).shape.slice(1).map(Number))
-    return 2 * places * elementCount((filter as TensorType).shape.slice(1).map(Number))
+    const places = elementCount(upstream.shape.slice(1).map(Number))
+    return 2 * places * elementCount(filter.shape.slice(1).map(Number))
   },
 }
 
@@ -174,7 +174,7 @@ export const convFilterGradient: OpRule<OpAttributes['convFilterGradient']> = {
     requireFloat(inputs, layer)
     const [image, upstream] = inputs as [TensorType, TensorType]
     requireImage(image.shape, attrs, layer)
-    return float32([upstream.shape[1] as Dim, Number(image.shape[1]) / attrs.groups, ...attrs.kernel])
+    return float32([upstream.shape[1], Number(image.shape[1]) / attrs.groups, ...attrs.kernel])
   },
   gradient(context) {
     const { add, inputs, upstream, attrs, needs } = context
@@ -190,7 +190,7 @@ export const convFilterGradient: OpRule<OpAttributes['convFilterGradient']> = {
     const [image, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
     const result = new Float64Array(elementCount(shape))
     forEachProduct(image.shape, shape, upstream.shape, attrs, (x, w, y) => {
-      result[w] = (result[w] as number) + (image.data[x] as number) * (upstream.data[y] as number)
+      result[w] = result[w] + image.data[x] * upstream.data[y]
     })
     return result
   },

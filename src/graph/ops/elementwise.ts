@@ -34,7 +34,7 @@ function binary(
       const [a, b] = inputs as [EvaluateContext<NoAttributes>['inputs'][0], EvaluateContext<NoAttributes>['inputs'][0]]
       const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
       forEachElement(shape, [broadcastStrides(a.shape, shape), broadcastStrides(b.shape, shape)], (element, [i, j]) => {
-        result[element] = compute(a.data[i as number] as number, b.data[j as number] as number)
+        result[element] = compute(a.data[i], b.data[j])
       })
       return result
     },
@@ -101,7 +101,7 @@ export const scale: OpRule<OpAttributes['scale']> = {
   arity: [1, 1],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    return float32((inputs[0] as TensorType).shape)
+    return float32(inputs[0].shape)
   },
   gradient: ({ add: emit, upstream, attrs }) => [emit('scale', [upstream], attrs)],
   lower({ emit, inputs, constant, attrs }: LowerContext<OpAttributes['scale']>) {

@@ -58,12 +58,12 @@ export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
     return float32([rows, requireNumber(upstream.shape.at(-1), layer, 'the width')])
   },
   lower({ emit, inputs, constant, inputTypes, type }) {
-    const count = elementCount((inputTypes[0] as TensorType).shape.map(Number))
+    const count = elementCount(inputTypes[0].shape.map(Number))
     const [rows, width] = type.shape.map(Number) as [number, number]
     const flat = (name: string, columns: number): string => emit('Reshape', [name, constant([count, columns], [2], 'int64')])
-    const numbers = emit('Cast', [flat(inputs[0] as string, 1)], { to: 7 })
+    const numbers = emit('Cast', [flat(inputs[0], 1)], { to: 7 })
     const zeros = emit('Expand', [constant([0], [], 'float32'), constant([rows, width], [2], 'int64')])
-    return emit('ScatterND', [zeros, numbers, flat(inputs[1] as string, width)], { reduction: 'add' })
+    return emit('ScatterND', [zeros, numbers, flat(inputs[1], width)], { reduction: 'add' })
   },
   evaluate({ inputs, shape }) {
     const [indices, upstream] = inputs as [ReferenceTensor, ReferenceTensor]
@@ -71,7 +71,7 @@ export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
     const result = new Float64Array(rows * width)
     indices.data.forEach((row, i) => {
       for (let j = 0; j < width; j++) {
-        result[row * width + j] = (result[row * width + j] as number) + (upstream.data[i * width + j] as number)
+        result[row * width + j] = result[row * width + j] + upstream.data[i * width + j]
       }
     })
     return result

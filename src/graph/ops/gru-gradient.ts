@@ -4,7 +4,6 @@
  *
  *   dn = dh·(1−z)(1−n²),  dz = dh·(h_{t−1}−n)·z(1−z),  dr = dn·q·r(1−r),  dq = dn·r,  dh_{t−1} = dh·z + [dr dz dq]·R
  */
-import type { TensorType } from '../graph.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gruReference, gruStepsKey } from './gru.ts'
 import type { GruStep } from './gru.ts'
@@ -26,16 +25,16 @@ export const gruGates: OpRule<NoAttributes> = {
     const { inputs, inputTypes, type, shared, emit, constant } = context
     const [, steps, batch, hidden] = type.shape.map(Number) as [number, number, number, number]
     const rows = new Rows(context)
-    const [projected, recurrent, bias] = [inputs[0] as string, inputs[1] as string, inputs[2] as string]
-    const state = inputTypes[4] === undefined ? undefined : (inputs[4] as string)
+    const [projected, recurrent, bias] = [inputs[0], inputs[1], inputs[2]]
+    const state = inputTypes[4] === undefined ? undefined : inputs[4]
     const joined = (gates: readonly string[]): string => rows.reshape(rows.join(gates, 0), [4, steps, -1, hidden])
     const known = shared<readonly GruStep[] | undefined>(gruStepsKey(projected, recurrent, bias, state), () => undefined)
     if (known !== undefined) {
       // Without a state the first product is the bias alone, one row.
       const whole = (name: string): string => (name === bias ? rows.add(rows.zeros(batch, hidden), bias) : name)
-      return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => whole(gates[gate] as string))))
+      return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => whole(gates[gate]))))
     }
-    const before = [state ?? rows.zeros(batch, hidden), ...rows.blocks(rows.flat(inputs[3] as string, hidden), steps).slice(0, -1)]
+    const before = [state ?? rows.zeros(batch, hidden), ...rows.blocks(rows.flat(inputs[3], hidden), steps).slice(0, -1)]
     const [opening, own] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden]) as [string, string]
     const padded = rows.join([constant(new Array<number>(2 * hidden).fill(0), [2 * hidden], 'float32'), bias], 0)
     const products = rows.productOfSteps(before, recurrent, padded, batch, true)
@@ -70,7 +69,7 @@ function rule(
     arity: part === 'state' ? [5, 5] : [4, 5],
     infer(inputs, _, { layer }) {
       const { steps, batch, hidden } = requireGates(inputs, 3, layer)
-      return float32(part === 'state' ? (inputs[4] as TensorType).shape : [steps, batch, 3 * hidden])
+      return float32(part === 'state' ? inputs[4].shape : [steps, batch, 3 * hidden])
     },
     lower: (context) => lower(new Rows(context), walkOf(context), context),
     evaluate: ({ inputs }) => walkReference(inputs)[part],
@@ -100,11 +99,11 @@ function walkOf(context: LowerContext<NoAttributes>): Walk {
 
 function walk(context: LowerContext<NoAttributes>): Walk {
   const { inputs, inputTypes } = context
-  const [steps, batch, hidden] = (inputTypes[2] as TensorType).shape.map(Number) as [number, number, number]
+  const [steps, batch, hidden] = inputTypes[2].shape.map(Number) as [number, number, number]
   const rows = new Rows(context)
-  const [reset, update, candidate, product] = rows.blocks(rows.flat(inputs[0] as string, hidden), 4) as [string, string, string, string]
-  const initial = inputTypes[4] === undefined ? rows.zeros(batch, hidden) : (inputs[4] as string)
-  const before = rows.join([initial, ...rows.blocks(rows.flat(inputs[2] as string, hidden), steps).slice(0, -1)], 0)
+  const [reset, update, candidate, product] = rows.blocks(rows.flat(inputs[0], hidden), 4) as [string, string, string, string]
+  const initial = inputTypes[4] === undefined ? rows.zeros(batch, hidden) : inputs[4]
+  const before = rows.join([initial, ...rows.blocks(rows.flat(inputs[2], hidden), steps).slice(0, -1)], 0)
   const ofCandidate = rows.mul(rows.complement(update), rows.complementOfSquare(candidate))
   const factors = rows.join(
     [
@@ -116,14 +115,14 @@ function walk(context: LowerContext<NoAttributes>): Walk {
   )
   const factorOf = rows.blocks(factors, steps)
   const updateOf = rows.blocks(update, steps)
-  const upstream = rows.blocks(rows.flat(inputs[3] as string, hidden), steps)
+  const upstream = rows.blocks(rows.flat(inputs[3], hidden), steps)
   const [sums, hiddens]: [string[], string[]] = [[], []]
   let earlier: string | undefined
   for (let t = steps - 1; t >= 0; t--) {
-    const ofHidden = upstream[t] as string
+    const ofHidden = upstream[t]
     const gradient: string = earlier === undefined ? ofHidden : rows.add(earlier, ofHidden)
-    const ofSums = rows.mul(rows.join([gradient, gradient, gradient], 1), factorOf[t] as string)
-    earlier = rows.productBack(ofSums, inputs[1] as string, rows.mul(gradient, updateOf[t] as string))
+    const ofSums = rows.mul(rows.join([gradient, gradient, gradient], 1), factorOf[t])
+    earlier = rows.productBack(ofSums, inputs[1], rows.mul(gradient, updateOf[t]))
     sums.unshift(ofSums)
     hiddens.unshift(gradient)
   }
@@ -148,7 +147,7 @@ function walkReference(inputs: readonly ReferenceTensor[]): WalkReference {
     const kept = new Float64Array(size)
     for (let e = 0; e < size; e++) {
       const here = t * size + e
-      const dh = (upstream.data[here] as number) + (later[e] as number)
+      const dh = upstream.data[here] + later[e]
       const [r, z, n, q] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here]) as [number, number, number, number]
       const before = (t === 0 ? state?.data[e] : value.data[here - size]) ?? 0
       const dn = dh * (1 - z) * (1 - n * n)
@@ -161,9 +160,9 @@ function walkReference(inputs: readonly ReferenceTensor[]): WalkReference {
       kept[e] = dh * z
     }
     for (let e = 0; e < size; e++) {
-      let sum = kept[e] as number
+      let sum = kept[e]
       const row = (t * batch + Math.floor(e / hidden)) * 3 * hidden
-      for (let k = 0; k < 3 * hidden; k++) sum += (ofProducts[row + k] as number) * (recurrent.data[k * hidden + (e % hidden)] as number)
+      for (let k = 0; k < 3 * hidden; k++) sum += ofProducts[row + k] * recurrent.data[k * hidden + (e % hidden)]
       later[e] = sum
     }
   }

@@ -8,7 +8,6 @@
  * @see Chung et al., Empirical evaluation of gated recurrent neural networks on sequence modeling, arXiv 1412.3555, 2014
  */
 import { perSample } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { NoAttributes } from './attributes.ts'
 import { recurrentProduct } from './lstm.ts'
@@ -37,7 +36,7 @@ export const gru: OpRule<NoAttributes> = {
   arity: [3, 4],
   infer(inputs, _, { layer }) {
     const { steps, batch, hidden } = requireRecurrent(inputs, 3, layer)
-    requireSameShape([hidden], (inputs[2] as TensorType).shape, layer)
+    requireSameShape([hidden], inputs[2].shape, layer)
     const state = inputs[3]
     if (state !== undefined) requireSameShape([batch, hidden], state.shape, layer)
     return float32([steps, batch, hidden])
@@ -61,15 +60,15 @@ export const gru: OpRule<NoAttributes> = {
   lower(context) {
     const { emit, inputs, inputTypes, type, shared, constant } = context
     const [steps, hidden] = [Number(type.shape[0]), Number(type.shape[2])]
-    const [projected, recurrent, bias] = [inputs[0] as string, inputs[1] as string, inputs[2] as string]
-    const state = inputTypes[3] === undefined ? undefined : (inputs[3] as string)
+    const [projected, recurrent, bias] = [inputs[0], inputs[1], inputs[2]]
+    const state = inputTypes[3] === undefined ? undefined : inputs[3]
     const rows = new Rows(context)
     const [gates, candidates] = rows.columns(rows.flat(projected, 3 * hidden), [2 * hidden, hidden]) as [string, string]
     const gatesOf = rows.blocks(gates, steps)
     const padded = rows.join([constant(new Array<number>(2 * hidden).fill(0), [2 * hidden], 'float32'), bias], 0)
     let h = state
     const walked = rows.blocks(candidates, steps).map((own, t): GruStep => {
-      const gateInput = gatesOf[t] as string
+      const gateInput = gatesOf[t]
       const [sums, product] = h === undefined ? [] : rows.columns(rows.product(h, recurrent, padded), [2 * hidden, hidden])
       const open = emit('Sigmoid', [sums === undefined ? gateInput : rows.add(sums, gateInput)])
       const [reset, update] = rows.columns(open, [hidden, hidden]) as [string, string]
@@ -88,8 +87,8 @@ export const gru: OpRule<NoAttributes> = {
   },
   evaluate: ({ inputs, shape }) => gruReference(inputs, shape as [number, number, number]).hiddens,
   flopsPerSample([, recurrent], type) {
-    const [rows, hidden] = (recurrent as TensorType).shape as [number, number]
-    return 2 * perSample(type.shape[0] as Shape[number]) * rows * hidden
+    const [rows, hidden] = recurrent.shape as [number, number]
+    return 2 * perSample(type.shape[0]) * rows * hidden
   },
 }
 
@@ -126,17 +125,17 @@ export function gruReference(
         number,
         number,
       ]
-      const own = (k: number): number => projected.data[(t * batch + b) * 3 * hidden + k * hidden + j] as number
+      const own = (k: number): number => projected.data[(t * batch + b) * 3 * hidden + k * hidden + j]
       const here = t * size + e
       const reset = logistic(own(0) + ofReset)
       const update = logistic(own(1) + ofUpdate)
-      const product = ofCandidate + (bias.data[j] as number)
+      const product = ofCandidate + bias.data[j]
       const candidate = Math.tanh(own(2) + reset * product)
       resets[here] = reset
       updates[here] = update
       products[here] = product
       candidates[here] = candidate
-      if (value === undefined) hiddens[here] = candidate + update * ((before[e] as number) - candidate)
+      if (value === undefined) hiddens[here] = candidate + update * (before[e] - candidate)
     }
   }
   return { hiddens, resets, updates, candidates, products }

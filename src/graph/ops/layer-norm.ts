@@ -27,7 +27,7 @@ function normalised(x: string, type: TensorType, { constant, emitMany, shared, a
     const rowOf = (value: number): string => constant(new Array<number>(width).fill(value), [width], 'float32')
     const attributes = { axis: -1, epsilon: { float: attrs.epsilon } }
     const [rows, , scale] = emitMany('LayerNormalization', [x, rowOf(1), rowOf(0)], attributes, 3)
-    return [rows as string, scale as string]
+    return [rows, scale]
   })
 }
 
@@ -73,15 +73,13 @@ export const layerNorm: OpRule<Attributes> = {
   lower: ({ emit, inputs, attrs }) =>
     emit(
       'LayerNormalization',
-      [0, 1, 2].map((i) => inputs[i] as string),
+      [0, 1, 2].map((i) => inputs[i]),
       { axis: -1, epsilon: { float: attrs.epsilon } },
     ),
   evaluate({ inputs, attrs }) {
     const [x, gain, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
     const width = gain.data.length
-    return normalisedReference(x, attrs.epsilon).rows.map(
-      (value, i) => value * (gain.data[i % width] as number) + (bias.data[i % width] as number),
-    )
+    return normalisedReference(x, attrs.epsilon).rows.map((value, i) => value * gain.data[i % width] + bias.data[i % width])
   },
 }
 
@@ -90,11 +88,11 @@ export const layerNormGradient: OpRule<Attributes> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    return float32((inputs[0] as TensorType).shape)
+    return float32(inputs[0].shape)
   },
   lower(context) {
     const { emit, inputs, type, constant } = context
-    const [x, gain, dy] = [0, 1, 2].map((i) => inputs[i] as string) as [string, string, string]
+    const [x, gain, dy] = [0, 1, 2].map((i) => inputs[i]) as [string, string, string]
     const [rows, scale] = normalised(x, type, context)
     const width = type.shape.at(-1) as number
     // Both means are products with gain/width, which reads each row once and writes one number.
@@ -109,16 +107,16 @@ export const layerNormGradient: OpRule<Attributes> = {
     const [x, gain, dy] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
     const { rows, scales } = normalisedReference(x, attrs.epsilon)
     const width = gain.data.length
-    const scaled = dy.data.map((value, i) => value * (gain.data[i % width] as number))
+    const scaled = dy.data.map((value, i) => value * gain.data[i % width])
     const result = new Float64Array(x.data.length)
     scales.forEach((scale, r) => {
       let [mean, along] = [0, 0]
       for (let i = r * width; i < (r + 1) * width; i++) {
-        mean += (scaled[i] as number) / width
-        along += ((scaled[i] as number) * (rows[i] as number)) / width
+        mean += scaled[i] / width
+        along += (scaled[i] * rows[i]) / width
       }
       for (let i = r * width; i < (r + 1) * width; i++) {
-        result[i] = ((scaled[i] as number) - mean - (rows[i] as number) * along) * scale
+        result[i] = (scaled[i] - mean - rows[i] * along) * scale
       }
     })
     return result
@@ -130,22 +128,22 @@ export const layerNormGainGradient: OpRule<Attributes> = {
   arity: [2, 2],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    return float32([features(inputs[0] as TensorType, layer)])
+    return float32([features(inputs[0], layer)])
   },
   lower(context) {
     const { emit, inputs, inputTypes, constant } = context
-    const x = inputTypes[0] as TensorType
-    const [rows] = normalised(inputs[0] as string, x, context)
-    const product = weightedRows(rows, inputs[1] as string, context)
+    const x = inputTypes[0]
+    const [rows] = normalised(inputs[0], x, context)
+    const product = weightedRows(rows, inputs[1], context)
     const dims = x.shape.map((_, d) => d).slice(0, -1)
     return emit('ReduceSum', [product, constant(dims, [dims.length], 'int64')], { keepdims: 0 })
   },
   evaluate({ inputs, shape, attrs }) {
     const [x, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-    const result = new Float64Array(shape[0] as number)
+    const result = new Float64Array(shape[0])
     normalisedReference(x, attrs.epsilon).rows.forEach((value, i) => {
       const column = i % result.length
-      result[column] = (result[column] as number) + value * (dy.data[i] as number)
+      result[column] = result[column] + value * dy.data[i]
     })
     return result
   },

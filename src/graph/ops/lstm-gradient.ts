@@ -5,7 +5,6 @@
  *   [dc dc dc dh] · [g·i(1−i)  c_{t−1}·f(1−f)  i(1−g²)  tanh(c)·o(1−o)],   dc_t = dh_t·o(1−tanh²c) + dc_{t+1}·f_{t+1}
  */
 import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gatesOf, lstmReference, stepsKey } from './lstm.ts'
 import type { LstmStep } from './lstm.ts'
@@ -27,12 +26,12 @@ export const lstmGates: OpRule<NoAttributes> = {
     const { inputs, inputTypes, type, shared } = context
     const [, steps, batch, hidden] = type.shape.map(Number) as [number, number, number, number]
     const rows = new Rows(context)
-    const [projected, recurrent] = [inputs[0] as string, inputs[1] as string]
-    const state = inputTypes[3] === undefined ? undefined : (inputs[3] as string)
+    const [projected, recurrent] = [inputs[0], inputs[1]]
+    const state = inputTypes[3] === undefined ? undefined : inputs[3]
     const known = shared<readonly LstmStep[] | undefined>(stepsKey(projected, recurrent, state), () => undefined)
     const joined = (gates: readonly string[]): string => rows.reshape(rows.join(gates, 0), [4, steps, -1, hidden])
-    if (known !== undefined) return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => gates[gate] as string)))
-    const hiddens = rows.blocks(rows.flat(inputs[2] as string, hidden), 2 * steps).slice(0, steps - 1)
+    if (known !== undefined) return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => gates[gate])))
+    const hiddens = rows.blocks(rows.flat(inputs[2], hidden), 2 * steps).slice(0, steps - 1)
     const [initial] = initialState(rows, state, batch, hidden)
     const sums = rows.productOfSteps([initial, ...hiddens], recurrent, rows.flat(projected, 4 * hidden), batch)
     return joined(gatesOf(rows, sums, hidden, context))
@@ -81,12 +80,12 @@ export const lstmStateGradient: OpRule<NoAttributes> = {
   arity: [5, 5],
   infer: (inputs, _, { layer }) => {
     requireGates(inputs, 4, layer)
-    return float32((inputs[4] as TensorType).shape)
+    return float32(inputs[4].shape)
   },
   lower(context) {
     const rows = new Rows(context)
     const { firstSums, cell } = walkOf(context)
-    const both = rows.join([rows.productBack(firstSums, context.inputs[1] as string), cell], 0)
+    const both = rows.join([rows.productBack(firstSums, context.inputs[1]), cell], 0)
     return rows.reshape(both, context.type.shape.map(Number))
   },
   evaluate: ({ inputs }) => walkReference(inputs).state,
@@ -100,11 +99,11 @@ function walkOf(context: LowerContext<NoAttributes>): Walk {
 
 function walk(context: LowerContext<NoAttributes>): Walk {
   const { inputs, inputTypes, emit } = context
-  const [, steps, batch, hidden] = (inputTypes[2] as TensorType).shape.map(Number) as [number, number, number, number]
+  const [, steps, batch, hidden] = inputTypes[2].shape.map(Number) as [number, number, number, number]
   const rows = new Rows(context)
-  const [input, forget, candidate, output] = rows.blocks(rows.flat(inputs[0] as string, hidden), 4) as [string, string, string, string]
-  const cells = rows.blocks(rows.flat(inputs[2] as string, hidden), 2 * steps).slice(steps)
-  const [, initial] = initialState(rows, inputTypes[4] === undefined ? undefined : (inputs[4] as string), batch, hidden)
+  const [input, forget, candidate, output] = rows.blocks(rows.flat(inputs[0], hidden), 4) as [string, string, string, string]
+  const cells = rows.blocks(rows.flat(inputs[2], hidden), 2 * steps).slice(steps)
+  const [, initial] = initialState(rows, inputTypes[4] === undefined ? undefined : inputs[4], batch, hidden)
   const cellBefore = rows.join([initial, ...cells.slice(0, -1)], 0)
   const tanhCell = emit('Tanh', [rows.join(cells, 0)])
   const factors = rows.join(
@@ -119,16 +118,16 @@ function walk(context: LowerContext<NoAttributes>): Walk {
   const factorOf = rows.blocks(factors, steps)
   const intoCell = rows.blocks(rows.mul(output, rows.complementOfSquare(tanhCell)), steps)
   const forgetOf = rows.blocks(forget, steps)
-  const upstream = rows.blocks(rows.flat(inputs[3] as string, hidden), 2 * steps)
+  const upstream = rows.blocks(rows.flat(inputs[3], hidden), 2 * steps)
   const sums: string[] = []
   let [later, cellLater]: [string | undefined, string | undefined] = [undefined, undefined]
   for (let t = steps - 1; t >= 0; t--) {
-    const [ofHidden, ofCell] = [upstream[t] as string, upstream[steps + t] as string]
-    const hiddenGradient = later === undefined ? ofHidden : rows.productBack(later, inputs[1] as string, ofHidden)
+    const [ofHidden, ofCell] = [upstream[t], upstream[steps + t]]
+    const hiddenGradient = later === undefined ? ofHidden : rows.productBack(later, inputs[1], ofHidden)
     const carried: string = cellLater === undefined ? ofCell : rows.add(cellLater, ofCell)
-    const cell = rows.add(rows.mul(hiddenGradient, intoCell[t] as string), carried)
-    later = rows.mul(rows.join([cell, cell, cell, hiddenGradient], 1), factorOf[t] as string)
-    cellLater = rows.mul(cell, forgetOf[t] as string)
+    const cell = rows.add(rows.mul(hiddenGradient, intoCell[t]), carried)
+    later = rows.mul(rows.join([cell, cell, cell, hiddenGradient], 1), factorOf[t])
+    cellLater = rows.mul(cell, forgetOf[t])
     sums.unshift(later)
   }
   return { sums: rows.join(sums, 0), firstSums: later as string, cell: cellLater as string }
@@ -147,10 +146,10 @@ function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Flo
     for (let e = 0; e < size; e++) {
       const here = t * size + e
       const [i, f, g, o] = [0, 1, 2, 3].map((k) => gates.data[k * steps * size + here]) as [number, number, number, number]
-      const tanhCell = Math.tanh(cells[here] as number)
+      const tanhCell = Math.tanh(cells[here])
       const before = (t === 0 ? state?.data[size + e] : cells[here - size]) ?? 0
-      const dh = (upstream.data[here] as number) + (hiddenLater[e] as number)
-      const dc = (upstream.data[steps * size + here] as number) + (cellLater[e] as number) + dh * o * (1 - tanhCell ** 2)
+      const dh = upstream.data[here] + hiddenLater[e]
+      const dc = upstream.data[steps * size + here] + cellLater[e] + dh * o * (1 - tanhCell ** 2)
       const column = (t * batch + Math.floor(e / hidden)) * 4 * hidden + (e % hidden)
       sums[column] = dc * g * i * (1 - i)
       sums[column + hidden] = dc * before * f * (1 - f)
@@ -161,7 +160,7 @@ function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Flo
     for (let e = 0; e < size; e++) {
       let sum = 0
       const row = (t * batch + Math.floor(e / hidden)) * 4 * hidden
-      for (let k = 0; k < 4 * hidden; k++) sum += (sums[row + k] as number) * (recurrent.data[k * hidden + (e % hidden)] as number)
+      for (let k = 0; k < 4 * hidden; k++) sum += sums[row + k] * recurrent.data[k * hidden + (e % hidden)]
       hiddenLater[e] = sum
     }
   }

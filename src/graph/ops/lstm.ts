@@ -7,7 +7,7 @@
  * @see Gers, Schmidhuber, Cummins, Learning to forget, Neural Computation 12(10), 2000 (the gate f)
  */
 import { perSample } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
+import type { Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { NoAttributes } from './attributes.ts'
 import { dot, logistic, requireRecurrent, Rows } from './recurrent.ts'
@@ -32,7 +32,7 @@ export function stepsKey(projected: string, recurrent: string, state: string | u
 export function gatesOf(rows: Rows, sums: string, hidden: number, { emit }: Pick<LowerContext<unknown>, 'emit'>): LstmStep['gates'] {
   const [input, forget, , output] = rows.columns(emit('Sigmoid', [sums]), [hidden, hidden, hidden, hidden])
   const [, candidate] = rows.columns(sums, [2 * hidden, hidden, hidden])
-  return [input as string, forget as string, emit('Tanh', [candidate as string]), output as string]
+  return [input, forget, emit('Tanh', [candidate]), output]
 }
 
 /**
@@ -64,10 +64,10 @@ export const lstm: OpRule<NoAttributes> = {
     const { emit, inputs, inputTypes, type, shared } = context
     const [steps, hidden] = [Number(type.shape[1]), Number(type.shape[3])]
     const rows = new Rows(context)
-    const state = inputTypes[2] === undefined ? undefined : (inputs[2] as string)
+    const state = inputTypes[2] === undefined ? undefined : inputs[2]
     let [h, c] = state === undefined ? [] : rows.blocks(rows.flat(state, hidden), 2)
-    const walked = rows.blocks(rows.flat(inputs[0] as string, 4 * hidden), steps).map((projected): LstmStep => {
-      const sums = h === undefined ? projected : rows.product(h, inputs[1] as string, projected)
+    const walked = rows.blocks(rows.flat(inputs[0], 4 * hidden), steps).map((projected): LstmStep => {
+      const sums = h === undefined ? projected : rows.product(h, inputs[1], projected)
       const gates = gatesOf(rows, sums, hidden, context)
       const [input, forget, candidate, output] = gates
       const written = rows.mul(input, candidate)
@@ -75,7 +75,7 @@ export const lstm: OpRule<NoAttributes> = {
       h = rows.mul(output, emit('Tanh', [c]))
       return { gates, cell: c, hidden: h }
     })
-    shared(stepsKey(inputs[0] as string, inputs[1] as string, state), () => walked)
+    shared(stepsKey(inputs[0], inputs[1], state), () => walked)
     const all = rows.join([...walked.map((step) => step.hidden), ...walked.map((step) => step.cell)], 0)
     return rows.reshape(all, [2, steps, -1, hidden])
   },
@@ -87,8 +87,8 @@ export const lstm: OpRule<NoAttributes> = {
     return result
   },
   flopsPerSample([, recurrent], type) {
-    const [rows, hidden] = (recurrent as TensorType).shape as [number, number]
-    return 2 * perSample(type.shape[1] as Shape[number]) * rows * hidden
+    const [rows, hidden] = recurrent.shape as [number, number]
+    return 2 * perSample(type.shape[1]) * rows * hidden
   },
 }
 
@@ -115,7 +115,7 @@ export function recurrentProduct(
   if (steps === 1 && initial === undefined) return undefined
   const earlier = steps === 1 ? [] : [add('slice', [hiddens], { dim: 0, start: 0, end: steps - 1 })]
   const previous = initial === undefined ? earlier : [initial, ...earlier]
-  const before = previous.length === 1 ? (previous[0] as Value) : add('concat', previous, { dim: 0 })
+  const before = previous.length === 1 ? previous[0] : add('concat', previous, { dim: 0 })
   const after = initial === undefined ? add('slice', [sums], { dim: 0, start: 1, end: steps }) : sums
   const flat = (value: Value): Value => {
     const rows = flatRows([value.shape[0] as number, batch])
@@ -158,7 +158,7 @@ export function lstmReference(
     for (let e = 0; e < size; e++) {
       const [b, j] = [Math.floor(e / hidden), e % hidden]
       gates.forEach((gate, k) => {
-        let sum = projected.data[(t * batch + b) * 4 * hidden + k * hidden + j] as number
+        let sum = projected.data[(t * batch + b) * 4 * hidden + k * hidden + j]
         if (before !== undefined) sum += dot(recurrent.data, k * hidden + j, hidden, before, b * hidden)
         gate[t * size + e] = k === 2 ? Math.tanh(sum) : logistic(sum)
       })

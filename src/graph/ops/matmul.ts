@@ -74,7 +74,7 @@ export const matmul: OpRule<Attributes> = {
       return { name: context.inputAs(input, inputLayouts[input]), transpose: transpose !== isStoredTransposed }
     }
     const [a, b] = [operand(0, attrs.transposeA), operand(1, attrs.transposeB)]
-    const bias = inputTypes.length === 3 ? (inputs[2] as string) : undefined
+    const bias = inputTypes.length === 3 ? inputs[2] : undefined
     if (layout !== 'transposed') return gemm(emit, a, b, bias)
     // (A·B)ᵀ = Bᵀ·Aᵀ, with the bias down the rows.
     const column = bias === undefined ? undefined : emit('Unsqueeze', [bias, constant([1], [1], 'int64')])
@@ -83,14 +83,14 @@ export const matmul: OpRule<Attributes> = {
   evaluate({ inputs, shape, attrs: { transposeA, transposeB } }) {
     const [a, b, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor?]
     const [m, n] = shape as [number, number]
-    const inner = a.shape[transposeA ? 0 : 1] as number
+    const inner = a.shape[transposeA ? 0 : 1]
     const result = new Float64Array(m * n)
     for (let i = 0; i < m; i++) {
       for (let j = 0; j < n; j++) {
-        let sum = bias === undefined ? 0 : (bias.data[j] as number)
+        let sum = bias === undefined ? 0 : bias.data[j]
         for (let k = 0; k < inner; k++) {
-          const left = a.data[transposeA ? k * m + i : i * inner + k] as number
-          sum += left * (b.data[transposeB ? j * inner + k : k * n + j] as number)
+          const left = a.data[transposeA ? k * m + i : i * inner + k]
+          sum += left * b.data[transposeB ? j * inner + k : k * n + j]
         }
         result[i * n + j] = sum
       }
@@ -99,7 +99,7 @@ export const matmul: OpRule<Attributes> = {
   },
   flopsPerSample([a, , bias], type, { transposeA }) {
     const [m, n] = type.shape.map(perSample) as [number, number]
-    const inner = perSample((a as TensorType).shape[transposeA ? 0 : 1] as Dim)
+    const inner = perSample(a.shape[transposeA ? 0 : 1])
     return 2 * m * n * inner + (bias === undefined ? 0 : m * n)
   },
 }

@@ -1,12 +1,11 @@
 /** Sums over the neighbours in a graph, and row numbers brought into a table's range. */
 import { DTypeError, ShapeError } from '../../errors.ts'
 import { formatShape } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank } from './require-shape.ts'
 import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import type { LowerContext, OpRule } from './rule.ts'
 
 type Pairs = OpAttributes['neighbourSum']
 
@@ -18,7 +17,7 @@ export const neighbourSum: OpRule<Pairs> = {
   arity: [1, 1],
   infer(inputs, { from, to }, { layer }) {
     requireFloat(inputs, layer)
-    const { shape } = inputs[0] as TensorType
+    const { shape } = inputs[0]
     requireRank(3, shape, layer, 'batch, nodes, features')
     const nodes = requireNumber(shape[1], layer, 'the number of nodes')
     const isNode = (node: number): boolean => Number.isInteger(node) && node >= 0 && node < nodes
@@ -30,14 +29,14 @@ export const neighbourSum: OpRule<Pairs> = {
   gradient: ({ add, upstream, attrs: { from, to } }) => [add('neighbourSum', [upstream], { from: to, to: from })],
   lower: (context) => (context.target === 'native' ? lowerNative(context) : lowerPortable(context)),
   evaluate({ inputs, shape, attrs: { from, to } }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const [batch, nodes, width] = shape as [number, number, number]
     const result = new Float64Array(input.data.length)
     for (let sample = 0; sample < batch; sample++) {
       for (const [pair, node] of to.entries()) {
         const into = (sample * nodes + node) * width
-        const out = (sample * nodes + (from[pair] as number)) * width
-        for (let j = 0; j < width; j++) result[into + j] = (result[into + j] as number) + (input.data[out + j] as number)
+        const out = (sample * nodes + from[pair]) * width
+        for (let j = 0; j < width; j++) result[into + j] = result[into + j] + input.data[out + j]
       }
     }
     return result
@@ -52,7 +51,7 @@ export const neighbourSum: OpRule<Pairs> = {
 function lowerNative({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
   const [batch, nodes, width] = type.shape.map(Number) as [number, number, number]
   const { hasLoops, from, to } = withoutLoops(attrs, nodes)
-  const x = emit('Reshape', [inputs[0] as string, constant([batch * nodes, width], [2], 'int64')])
+  const x = emit('Reshape', [inputs[0], constant([batch * nodes, width], [2], 'int64')])
   const base = hasLoops ? x : emit('Expand', [constant([0], [], 'float32'), constant([batch * nodes, width], [2], 'int64')])
   const repeated = (numbers: readonly number[]): number[] =>
     Array.from({ length: batch }, (_, sample) => numbers.map((node) => sample * nodes + node)).flat()
@@ -63,7 +62,7 @@ function lowerNative({ emit, inputs, constant, type, attrs }: LowerContext<Pairs
 /** With a free batch, nodes come first. */
 function lowerPortable({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
   const { hasLoops, from, to } = withoutLoops(attrs, Number(type.shape[1]))
-  const x = emit('Transpose', [inputs[0] as string], { perm: [1, 0, 2] })
+  const x = emit('Transpose', [inputs[0]], { perm: [1, 0, 2] })
   const base = hasLoops ? x : emit('Mul', [x, constant([0], [], 'float32')])
   const sum = from.length === 0 ? base : scatter({ emit, constant }, x, base, from, to)
   return emit('Transpose', [sum], { perm: [1, 0, 2] })
@@ -89,20 +88,20 @@ function withoutLoops({ from, to }: Pairs, nodes: number): Pairs & { readonly ha
     return []
   })
   if (loops.size < nodes) return { from, to, hasLoops: false }
-  return { from: left.map((pair) => from[pair] as number), to: left.map((pair) => to[pair] as number), hasLoops: true }
+  return { from: left.map((pair) => from[pair]), to: left.map((pair) => to[pair]), hasLoops: true }
 }
 
 /** The remainder of int32 numbers from 0 on: many ids share the rows of a table. */
 export const modulo: OpRule<OpAttributes['modulo']> = {
   arity: [1, 1],
   infer(inputs, { divisor }, { layer }) {
-    const { shape, dtype } = inputs[0] as TensorType
+    const { shape, dtype } = inputs[0]
     if (dtype !== 'int32') throw new DTypeError(`${layer}: the operator takes other elements — expected int32, got ${dtype}`)
     if (!(Number.isInteger(divisor) && divisor >= 1)) {
       throw new ShapeError(`${layer}: there is no remainder — expected a whole divisor from 1 on, got ${divisor}`)
     }
     return { shape, dtype }
   },
-  lower: ({ emit, inputs, constant, attrs }) => emit('Mod', [inputs[0] as string, constant([attrs.divisor], [], 'int32')]),
-  evaluate: ({ inputs, attrs }) => (inputs[0] as ReferenceTensor).data.map((number) => number % attrs.divisor),
+  lower: ({ emit, inputs, constant, attrs }) => emit('Mod', [inputs[0], constant([attrs.divisor], [], 'int32')]),
+  evaluate: ({ inputs, attrs }) => inputs[0].data.map((number) => number % attrs.divisor),
 }

@@ -6,7 +6,7 @@ import type { OpAttributes } from './attributes.ts'
 import { broadcastStrides, forEachElement } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import type { OpRule } from './rule.ts'
 
 /** The extent along `dim`. @throws {ShapeError} SHAPE unless there is one, and it is a number */
 function fixedExtent(shape: Shape, dim: number, layer: string): number {
@@ -46,19 +46,19 @@ export const concat: OpRule<OpAttributes['concat']> = {
   lower: ({ emit, inputs, inputTypes, attrs }) =>
     emit(
       'Concat',
-      inputTypes.map((_, i) => inputs[i] as string),
+      inputTypes.map((_, i) => inputs[i]),
       { axis: attrs.dim },
     ),
   evaluate({ inputs, shape, attrs: { dim } }) {
     const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
     const strides = broadcastStrides(shape, shape)
     let start = 0
-    for (const input of inputs as readonly ReferenceTensor[]) {
-      const offset = start * (strides[dim] as number)
+    for (const input of inputs) {
+      const offset = start * strides[dim]
       forEachElement(input.shape, [strides], (element, [at]) => {
-        result[offset + (at as number)] = input.data[element] as number
+        result[offset + at] = input.data[element]
       })
-      start += input.shape[dim] as number
+      start += input.shape[dim]
     }
     return result
   },
@@ -68,7 +68,7 @@ export const concat: OpRule<OpAttributes['concat']> = {
 export const slice: OpRule<OpAttributes['slice']> = {
   arity: [1, 1],
   infer(inputs, { dim, start, end }, { layer }) {
-    const { shape, dtype } = inputs[0] as TensorType
+    const { shape, dtype } = inputs[0]
     const extent = fixedExtent(shape, dim, layer)
     if (!(Number.isInteger(start) && Number.isInteger(end) && start >= 0 && start < end && end <= extent)) {
       throw new ShapeError(`${layer}: the slice cannot be taken — expected 0 ≤ start < end ≤ ${extent}, got ${start} and ${end}`)
@@ -82,14 +82,14 @@ export const slice: OpRule<OpAttributes['slice']> = {
   },
   lower({ emit, inputs, constant, attrs: { dim, start, end } }) {
     const one = (value: number): string => constant([value], [1], 'int64')
-    return emit('Slice', [inputs[0] as string, one(start), one(end), one(dim)])
+    return emit('Slice', [inputs[0], one(start), one(end), one(dim)])
   },
   evaluate({ inputs, shape, attrs: { dim, start } }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const strides = broadcastStrides(input.shape, input.shape)
     const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
     forEachElement(shape, [strides], (element, [offset]) => {
-      result[element] = input.data[start * (strides[dim] as number) + (offset as number)] as number
+      result[element] = input.data[start * strides[dim] + offset]
     })
     return result
   },
@@ -100,7 +100,7 @@ export const pad: OpRule<OpAttributes['pad']> = {
   arity: [1, 1],
   infer(inputs, { before, after }, { layer }) {
     requireFloat(inputs, layer)
-    const { shape } = inputs[0] as TensorType
+    const { shape } = inputs[0]
     const isUsable = (extent: Dim, d: number): boolean => {
       const both = [before[d], after[d]] as number[]
       return both.every((zeros) => Number.isInteger(zeros) && zeros >= 0) && (!isBatchDim(extent) || both.every((zeros) => zeros === 0))
@@ -110,28 +110,28 @@ export const pad: OpRule<OpAttributes['pad']> = {
         `${layer}: the zeros cannot be added — expected two counts for each of ${formatShape(shape)}, 0 for the batch, got [${before.join(', ')}] and [${after.join(', ')}]`,
       )
     }
-    return float32(shape.map((extent, d) => (isBatchDim(extent) ? extent : extent + (before[d] as number) + (after[d] as number))))
+    return float32(shape.map((extent, d) => (isBatchDim(extent) ? extent : extent + before[d] + after[d])))
   },
   gradient({ add, inputs, upstream, attrs }) {
     const { shape } = inputs[0] as TensorType
     return [
       shape.reduce((value, extent, dim) => {
-        const start = attrs.before[dim] as number
+        const start = attrs.before[dim]
         if (value.shape[dim] === extent) return value
         return add('slice', [value], { dim, start, end: start + (extent as number) })
       }, upstream),
     ]
   },
   lower({ emit, inputs, constant, attrs: { before, after } }) {
-    return emit('Pad', [inputs[0] as string, constant([...before, ...after], [2 * before.length], 'int64')])
+    return emit('Pad', [inputs[0], constant([...before, ...after], [2 * before.length], 'int64')])
   },
   evaluate({ inputs, shape, attrs: { before } }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const strides = shape.map((_, d) => shape.slice(d + 1).reduce((product, extent) => product * extent, 1))
-    const first = before.reduce((sum, zeros, d) => sum + zeros * (strides[d] as number), 0)
+    const first = before.reduce((sum, zeros, d) => sum + zeros * strides[d], 0)
     const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
     forEachElement(input.shape, [strides], (element, [offset]) => {
-      result[first + (offset as number)] = input.data[element] as number
+      result[first + offset] = input.data[element]
     })
     return result
   },

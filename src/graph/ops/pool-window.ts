@@ -1,6 +1,6 @@
 /** What average and maximum pools share. */
 import { elementCount } from '../graph.ts'
-import type { Dim, TensorType } from '../graph.ts'
+import type { TensorType } from '../graph.ts'
 import type { Extents, PoolAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32 } from './rule.ts'
@@ -10,9 +10,9 @@ import { imageSize, onnxPads, requireImage, windowPositions, windowTaps } from '
 /** `[batch, c, …]` → `[batch, c, positions…]`; two or three spatial dims. */
 export function inferPool(inputs: readonly TensorType[], attrs: PoolAttributes, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
-  const { shape } = inputs[0] as TensorType
+  const { shape } = inputs[0]
   requireImage(shape, attrs, layer)
-  return float32([shape[0] as Dim, shape[1] as Dim, ...windowPositions(imageSize(shape, layer), attrs.kernel, attrs, layer)])
+  return float32([shape[0], shape[1], ...windowPositions(imageSize(shape, layer), attrs.kernel, attrs, layer)])
 }
 
 /** A pooling window, as ONNX is told. */
@@ -31,7 +31,7 @@ export function forEachWindowPixel(
   attrs: PoolAttributes,
   visit: (position: number, pixel: number) => void,
 ): void {
-  const planes = (image[0] as number) * (image[1] as number)
+  const planes = image[0] * image[1]
   const [size, positions] = [image.slice(2), pooled.slice(2)]
   const [pixels, places] = [elementCount(size), elementCount(positions)]
   const taps = windowTaps(size, attrs.kernel, positions, attrs)

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import * as nn from '../../nn/index.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'
@@ -19,7 +20,7 @@ const model = (kind: 'lstm' | 'gru', hasState: boolean): nn.Model =>
     return nn.dense(nn.rows(nn.add(first.sequence, second.sequence)), 7, { name: 'out' })
   })
 
-type Values = Record<string, Float32Array<ArrayBuffer> | Int32Array<ArrayBuffer>>
+type Values = Record<string, F32 | I32>
 
 type Driver = 'onnxruntime' | 'onednn' | 'reference'
 
@@ -55,7 +56,7 @@ test.runIf(hasLibrary()).each(['lstm', 'gru'] as const)(
     await run(builder.build(), ours, 2, 'onednn')
     await run(builder.build(), expected, 2, 'reference')
     const right = expected['gates'] as Float32Array
-    for (const [i, gate] of (ours['gates'] as Float32Array).entries()) expect(gate).toBeCloseTo(right[i] as number, 5)
+    for (const [i, gate] of (ours['gates'] as Float32Array).entries()) expect(gate).toBeCloseTo(right[i], 5)
   },
 )
 
@@ -77,7 +78,7 @@ describe.each([
         const [got, right] = [ours[name] as Float32Array, expected[name] as Float32Array]
         const largest = Math.max(...right.map(Math.abs))
         expect(largest, name).toBeGreaterThan(1e-4)
-        expect(Math.max(...got.map((value, i) => Math.abs(value - (right[i] as number)))) / largest, name).toBeLessThan(1e-5)
+        expect(Math.max(...got.map((value, i) => Math.abs(value - right[i]))) / largest, name).toBeLessThan(1e-5)
       }
     },
   )

@@ -82,7 +82,7 @@ export class Rows {
 
   /** Rows of several matrices one below the other (axis 0), or their columns side by side (axis 1). */
   join(names: readonly string[], axis: 0 | 1): string {
-    return names.length === 1 ? (names[0] as string) : this.#context.emit('Concat', names, { axis })
+    return names.length === 1 ? names[0] : this.#context.emit('Concat', names, { axis })
   }
 
   readonly mul = (a: string, b: string): string => this.#context.emit('Mul', [a, b])
@@ -142,6 +142,6 @@ export function logistic(x: number): number {
 /** Σ over j of the row of a matrix times a vector: row `row` of `matrix` (of `width` columns) and `vector` from `offset` on. */
 export function dot(matrix: Float64Array, row: number, width: number, vector: Float64Array, offset: number): number {
   let sum = 0
-  for (let j = 0; j < width; j++) sum += (matrix[row * width + j] as number) * (vector[offset + j] as number)
+  for (let j = 0; j < width; j++) sum += matrix[row * width + j] * vector[offset + j]
   return sum
 }

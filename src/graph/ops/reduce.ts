@@ -13,7 +13,7 @@ type Attributes = OpAttributes['reduceMean']
 
 function inferReduced(inputs: readonly TensorType[], { dims }: Attributes, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
-  const { shape } = inputs[0] as TensorType
+  const { shape } = inputs[0]
   const isUsable = (dim: number, i: number): boolean => dim >= 0 && dim < shape.length && dims.indexOf(dim) === i && !isBatchDim(shape[dim])
   if (dims.length === 0 || !dims.every(isUsable)) {
     throw new ShapeError(
@@ -33,11 +33,11 @@ function kept({ add, inputs }: Pick<GradientContext<Attributes>, 'add' | 'inputs
 function reducedStrides(from: readonly number[], shape: readonly number[], dims: readonly number[]): number[] {
   const strides = broadcastStrides(shape, shape)
   let next = 0
-  return from.map((_, d) => (dims.includes(d) ? 0 : (strides[next++] as number)))
+  return from.map((_, d) => (dims.includes(d) ? 0 : strides[next++]))
 }
 
 function count(shape: Shape, dims: readonly number[]): number {
-  return dims.reduce((product, dim) => product * perSample(shape[dim] as Shape[number]), 1)
+  return dims.reduce((product, dim) => product * perSample(shape[dim]), 1)
 }
 
 /** The mean over `dims`, which disappear; the batch is none of them. */
@@ -52,11 +52,11 @@ export const reduceMean: OpRule<Attributes> = {
   },
   lower: ({ emit, inputs, attrs }) => emit('ReduceMean', inputs, { axes: attrs.dims, keepdims: 0 }),
   evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
     const number = count(input.shape, attrs.dims)
     forEachElement(input.shape, [reducedStrides(input.shape, shape, attrs.dims)], (element, [offset]) => {
-      result[offset as number] = (result[offset as number] as number) + (input.data[element] as number) / number
+      result[offset] = result[offset] + input.data[element] / number
     })
     return result
   },
@@ -67,14 +67,14 @@ export const reduceMax: OpRule<Attributes> = {
   arity: [1, 1],
   infer: inferReduced,
   gradient({ add, inputs, output, upstream, attrs }) {
-    return [add('reduceMaxGradient', [inputs[0] as Value, output, upstream], attrs)]
+    return [add('reduceMaxGradient', [inputs[0], output, upstream], attrs)]
   },
   lower: ({ emit, inputs, attrs }) => emit('ReduceMax', inputs, { axes: attrs.dims, keepdims: 0 }),
   evaluate({ inputs, shape, attrs }) {
-    const input = inputs[0] as ReferenceTensor
+    const input = inputs[0]
     const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1)).fill(-Infinity)
     forEachElement(input.shape, [reducedStrides(input.shape, shape, attrs.dims)], (element, [offset]) => {
-      result[offset as number] = Math.max(result[offset as number] as number, input.data[element] as number)
+      result[offset] = Math.max(result[offset], input.data[element])
     })
     return result
   },
@@ -85,18 +85,18 @@ export const reduceMaxGradient: OpRule<Attributes> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
     requireFloat(inputs, layer)
-    return float32((inputs[0] as TensorType).shape)
+    return float32(inputs[0].shape)
   },
   lower({ emit, inputs, constant, attrs }) {
     const axes = constant(attrs.dims, [attrs.dims.length], 'int64')
     const [y, dy] = inputs.slice(1).map((name) => emit('Unsqueeze', [name, axes])) as [string, string]
-    return emit('Mul', [emit('Cast', [emit('Equal', [inputs[0] as string, y])], { to: 1 }), dy])
+    return emit('Mul', [emit('Cast', [emit('Equal', [inputs[0], y])], { to: 1 }), dy])
   },
   evaluate({ inputs, shape, attrs }) {
     const [x, y, dy] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
     const result = new Float64Array(x.data.length)
     forEachElement(shape, [reducedStrides(shape, y.shape, attrs.dims)], (element, [offset]) => {
-      if (x.data[element] === y.data[offset as number]) result[element] = dy.data[offset as number] as number
+      if (x.data[element] === y.data[offset]) result[element] = dy.data[offset]
     })
     return result
   },

@@ -20,8 +20,8 @@ function pairOf<A extends object>(
     infer: inferLike,
     gradient: ({ add, inputs, upstream, attrs }) => [add(gradientOp, [...inputs, upstream], attrs as never)],
     ...elementwiseLayout,
-    lower: (context) => lower(alike(context)[0] as string, context),
-    evaluate: ({ inputs, attrs }) => (inputs[0] as ReferenceTensor).data.map((x) => compute(x, attrs)),
+    lower: (context) => lower(alike(context)[0], context),
+    evaluate: ({ inputs, attrs }) => inputs[0].data.map((x) => compute(x, attrs)),
   }
   const backward: OpRule<A> = {
     arity: [2, 2],
@@ -33,7 +33,7 @@ function pairOf<A extends object>(
     },
     evaluate({ inputs, attrs }) {
       const [x, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-      return x.data.map((value, i) => derivative(value, attrs) * (dy.data[i] as number))
+      return x.data.map((value, i) => derivative(value, attrs) * dy.data[i])
     },
   }
   return [forward, backward]

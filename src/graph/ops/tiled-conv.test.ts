@@ -61,7 +61,7 @@ describe('layouts', () => {
     let tiled = 0
     await fc.assert(
       fc.asyncProperty(shapes, async ({ channels, filters, kernel, results, padding, secondKernel, batchSize }) => {
-        const size = results.map((extent, d) => extent + (kernel[d] as number) - 1 - 2 * (padding[d] as number))
+        const size = results.map((extent, d) => extent + kernel[d] - 1 - 2 * padding[d])
         fc.pre(size.every((extent) => extent >= 1))
         const model = nn.model('sample', { image: [channels, ...size] }, (inputs) => {
           let h = nn.tanh(nn.conv2d(inputs.image, filters, kernel, { padding }))
@@ -78,7 +78,7 @@ describe('layouts', () => {
         const scale = Math.max(...Object.values(expected).map((values) => Math.max(...Array.from(values, Math.abs))))
         for (const [name, values] of Object.entries(expected)) {
           values.forEach((value, i) => {
-            expect(Math.abs((ours[name]?.[i] as number) - value) / scale, `${name}[${i}]`).toBeLessThan(2e-5)
+            expect(Math.abs(ours[name]?.[i] - value) / scale, `${name}[${i}]`).toBeLessThan(2e-5)
           })
         }
       }),

@@ -83,14 +83,14 @@ function geometryOf(
   const results = pair((d) => positions[d] / tile)
   const patch = pair((d) => Math.ceil((tile + kernel[d] - 1) / tile))
   const grid = pair((d) => results[d] + patch[d] - 1)
-  const isAligned = [0, 1].every((d) => padding[d] === 0 && (grid[d] as number) * tile === size[d])
+  const isAligned = [0, 1].every((d) => padding[d] === 0 && grid[d] * tile === size[d])
   return { tile, channels, filters, kernel, size, padding, results, patch, grid, isAligned }
 }
 
 /** P: `[batch · result tiles, patch elements]`; made once for the value and the filter's gradient. */
 export function patches(context: LowerContext<unknown>, conv: TiledConv, input: number): string {
   const { emit, constant, shared, inputTypes } = context
-  const batch = Number((inputTypes[input] as TensorType).shape[0])
+  const batch = Number(inputTypes[input].shape[0])
   const { tile, channels, grid, results, patch } = conv
   const source = conv.isAligned ? context.inputAs(input, tile) : paddedTiles(context, conv, input, batch)
   return shared(`patches ${source} ${JSON.stringify(conv)}`, () => {
@@ -106,9 +106,9 @@ export function patches(context: LowerContext<unknown>, conv: TiledConv, input: 
 function paddedTiles(context: LowerContext<unknown>, conv: TiledConv, input: number, batch: number): string {
   const { emit, constant, shared } = context
   const { tile, channels, size, padding, grid } = conv
-  const image = context.inputs[input] as string
+  const image = context.inputs[input]
   return shared(`padded tiles ${image} ${JSON.stringify(conv)}`, () => {
-    const behind = [0, 1].map((d) => (grid[d] as number) * tile - (size[d] as number) - (padding[d] as number))
+    const behind = [0, 1].map((d) => grid[d] * tile - size[d] - padding[d])
     const padded = emit('Pad', [image, constant([0, 0, ...padding, 0, 0, ...behind], [8], 'int64')])
     return context.toTiles(padded, [batch, channels, grid[0] * tile, grid[1] * tile], tile)
   })

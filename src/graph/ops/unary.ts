@@ -14,10 +14,10 @@ function unary(
   return {
     arity: [1, 1],
     infer: inferLike,
-    gradient: (context) => [gradient(context, context.inputs[0] as Value)],
+    gradient: (context) => [gradient(context, context.inputs[0])],
     ...elementwiseLayout,
     lower: (context) => context.emit(opType, alike(context)),
-    evaluate: ({ inputs }) => (inputs[0] as ReferenceTensor).data.map(compute),
+    evaluate: ({ inputs }) => inputs[0].data.map(compute),
   }
 }
 
@@ -59,7 +59,7 @@ export const absGradient: OpRule<NoAttributes> = {
   },
   evaluate({ inputs }) {
     const [x, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-    return x.data.map((value, i) => Math.sign(value) * (dy.data[i] as number))
+    return x.data.map((value, i) => Math.sign(value) * dy.data[i])
   },
 }
 
@@ -89,7 +89,7 @@ export const clip: OpRule<OpAttributes['clip']> = {
     const bound = (value: number): string => context.constant([value], [], 'float32')
     return context.emit('Clip', [...alike(context), bound(context.attrs.min), bound(context.attrs.max)])
   },
-  evaluate: ({ inputs, attrs }) => (inputs[0] as ReferenceTensor).data.map((x) => Math.min(Math.max(x, attrs.min), attrs.max)),
+  evaluate: ({ inputs, attrs }) => inputs[0].data.map((x) => Math.min(Math.max(x, attrs.min), attrs.max)),
 }
 
 /** Inputs: the value y of {@link clip} and dL/dy; value: dy where min < y < max, else 0. */
@@ -106,6 +106,6 @@ export const clipGradient: OpRule<OpAttributes['clipGradient']> = {
   },
   evaluate({ inputs, attrs }) {
     const [y, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-    return y.data.map((value, i) => (value > attrs.min && value < attrs.max ? (dy.data[i] as number) : 0))
+    return y.data.map((value, i) => (value > attrs.min && value < attrs.max ? dy.data[i] : 0))
   },
 }

@@ -8,7 +8,7 @@ type Window = WindowAttributes & { readonly dilation?: Extents }
 
 /** Extent of a window along dim `d`, with the gaps between its taps. */
 function reach(kernel: Extents, { dilation }: Window, d: number): number {
-  return ((kernel[d] as number) - 1) * (dilation?.[d] ?? 1) + 1
+  return (kernel[d] - 1) * (dilation?.[d] ?? 1) + 1
 }
 
 /**
@@ -17,22 +17,22 @@ function reach(kernel: Extents, { dilation }: Window, d: number): number {
  */
 export function windowPositions(size: Extents, kernel: Extents, attrs: Window, layer: string): Extents {
   return size.map((extent, d) => {
-    const padding = attrs.padding[d] as number
+    const padding = attrs.padding[d]
     const room = extent + 2 * padding - reach(kernel, attrs, d)
     if (room < 0) {
       throw new ShapeError(
         `${layer}: the window does not fit — expected at most ${extent + 2 * padding} (${extent} and padding), got ${reach(kernel, attrs, d)}`,
       )
     }
-    return Math.floor(room / (attrs.stride[d] as number)) + 1
+    return Math.floor(room / attrs.stride[d]) + 1
   })
 }
 
 /** Pixels at the end of each side that no window reaches, because the stride does not divide. */
 export function unreached(size: Extents, kernel: Extents, positions: Extents, attrs: Window): Extents {
   return size.map((extent, d) => {
-    const last = ((positions[d] as number) - 1) * (attrs.stride[d] as number)
-    return extent + 2 * (attrs.padding[d] as number) - last - reach(kernel, attrs, d)
+    const last = (positions[d] - 1) * attrs.stride[d]
+    return extent + 2 * attrs.padding[d] - last - reach(kernel, attrs, d)
   })
 }
 
@@ -71,11 +71,11 @@ export interface Tap {
 export function windowTaps(size: Extents, kernel: Extents, positions: Extents, { stride, padding, dilation }: Window): readonly Tap[] {
   let taps: Tap[] = [{ position: 0, tap: 0, pixel: 0 }]
   size.forEach((extent, d) => {
-    const [window, places] = [kernel[d] as number, positions[d] as number]
+    const [window, places] = [kernel[d], positions[d]]
     const along: Tap[] = []
     for (let position = 0; position < places; position++) {
       for (let tap = 0; tap < window; tap++) {
-        const pixel = position * (stride[d] as number) - (padding[d] as number) + tap * (dilation?.[d] ?? 1)
+        const pixel = position * stride[d] - padding[d] + tap * (dilation?.[d] ?? 1)
         if (pixel >= 0 && pixel < extent) along.push({ position, tap, pixel })
       }
     }

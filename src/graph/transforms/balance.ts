@@ -29,13 +29,12 @@ export function balance(graph: Graph, stages: number, operationsPerByte = 20, ra
   for (const { forward, backward } of blocks) sums.push((sums.at(-1) as number) + forward + backward)
   // Operations in the time in which one sample crosses the boundary before a block, both ways.
   const crossing = blocks.map(({ read }, n) => (n === 0 ? 0 : 2 * 4 * read * operationsPerByte))
-  const slowest = (i: number, j: number, stage: number): number =>
-    Math.max(((sums[j] as number) - (sums[i] as number)) / ranksOf(stage), crossing[i] as number)
+  const slowest = (i: number, j: number, stage: number): number => Math.max((sums[j] - sums[i]) / ranksOf(stage), crossing[i])
   const { value: best } = cheapest(blocks.length, stages, (before, i, j, stage) => Math.max(before, slowest(i, j, stage)))
   const { starts } = cheapest(blocks.length, stages, (before, i, j, stage) =>
-    slowest(i, j, stage) > slack * best ? Number.POSITIVE_INFINITY : before + (crossing[i] as number),
+    slowest(i, j, stage) > slack * best ? Number.POSITIVE_INFINITY : before + crossing[i],
   )
-  return starts.slice(1).map((start) => (blocks[start] as (typeof blocks)[number]).name)
+  return starts.slice(1).map((start) => blocks[start].name)
 }
 
 /** The cheapest way to part `length` things into `parts` runs; `price` is that of the parts so far and one more, from `i` to before `j`. */
@@ -46,12 +45,12 @@ function cheapest(length: number, parts: number, price: (before: number, i: numb
     ways = ways.map((_, j) => {
       let way: Way = { value: Number.POSITIVE_INFINITY, starts: [] }
       for (let i = 0; i < j; i++) {
-        const { value: before, starts } = ways[i] as Way
+        const { value: before, starts } = ways[i]
         const value = price(before, i, j, part)
         if (value < way.value) way = { value, starts: [...starts, i] }
       }
       return way
     })
   }
-  return ways[length] as Way
+  return ways[length]
 }

@@ -59,7 +59,7 @@ export function blocksOf(graph: Graph): Block[] {
   const spans = new Map<string, [number, number]>()
   for (const node of graph.nodes) {
     const number = blockOf.get(node.id) ?? blockOfLayer.get(node.layer ?? '') ?? names.length - 1
-    const block = blocks[number] as (typeof blocks)[number]
+    const block = blocks[number]
     const isForward = blockOf.has(node.id)
     const written = node.shape.some(isBatchDim) && node.op !== 'reshape' ? elementsPerSample(node.shape) : 0
     block[isForward ? 'forward' : 'backward'] += operations(node, types) + operationsPerElement * written

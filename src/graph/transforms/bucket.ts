@@ -58,7 +58,7 @@ export function bucket(graph: Graph, buckets: readonly (readonly string[])[]): B
     if (owner.has(id) && first !== undefined && first < (owner.get(id) as number)) owner.set(id, first)
   }
   const needed = { ...graph, nodes: graph.nodes.filter((node) => owner.has(node.id)) }
-  return splitGraph(needed, owner, buckets.length).graphs.map((segment, k) => ({ graph: segment, bucket: buckets[k] as readonly string[] }))
+  return splitGraph(needed, owner, buckets.length).graphs.map((segment, k) => ({ graph: segment, bucket: buckets[k] }))
 }
 
 function requirePartition(graph: Graph, buckets: readonly (readonly string[])[]): void {

@@ -60,7 +60,7 @@ export function cut(graph: Graph, boundaries: readonly string[], end: 'loss' | '
   const forward = ancestors(graph, outputNamed(graph, end).value)
   const starts = boundaries.map((layer) => firstNodeOf(graph, forward, layer))
   starts.forEach((start, k) => {
-    if (k > 0 && start <= (starts[k - 1] as number)) {
+    if (k > 0 && start <= starts[k - 1]) {
       throw new ConfigError(`cut: ${boundaries[k]} does not come after ${boundaries[k - 1]} — expected layers in the order of the model`)
     }
   })

@@ -36,7 +36,7 @@ export function firstTick({ segments, edges }: DelayedCut): number[] {
   // Segments only read earlier ones, so one pass in order settles all.
   segments.forEach((_, s) => {
     for (const edge of edges) {
-      if (edge.to.includes(s)) ticks[s] = Math.max(ticks[s] as number, (ticks[edge.from] as number) + edge.depth)
+      if (edge.to.includes(s)) ticks[s] = Math.max(ticks[s], ticks[edge.from] + edge.depth)
     }
   })
   return ticks

@@ -26,7 +26,7 @@ export function remat(whole: Cut, policy: RematPolicy = 'always'): Cut {
   const segments = whole.segments.map((segment): Segment => {
     if (!again(segment.stage)) return segment
     if (segment.direction === 'forward') return { ...segment, graph: withoutOutputs(segment.graph, dropped) }
-    const forward = whole.segments[segment.stage] as Segment
+    const forward = whole.segments[segment.stage]
     return { ...segment, graph: computeAgain(segment.graph, forward.graph, dropped) }
   })
   // What a stage received is now read by its backward segment too.

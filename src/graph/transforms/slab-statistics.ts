@@ -12,7 +12,7 @@ import type { OpName } from '../ops/attributes.ts'
  */
 export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ranks: number): Graph {
   const ofParts = new Set(parts)
-  for (const { id, op, inputs } of graph.nodes) if (op === 'batchStatistics' && parts.has(inputs[0] as string)) ofParts.add(id)
+  for (const { id, op, inputs } of graph.nodes) if (op === 'batchStatistics' && parts.has(inputs[0])) ofParts.add(id)
   if (ofParts.size === parts.size) return graph
   const builder = new GraphBuilder()
   const made = new Map<string, Value>()
@@ -25,9 +25,9 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
     return known
   }
   const rules: { readonly [O in OpName]?: (node: NodeOf<O>, inputs: readonly Value[]) => Value } = {
-    batchStatistics: ({ inputs: [x], layer }) => statisticsOf(x as string, layer),
+    batchStatistics: ({ inputs: [x], layer }) => statisticsOf(x, layer),
     batchNormTrain: ({ inputs: [x], attrs, layer }, inputs) => {
-      const all = statisticsOf(x as string, layer)
+      const all = statisticsOf(x, layer)
       const channels = { shape: [all.shape[1] as number] }
       const [mean, variance] = [0, 1].map((start) =>
         builder.add('reshape', [builder.add('slice', [all], { dim: 0, start, end: start + 1 })], channels),
@@ -36,7 +36,7 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
     },
     // Sums over all parts, divided by the values of one: by the number of parts they are too large.
     batchNormInputGradient: ({ attrs, layer }, [x, upstream, gamma, all, sums]) => {
-      const ofAll = builder.add('scale', [builder.add('sumOfRanks', [sums as Value], {})], { factor: 1 / ranks })
+      const ofAll = builder.add('scale', [builder.add('sumOfRanks', [sums], {})], { factor: 1 / ranks })
       return builder.add('batchNormInputGradient', [x, upstream, gamma, all, ofAll] as Value[], attrs, layer)
     },
     // It only counts the values of a channel.

@@ -68,8 +68,8 @@ function summed({ uses }: Pick<SparseRows, 'uses'>, arrays: Arrays, dense: Array
     sums[name] ??= new Float32Array((dense[name] as Float32Array).length)
     const width = values.length / numbers.length
     for (const [i, value] of values.entries()) {
-      const at = (numbers[Math.floor(i / width)] as number) * width + (i % width)
-      sums[name][at] = (sums[name][at] as number) + value
+      const at = numbers[Math.floor(i / width)] * width + (i % width)
+      sums[name][at] = sums[name][at] + value
     }
   }
   return sums

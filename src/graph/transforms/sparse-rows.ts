@@ -51,7 +51,7 @@ export function sparseRows(graph: Graph, batchSize: number): SparseRows {
   return { graph: uses.length === 0 ? graph : prune({ ...graph, outputs }), uses }
 
   function upstreamOf(part: Node): Pick<Node, 'shape'> {
-    const id = part.inputs[1] as string
+    const id = part.inputs[1]
     return byId.get(id) ?? (graph.inputs.find(({ name }) => name === id) as Graph['inputs'][0])
   }
 }

@@ -53,7 +53,7 @@ export function planSplit(graph: Graph, ranks: number, rules: SplitRules = {}): 
   const able = new Set(
     graph.nodes.filter((node) => kinds.some((kind) => kind === node.op) && isLayer(node) && !isShared(node)).map(({ id }) => id),
   )
-  const tables = graph.nodes.filter((node) => node.op === 'embedding' && node.inputs[0]!.startsWith(parameterPrefix) && !isShared(node))
+  const tables = graph.nodes.filter((node) => node.op === 'embedding' && node.inputs[0].startsWith(parameterPrefix) && !isShared(node))
   const byOutputs = begins === 'tables' ? new Set(tables.map(({ id }) => id)) : new Set(able)
   // Where a part gets to what cannot use it, the layers that it comes from keep their outputs whole, and all begins again.
   for (;;) {
@@ -138,7 +138,7 @@ const channels: Carries = ({ dims }) => (dims[0] === 1 && dims.slice(1).every((d
 
 /** Operands are aligned at their last dim; one that is whole must be the same for all parts. */
 const elementwise: Carries = ({ node, dims, inputs }) => {
-  const cut = new Set(dims.flatMap((dim, i) => (dim === undefined ? [] : [dim + node.shape.length - (inputs[i] as Shape).length])))
+  const cut = new Set(dims.flatMap((dim, i) => (dim === undefined ? [] : [dim + node.shape.length - inputs[i].length])))
   const [dim] = cut as Set<number> & Iterable<number>
   if (cut.size !== 1 || dim === undefined) return undefined
   const fits = inputs.every((shape, i) => dims[i] !== undefined || (shape[dim - node.shape.length + shape.length] ?? 1) === 1)
@@ -147,7 +147,7 @@ const elementwise: Carries = ({ node, dims, inputs }) => {
 
 /** Blocks stay blocks where a dim begins at the same stride and can be dealt out itself. */
 const reshaped: Carries = ({ node, dims, inputs, ranks }) => {
-  const size = elementsPerSample((inputs[0] as Shape).slice(dims[0]))
+  const size = elementsPerSample(inputs[0].slice(dims[0]))
   const dim = node.shape.findIndex((extent, d) => Number(extent) % ranks === 0 && elementsPerSample(node.shape.slice(d)) === size)
   return dim < 0 || node.shape.slice(dim).some(isBatchDim) ? undefined : dim
 }

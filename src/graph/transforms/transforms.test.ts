@@ -179,7 +179,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
         graph.inputs.map(({ name, shape, dtype }) => {
           const previous = sums[name.slice(summedPrefix.length)]
           if (name.startsWith(summedPrefix)) return [name, previous ?? new (arrayConstructor(dtype))(elementCount(shape.map(Number)))]
-          const array = arrays[name] as NumericArray
+          const array = arrays[name]
           const width = array.length / batchSize
           return [name, shape.some(isBatchDim) ? array.slice(start * width, end * width) : array]
         }),
@@ -207,12 +207,12 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   test('a segment reads the version of the parameters that it is bound to', async () => {
     const arrays = inputsOf(subject, whole)
     const expected = await run([whole], arrays)
-    const pieces = cut(whole, subject.boundaries[0] as readonly string[])
+    const pieces = cut(whole, subject.boundaries[0])
     const versioned = pieces.segments.map(({ graph, direction }) => version(graph, direction === 'forward' ? 'latest' : 'stashed'))
     const bind = (stashed: (values: NumericArray) => NumericArray): Arrays => {
       const own: Arrays = { ...arrays }
       for (const { name } of subject.model.parameters) {
-        const values = arrays[`param:${name}`] as NumericArray
+        const values = arrays[`param:${name}`]
         own[versionedName(name, 'latest')] = values
         own[versionedName(name, 'stashed')] = stashed(values)
       }
@@ -237,7 +237,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   })
 
   test('a delayed edge hands over what was written so many ticks ago', async () => {
-    const pieces = cut(whole, subject.boundaries[0] as readonly string[])
+    const pieces = cut(whole, subject.boundaries[0])
     const still = delay(pieces, () => 0)
     expect(firstTick(still)).toEqual(pieces.segments.map(() => 0))
     // Errors two ticks late for each stage that they pass: gradients of stage k are 2·(K − 1 − k) ticks old.
@@ -249,16 +249,14 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     const feature = whole.inputs.find(({ name }) => name in subject.model.inputs)?.name as string
     const ticks = await Promise.all(
       [0, 1, 2].map(async (tick) => {
-        const moved = (arrays[feature] as NumericArray).map((value) =>
-          subject.vocabulary === undefined ? value + tick / 8 : value,
-        ) as NumericArray
+        const moved = arrays[feature].map((value) => (subject.vocabulary === undefined ? value + tick / 8 : value)) as NumericArray
         return { moved, ofWhole: await run([whole], { ...arrays, [feature]: moved }) }
       }),
     )
     for (const [tick, { moved }] of ticks.entries()) {
       let all: Arrays = { ...arrays, [feature]: moved }
       for (const [s, { graph }] of late.segments.entries()) {
-        if (tick < (firstTick(late)[s] as number)) continue
+        if (tick < firstTick(late)[s]) continue
         const arrived = Object.fromEntries(
           late.edges
             .filter(({ to, depth }) => depth > 0 && to.includes(s))
@@ -266,7 +264,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
         )
         const result = await run([graph], { ...all, ...arrived })
         for (const { name } of graph.outputs) {
-          const values = (result[name] as NumericArray).slice()
+          const values = result[name].slice()
           queues.set(name, [...(queues.get(name) ?? []), values])
           all = { ...all, [name]: values }
         }
@@ -328,7 +326,7 @@ test.skipIf(!hasLibrary()).each(onOnednn)('$name: cut and in buckets it has the 
   const order = backwardOrder(whole)
   const middle = Math.ceil(order.length / 2)
   const halves = bucket(whole, [order.slice(0, middle), order.slice(middle)]).map(({ graph }) => graph)
-  for (const graphs of [graphsOf(cut(whole, subject.boundaries[0] as readonly string[])), halves]) {
+  for (const graphs of [graphsOf(cut(whole, subject.boundaries[0])), halves]) {
     expectSameBits(await run(graphs, arrays, batchSize, 'onednn'), expected, whole)
   }
 })
@@ -336,7 +334,7 @@ test.skipIf(!hasLibrary()).each(onOnednn)('$name: cut and in buckets it has the 
 test('simplify merges what is computed twice, folds constants and drops what nobody reads', () => {
   const perceptron = trainingGraph(mlp([5, 7, 2]), 'cross-entropy')
   const [first] = perceptron.nodes
-  const twice = { ...(first as Graph['nodes'][0]), id: '#900' }
+  const twice = { ...first, id: '#900' }
   const graph: Graph = {
     ...perceptron,
     nodes: [

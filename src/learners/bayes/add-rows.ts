@@ -28,26 +28,26 @@ export function addMeasures(data: Dataset, before: ClassScores | undefined, { sm
     for (let first = 0; first < values.length; first += d, row++) {
       const c = classOf(row, 0)
       const weight = sampleWeight?.[row] ?? 1
-      counts[c]! += weight
-      const share = weight && weight / counts[c]!
+      counts[c] += weight
+      const share = weight && weight / counts[c]
       const blockShare = 1 / (row + 1)
       for (let j = 0, at = c * d; j < d; j++, at++) {
-        const value = values[first + j]! * scale + shift
-        const fromClass = value - center[at]!
-        center[at]! += share * fromClass
-        squares[at]! += weight * (1 - share) * fromClass * fromClass
-        const fromBlock = value - blockMean[j]!
-        blockMean[j]! += blockShare * fromBlock
-        blockSquares[j]! += (1 - blockShare) * fromBlock * fromBlock
+        const value = values[first + j] * scale + shift
+        const fromClass = value - center[at]
+        center[at] += share * fromClass
+        squares[at] += weight * (1 - share) * fromClass * fromClass
+        const fromBlock = value - blockMean[j]
+        blockMean[j] += blockShare * fromBlock
+        blockSquares[j] += (1 - blockShare) * fromBlock * fromBlock
       }
     }
   const epsilon = (smoothing * blockSquares.reduce((a, b) => Math.max(a, b))) / data.rows
   const variances = squares.map((square, at) => {
     const c = Math.floor(at / d)
-    const old = before ? 1 / (2 * before.curve[at]!) : epsilon
+    const old = before ? 1 / (2 * before.curve[at]) : epsilon
     if (counts[c] === 0) return old
-    const oldShare = (before?.counts[c] ?? 0) / counts[c]!
-    return oldShare * old + (1 - oldShare) * epsilon + square / counts[c]!
+    const oldShare = (before?.counts[c] ?? 0) / counts[c]
+    return oldShare * old + (1 - oldShare) * epsilon + square / counts[c]
   })
   return scoresOfVariances(counts, center, variances, prior)
 }
@@ -66,24 +66,24 @@ export function addCounts(data: Dataset, before: ClassScores | undefined, option
   for (const { first, block } of tensorBlocks(data.features)) {
     const sparse = sparseOf(block)
     const { values } = sparse ?? block
-    for (let row = 0; row < block.shape[0]!; row++) {
+    for (let row = 0; row < block.shape[0]; row++) {
       const c = classOf(first + row, 0)
       const weight = options.sampleWeight?.[first + row] ?? 1
-      const from = sparse ? sparse.starts[row]! : row * d
-      const to = sparse ? sparse.starts[row + 1]! : from + d
-      counts[c]! += weight
+      const from = sparse ? sparse.starts[row] : row * d
+      const to = sparse ? sparse.starts[row + 1] : from + d
+      counts[c] += weight
       for (let at = from; at < to; at++) {
-        const value = values[at]! * scale + shift
+        const value = values[at] * scale + shift
         if (value < 0) throw negativeCount(value)
-        slope[c * d + (sparse ? sparse.columns[at]! : at - from)]! += weight * value
-        totals[c]! += weight * value
+        slope[c * d + (sparse ? sparse.columns[at] : at - from)] += weight * value
+        totals[c] += weight * value
       }
     }
   }
   for (let c = 0; c < classes; c++) {
-    const change = Math.log(oldTotals[c]! / totals[c]!)
+    const change = Math.log(oldTotals[c] / totals[c])
     for (let at = c * d; at < (c + 1) * d; at++)
-      slope[at] = slope[at] === 0 ? oldSlope[at]! + change : Math.log(Math.exp(oldSlope[at]! + change) + slope[at]! / totals[c]!)
+      slope[at] = slope[at] === 0 ? oldSlope[at] + change : Math.log(Math.exp(oldSlope[at] + change) + slope[at] / totals[c])
   }
   const prior = priorOf(counts, options.prior, fitPrior)
   const none = new Float64Array(0)

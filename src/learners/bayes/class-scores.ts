@@ -1,5 +1,6 @@
 import type { SparseRows } from '../../data/sparse.ts'
 import { DataError } from '../../errors.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { State } from '../../train/roles/role.ts'
 import type { ClassMoments } from '../moments/class-moments.ts'
 
@@ -28,14 +29,14 @@ export function stateOfClassScores(model: ClassScores): State {
   const classes = model.prior.length
   return Object.fromEntries(
     arraysIn(model).map((name) => {
-      const values = model[name] as Float64Array<ArrayBuffer>
+      const values = model[name] as F64
       return [name, { shape: values.length === classes ? [classes] : [classes, values.length / classes], values }]
     }),
   )
 }
 
 export function classScoresFrom(state: State): ClassScores {
-  return Object.fromEntries(arraysIn(state).map((name) => [name, state[name]!.values])) as unknown as ClassScores
+  return Object.fromEntries(arraysIn(state).map((name) => [name, state[name].values])) as unknown as ClassScores
 }
 
 /** Shares of the classes: as given, all alike, or as the rows have them. */
@@ -50,9 +51,9 @@ export function largestVariance({ all, squares }: ClassMoments): number {
   const weight = all.reduce((sum, of) => sum + of.weight, 0)
   let largest = 0
   for (let j = 0; j < d; j++) {
-    const base = all.find((of) => of.weight > 0)!.mean[j]!
-    const mean = all.reduce((sum, of) => sum + of.weight * (of.mean[j]! - base), 0) / weight
-    const spread = all.reduce((sum, of, c) => sum + squares[c * d + j]! + of.weight * (of.mean[j]! - base - mean) ** 2, 0)
+    const base = all.find((of) => of.weight > 0)!.mean[j]
+    const mean = all.reduce((sum, of) => sum + of.weight * (of.mean[j] - base), 0) / weight
+    const spread = all.reduce((sum, of, c) => sum + squares[c * d + j] + of.weight * (of.mean[j] - base - mean) ** 2, 0)
     largest = Math.max(largest, spread / weight)
   }
   return largest
@@ -63,10 +64,10 @@ export function normalScores({ all, squares }: ClassMoments, smoothing: number, 
   const d = squares.length / all.length
   const counts = Float64Array.from(all, ({ weight }) => weight)
   const variances = squares.map((square, at) => {
-    const count = counts[Math.floor(at / d)]!
+    const count = counts[Math.floor(at / d)]
     return (count && square / count) + smoothing
   })
-  const center = Float64Array.from(squares, (_, at) => all[Math.floor(at / d)]!.mean[at % d]!)
+  const center = Float64Array.from(squares, (_, at) => all[Math.floor(at / d)].mean[at % d])
   return scoresOfVariances(counts, center, variances, given)
 }
 
@@ -86,7 +87,7 @@ export function scoresOfVariances(
     counts,
     offset: prior.map((share, c) => {
       let sum = Math.log(share)
-      for (let j = c * d; j < (c + 1) * d; j++) sum -= 0.5 * Math.log(2 * Math.PI * variances[j]!)
+      for (let j = c * d; j < (c + 1) * d; j++) sum -= 0.5 * Math.log(2 * Math.PI * variances[j])
       return sum
     }),
     slope: new Float64Array(0),
@@ -100,7 +101,7 @@ export function countScores({ all }: ClassMoments, alpha: number, given: ArrayLi
   const counts = Float64Array.from(all, ({ weight }) => weight)
   const prior = priorOf(counts, given, fitPrior)
   const totals = Float64Array.from(all, ({ weight, mean }) => mean.reduce((a, b) => a + b, 0) * weight + alpha * mean.length)
-  const slope = all.flatMap(({ weight, mean }, c) => Array.from(mean, (value) => Math.log((value * weight + alpha) / totals[c]!)))
+  const slope = all.flatMap(({ weight, mean }, c) => Array.from(mean, (value) => Math.log((value * weight + alpha) / totals[c])))
   const none = new Float64Array(0)
   return {
     prior,
@@ -124,10 +125,10 @@ export function meanScore({ offset, slope, center, curve }: ClassScores, { all, 
   for (const [c, { weight, mean }] of all.entries()) {
     if (weight === 0) continue
     weights += weight
-    sum += weight * offset[c]!
+    sum += weight * offset[c]
     for (let j = 0, at = c * mean.length; j < mean.length; j++, at++) {
-      if (slope.length > 0) sum += weight * mean[j]! * slope[at]!
-      else sum -= curve[at]! * (squares[at]! + weight * (mean[j]! - center[at]!) ** 2)
+      if (slope.length > 0) sum += weight * mean[j] * slope[at]
+      else sum -= curve[at] * (squares[at] + weight * (mean[j] - center[at]) ** 2)
     }
   }
   return sum / weights
@@ -140,10 +141,10 @@ export function curvedScores({ offset, center, curve }: ClassScores, x: Float64A
   for (let at = 0, first = 0; at < scores.length; first += width) {
     let most = Number.NEGATIVE_INFINITY
     for (let c = 0, of = 0; c < classes; c++, at++) {
-      let sum = offset[c]!
+      let sum = offset[c]
       for (let j = first; j < first + width; j++, of++) {
-        const apart = x[j]! - center[of]!
-        sum -= apart * apart * curve[of]!
+        const apart = x[j] - center[of]
+        sum -= apart * apart * curve[of]
       }
       scores[at] = sum
       if (sum > most) most = sum
@@ -164,16 +165,16 @@ export function sparseScores({ offset, center, curve }: ClassScores, { starts, c
   const scores = new Float64Array(rows * classes)
   for (let c = 0; c < classes; c++) {
     let ofZeros = 0
-    for (let of = c * d; of < (c + 1) * d; of++) ofZeros += curve[of]! * center[of]! ** 2
+    for (let of = c * d; of < (c + 1) * d; of++) ofZeros += curve[of] * center[of] ** 2
     if (ofZeros > farFromZeros) return undefined
     for (let row = 0; row < rows; row++) {
       let sum = ofZeros
-      for (let at = starts[row]!; at < starts[row + 1]!; at++) {
-        const of = c * d + columns[at]!
-        sum += curve[of]! * values[at]! * (values[at]! - 2 * center[of]!)
+      for (let at = starts[row]; at < starts[row + 1]; at++) {
+        const of = c * d + columns[at]
+        sum += curve[of] * values[at] * (values[at] - 2 * center[of])
       }
       if (!Number.isFinite(sum)) return undefined
-      scores[row * classes + c] = offset[c]! - sum
+      scores[row * classes + c] = offset[c] - sum
     }
   }
   return scores
@@ -183,7 +184,7 @@ export function sparseScores({ offset, center, curve }: ClassScores, { starts, c
 function nearestClass(center: Float64Array, curve: Float64Array, row: Float64Array, classes: number): number {
   const size = row.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const sums = Array.from({ length: classes }, (_, c) =>
-    row.reduce((sum, value, j) => sum + curve[c * row.length + j]! * (value / size - center[c * row.length + j]! / size) ** 2, 0),
+    row.reduce((sum, value, j) => sum + curve[c * row.length + j] * (value / size - center[c * row.length + j] / size) ** 2, 0),
   )
   return sums.indexOf(Math.min(...sums))
 }

@@ -53,13 +53,13 @@ function collect(window: RowWindow, numbers: Int32Array, into: Features): void {
   const gapRows = gapBytes / (width * features.BYTES_PER_ELEMENT)
   const places = numbers.map((_, at) => at)
   sortByKey(new Uint32Array(numbers), places)
-  const rising = places.map((place) => numbers[place]!)
+  const rising = places.map((place) => numbers[place])
   for (let from = 0, to = 1; from < rising.length; from = to++) {
-    const first = rising[from]!
-    while (to < rising.length && rising[to]! - first < windowRows && rising[to]! - rising[to - 1]! <= gapRows) to++
-    window.read(first, rising[to - 1]! + 1, 0)
+    const first = rising[from]
+    while (to < rising.length && rising[to] - first < windowRows && rising[to] - rising[to - 1] <= gapRows) to++
+    window.read(first, rising[to - 1] + 1, 0)
     for (let i = from; i < to; i++)
-      for (let j = 0, source = (rising[i]! - first) * width, target = places[i]! * width; j < width; j++)
-        into[target + j] = features[source + j]!
+      for (let j = 0, source = (rising[i] - first) * width, target = places[i] * width; j < width; j++)
+        into[target + j] = features[source + j]
   }
 }

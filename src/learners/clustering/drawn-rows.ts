@@ -2,6 +2,7 @@
  * Rows drawn from those of all ranks, each as often as it counts: the same ones for any number of ranks, of which each has its own.
  * @packageDocumentation
  */
+import type { F64, I32 } from '../../memory/dtype.ts'
 import { rng, u } from '../../rng.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
@@ -11,9 +12,9 @@ import { seedCentres, seedSparseCentres } from './seed-centres.ts'
 /** Some of the rows of a draw. */
 export interface Drawn {
   /** Which of the draws they are, rising. */
-  readonly places: Int32Array<ArrayBuffer>
+  readonly places: I32
   /** Their numbers. */
-  readonly rows: Int32Array<ArrayBuffer>
+  readonly rows: I32
 }
 
 /** How this rank finds its rows of a draw. @returns a function of a number of its own (a step), and how many rows all ranks draw */
@@ -31,23 +32,23 @@ export function drawing({
   const weights = data.weight?.subarray(range.start, range.end)
   /** Cumulative weight at the end of each group of rows. */
   const ends = new Float64Array(weights ? Math.ceil(own / groupRows) : 0)
-  for (let row = 0, sum = 0; weights && row < own; row++) ends[Math.floor(row / groupRows)] = sum += weights[row]!
+  for (let row = 0, sum = 0; weights && row < own; row++) ends[Math.floor(row / groupRows)] = sum += weights[row]
   const [all, before] = [
     blocks.reduce((sum, { weight }) => sum + weight, 0),
     blocks.slice(0, rank).reduce((sum, { weight }) => sum + weight, 0),
   ]
-  const here = blocks[rank]!.weight
+  const here = blocks[rank].weight
   /** The row on whose weight a number falls. */
   const rowAt = (target: number): number => {
     if (!weights) return Math.floor(target)
     let [first, last] = [0, ends.length - 1]
     while (first < last) {
       const middle = (first + last) >> 1
-      if (ends[middle]! > target) last = middle
+      if (ends[middle] > target) last = middle
       else first = middle + 1
     }
     let row = first * groupRows
-    for (let sum = (ends[first - 1] ?? 0) + weights[row]!; sum <= target && row < own - 1; ) sum += weights[++row]!
+    for (let sum = (ends[first - 1] ?? 0) + weights[row]; sum <= target && row < own - 1; ) sum += weights[++row]
     return row
   }
   return (step, count) => {
@@ -70,9 +71,9 @@ const drawStream = 7
 
 /** Where centres start, the same on all ranks, and what columns are counted from. */
 export interface Start {
-  readonly origin: Float64Array<ArrayBuffer>
+  readonly origin: F64
   /** `[k, d]`, less the origin. */
-  readonly centres: Float64Array<ArrayBuffer>
+  readonly centres: F64
 }
 
 type StartingSite = Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | 'width' | 'rows' | 'sum' | 'options'>
@@ -86,18 +87,18 @@ export function* startingCentres(site: StartingSite, k: number): Task<Start> {
   const { places, rows } = drawing(site)(0, count)
   const sample = new Float64Array(count * d)
   for (const [i, row] of rows.entries()) {
-    const to = places[i]! * d
+    const to = places[i] * d
     if (data.sparse) {
       const { starts, columns, values } = data.sparse
-      for (let at = starts[row]!; at < starts[row + 1]!; at++) sample[to + columns[at]!] = values[at]! * data.scale
-    } else for (let j = 0, from = placeOf(data, row) * d; j < d; j++) sample[to + j] = visibleRows(data).features[from + j]! * data.scale
+      for (let at = starts[row]; at < starts[row + 1]; at++) sample[to + columns[at]] = values[at] * data.scale
+    } else for (let j = 0, from = placeOf(data, row) * d; j < d; j++) sample[to + j] = visibleRows(data).features[from + j] * data.scale
   }
   yield* site.sum(sample)
   const origin = new Float64Array(d)
   setOrigin({ features: sample, scale: 1 }, d, { start: 0, end: count }, origin)
   const given = options['initialCenters'] as ArrayLike<number> | undefined
-  if (given) return { origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]!) }
-  const features = Float32Array.from(sample, (value, at) => value - origin[at % d]!)
+  if (given) return { origin, centres: Float64Array.from(given, (value, at) => value - data.shift - origin[at % d]) }
+  const features = Float32Array.from(sample, (value, at) => value - origin[at % d])
   const some = { data: { features, scale: 1 }, range: { start: 0, end: count }, width: d }
   return { origin, centres: Float64Array.from(seedCentres(some, k, rng(site.seed, drawStream))) }
 }
@@ -112,13 +113,13 @@ export function* startingSparseCentres(site: StartingSite, k: number): Task<Star
   const count = sampleSize(site.rows, k)
   const { places, rows } = drawing(site)(0, count)
   const starts = new Int32Array(count + 1)
-  for (const [i, row] of rows.entries()) starts[places[i]! + 1] = own.starts[row + 1]! - own.starts[row]!
+  for (const [i, row] of rows.entries()) starts[places[i] + 1] = own.starts[row + 1] - own.starts[row]
   yield* site.sum(starts)
-  for (let i = 0; i < count; i++) starts[i + 1]! += starts[i]!
-  const [columns, values] = [new Int32Array(starts[count]!), new Float64Array(starts[count]!)]
+  for (let i = 0; i < count; i++) starts[i + 1] += starts[i]
+  const [columns, values] = [new Int32Array(starts[count]), new Float64Array(starts[count])]
   for (const [i, row] of rows.entries()) {
-    columns.set(own.columns.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]!])
-    values.set(own.values.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]!])
+    columns.set(own.columns.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
+    values.set(own.values.subarray(own.starts[row], own.starts[row + 1]), starts[places[i]])
   }
   yield* site.sum(columns)
   yield* site.sum(values)

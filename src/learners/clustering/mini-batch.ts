@@ -5,6 +5,7 @@
 import { countOf, numberAt, type RowNumbers } from '../../data/row-numbers.ts'
 import { kernelsFor } from '../../kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
+import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
@@ -16,14 +17,14 @@ import { addSparseRow, SparseCentres } from './sparse-centres.ts'
 /** The arrays for one batch. */
 export interface BatchMemory {
   /** k·d sums of rows, k counts, and a place for the inertia. */
-  readonly statistic: Float64Array<ArrayBuffer>
-  readonly labels: Int32Array<ArrayBuffer>
+  readonly statistic: F64
+  readonly labels: I32
   /** For the kernels of dense rows. */
-  readonly block: Float32Array<ArrayBuffer>
-  readonly centers: Float32Array<ArrayBuffer>
-  readonly sums: Float64Array<ArrayBuffer>
-  readonly survey: Uint8Array<ArrayBuffer>
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly block: F32
+  readonly centers: F32
+  readonly sums: F64
+  readonly survey: U8
+  readonly scratch: U8
 }
 
 /** Room for a batch of at most `batchRows` rows. */
@@ -72,7 +73,7 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
       const survey = kernels.survey(block, 0, block.length / d, d, memory.survey)
       const inertia = kernels.lloyd(block, 1, survey, centers, k, sums.fill(0), sums.subarray(k * d), labels, scratch)
       if (weights) return addWeighted(memory, weights, d)
-      for (let at = 0; at < sums.length; at++) statistic[at]! += sums[at]!
+      for (let at = 0; at < sums.length; at++) statistic[at] += sums[at]
       return inertia
     },
   }
@@ -82,13 +83,13 @@ export function openBatches(memory: BatchMemory, start: Start): Batches {
 function addWeighted({ block, centers, labels, statistic }: BatchMemory, weights: ArrayLike<number>, d: number): number {
   let inertia = 0
   for (let row = 0; row < weights.length; row++) {
-    const weight = weights[row]!
+    const weight = weights[row]
     let squares = 0
-    for (let from = row * d, to = labels[row]! * d; from < (row + 1) * d; from++, to++) {
-      squares += (block[from]! - centers[to]!) ** 2
-      statistic[to]! += weight * block[from]!
+    for (let from = row * d, to = labels[row] * d; from < (row + 1) * d; from++, to++) {
+      squares += (block[from] - centers[to]) ** 2
+      statistic[to] += weight * block[from]
     }
-    statistic[centers.length + labels[row]!]! += weight
+    statistic[centers.length + labels[row]] += weight
     inertia += weight * squares
   }
   return inertia
@@ -109,11 +110,11 @@ function sparseBatches({ statistic, labels }: BatchMemory, { origin, centres }: 
       let inertia = 0
       for (let i = 0; i < countOf(numbers); i++) {
         const row = rowAt(i)
-        const weight = weights ? weights[i]! : 1
+        const weight = weights ? weights[i] : 1
         const label = table.nearest(rows, row)
         labels[i] = label
         addSparseRow(rows, row, weight, statistic, label * d)
-        statistic[k * d + label]! += weight
+        statistic[k * d + label] += weight
         inertia += weight * table.distance(rows, row, label)
       }
       return inertia
@@ -125,9 +126,9 @@ function sparseBatches({ statistic, labels }: BatchMemory, { origin, centres }: 
 export function moveCentres(centres: Float64Array, seen: Float64Array, statistic: Float64Array): void {
   const d = centres.length / seen.length
   for (let c = 0; c < seen.length; c++) {
-    const count = statistic[centres.length + c]!
+    const count = statistic[centres.length + c]
     if (count === 0) continue
-    seen[c]! += count
-    for (let at = c * d; at < (c + 1) * d; at++) centres[at]! += (statistic[at]! - count * centres[at]!) / seen[c]!
+    seen[c] += count
+    for (let at = c * d; at < (c + 1) * d; at++) centres[at] += (statistic[at] - count * centres[at]) / seen[c]
   }
 }

@@ -5,6 +5,7 @@
  */
 import type { RowSurvey } from '../../kernels/kernels.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
+import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { seedCentres } from './seed-centres.ts'
@@ -19,12 +20,12 @@ export interface MeansOptions {
 
 /** Arrays of one rank beside its rows. */
 export interface MeansMemory {
-  readonly centers: Float32Array<ArrayBuffer>
-  readonly sums: Float64Array<ArrayBuffer>
-  readonly counts: Float64Array<ArrayBuffer>
-  readonly labels: Int32Array<ArrayBuffer>
-  readonly survey: Uint8Array<ArrayBuffer>
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly centers: F32
+  readonly sums: F64
+  readonly counts: F64
+  readonly labels: I32
+  readonly survey: U8
+  readonly scratch: U8
 }
 
 type Options = MeansOptions & Readonly<Record<string, unknown>>
@@ -59,15 +60,15 @@ export class PeerMeans {
     const given = resumed?.['centers']?.values ?? (options['initialCenters'] as ArrayLike<number> | undefined)
     return given === undefined
       ? seedCentres(this.#site, this.k, this.#site.rng(1))
-      : shifted(given as ArrayLike<number>, -this.#site.data.shift, new Float32Array(given.length))
+      : shifted(given, -this.#site.data.shift, new Float32Array(given.length))
   }
 
-  get centres(): Float32Array<ArrayBuffer> {
+  get centres(): F32 {
     return this.#site.memory.centers
   }
 
   /** `[k·d sums | k counts | inertia]` of own rows at the present centres. */
-  assign(): Float64Array<ArrayBuffer> {
+  assign(): F64 {
     const { data, range, kernels, memory, width: d } = this.#site
     const { centers, sums, counts, labels, scratch } = memory
     sums.fill(0)
@@ -84,12 +85,12 @@ export class PeerMeans {
     const { width: d } = this.#site
     let longest = 0
     for (let c = 0; c < this.k; c++) {
-      const count = merged[this.k * d + c] as number
+      const count = merged[this.k * d + c]
       if (!(count > 0)) continue
       let way = 0
       for (let j = c * d; j < (c + 1) * d; j++) {
-        const mean = (merged[j] as number) / count
-        way += (mean - (this.centres[j] as number)) ** 2
+        const mean = merged[j] / count
+        way += (mean - this.centres[j]) ** 2
         this.centres[j] = mean
       }
       longest = Math.max(longest, Math.sqrt(way))
@@ -122,9 +123,9 @@ export class PeerMeans {
 
 /** Numbers as a letter, and back. */
 export const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array => new Uint8Array(buffer, byteOffset, byteLength)
-export const toNumbers = (bytes: Uint8Array): Float64Array<ArrayBuffer> => new Float64Array(bytes.slice().buffer)
+export const toNumbers = (bytes: Uint8Array): F64 => new Float64Array(bytes.slice().buffer)
 
 /** into += other */
 export function add(into: Float64Array, other: Float64Array): void {
-  for (let i = 0; i < into.length; i++) into[i] = (into[i] as number) + (other[i] as number)
+  for (let i = 0; i < into.length; i++) into[i] = into[i] + other[i]
 }

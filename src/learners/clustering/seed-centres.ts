@@ -1,3 +1,4 @@
+import type { F32, F64 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Site } from '../../train/roles/role.ts'
@@ -16,19 +17,19 @@ export function seedCentres(
   { data, range, width: d }: Pick<Site, 'range' | 'width'> & { readonly data: Pick<PlacedRows, 'features' | 'scale'> },
   k: number,
   random: Rng,
-): Float32Array<ArrayBuffer> {
+): F32 {
   const own = range.end - range.start
   const count = Math.min(own, Math.max(mostRows, 3 * k))
   const rowOf = (n: number): number => (range.start + Math.floor((n * own) / count)) * d
   const distances = new Float64Array(count).fill(Number.POSITIVE_INFINITY)
   const centres = new Float32Array(k * d)
   for (let c = 0, chosen = random.integer(count); c < k; c++) {
-    for (let j = 0; j < d; j++) centres[c * d + j] = (data.features[rowOf(chosen) + j] as number) * data.scale
+    for (let j = 0; j < d; j++) centres[c * d + j] = data.features[rowOf(chosen) + j] * data.scale
     for (let n = 0; n < count; n++) {
       const at = rowOf(n)
       let squared = 0
-      for (let j = 0; j < d; j++) squared += ((data.features[at + j] as number) * data.scale - (centres[c * d + j] as number)) ** 2
-      distances[n] = Math.min(distances[n] as number, squared)
+      for (let j = 0; j < d; j++) squared += (data.features[at + j] * data.scale - centres[c * d + j]) ** 2
+      distances[n] = Math.min(distances[n], squared)
     }
     chosen = drawRow(distances, random)
   }
@@ -36,14 +37,14 @@ export function seedCentres(
 }
 
 /** {@link seedCentres} on all rows of a sparse sample. */
-export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random: Rng): Float64Array<ArrayBuffer> {
+export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random: Rng): F64 {
   const distances = new Float64Array(rows.starts.length - 1).fill(Number.POSITIVE_INFINITY)
   const centres = new Float64Array(k * d)
   const latest = new SparseCentres(1, d)
   for (let c = 0, chosen = random.integer(distances.length); c < k; c++) {
     addSparseRow(rows, chosen, 1, centres, c * d)
     latest.set(centres.subarray(c * d))
-    for (let row = 0; row < distances.length; row++) distances[row] = Math.min(distances[row]!, latest.distance(rows, row, 0))
+    for (let row = 0; row < distances.length; row++) distances[row] = Math.min(distances[row], latest.distance(rows, row, 0))
     chosen = drawRow(distances, random)
   }
   return centres
@@ -53,7 +54,7 @@ export function seedSparseCentres(rows: ScaledRows, d: number, k: number, random
 function drawRow(distances: Float64Array, random: Rng): number {
   let left = random.uniform() * distances.reduce((a, b) => a + b, 0)
   for (let row = 0; row < distances.length; row++) {
-    left -= distances[row]!
+    left -= distances[row]
     if (left < 0) return row
   }
   return distances.length - 1

@@ -3,6 +3,6 @@
  * only centres that come in or go out need it.
  */
 export function shifted<Centres extends Float32Array | Float64Array>(centres: ArrayLike<number>, by: number, into: Centres): Centres {
-  for (let i = 0; i < into.length; i++) into[i] = centres[i]! + by
+  for (let i = 0; i < into.length; i++) into[i] = centres[i] + by
   return into
 }

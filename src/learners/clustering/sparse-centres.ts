@@ -42,10 +42,10 @@ export class SparseCentres {
       let square = 0
       let error = 0
       for (let j = 0; j < origin.length; j++) {
-        const apart = centres[at++]! - origin[j]!
-        const value = apart + origin[j]!
+        const apart = centres[at++] - origin[j]
+        const value = apart + origin[j]
         byColumn[j * k + c] = apart
-        offset += apart * (value + origin[j]!)
+        offset += apart * (value + origin[j])
         error += errorOfSum(square, value * value)
         square += value * value
       }
@@ -61,14 +61,14 @@ export class SparseCentres {
     const k = this.#k
     const byColumn = this.#byColumn
     const products = this.#products.fill(0)
-    for (let at = starts[row]!, end = starts[row + 1]!; at < end; at++) {
-      const value = values[at]! * scale
-      for (let c = 0, of = columns[at]! * k; c < k; c++, of++) products[c]! += value * byColumn[of]!
+    for (let at = starts[row], end = starts[row + 1]; at < end; at++) {
+      const value = values[at] * scale
+      for (let c = 0, of = columns[at] * k; c < k; c++, of++) products[c] += value * byColumn[of]
     }
     let label = 0
     let least = Number.POSITIVE_INFINITY
     for (let c = 0; c < k; c++) {
-      const score = this.#offsets[c]! - 2 * products[c]!
+      const score = this.#offsets[c] - 2 * products[c]
       if (score < least) {
         least = score
         label = c
@@ -80,11 +80,11 @@ export class SparseCentres {
   /** Squared distance of a row from a centre. */
   distance({ starts, columns, values, scale }: ScaledRows, row: number, centre: number): number {
     // The zeros of the row contribute |m|² without the columns of its entries. This difference may be tiny, so rounding errors are tracked.
-    let ofZeros = this.#squares[centre]!
-    let rest = this.#errors[centre]!
-    for (let at = starts[row]!, end = starts[row + 1]!; at < end; at++) {
-      const value = this.#byColumn[columns[at]! * this.#k + centre]! + this.#origin[columns[at]!]!
-      const apart = values[at]! * scale - value
+    let ofZeros = this.#squares[centre]
+    let rest = this.#errors[centre]
+    for (let at = starts[row], end = starts[row + 1]; at < end; at++) {
+      const value = this.#byColumn[columns[at] * this.#k + centre] + this.#origin[columns[at]]
+      const apart = values[at] * scale - value
       rest += apart * apart + errorOfSum(ofZeros, -value * value)
       ofZeros -= value * value
     }
@@ -107,7 +107,7 @@ export function addSparseRow(
   into: Float64Array,
   first: number,
 ): void {
-  for (let at = starts[row]!, end = starts[row + 1]!; at < end; at++) into[first + columns[at]!]! += weight * values[at]! * scale
+  for (let at = starts[row], end = starts[row + 1]; at < end; at++) into[first + columns[at]] += weight * values[at] * scale
 }
 
 /** The kernel `nearer` for sparse rows. */
@@ -118,18 +118,18 @@ export function nearerSparse(
   distances: Float64Array,
 ): number {
   let ofCentre = 0
-  for (let j = 0; j < centre.length; j++) ofCentre += centre[j]! ** 2
+  for (let j = 0; j < centre.length; j++) ofCentre += centre[j] ** 2
   let sum = 0
   for (let row = start; row < end; row++) {
     let square = 0
     let product = 0
-    for (let at = starts[row]!; at < starts[row + 1]!; at++) {
-      const value = values[at]! * scale
+    for (let at = starts[row]; at < starts[row + 1]; at++) {
+      const value = values[at] * scale
       square += value * value
-      product += value * centre[columns[at]!]!
+      product += value * centre[columns[at]]
     }
-    distances[row - start] = Math.min(distances[row - start]!, Math.max(0, square - 2 * product + ofCentre))
-    sum += distances[row - start]!
+    distances[row - start] = Math.min(distances[row - start], Math.max(0, square - 2 * product + ofCentre))
+    sum += distances[row - start]
   }
   return sum
 }

@@ -63,7 +63,7 @@ export function countOf(wanted: number, squares: ArrayLike<number>, spread: numb
   if (wanted === 0) return squares.length
   if (wanted >= 1) return Math.min(wanted, squares.length)
   let [count, kept] = [0, 0]
-  while (count < squares.length && kept <= wanted * spread) kept += squares[count++]!
+  while (count < squares.length && kept <= wanted * spread) kept += squares[count++]
   return Math.max(1, count)
 }
 
@@ -92,8 +92,8 @@ export function stateOfComponents({ components, totalVariance, weight, ...rest }
 }
 
 export function componentsFrom(state: State): Components {
-  const arrays = Object.fromEntries(componentArrays.map((name) => [name, state[name]!.values as Float64Array]))
-  const [weight, totalVariance] = arrays['totals']!
+  const arrays = Object.fromEntries(componentArrays.map((name) => [name, state[name].values as Float64Array]))
+  const [weight, totalVariance] = arrays['totals']
   return {
     ...arrays,
     ...(state['runningSums'] && { runningSums: state['runningSums'].values }),

@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import { findDirections } from './components.ts'
 import type { Eigen, EigenMemory } from './symmetric-eigen.ts'
 
@@ -26,21 +27,21 @@ export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: nu
   // Each round leaves a share of at most 1 / far of what is missing.
   for (let round = 0; isFar && round < 5; round++) {
     turned = times(matrix, first)
-    const next = first.map((_, j) => turned[j]! + weight * mean[j]! * dot(mean, first))
+    const next = first.map((_, j) => turned[j] + weight * mean[j] * dot(mean, first))
     const length = Math.sqrt(dot(next, next))
-    for (let j = 0; j < d; j++) first[j] = next[j]! / length
+    for (let j = 0; j < d; j++) first[j] = next[j] / length
   }
   turned = times(matrix, first)
   const [own, along] = [dot(first, turned), dot(first, mean)]
-  const rest = mean.map((value, j) => value - along * first[j]!)
+  const rest = mean.map((value, j) => value - along * first[j])
   for (let i = 0; i < d; i++)
     for (let j = 0; j <= i; j++)
-      matrix[i * d + j]! += own * first[i]! * first[j]! - first[i]! * turned[j]! - turned[i]! * first[j]! + weight * rest[i]! * rest[j]!
+      matrix[i * d + j] += own * first[i] * first[j] - first[i] * turned[j] - turned[i] * first[j] + weight * rest[i] * rest[j]
   const others =
     isFar && wanted === 1
       ? { values: new Float64Array(), vectors: new Float64Array() }
       : findDirections(memory, d, isFar ? wanted - 1 : wanted, spread)
-  const innerOf = (v: number): number => others.values[v]! - weight * dot(rest, others.vectors.subarray(v * d, (v + 1) * d)) ** 2
+  const innerOf = (v: number): number => others.values[v] - weight * dot(rest, others.vectors.subarray(v * d, (v + 1) * d)) ** 2
   const inner = Array.from({ length: others.vectors.length / d }, (_, v) => Math.max(0, innerOf(v)))
   if (!isFar) return { ...others, inner: Float64Array.from(inner) }
   const vectors = new Float64Array(others.vectors.length + d)
@@ -50,13 +51,13 @@ export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: nu
 }
 
 /** @param matrix - Lower triangle */
-function times(matrix: Float64Array, x: Float64Array): Float64Array<ArrayBuffer> {
+function times(matrix: Float64Array, x: Float64Array): F64 {
   const d = x.length
   const into = new Float64Array(d)
   for (let i = 0; i < d; i++) {
     for (let j = 0; j <= i; j++) {
-      into[i]! += matrix[i * d + j]! * x[j]!
-      if (j < i) into[j]! += matrix[i * d + j]! * x[i]!
+      into[i] += matrix[i * d + j] * x[j]
+      if (j < i) into[j] += matrix[i * d + j] * x[i]
     }
   }
   return into
@@ -64,6 +65,6 @@ function times(matrix: Float64Array, x: Float64Array): Float64Array<ArrayBuffer>
 
 function dot(x: Float64Array, y: Float64Array): number {
   let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j]! * y[j]!
+  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
   return sum
 }

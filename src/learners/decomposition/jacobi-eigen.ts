@@ -14,14 +14,14 @@ const mostRounds = 50
 export function jacobiEigen(matrix: Float64Array, n: number): { readonly values: Float64Array; readonly vectors: Float64Array } {
   const a = Float64Array.from({ length: n * n }, (_, at) => {
     const [i, j] = [Math.floor(at / n), at % n]
-    return matrix[Math.max(i, j) * n + Math.min(i, j)]!
+    return matrix[Math.max(i, j) * n + Math.min(i, j)]
   })
   const vectors = Float64Array.from({ length: n * n }, (_, at) => Number(at % (n + 1) === 0))
   for (let round = 0, isDone = false; round < mostRounds && !isDone; round++) {
     isDone = true
     for (let p = 0; p < n; p++) {
       for (let q = p + 1; q < n; q++) {
-        const [first, second, beside] = [a[p * n + p]!, a[q * n + q]!, a[p * n + q]!]
+        const [first, second, beside] = [a[p * n + p], a[q * n + q], a[p * n + q]]
         if (Math.abs(beside) <= least * Math.sqrt(Math.abs(first)) * Math.sqrt(Math.abs(second))) continue
         isDone = false
         const ratio = (second - first) / (2 * beside)
@@ -32,8 +32,8 @@ export function jacobiEigen(matrix: Float64Array, n: number): { readonly values:
         rotate(a, n, p, q, cosine, sine)
         // The other side of the matrix is the same.
         for (let k = 0; k < n; k++) {
-          a[k * n + p] = a[p * n + k]!
-          a[k * n + q] = a[q * n + k]!
+          a[k * n + p] = a[p * n + k]
+          a[k * n + q] = a[q * n + k]
         }
         a[p * n + p] = first - tangent * beside
         a[q * n + q] = second + tangent * beside
@@ -41,13 +41,13 @@ export function jacobiEigen(matrix: Float64Array, n: number): { readonly values:
       }
     }
   }
-  return { values: Float64Array.from({ length: n }, (_, i) => a[i * n + i]!), vectors }
+  return { values: Float64Array.from({ length: n }, (_, i) => a[i * n + i]), vectors }
 }
 
 /** Rows p and q: cosine·p − sine·q, and sine·p + cosine·q. */
 function rotate(rows: Float64Array, n: number, p: number, q: number, cosine: number, sine: number): void {
   for (let k = 0, [first, second] = [p * n, q * n]; k < n; k++, first++, second++) {
-    const [x, y] = [rows[first]!, rows[second]!]
+    const [x, y] = [rows[first], rows[second]]
     rows[first] = cosine * x - sine * y
     rows[second] = sine * x + cosine * y
   }

@@ -19,20 +19,20 @@ const spectra: Readonly<Record<string, readonly [value: (i: number) => number, i
 }
 
 it.each(Object.keys(spectra))('finds the largest of %s, with their vectors', (kind) => {
-  const [value, isFound] = spectra[kind]!
+  const [value, isFound] = spectra[kind]
   const memory = memoryOf(value)
   const matrix = memory.matrix.slice()
   expect(largestEigen(memory, n, count) !== undefined).toBe(isFound)
   const { values, vectors } = findDirections(memory, n, count, 1)
   for (let v = 0; v < count; v++) {
     const own = vectors.subarray(v * n, (v + 1) * n)
-    expect(Math.abs(values[v]! - value(v))).toBeLessThanOrEqual(1e-12 * value(0))
+    expect(Math.abs(values[v] - value(v))).toBeLessThanOrEqual(1e-12 * value(0))
     for (let i = 0; i < n; i++) {
-      const turned = own.reduce((sum, part, j) => sum + part * matrix[Math.max(i, j) * n + Math.min(i, j)]!, 0)
-      expect(Math.abs(turned - values[v]! * own[i]!)).toBeLessThanOrEqual(1e-11 * value(0))
+      const turned = own.reduce((sum, part, j) => sum + part * matrix[Math.max(i, j) * n + Math.min(i, j)], 0)
+      expect(Math.abs(turned - values[v] * own[i])).toBeLessThanOrEqual(1e-11 * value(0))
     }
     for (let w = 0; w <= v; w++) {
-      const product = own.reduce((sum, part, j) => sum + part * vectors[w * n + j]!, 0)
+      const product = own.reduce((sum, part, j) => sum + part * vectors[w * n + j], 0)
       expect(Math.abs(product - (v === w ? 1 : 0))).toBeLessThan(1e-10)
     }
   }
@@ -49,7 +49,7 @@ function memoryOf(value: (i: number) => number) {
   for (let i = 0; i < n; i++) {
     for (let j = 0; j <= i; j++) {
       const own = (4 * between) / squares ** 2 - (2 * (value(i) + value(j))) / squares
-      memory.matrix[i * n + j] = u[i]! * u[j]! * own + (i === j ? value(i) : 0)
+      memory.matrix[i * n + j] = u[i] * u[j] * own + (i === j ? value(i) : 0)
     }
   }
   return memory

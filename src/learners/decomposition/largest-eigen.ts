@@ -8,12 +8,11 @@
  * @packageDocumentation
  */
 import { type EigenKernels, eigenKernels } from '../../kernels/eigen.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
 import { upTo } from '../../up-to.ts'
 import { type Eigen, type EigenMemory, turn } from './symmetric-eigen.ts'
 import { eigenvalues, findVectors, unit } from './tridiagonal-eigen.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** With fewer rows, or fewer for each vector that is wanted, reflections take less time. */
 const leastRows = 256
@@ -41,7 +40,7 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
     values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
     const parts = inner.subarray(0, count * steps)
     findVectors(diagonal, beside, values, parts, kernels)
-    return upTo(count).every((v) => left * Math.abs(parts[(v + 1) * steps - 1]!) <= precision * values[0]!)
+    return upTo(count).every((v) => left * Math.abs(parts[(v + 1) * steps - 1]) <= precision * values[0])
   })
   if (found === undefined) return undefined
   for (let v = 0; v < count; v++) {
@@ -51,7 +50,7 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
     turn(vector)
   }
   // Less than what rounding leaves is as good as 0.
-  const least = Math.max(values[count - 1]!, precision * values[0]!)
+  const least = Math.max(values[count - 1], precision * values[0])
   return hidesLarger(memory.matrix, path, vectors, least, inner, kernels) ? undefined : { values: values.subarray(0, count), vectors }
 }
 
@@ -72,7 +71,7 @@ function hidesLarger(matrix: F64, path: F64, vectors: F64, least: number, inner:
     const parts = inner.subarray(0, diagonal.length)
     findVectors(diagonal, beside, values, parts, kernels)
     const isNear = left * Math.abs(parts.at(-1)!) <= 1e-3 * least
-    if (isNear) largest = values[0]!
+    if (isNear) largest = values[0]
     return isNear
   })
   return largest > least * (1 - 1e-9)
@@ -120,6 +119,6 @@ function straighten(x: F64, apart: F64, before: F64, kernels: EigenKernels): num
 
 function dot(x: F64, y: F64): number {
   let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j]! * y[j]!
+  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
   return sum
 }

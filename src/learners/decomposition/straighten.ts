@@ -6,13 +6,13 @@ export function straighten(rows: Float64Array, d: number): void {
     for (let twice = 0; twice < 2; twice++) {
       for (let other = 0; other < first; other += d) {
         let product = 0
-        for (let j = 0; j < d; j++) product += rows[other + j]! * own[j]!
-        for (let j = 0; j < d; j++) own[j]! -= product * rows[other + j]!
+        for (let j = 0; j < d; j++) product += rows[other + j] * own[j]
+        for (let j = 0; j < d; j++) own[j] -= product * rows[other + j]
       }
     }
     const length = lengthOf(own)
     const factor = length > 1e-12 * before ? 1 / length : 0
-    for (let j = 0; j < d; j++) own[j]! *= factor
+    for (let j = 0; j < d; j++) own[j] *= factor
   }
 }
 
@@ -29,17 +29,17 @@ export function fillZeroRows(rows: Float64Array, d: number): void {
     if (own.some((value) => value !== 0)) continue
     // The axis of which the other rows hold least.
     const held = new Float64Array(d)
-    for (let at = 0; at < rows.length; at++) held[at % d]! += rows[at]! ** 2
+    for (let at = 0; at < rows.length; at++) held[at % d] += rows[at] ** 2
     own[held.indexOf(Math.min(...held))] = 1
     for (let twice = 0; twice < 2; twice++) {
       for (let other = 0; other < rows.length; other += d) {
         if (other === first) continue
         let product = 0
-        for (let j = 0; j < d; j++) product += rows[other + j]! * own[j]!
-        for (let j = 0; j < d; j++) own[j]! -= product * rows[other + j]!
+        for (let j = 0; j < d; j++) product += rows[other + j] * own[j]
+        for (let j = 0; j < d; j++) own[j] -= product * rows[other + j]
       }
     }
     const length = lengthOf(own)
-    for (let j = 0; j < d; j++) own[j]! /= length
+    for (let j = 0; j < d; j++) own[j] /= length
   }
 }

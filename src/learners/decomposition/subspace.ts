@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import { padded, powerBytes, productKernels } from '../../kernels/products.ts'
+import type { F64, U8 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
@@ -13,8 +14,6 @@ import { asComponents, type Components, countOf } from './components.ts'
 import { fillZeroRows, straighten } from './straighten.ts'
 import { type EigenMemory, layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** Options that a system of this family declares. */
 interface SubspaceOptions extends Readonly<Record<string, unknown>> {
@@ -32,7 +31,7 @@ interface SubspaceMemory {
   readonly offsets: F64
   /** Σ x·(x·Q)ᵀ, `[d, padded(l)]`. */
   readonly products: F64
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly scratch: U8
   readonly moments: MomentMemory
   readonly eigen: EigenMemory
 }
@@ -73,13 +72,13 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   const visible = visibleRows(data)
   const kernels = productKernels(visible)
   const { all, own, squares } = yield* momentsOfAll(site, moments)
-  const [mean, ownMean] = [all[0]!, own[0]!]
+  const [mean, ownMean] = [all[0], own[0]]
   const spread = squares.reduce((sum, square) => sum + square, 0)
   const center = options.center ? mean.mean : new Float64Array(d)
   // What the kernel's rows are counted from, less the centre.
-  const apart = moments.origin.map((value, j) => value + data.shift - center[j]!)
+  const apart = moments.origin.map((value, j) => value + data.shift - center[j])
 
-  if (resumed) basis.set(resumed['power:basis']!.values as Float64Array)
+  if (resumed) basis.set(resumed['power:basis'].values as Float64Array)
   else {
     const draws = rng(site.seed, startStream)
     for (let i = 0; i < basis.length; i++) basis[i] = draws.normal()
@@ -91,8 +90,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
     offsets.fill(0)
     for (let a = 0; a < l; a++) {
       for (let j = 0, at = a * d; j < d; j++, at++) {
-        weights[j * wide + a] = basis[at]!
-        offsets[a]! += apart[j]! * basis[at]!
+        weights[j * wide + a] = basis[at]
+        offsets[a] += apart[j] * basis[at]
       }
     }
     products.fill(0)
@@ -100,8 +99,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
       kernels.power(start, end, moments.origin, visible.weight, memory, products, memory.scratch)
     for (let a = 0; a < l; a++) {
       let sum = 0
-      for (let j = 0; j < d; j++) sum += (ownMean.mean[j]! - center[j]!) * basis[a * d + j]!
-      for (let j = 0; j < d; j++) products[j * wide + a]! += ownMean.weight * sum * apart[j]!
+      for (let j = 0; j < d; j++) sum += (ownMean.mean[j] - center[j]) * basis[a * d + j]
+      for (let j = 0; j < d; j++) products[j * wide + a] += ownMean.weight * sum * apart[j]
     }
     yield* site.sum(products)
   }
@@ -109,21 +108,21 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   /** Z(QᵀZ)⁻¹Zᵀ = F·Fᵀ, whose largest eigenvectors are those of FᵀF times F. */
   function solve(): Components {
     const { matrix } = eigen
-    for (let a = 0; a < l; a++) for (let b = 0; b <= a; b++) matrix[a * l + b] = along(b, (j) => basis[a * d + j]!)
+    for (let a = 0; a < l; a++) for (let b = 0; b <= a; b++) matrix[a * l + b] = along(b, (j) => basis[a * d + j])
     const inner = symmetricEigen(eigen, l, () => l)
     const factors = new Float64Array(d * l)
-    for (let v = 0; v < l && inner.values[v]! > 1e-13 * inner.values[0]!; v++) {
-      const factor = 1 / Math.sqrt(inner.values[v]!)
+    for (let v = 0; v < l && inner.values[v] > 1e-13 * inner.values[0]; v++) {
+      const factor = 1 / Math.sqrt(inner.values[v])
       for (let j = 0; j < d; j++) {
         let sum = 0
-        for (let a = 0; a < l; a++) sum += products[j * wide + a]! * inner.vectors[v * l + a]!
+        for (let a = 0; a < l; a++) sum += products[j * wide + a] * inner.vectors[v * l + a]
         factors[v * d + j] = factor * sum
       }
     }
     for (let a = 0; a < l; a++) {
       for (let b = 0; b <= a; b++) {
         let sum = 0
-        for (let j = 0; j < d; j++) sum += factors[a * d + j]! * factors[b * d + j]!
+        for (let j = 0; j < d; j++) sum += factors[a * d + j] * factors[b * d + j]
         matrix[a * l + b] = sum
       }
     }
@@ -132,14 +131,14 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
     const vectors = new Float64Array(count * d)
     for (let v = 0; v < count; v++) {
       const own = vectors.subarray(v * d, (v + 1) * d)
-      for (let a = 0; a < l; a++) for (let j = 0; j < d; j++) own[j]! += outer.vectors[v * l + a]! * factors[a * d + j]!
+      for (let a = 0; a < l; a++) for (let j = 0; j < d; j++) own[j] += outer.vectors[v * l + a] * factors[a * d + j]
     }
     straighten(vectors, d)
     fillZeroRows(vectors, d)
     for (let v = 0; v < count; v++) turn(vectors.subarray(v * d, (v + 1) * d))
     const squares = outer.values.subarray(0, count)
     const aboutMean = squares.map((square, v) => {
-      const from = mean.mean.reduce((sum, value, j) => sum + (value - center[j]!) * vectors[v * d + j]!, 0)
+      const from = mean.mean.reduce((sum, value, j) => sum + (value - center[j]) * vectors[v * d + j], 0)
       return square - mean.weight * from ** 2
     })
     return asComponents({ vectors, squares, inner: aboutMean, spread }, mean, options)
@@ -147,7 +146,7 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
 
   function along(column: number, of: (j: number) => number): number {
     let sum = 0
-    for (let j = 0; j < d; j++) sum += products[j * wide + column]! * of(j)
+    for (let j = 0; j < d; j++) sum += products[j * wide + column] * of(j)
     return sum
   }
 
@@ -156,7 +155,7 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
     *turn() {
       yield* multiply()
       const found = solve()
-      for (let a = 0; a < l; a++) for (let j = 0; j < d; j++) basis[a * d + j] = products[j * wide + a]!
+      for (let a = 0; a < l; a++) for (let j = 0; j < d; j++) basis[a * d + j] = products[j * wide + a]
       straighten(basis, d)
       return found
     },

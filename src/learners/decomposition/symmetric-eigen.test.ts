@@ -21,21 +21,21 @@ it.each(Object.keys(matrices))('vectors of %s keep their direction, and stand up
   for (const n of [1, 2, 3, 5, 8, 33]) {
     const segment = Segment.create(2 ** 20, 'eigen')
     const memory = layOutEigen(n, (dtype, length, label) => segment.allocate(dtype, length, label))
-    for (let i = 0; i < n; i++) for (let j = 0; j <= i; j++) memory.matrix[i * n + j] = memory.matrix[j * n + i] = matrices[kind]!(i, j, n)
+    for (let i = 0; i < n; i++) for (let j = 0; j <= i; j++) memory.matrix[i * n + j] = memory.matrix[j * n + i] = matrices[kind](i, j, n)
     const matrix = memory.matrix.slice()
     const norm = matrix.reduce((most, value) => Math.max(most, Math.abs(value)), 0) || 1
     const { values, vectors } = symmetricEigen(memory, n, () => n)
     const product = (v: number, of: (j: number) => number): number => {
       let sum = 0
-      for (let j = 0; j < n; j++) sum += vectors[v * n + j]! * of(j)
+      for (let j = 0; j < n; j++) sum += vectors[v * n + j] * of(j)
       return sum
     }
     for (let v = 0; v < n; v++) {
       for (let i = 0; i < n; i++) {
-        const turned = product(v, (j) => matrix[i * n + j]! / norm)
-        expect(Math.abs(turned - (values[v]! / norm) * vectors[v * n + i]!)).toBeLessThan(1e-13 * n)
+        const turned = product(v, (j) => matrix[i * n + j] / norm)
+        expect(Math.abs(turned - (values[v] / norm) * vectors[v * n + i])).toBeLessThan(1e-13 * n)
       }
-      for (let w = 0; w <= v; w++) expect(Math.abs(product(v, (j) => vectors[w * n + j]!) - (v === w ? 1 : 0))).toBeLessThan(1e-12)
+      for (let w = 0; w <= v; w++) expect(Math.abs(product(v, (j) => vectors[w * n + j]) - (v === w ? 1 : 0))).toBeLessThan(1e-12)
     }
   }
 })

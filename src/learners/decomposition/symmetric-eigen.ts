@@ -5,11 +5,10 @@
  * @packageDocumentation
  */
 import { type EigenKernels, eigenKernels, type Reflection } from '../../kernels/eigen.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import { jacobiEigen } from './jacobi-eigen.ts'
 import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** Eigenvalues, falling. */
 export interface Eigen {
@@ -48,12 +47,12 @@ export function symmetricEigen(memory: EigenMemory, n: number, countOf: (values:
 
 function smallEigen(memory: EigenMemory, n: number, countOf: (values: Float64Array) => number): Eigen {
   const found = jacobiEigen(memory.matrix, n)
-  const order = Array.from(found.values.keys()).sort((i, j) => found.values[j]! - found.values[i]! || i - j)
-  const values = Float64Array.from(order, (i) => found.values[i]!)
+  const order = Array.from(found.values.keys()).sort((i, j) => found.values[j] - found.values[i] || i - j)
+  const values = Float64Array.from(order, (i) => found.values[i])
   const vectors = memory.vectors.subarray(0, n * countOf(values))
   for (let v = 0; v * n < vectors.length; v++) {
     const vector = vectors.subarray(v * n, (v + 1) * n)
-    vector.set(found.vectors.subarray(order[v]! * n, (order[v]! + 1) * n))
+    vector.set(found.vectors.subarray(order[v] * n, (order[v] + 1) * n))
     turn(vector)
   }
   return { values, vectors }
@@ -68,12 +67,12 @@ function largeEigen(memory: EigenMemory, n: number, countOf: (values: Float64Arr
   const vectors = memory.vectors.subarray(0, n * countOf(values))
   findVectors(diagonal, beside, values, vectors, kernels)
   // Back through the reflections, in reverse order.
-  for (let i = 1; i < n; i++) if (lengths[i]! > 0) kernels.reflectVectors(vectors, n, matrix.subarray(i * n, i * n + i), lengths[i]!)
+  for (let i = 1; i < n; i++) if (lengths[i] > 0) kernels.reflectVectors(vectors, n, matrix.subarray(i * n, i * n + i), lengths[i])
   const sorted = new Float64Array(n)
   for (let v = 0; v < vectors.length; v += n) {
     const vector = vectors.subarray(v, v + n)
     sorted.set(vector)
-    for (let j = 0; j < n; j++) vector[order[j]!] = sorted[j]!
+    for (let j = 0; j < n; j++) vector[order[j]] = sorted[j]
     turn(vector)
   }
   return { values, vectors }
@@ -87,10 +86,10 @@ function largeEigen(memory: EigenMemory, n: number, countOf: (values: Float64Arr
 function zerosLast(a: F64, n: number): Int32Array {
   const holds = new Uint8Array(n)
   for (let i = 0; i < n; i++) for (let j = 0; j <= i; j++) if (a[i * n + j] !== 0) holds[i] = holds[j] = 1
-  const order = Int32Array.from({ length: n }, (_, i) => i).sort((i, j) => holds[j]! - holds[i]! || i - j)
+  const order = Int32Array.from({ length: n }, (_, i) => i).sort((i, j) => holds[j] - holds[i] || i - j)
   const filled = holds.reduce((sum, one) => sum + one, 0)
   if (filled === n) return order
-  for (let i = 0; i < n; i++) for (let j = 0; j <= i; j++) a[i * n + j] = i < filled ? a[order[i]! * n + order[j]!]! : 0
+  for (let i = 0; i < n; i++) for (let j = 0; j <= i; j++) a[i * n + j] = i < filled ? a[order[i] * n + order[j]] : 0
   return order
 }
 
@@ -98,7 +97,7 @@ function zerosLast(a: F64, n: number): Int32Array {
 export function turn(vector: Float64Array): void {
   let most = 0
   for (const value of vector) if (Math.abs(value) > Math.abs(most)) most = value
-  if (most < 0) for (let j = 0; j < vector.length; j++) vector[j] = -vector[j]!
+  if (most < 0) for (let j = 0; j < vector.length; j++) vector[j] = -vector[j]
 }
 
 interface Tridiagonal {
@@ -117,20 +116,20 @@ function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: Ei
   let isWhole = true
   for (let i = n - 1; i > 0; i--) {
     const u = a.subarray(i * n, i * n + i)
-    const [ownU, ownP] = [before.u[i]!, before.p[i]!]
-    for (let j = 0; j < i; j++) u[j] = u[j]! - (ownU * before.p[j]! + ownP * before.u[j]!)
-    diagonal[i] = a[i * n + i]! - 2 * ownU * ownP
-    beside[i] = u[i - 1]!
+    const [ownU, ownP] = [before.u[i], before.p[i]]
+    for (let j = 0; j < i; j++) u[j] = u[j] - (ownU * before.p[j] + ownP * before.u[j])
+    diagonal[i] = a[i * n + i] - 2 * ownU * ownP
+    beside[i] = u[i - 1]
     // A row that has come to its end is turned by nothing: what is divided by ∞ is 0.
     let height = Number.POSITIVE_INFINITY
     if (u.some((value, j) => value !== 0 && j < i - 1)) {
       const scale = u.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
       let squares = 0
       for (let j = 0; j < i; j++) {
-        u[j]! /= scale
-        squares += u[j]! ** 2
+        u[j] /= scale
+        squares += u[j] ** 2
       }
-      const last = u[i - 1]!
+      const last = u[i - 1]
       const length = last > 0 ? -Math.sqrt(squares) : Math.sqrt(squares)
       beside[i] = scale * length
       u[i - 1] = last - length
@@ -144,6 +143,6 @@ function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: Ei
     free = before.p
     before = next
   }
-  diagonal[0] = a[0]!
+  diagonal[0] = a[0]
   return { diagonal, beside, lengths }
 }

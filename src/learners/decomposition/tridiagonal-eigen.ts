@@ -4,9 +4,8 @@
  * @packageDocumentation
  */
 import type { EigenKernels } from '../../kernels/eigen.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** @param beside - Element i stands between i − 1 and i */
 export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float64Array {
@@ -15,37 +14,37 @@ export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float
   const scale = 2 ** Math.floor(Math.log2(normOf(diagonal, beside) || 1))
   const d = diagonal.map((value) => value / scale)
   const e = new Float64Array(n)
-  for (let i = 1; i < n; i++) e[i - 1] = beside[i]! / scale
+  for (let i = 1; i < n; i++) e[i - 1] = beside[i] / scale
   for (let l = 0; l < n; l++) {
     for (let round = 0; round < 60; round++) {
       let m = l
-      while (m < n - 1 && Math.abs(e[m]!) > Number.EPSILON * (Math.abs(d[m]!) + Math.abs(d[m + 1]!))) m++
+      while (m < n - 1 && Math.abs(e[m]) > Number.EPSILON * (Math.abs(d[m]) + Math.abs(d[m + 1]))) m++
       if (m === l) break
-      let g = (d[l + 1]! - d[l]!) / (2 * e[l]!)
+      let g = (d[l + 1] - d[l]) / (2 * e[l])
       let r = Math.sqrt(g * g + 1)
-      g = d[m]! - d[l]! + e[l]! / (g + (g < 0 ? -r : r))
+      g = d[m] - d[l] + e[l] / (g + (g < 0 ? -r : r))
       let [s, c, p] = [1, 1, 0]
       let i = m - 1
       for (; i >= l; i--) {
-        const f = s * e[i]!
-        const b = c * e[i]!
+        const f = s * e[i]
+        const b = c * e[i]
         r = Math.sqrt(f * f + g * g)
         e[i + 1] = r
         if (r === 0) {
-          d[i + 1] = d[i + 1]! - p
+          d[i + 1] = d[i + 1] - p
           e[m] = 0
           break
         }
         s = f / r
         c = g / r
-        g = d[i + 1]! - p
-        r = (d[i]! - g) * s + 2 * c * b
+        g = d[i + 1] - p
+        r = (d[i] - g) * s + 2 * c * b
         p = s * r
         d[i + 1] = g + p
         g = c * r - b
       }
       if (r === 0 && i >= l) continue
-      d[l] = d[l]! - p
+      d[l] = d[l] - p
       e[l] = g
       e[m] = 0
     }
@@ -55,7 +54,7 @@ export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float
 
 /** The largest sum of a row. */
 function normOf(diagonal: Float64Array, beside: Float64Array): number {
-  return diagonal.reduce((most, value, i) => Math.max(most, Math.abs(value) + Math.abs(beside[i]!) + Math.abs(beside[i + 1] ?? 0)), 0)
+  return diagonal.reduce((most, value, i) => Math.max(most, Math.abs(value) + Math.abs(beside[i]) + Math.abs(beside[i + 1] ?? 0)), 0)
 }
 
 /** Vectors of a tridiagonal matrix by (T − λI)·x = x₀, each kept apart from those before it whose eigenvalues are near. */
@@ -69,10 +68,10 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
   const draws = rng(1, 1)
   for (let v = 0, near = 0, shift = Number.POSITIVE_INFINITY; v * n < into.length; v++) {
     const x = into.subarray(v * n, (v + 1) * n)
-    while (values[near]! - values[v]! > 1e-3 * norm) near++
+    while (values[near] - values[v] > 1e-3 * norm) near++
     const others = into.subarray(near * n, v * n)
     // Equal eigenvalues are moved apart, or all would give one vector.
-    shift = Math.min(values[v]!, shift - 10 * least)
+    shift = Math.min(values[v], shift - 10 * least)
     const solve = solver(diagonal, beside, shift, least)
     for (let j = 0; j < n; j++) x[j] = draws.uniform() - 0.5
     for (let round = 0; round < 3; round++) {
@@ -89,32 +88,32 @@ function solver(diagonal: Float64Array, beside: Float64Array, value: number, lea
   const n = diagonal.length
   const [pivots, next, second, factors] = [new Float64Array(n), new Float64Array(n), new Float64Array(n), new Float64Array(n)]
   const swapped = new Uint8Array(n)
-  let [own, right] = [diagonal[0]! - value, beside[1] ?? 0]
+  let [own, right] = [diagonal[0] - value, beside[1] ?? 0]
   for (let i = 0; i + 1 < n; i++) {
-    const [below, under, after] = [beside[i + 1]!, diagonal[i + 1]! - value, beside[i + 2] ?? 0]
+    const [below, under, after] = [beside[i + 1], diagonal[i + 1] - value, beside[i + 2] ?? 0]
     if (Math.abs(below) > Math.abs(own)) {
       swapped[i] = 1
       factors[i] = own / below
       pivots[i] = below
       next[i] = under
       second[i] = after
-      own = right - factors[i]! * under
-      right = -factors[i]! * after
+      own = right - factors[i] * under
+      right = -factors[i] * after
     } else {
       pivots[i] = own === 0 ? least : own
-      factors[i] = below / pivots[i]!
+      factors[i] = below / pivots[i]
       next[i] = right
-      own = under - factors[i]! * right
+      own = under - factors[i] * right
       right = after
     }
   }
   pivots[n - 1] = Math.abs(own) < least ? least : own
   return (x) => {
     for (let i = 0; i + 1 < n; i++) {
-      if (swapped[i] === 1) [x[i], x[i + 1]] = [x[i + 1]!, x[i]!]
-      x[i + 1] = x[i + 1]! - factors[i]! * x[i]!
+      if (swapped[i] === 1) [x[i], x[i + 1]] = [x[i + 1], x[i]]
+      x[i + 1] = x[i + 1] - factors[i] * x[i]
     }
-    for (let i = n - 1; i >= 0; i--) x[i] = (x[i]! - next[i]! * (x[i + 1] ?? 0) - second[i]! * (x[i + 2] ?? 0)) / pivots[i]!
+    for (let i = n - 1; i >= 0; i--) x[i] = (x[i] - next[i] * (x[i + 1] ?? 0) - second[i] * (x[i + 2] ?? 0)) / pivots[i]
   }
 }
 
@@ -125,5 +124,5 @@ export function unit(x: Float64Array): void {
   if (!(most > 0)) return
   for (const value of x) squares += (value / most) ** 2
   const length = most * Math.sqrt(squares)
-  for (let j = 0; j < x.length; j++) x[j] = x[j]! / length
+  for (let j = 0; j < x.length; j++) x[j] = x[j] / length
 }

@@ -1,8 +1,7 @@
 import { exportsFor } from '../../kernels/load.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { Grouped } from './ratings.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 /** What is learned of ratings r: of explicit ones their value, of implicit ones that there are some, the surer the higher: c = 1 + α·r. */
 export interface AlternateOptions extends Readonly<Record<string, unknown>> {
@@ -61,7 +60,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   const stride = Math.ceil((n + 1) / 4) * 4
   const sizes = [byUser, byItem].map(({ starts, other }) => 4 * (starts.length * (n + 1) + 4 * other.length))
   const scratchLength = (2 * 64 + stride + 1) * stride + n * n + 2 * n
-  const segment = Segment.create(sizes[0]! + sizes[1]! + 8 * (scratchLength + stride ** 2) + 1024, 'factors')
+  const segment = Segment.create(sizes[0] + sizes[1] + 8 * (scratchLength + stride ** 2) + 1024, 'factors')
   const wasm = exportsFor(segment) as unknown as RegressExports
   const [base, scratch] = [segment.allocate('float64', stride ** 2), segment.allocate('float64', scratchLength)]
   /** Rows of the same as vectors of factors alone. */
@@ -72,14 +71,14 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
     const place = <T extends 'int32' | 'float32'>(dtype: T, length: number) => segment.allocate(dtype, length)
     const [counts, aims] = [place('float32', other.length), place('float32', other.length)]
     for (let at = 0; at < other.length; at++) {
-      const own = value[at]!
+      const own = value[at]
       const more = own > 0 ? confidence * own : 0
       // (c − 1)·v·z = c·v
       aims[at] = !implicit ? own - mean : more > 0 ? (1 + more) / more : 0
       counts[at] = implicit ? more : 1
     }
     // The value of an implicit rating has its weight in it already.
-    if (weight && !implicit) for (let at = 0; at < other.length; at++) counts[at] = counts[at]! * weight[at]!
+    if (weight && !implicit) for (let at = 0; at < other.length; at++) counts[at] = counts[at] * weight[at]
     const weights = weight && place('float32', other.length)
     if (weight) weights?.set(weight)
     const [ownStarts, ownOther] = [place('int32', starts.length), place('int32', other.length)]
@@ -104,7 +103,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       if (!goesAll) {
         into.set(own, start * n)
         for (let i = 0; i < f; i++)
-          for (let j = 0; j < padded; j++) floats[i * padded + j] = j < f ? base[Math.min(i, j) * stride + Math.max(i, j)]! : 0
+          for (let j = 0; j < padded; j++) floats[i * padded + j] = j < f ? base[Math.min(i, j) * stride + Math.max(i, j)] : 0
       }
       const solve = goesAll ? wasm.regressGroups : wasm.approachGroups
       const how = goesAll
@@ -125,7 +124,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
 
 /** Groups of a rank: as many ratings for each. */
 export function shareOf(starts: Int32Array, p: number, rank: number): Groups {
-  const total = starts[starts.length - 1]!
+  const total = starts[starts.length - 1]
   const cut = (share: number): number => (share === p ? starts.length - 1 : starts.findIndex((at) => at * p >= total * share))
   return { start: cut(rank), end: cut(rank + 1) }
 }

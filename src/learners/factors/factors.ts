@@ -13,12 +13,12 @@ export interface Factors {
 
 /** The factors in the learned state of a run. */
 export function factorsFrom(state: State): Factors {
-  const { shape, values } = state['users']!
+  const { shape, values } = state['users']
   return {
     users: values as Float32Array,
-    items: state['items']!.values as Float32Array,
-    mean: state['mean']!.values[0] as number,
-    factors: (shape[1] as number) - 1,
+    items: state['items'].values as Float32Array,
+    mean: state['mean'].values[0],
+    factors: shape[1] - 1,
   }
 }
 
@@ -26,10 +26,10 @@ export function factorsFrom(state: State): Factors {
 export function ratingsOf({ users, items, mean, factors: f }: Factors, pairs: ArrayLike<number>): Float64Array {
   const ratings = new Float64Array(pairs.length / 2)
   for (let row = 0; row < ratings.length; row++) {
-    const [u, i] = [(pairs[2 * row] as number) * (f + 1), (pairs[2 * row + 1] as number) * (f + 1)]
+    const [u, i] = [pairs[2 * row] * (f + 1), pairs[2 * row + 1] * (f + 1)]
     const [ofUser, ofItem] = [users[u + f], items[i + f]]
     let rating = mean + (ofUser ?? 0) + (ofItem ?? 0)
-    if (ofUser !== undefined && ofItem !== undefined) for (let j = 0; j < f; j++) rating += users[u + j]! * items[i + j]!
+    if (ofUser !== undefined && ofItem !== undefined) for (let j = 0; j < f; j++) rating += users[u + j] * items[i + j]
     ratings[row] = rating
   }
   return ratings
@@ -51,14 +51,14 @@ export function ratingStep(
   eta: number,
   lambda: number,
 ): number {
-  let e = r - mean - (users[u + f] as number) - (v[f] as number)
-  for (let j = 0; j < f; j++) e -= (users[u + j] as number) * (v[j] as number)
+  let e = r - mean - users[u + f] - v[f]
+  for (let j = 0; j < f; j++) e -= users[u + j] * v[j]
   for (let j = 0; j < f; j++) {
-    const [a, b] = [users[u + j] as number, v[j] as number]
+    const [a, b] = [users[u + j], v[j]]
     users[u + j] = a + eta * (e * b - lambda * a)
     v[j] = b + eta * (e * a - lambda * b)
   }
-  users[u + f] = (users[u + f] as number) + eta * (e - lambda * (users[u + f] as number))
-  v[f] = (v[f] as number) + eta * (e - lambda * (v[f] as number))
+  users[u + f] = users[u + f] + eta * (e - lambda * users[u + f])
+  v[f] = v[f] + eta * (e - lambda * v[f])
   return e
 }

@@ -1,4 +1,5 @@
 import { DataError } from '../../errors.ts'
+import type { F64, I32 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 
 /** Ratings by user, or by item. */
@@ -20,7 +21,7 @@ export interface Ratings {
   /** Of all ratings. */
   readonly mean: number
   /** Ratings of each item on all sites. */
-  readonly ofItem: Float64Array<ArrayBuffer>
+  readonly ofItem: F64
   /** Where the own ratings of each item start, and behind the last where they end. */
   readonly starts: Int32Array
   readonly user: Int32Array
@@ -36,15 +37,15 @@ const mostNumbers = 2 ** 24
  * What a site knows of its rows `[user, item] → rating`: ends of the numbers of users and of items, the sum of the ratings, and what they weigh together.
  * @throws {DataError} for rows that are no ratings
  */
-export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range' | 'width'>): Float64Array<ArrayBuffer> {
+export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range' | 'width'>): F64 {
   const { features, targets, targetWidth, weight } = data
   if (width !== 2 || targetWidth !== 1)
     throw new DataError(`ratings: expected rows of a user and an item with one rating, got ${width} columns and ${targetWidth} targets`)
   const [users, items] = [endOf(features, range, 0), endOf(features, range, 1)]
   let [total, all] = [0, 0]
   for (let row = range.start; row < range.end; row++) {
-    const own = weight ? weight[row]! : 1
-    total += own * targets[row]!
+    const own = weight ? weight[row] : 1
+    total += own * targets[row]
     all += own
   }
   return Float64Array.of(users, items, total, all)
@@ -54,7 +55,7 @@ export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range'
 function endOf(features: ArrayLike<number>, range: Site['range'], column: 0 | 1): number {
   let largest = -1
   for (let at = 2 * range.start + column; at < 2 * range.end; at += 2) {
-    const number = features[at]!
+    const number = features[at]
     if ((number | 0) !== number || number < 0 || number >= mostNumbers)
       throw new DataError(
         `ratings: users and items are numbers — expected whole ones from 0 to ${mostNumbers - 1}, got ${number} in row ${at >> 1}`,
@@ -65,15 +66,10 @@ function endOf(features: ArrayLike<number>, range: Site['range'], column: 0 | 1)
 }
 
 /** Where the ratings of each user (column 0) or item (column 1) would start, and behind the last where they end. @param groups - Their number */
-export function startsOf(
-  { features }: Pick<Site['data'], 'features'>,
-  { start, end }: Site['range'],
-  column: 0 | 1,
-  groups: number,
-): Int32Array<ArrayBuffer> {
+export function startsOf({ features }: Pick<Site['data'], 'features'>, { start, end }: Site['range'], column: 0 | 1, groups: number): I32 {
   const starts = new Int32Array(groups + 1)
-  for (let at = 2 * start + column; at < 2 * end; at += 2) starts[features[at]! + 1]!++
-  for (let group = 0; group < groups; group++) starts[group + 1]! += starts[group]!
+  for (let at = 2 * start + column; at < 2 * end; at += 2) starts[features[at] + 1]++
+  for (let group = 0; group < groups; group++) starts[group + 1] += starts[group]
   return starts
 }
 
@@ -86,20 +82,20 @@ export function groupRatings(
   { features, targets, weight }: Pick<Site['data'], 'features' | 'targets' | 'weight'>,
   { start, end }: Site['range'],
   column: 0 | 1,
-  all: Int32Array<ArrayBuffer>,
+  all: I32,
   own: Site['range'] = { start: 0, end: all.length - 1 },
 ): Grouped {
-  const [first, last] = [all[own.start]!, all[own.end]!]
+  const [first, last] = [all[own.start], all[own.end]]
   const starts = all.map((at) => Math.min(last, Math.max(first, at)) - first)
   const [next, other, value] = [starts.slice(), new Int32Array(last - first), new Float32Array(last - first)]
   const weights = weight && new Float32Array(last - first)
   for (let row = start; row < end; row++) {
-    const group = features[2 * row + column]!
+    const group = features[2 * row + column]
     if (group < own.start || group >= own.end) continue
-    const at = next[group]!++
-    other[at] = features[2 * row + 1 - column]!
-    value[at] = targets[row]!
-    if (weights) weights[at] = weight[row]!
+    const at = next[group]++
+    other[at] = features[2 * row + 1 - column]
+    value[at] = targets[row]
+    if (weights) weights[at] = weight[row]
   }
   return { starts, other, value, ...(weights && { weight: weights }) }
 }
@@ -121,14 +117,14 @@ export function sumOfPairs({ starts, other, value, weight }: Grouped, others: nu
   let end = 0
   for (let group = 0; group + 1 < starts.length; group++) {
     const first = end
-    for (let from = starts[group]!; from < starts[group + 1]!; from++) {
-      const own = weight ? weight[from]! : 1
-      const isNew = places[other[from]!]! < first
-      const at = isNew ? end++ : places[other[from]!]!
-      places[other[from]!] = at
-      merged.other[at] = other[from]!
-      merged.value[at] = (isNew ? 0 : merged.value[at]!) + own * value[from]!
-      merged.weight[at]! += own
+    for (let from = starts[group]; from < starts[group + 1]; from++) {
+      const own = weight ? weight[from] : 1
+      const isNew = places[other[from]] < first
+      const at = isNew ? end++ : places[other[from]]
+      places[other[from]] = at
+      merged.other[at] = other[from]
+      merged.value[at] = (isNew ? 0 : merged.value[at]) + own * value[from]
+      merged.weight[at] += own
     }
     merged.starts[group + 1] = end
   }
@@ -155,7 +151,7 @@ export function* ratingsByItem(site: Site): Task<Ratings> {
   const { starts, other: user, value, weight } = counted(groupRatings(data, range, 1, startsOf(data, range, 1, items)))
   const ranksOf = new Int32Array(users)
   for (const each of user) ranksOf[each] = 1
-  const ofItem = Float64Array.from({ length: items }, (_, item) => starts[item + 1]! - starts[item]!)
+  const ofItem = Float64Array.from({ length: items }, (_, item) => starts[item + 1] - starts[item])
   yield* sum(ofItem)
   yield* sum(ranksOf)
   const torn = ranksOf.findIndex((ranks) => ranks > 1)
@@ -171,9 +167,9 @@ export function* ratingsByItem(site: Site): Task<Ratings> {
 function counted(all: Grouped): Grouped {
   const { starts, other, value, weight } = all
   if (!weight?.includes(0)) return all
-  const counts = (_: number, at: number): boolean => weight[at]! > 0
+  const counts = (_: number, at: number): boolean => weight[at] > 0
   const before = new Int32Array(weight.length + 1)
-  for (const [at, w] of weight.entries()) before[at + 1] = before[at]! + Number(w > 0)
+  for (const [at, w] of weight.entries()) before[at + 1] = before[at] + Number(w > 0)
   const kept = { other: other.filter(counts), value: value.filter(counts), weight: weight.filter(counts) }
-  return { starts: starts.map((at) => before[at]!), ...kept }
+  return { starts: starts.map((at) => before[at]), ...kept }
 }

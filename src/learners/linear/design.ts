@@ -1,13 +1,12 @@
 import { gramScratchBytes } from '../../kernels/scratch.ts'
 import { type DesignRows, type LinearKernels, type LossShape, linearKernels } from '../../kernels/linear.ts'
+import type { F64, I32, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { copyFloats, rowsInPlace } from '../float-rows.ts'
 import { type FarColumns, findFarColumns } from './far-columns.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** Most columns of which all products are summed at once. */
 export const mostProducts = 1024
@@ -42,11 +41,11 @@ export interface DesignMemory {
   /** Σ h·x² of every column. */
   readonly squares: F64
   /** Of the columns whose products are summed. */
-  readonly places: Int32Array<ArrayBuffer>
+  readonly places: I32
   readonly products: F64
   readonly factor: F64
   readonly productSums: F64
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly scratch: U8
 }
 
 /** Rows that are worked on at a time. */
@@ -149,7 +148,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
   }
   const setOffsets = (w: F64): void => {
     offsets.set(w.subarray(d * lanes, (d + 1) * lanes))
-    if (isCentred) for (let j = 0, at = 0; j < d; j++) for (let k = 0; k < lanes; k++, at++) offsets[k]! -= means[j]! * w[at]!
+    if (isCentred) for (let j = 0, at = 0; j < d; j++) for (let k = 0; k < lanes; k++, at++) offsets[k] -= means[j] * w[at]
   }
   const slopesOf = (shape: LossShape, w: F64, rows: DesignRows, at: number, start: number, count: number, wanted?: F64): number => {
     kernels.scores(rows, at, at + count, w, lanes, scores)
@@ -176,8 +175,8 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
     bends.subarray((start - range.start) * lanes, (start - range.start + count) * lanes)
   /** What all rows have in common: the means that are taken off, and the intercept. */
   const addSums = (into: F64): void => {
-    if (isCentred) for (let j = 0, at = 0; j < d; j++) for (let k = 0; k < lanes; k++, at++) into[at]! -= means[j]! * sums[k]!
-    for (let k = 0; k < lanes; k++) into[d * lanes + k]! += sums[k]!
+    if (isCentred) for (let j = 0, at = 0; j < d; j++) for (let k = 0; k < lanes; k++, at++) into[at] -= means[j] * sums[k]
+    for (let k = 0; k < lanes; k++) into[d * lanes + k] += sums[k]
   }
 
   if (isCentred) {
@@ -186,7 +185,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
       kernels.addSlopes(rows, at, at + count, memory.weights, 1, means)
     })
     yield* site.sum(means)
-    for (let j = 0; j < d; j++) means[j]! /= weight
+    for (let j = 0; j < d; j++) means[j] /= weight
   }
 
   const farColumns = !isCentred && memory.products.length >= (d + 1) ** 2 ? yield* findFarColumns(site, hasIntercept) : undefined
@@ -221,7 +220,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
       return (start, end, into) => {
         const [rows, at] = read(start, end)
         slopesOf(shape, w, rows, at, start, end - start, curvatures)
-        for (let i = 0, from = k; i < end - start; i++, from += lanes) into[i] = curvatures[from]!
+        for (let i = 0, from = k; i < end - start; i++, from += lanes) into[i] = curvatures[from]
       }
     },
     squares(curvatureOf, into) {
@@ -236,7 +235,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
       products.fill(0)
       if (sparse) {
         memory.places.fill(-1)
-        for (let place = 0; place < columns.length; place++) memory.places[columns[place]!] = place
+        for (let place = 0; place < columns.length; place++) memory.places[columns[place]] = place
         const spare = new Float64Array(scratch.buffer, scratch.byteOffset, 2 * size)
         eachBlock((rows, at, start, count) => {
           curvatureOf(start, start + count, memory.weights)
@@ -251,13 +250,13 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
         const place = placeOf(data, start, end, range.end)
         let filled = 0
         for (let row = start; row < end; row++) {
-          const root = Math.sqrt(weights[row - start]!)
+          const root = Math.sqrt(weights[row - start])
           if (root === 0) continue
           const first = (place + row - start) * d
           // What is read lies behind what is written.
           for (let i = 0, at = filled * columns.length; i < columns.length; i++, at++) {
-            const j = columns[i]!
-            block[at] = root * ((features[first + j] as number) * scale + shift - means[j]!)
+            const j = columns[i]
+            block[at] = root * (features[first + j] * scale + shift - means[j])
           }
           weights[filled++] = root
         }
@@ -269,21 +268,21 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
       if (!(sparse && isCentred)) return
       const size = columns.length + 1
       const last = size - 1
-      const sum = products[last * size + last]!
-      const ofColumn = (i: number): number => products[i * size + last]!
+      const sum = products[last * size + last]
+      const ofColumn = (i: number): number => products[i * size + last]
       for (let i = 0; i < last; i++) {
-        const mean = means[columns[i]!]!
+        const mean = means[columns[i]]
         for (let j = i; j < last; j++) {
-          const other = means[columns[j]!]!
-          products[i * size + j]! += sum * mean * other - ofColumn(i) * other - ofColumn(j) * mean
+          const other = means[columns[j]]
+          products[i * size + j] += sum * mean * other - ofColumn(i) * other - ofColumn(j) * mean
         }
       }
-      for (let i = 0; i < last; i++) products[i * size + last]! -= sum * means[columns[i]!]!
+      for (let i = 0; i < last; i++) products[i * size + last] -= sum * means[columns[i]]
     },
     model(w) {
       setOffsets(w)
       const coef = new Float64Array(outputs * d)
-      for (let k = 0; k < outputs; k++) for (let j = 0; j < d; j++) coef[k * d + j] = w[j * lanes + k]!
+      for (let k = 0; k < outputs; k++) for (let j = 0; j < d; j++) coef[k * d + j] = w[j * lanes + k]
       return { coef, intercept: offsets.slice(0, outputs) }
     },
   }

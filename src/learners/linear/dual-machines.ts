@@ -1,10 +1,9 @@
 import { type DualMachine, dualWords } from '../../kernels/dual-rows.ts'
 import { DataError } from '../../errors.ts'
+import type { F64, I32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { classWeightsOf, outputsOf } from './design.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** What a rank keeps beside its rows to learn linear support vector machines by their dual. */
 export interface DualMemory {
@@ -12,8 +11,8 @@ export interface DualMemory {
   readonly kept: F64
   readonly weights: F64
   /** Rows that count; then those of whichever machine is being learned, in the order of its visits. */
-  readonly counted: Int32Array<ArrayBuffer>
-  readonly order: Int32Array<ArrayBuffer>
+  readonly counted: I32
+  readonly order: I32
   readonly largest: F64
   /** Rows that the kernel cannot read where they lie. */
   readonly copied: F64
@@ -85,11 +84,11 @@ export function openMachines(site: Site<DualMemory, DualOptions>): readonly Clas
 /** ½|w|² + Σ ½bᵢαᵢ² − αᵢ, with the intercept as a weight. */
 export function dualObjective({ kept, weights, share }: DualMachine): number {
   const last = weights.length - 1
-  let sum = share === 0 ? 0 : weights[last]! ** 2 / (2 * share)
-  for (let j = 0; j < last; j++) sum += 0.5 * weights[j]! ** 2
+  let sum = share === 0 ? 0 : weights[last] ** 2 / (2 * share)
+  for (let j = 0; j < last; j++) sum += 0.5 * weights[j] ** 2
   for (let at = 0; at < kept.length; at += dualWords) {
-    const multiplier = kept[at]!
-    if (multiplier !== 0) sum += multiplier * (0.5 * kept[at + 2]! * multiplier - 1)
+    const multiplier = kept[at]
+    if (multiplier !== 0) sum += multiplier * (0.5 * kept[at + 2] * multiplier - 1)
   }
   return sum
 }
@@ -108,7 +107,7 @@ export function* joinMachines(site: Site<DualMemory, DualOptions>, machines: rea
   const intercept = new Float64Array(outputs)
   for (const { output, weights } of machines) {
     coef.set(weights.subarray(0, d), output * d)
-    intercept[output] = weights[d]!
+    intercept[output] = weights[d]
   }
   yield* site.sum(coef)
   yield* site.sum(intercept)

@@ -1,7 +1,6 @@
+import type { F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** Rows that show whether a column is far from 0, and how many times its spread that is. */
 const [looks, far] = [32, 100]
@@ -34,12 +33,12 @@ export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasI
   const found = new Float64Array(2 * d)
   const count = data.sparse ? 0 : Math.min(looks, range.end - range.start)
   const cell = (look: number, column: number): number =>
-    visibleRows(data).features[placeOf(data, range.start + Math.floor((look * (range.end - range.start)) / count)) * d + column]! *
+    visibleRows(data).features[placeOf(data, range.start + Math.floor((look * (range.end - range.start)) / count)) * d + column] *
       data.scale +
     data.shift
   for (let j = 0; j < d && count > 0; j++) {
     const first = cell(0, j)
-    for (let look = 1; look < count; look++) found[d + j] = Math.max(found[d + j]!, Math.abs(cell(look, j) - first))
+    for (let look = 1; look < count; look++) found[d + j] = Math.max(found[d + j], Math.abs(cell(look, j) - first))
     found[j] = (first * (range.end - range.start)) / rows
   }
   yield* sum(found)
@@ -49,8 +48,8 @@ export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasI
 /** The same by a value of each column, which is its origin, and by how far its others are spread. */
 export function farColumnsOf(origin: F64, spread: F64, hasIntercept: boolean): FarColumns | undefined {
   const d = origin.length
-  const timesOf = (j: number): number => Math.abs(origin[j]!) / spread[j]!
-  if (!origin.some((value, j) => spread[j]! > 0 && Math.abs(value) > far * spread[j]!)) return undefined
+  const timesOf = (j: number): number => Math.abs(origin[j]) / spread[j]
+  if (!origin.some((value, j) => spread[j] > 0 && Math.abs(value) > far * spread[j])) return undefined
   let pivot = -1
   for (let j = 0; j < d; j++) if (timesOf(j) > (pivot < 0 ? far : timesOf(pivot))) pivot = j
   return farColumns(origin, pivot, hasIntercept)
@@ -59,49 +58,49 @@ export function farColumnsOf(origin: F64, spread: F64, hasIntercept: boolean): F
 function farColumns(origin: F64, pivot: number, hasIntercept: boolean): FarColumns {
   const d = origin.length
   const size = d + 1
-  const unit = 1 / origin[pivot]!
+  const unit = 1 / origin[pivot]
   // Each unknown changes the weight of the pivot by so much. That in the place of the pivot is b.
-  const shares = Float64Array.from({ length: size }, (_, j) => (j === d ? unit : j === pivot ? -unit : -origin[j]! * unit))
+  const shares = Float64Array.from({ length: size }, (_, j) => (j === d ? unit : j === pivot ? -unit : -origin[j] * unit))
   return {
     origin,
     pivot,
     curvature(products, l2, interceptL2 = 0) {
-      for (let j = 0; j < d; j++) products[j * size + j]! += l2
-      const ofPivot = Float64Array.from({ length: size }, (_, j) => products[Math.min(j, pivot) * size + Math.max(j, pivot)]!)
-      const own = ofPivot[pivot]!
+      for (let j = 0; j < d; j++) products[j * size + j] += l2
+      const ofPivot = Float64Array.from({ length: size }, (_, j) => products[Math.min(j, pivot) * size + Math.max(j, pivot)])
+      const own = ofPivot[pivot]
       ofPivot[pivot] = 0
       for (let i = 0; i < size; i++) {
         for (let j = i; j < size; j++) {
-          const kept = i === pivot || j === pivot ? 0 : products[i * size + j]!
-          products[i * size + j] = kept + shares[i]! * ofPivot[j]! + shares[j]! * ofPivot[i]! + shares[i]! * shares[j]! * own
+          const kept = i === pivot || j === pivot ? 0 : products[i * size + j]
+          products[i * size + j] = kept + shares[i] * ofPivot[j] + shares[j] * ofPivot[i] + shares[i] * shares[j] * own
         }
       }
-      if (hasIntercept) products[pivot * size + pivot]! += interceptL2
+      if (hasIntercept) products[pivot * size + pivot] += interceptL2
       else for (let j = 0; j < size; j++) products[Math.min(j, pivot) * size + Math.max(j, pivot)] = 0
     },
     plain(products) {
-      const all = products[size * size - 1]!
-      const sums = Float64Array.from({ length: d }, (_, j) => products[j * size + d]!)
+      const all = products[size * size - 1]
+      const sums = Float64Array.from({ length: d }, (_, j) => products[j * size + d])
       for (let i = 0; i < d; i++) {
-        for (let j = i; j < d; j++) products[i * size + j]! += origin[i]! * sums[j]! + origin[j]! * sums[i]! + origin[i]! * origin[j]! * all
-        products[i * size + d]! += origin[i]! * all
+        for (let j = i; j < d; j++) products[i * size + j] += origin[i] * sums[j] + origin[j] * sums[i] + origin[i] * origin[j] * all
+        products[i * size + d] += origin[i] * all
       }
     },
     slopes(gradient, lanes) {
       for (let k = 0; k < lanes; k++) {
-        const ofPivot = gradient[pivot * lanes + k]!
-        const ofIntercept = gradient[d * lanes + k]!
+        const ofPivot = gradient[pivot * lanes + k]
+        const ofIntercept = gradient[d * lanes + k]
         for (let j = 0; j < size; j++) {
-          const kept = j === pivot ? ofIntercept : j === d ? 0 : gradient[j * lanes + k]!
-          gradient[j * lanes + k] = j === pivot && !hasIntercept ? 0 : kept + shares[j]! * ofPivot
+          const kept = j === pivot ? ofIntercept : j === d ? 0 : gradient[j * lanes + k]
+          gradient[j * lanes + k] = j === pivot && !hasIntercept ? 0 : kept + shares[j] * ofPivot
         }
       }
     },
     weights(unknowns, lanes) {
       for (let k = 0; k < lanes; k++) {
-        const intercept = unknowns[pivot * lanes + k]!
+        const intercept = unknowns[pivot * lanes + k]
         let ofPivot = 0
-        for (let j = 0; j < size; j++) ofPivot += shares[j]! * unknowns[j * lanes + k]!
+        for (let j = 0; j < size; j++) ofPivot += shares[j] * unknowns[j * lanes + k]
         unknowns[pivot * lanes + k] = ofPivot
         unknowns[d * lanes + k] = intercept
       }

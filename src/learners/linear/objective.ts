@@ -1,9 +1,8 @@
 import type { LinearLoss, LossShape } from '../../kernels/linear.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** What a linear model learns by, as systems declare it. */
 export interface ObjectiveOptions {
@@ -84,7 +83,7 @@ export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Re
       if (interceptL2 === undefined) intercepts.fill(0)
       else kernels.axpy(interceptL2, constants, intercepts)
       const penalty = l2 * kernels.dot(weights, weights) + (interceptL2 ?? 0) * kernels.dot(constants, constants)
-      return memory.gradient[length]! + 0.5 * penalty
+      return memory.gradient[length] + 0.5 * penalty
     },
     steepness(slopes) {
       if (!design.farColumns) return largest(slopes)
@@ -102,6 +101,6 @@ export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Re
 /** The largest size of an element. */
 export function largest(values: F64): number {
   let most = 0
-  for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i]!))
+  for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i]))
   return most
 }

@@ -1,6 +1,5 @@
+import type { F64 } from '../../memory/dtype.ts'
 import { solvePositive } from '../solve-positive.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** ½δᵀHδ + gᵀδ + λ₁|w + δ|₁, the last of the unknowns without penalty. */
 export interface PenalisedQuadratic {
@@ -28,14 +27,14 @@ const patience = 20
 export function descendCoordinates({ curvature: H, slope, from, l1, positive }: PenalisedQuadratic): F64 {
   const size = slope.length
   const last = size - 1
-  const constant = H[last * size + last]!
+  const constant = H[last * size + last]
   const hasConstant = constant > 0
-  const border = Float64Array.from({ length: last }, (_, j) => (hasConstant ? H[j * size + last]! : 0))
-  const rest = Float64Array.from({ length: last }, (_, j) => slope[j]! - (hasConstant ? (border[j]! * slope[last]!) / constant : 0))
+  const border = Float64Array.from({ length: last }, (_, j) => (hasConstant ? H[j * size + last] : 0))
+  const rest = Float64Array.from({ length: last }, (_, j) => slope[j] - (hasConstant ? (border[j] * slope[last]) / constant : 0))
   for (let i = 0; i < last; i++) {
     for (let j = i; j < last; j++) {
-      H[i * size + j]! -= hasConstant ? (border[i]! * border[j]!) / constant : 0
-      H[j * size + i] = H[i * size + j]!
+      H[i * size + j] -= hasConstant ? (border[i] * border[j]) / constant : 0
+      H[j * size + i] = H[i * size + j]
     }
   }
   const delta = new Float64Array(size)
@@ -47,14 +46,14 @@ export function descendCoordinates({ curvature: H, slope, from, l1, positive }: 
     let most = 0
     const count = isWhole ? last : moving.length
     for (let i = 0; i < count; i++) {
-      const j = isWhole ? i : moving[i]!
-      const own = H[j * size + j]!
-      const now = from[j]! + delta[j]!
-      const target = own > 0 ? shrunk(now - rest[j]! / own, l1 / own, positive) : shrunk(now, Number.POSITIVE_INFINITY, positive)
+      const j = isWhole ? i : moving[i]
+      const own = H[j * size + j]
+      const now = from[j] + delta[j]
+      const target = own > 0 ? shrunk(now - rest[j] / own, l1 / own, positive) : shrunk(now, Number.POSITIVE_INFINITY, positive)
       const change = own > 0 || l1 > 0 ? target - now : 0
       if (change === 0) continue
-      delta[j]! += change
-      for (let k = 0, at = j * size; k < last; k++, at++) rest[k]! += change * H[at]!
+      delta[j] += change
+      for (let k = 0, at = j * size; k < last; k++, at++) rest[k] += change * H[at]
       most = Math.max(most, own * change * change)
       moved.push(j)
     }
@@ -66,8 +65,8 @@ export function descendCoordinates({ curvature: H, slope, from, l1, positive }: 
     isWhole = isSettled
   }
   if (hasConstant) {
-    let sum = slope[last]!
-    for (let j = 0; j < last; j++) sum += border[j]! * delta[j]!
+    let sum = slope[last]
+    for (let j = 0; j < last; j++) sum += border[j] * delta[j]
     delta[last] = -sum / constant
   }
   return delta
@@ -81,24 +80,24 @@ export function descendCoordinates({ curvature: H, slope, from, l1, positive }: 
 function moveTogether({ curvature: H, slope: rest, from, l1 }: PenalisedQuadratic, delta: F64): void {
   const size = from.length
   const last = size - 1
-  const isMoving = (j: number): boolean => from[j]! + delta[j]! !== 0 && H[j * size + j]! > 0
+  const isMoving = (j: number): boolean => from[j] + delta[j] !== 0 && H[j * size + j] > 0
   const moving = Array.from({ length: last }, (_, j) => j).filter(isMoving)
   for (let isBlocked = true; isBlocked && moving.length > 0; ) {
     const count = moving.length
-    const step = Float64Array.from(moving, (j) => -(rest[j]! + l1 * Math.sign(from[j]! + delta[j]!)))
-    const own = Float64Array.from({ length: count * count }, (_, at) => H[moving[Math.floor(at / count)]! * size + moving[at % count]!]!)
+    const step = Float64Array.from(moving, (j) => -(rest[j] + l1 * Math.sign(from[j] + delta[j])))
+    const own = Float64Array.from({ length: count * count }, (_, at) => H[moving[Math.floor(at / count)] * size + moving[at % count]])
     solvePositive(own, count, [step], 1e-14)
     let [share, stopped] = [1, -1]
     for (const [i, j] of moving.entries()) {
-      const now = from[j]! + delta[j]!
-      if (now * (now + share * step[i]!) >= 0) continue
-      share = -now / step[i]!
+      const now = from[j] + delta[j]
+      if (now * (now + share * step[i]) >= 0) continue
+      share = -now / step[i]
       stopped = i
     }
     for (const [i, j] of moving.entries()) {
-      const change = i === stopped ? -from[j]! - delta[j]! : share * step[i]!
-      delta[j]! += change
-      for (let k = 0, at = j * size; k < last; k++, at++) rest[k]! += change * H[at]!
+      const change = i === stopped ? -from[j] - delta[j] : share * step[i]
+      delta[j] += change
+      for (let k = 0, at = j * size; k < last; k++, at++) rest[k] += change * H[at]
     }
     isBlocked = stopped >= 0
     if (isBlocked) moving.splice(stopped, 1)

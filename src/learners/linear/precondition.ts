@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { type CurvatureOf, type DesignMemory, mostProducts } from './design.ts'
@@ -30,7 +31,7 @@ export function* preconditioner(
     }
   const { sparse } = visibleRows(data)
   let ownEntries = 0
-  if (sparse) for (const { start, end } of partsOf(data, site.range)) ownEntries += sparse.starts[end]! - sparse.starts[start]!
+  if (sparse) for (const { start, end } of partsOf(data, site.range)) ownEntries += sparse.starts[end] - sparse.starts[start]
   const entries = yield* site.sumOf(ownEntries)
   const perRow = data.sparse ? entries / n : d
   // Products of some rows tell as much, where there are many for each column, and each takes long.
@@ -43,7 +44,7 @@ export function* preconditioner(
     const own = memory.squares.fill(0)
     design.squares(curvatureEach(1), own)
     yield* site.sum(own)
-    for (let j = 0; j < d; j++) squares[j] = Math.max(0, own[j]! - curvature * means[j]! ** 2) + l2
+    for (let j = 0; j < d; j++) squares[j] = Math.max(0, own[j] - curvature * means[j] ** 2) + l2
     squares[d] = curvature + (interceptL2 ?? 0)
   }
   if (isWide) {
@@ -51,7 +52,7 @@ export function* preconditioner(
     const shares = squares.map((square) => 1 / Math.max(mean, square))
     return (direction) => {
       const lanes = direction.length / (d + 1)
-      for (let j = 0, at = 0; j <= d; j++) for (let k = 0; k < lanes; k++, at++) direction[at]! *= shares[j]!
+      for (let j = 0, at = 0; j <= d; j++) for (let k = 0; k < lanes; k++, at++) direction[at] *= shares[j]
     }
   }
 
@@ -65,19 +66,19 @@ export function* preconditioner(
     kernels.factor(products, size, leastPivot, memory.factor)
     return (direction) => {
       const lanes = direction.length / size
-      farColumns.slopes(direction as Float64Array<ArrayBuffer>, lanes)
-      kernels.solve(products, size, direction as Float64Array<ArrayBuffer>, lanes, memory.offsets)
-      farColumns.weights(direction as Float64Array<ArrayBuffer>, lanes)
+      farColumns.slopes(direction as F64, lanes)
+      kernels.solve(products, size, direction as F64, lanes, memory.offsets)
+      farColumns.weights(direction as F64, lanes)
     }
   }
-  for (let j = 0; j < d; j++) products[j * size + j]! += l2
-  products[size * size - 1]! += interceptL2 ?? 0
+  for (let j = 0; j < d; j++) products[j * size + j] += l2
+  products[size * size - 1] += interceptL2 ?? 0
   if (interceptL2 === undefined) for (let j = 0; j < size; j++) products[j * size + d] = 0
   if (every > 1) {
-    const scales = squares.map((square, j) => (products[j * size + j]! > 0 ? Math.sqrt(square / products[j * size + j]!) : 0))
+    const scales = squares.map((square, j) => (products[j * size + j] > 0 ? Math.sqrt(square / products[j * size + j]) : 0))
     for (let i = 0; i < size; i++) {
-      for (let j = i; j < size; j++) products[i * size + j]! *= scales[i]! * scales[j]!
-      products[i * size + i] = interceptL2 === undefined && i === d ? 0 : 1.01 * squares[i]!
+      for (let j = i; j < size; j++) products[i * size + j] *= scales[i] * scales[j]
+      products[i * size + i] = interceptL2 === undefined && i === d ? 0 : 1.01 * squares[i]
     }
   }
   kernels.factor(products, size, leastPivot, memory.factor)

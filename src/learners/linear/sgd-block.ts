@@ -69,14 +69,13 @@ export function sgdBlock(data: Dataset, before: State | undefined, options: Bloc
     const output = { state: model.subarray(0, -3 * d), weights: model.subarray(-3 * d) }
     for (let k = 0; k < outputs; k++) {
       for (let i = 0; i < count; i++)
-        weights[i] =
-          (sampleWeight?.[rows[i]!] ?? 1) * (classWeights && (outputs === 1 || targets[i] === k) ? classWeights[targets[i]!]! : 1)
+        weights[i] = (sampleWeight?.[rows[i]] ?? 1) * (classWeights && (outputs === 1 || targets[i] === k) ? classWeights[targets[i]] : 1)
       model.set(kept.subarray(k * model.length, (k + 1) * model.length))
-      losses[k]! += kernels.visit(placed, order, targets, weights, positiveClass(classes, k), settings, output)
+      losses[k] += kernels.visit(placed, order, targets, weights, positiveClass(classes, k), settings, output)
       kept.set(model, k * model.length)
     }
   }
-  for (const [k, model] of models.entries()) objectiveOf(model, losses[k]! / data.rows, options)
+  for (const [k, model] of models.entries()) objectiveOf(model, losses[k] / data.rows, options)
   return stateOfOutputs(models, d, options.average)
 }
 
@@ -102,10 +101,10 @@ function* piecesOf(data: Dataset, shuffle: Shuffle): Generator<Piece> {
   const size = isSparse(data.features) ? sparseBlockRows : blockRowsOf(data.features)
   let at = 0
   for (const { numbers, ...tensors } of windowsOf(data, shuffle)) {
-    const order = shuffle(tensors.features.shape[0]!, at++)
+    const order = shuffle(tensors.features.shape[0], at++)
     for (let first = 0; first < order.length; first += size) {
       const places = order.subarray(first, first + size)
-      yield { ...tensors, places, rows: numbers ? places.map((place) => numbers[place]!) : places }
+      yield { ...tensors, places, rows: numbers ? places.map((place) => numbers[place]) : places }
     }
   }
 }

@@ -53,12 +53,12 @@ export function startOutputs(array: Float64Array, d: number, eta0: number, befor
     state.set([1, 0, 1, eta0, 0, 0, 1, 0])
     if (!before) return { state, weights }
     const { coef, intercept, nextStep, lastCoef, lastIntercept } = before
-    state[sgdState.step] = nextStep!.values[0]!
-    weights.set((lastCoef ?? coef!).values.subarray(k * d, (k + 1) * d))
-    state[sgdState.intercept] = (lastIntercept ?? intercept!).values[k]!
+    state[sgdState.step] = nextStep.values[0]
+    weights.set((lastCoef ?? coef).values.subarray(k * d, (k + 1) * d))
+    state[sgdState.intercept] = (lastIntercept ?? intercept).values[k]
     if (lastCoef) {
-      weights.set(coef!.values.subarray(k * d, (k + 1) * d), 2 * d)
-      state[sgdState.averageIntercept] = intercept!.values[k]!
+      weights.set(coef.values.subarray(k * d, (k + 1) * d), 2 * d)
+      state[sgdState.averageIntercept] = intercept.values[k]
     }
     return { state, weights }
   })
@@ -70,14 +70,14 @@ export function stateOfOutputs(outputs: readonly SgdOutput[], d: number, average
     const coef = new Float64Array(outputs.length * d)
     const intercept = new Float64Array(outputs.length)
     for (const [k, { state, weights }] of outputs.entries()) {
-      const isAveraged = from > 0 && from < state[sgdState.step]!
-      const [scale, a, b] = [state[sgdState.scale]!, state[sgdState.averageA]!, state[sgdState.averageB]!]
-      for (let j = 0; j < d; j++) coef[k * d + j] = isAveraged ? (weights[2 * d + j]! + a * weights[j]!) / b : scale * weights[j]!
-      intercept[k] = state[isAveraged ? sgdState.averageIntercept : sgdState.intercept]!
+      const isAveraged = from > 0 && from < state[sgdState.step]
+      const [scale, a, b] = [state[sgdState.scale], state[sgdState.averageA], state[sgdState.averageB]]
+      for (let j = 0; j < d; j++) coef[k * d + j] = isAveraged ? (weights[2 * d + j] + a * weights[j]) / b : scale * weights[j]
+      intercept[k] = state[isAveraged ? sgdState.averageIntercept : sgdState.intercept]
     }
     return { coef: { shape: [outputs.length, d], values: coef }, intercept: { shape: [outputs.length], values: intercept } }
   }
-  const step = Math.max(...outputs.map(({ state }) => state[sgdState.step]!))
+  const step = Math.max(...outputs.map(({ state }) => state[sgdState.step]))
   const last = average > 0 && average < step ? arrays(0) : undefined
   const nextStep = { shape: [1], values: Float64Array.of(step) }
   return { ...arrays(average), nextStep, ...(last && { lastCoef: last.coef, lastIntercept: last.intercept }) }
@@ -90,11 +90,11 @@ export function positiveClass(classes: number, k: number): number {
 
 /** The mean loss with the penalty of an output. @throws {DataError} if it is not finite */
 export function objectiveOf({ state, weights }: SgdOutput, meanLoss: number, { penalised, alpha, l1Ratio }: SgdOptions): number {
-  const scale = state[sgdState.scale]!
+  const scale = state[sgdState.scale]
   let [squares, sizes] = [0, 0]
   for (let j = 0, d = weights.length / 3; j < d; j++) {
-    squares += (scale * weights[j]!) ** 2
-    sizes += Math.abs(scale * weights[j]!)
+    squares += (scale * weights[j]) ** 2
+    sizes += Math.abs(scale * weights[j])
   }
   const objective = meanLoss + (penalised ? alpha : 0) * (((1 - l1Ratio) / 2) * squares + l1Ratio * sizes)
   if (Number.isFinite(objective)) return objective

@@ -3,13 +3,12 @@
  * @packageDocumentation
  */
 import { type Moments, productKernels } from '../../kernels/products.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 export interface MomentMemory extends Moments {
   readonly origin: F64
@@ -56,12 +55,12 @@ export function* momentsOfAll(
   for (const { start, end } of partsOf(data, range)) kernels.moments(start, end, origin, data.weight && visible.weight, classes, moments)
   const own = Array.from(counts, (weight, c) => ({
     weight,
-    mean: origin.map((value, j) => value + data.shift + (weight && sums[c * d + j]! / weight)),
+    mean: origin.map((value, j) => value + data.shift + (weight && sums[c * d + j] / weight)),
   }))
   for (let c = 0; c < numClasses; c++) {
-    const { weight, mean } = own[c]!
+    const { weight, mean } = own[c]
     if (weight === 0) continue
-    for (let at = c * d; at < (c + 1) * d; at++) statistic[at] = Math.max(0, squares[at]! - sums[at]! ** 2 / weight)
+    for (let at = c * d; at < (c + 1) * d; at++) statistic[at] = Math.max(0, squares[at] - sums[at] ** 2 / weight)
     const place = numClasses * d + (c * worldSize + rank) * (d + 1)
     statistic[place] = weight
     statistic.set(mean, place + 1)
@@ -71,7 +70,7 @@ export function* momentsOfAll(
     const ranks = statistic.subarray(numClasses * d + c * worldSize * (d + 1), numClasses * d + (c + 1) * worldSize * (d + 1))
     const merged = mergedMean(ranks, d)
     for (let of = 0; of < ranks.length; of += d + 1)
-      for (let j = 0; j < d; j++) if (ranks[of]! > 0) statistic[c * d + j]! += ranks[of]! * (ranks[of + 1 + j]! - merged.mean[j]!) ** 2
+      for (let j = 0; j < d; j++) if (ranks[of] > 0) statistic[c * d + j] += ranks[of] * (ranks[of + 1 + j] - merged.mean[j]) ** 2
     return merged
   })
   return { all, own, squares: statistic.subarray(0, numClasses * d) }

@@ -9,10 +9,10 @@ export function mergedMean(ranks: Float64Array, width: number): Mean {
   const mean = new Float64Array(width)
   let weight = 0
   for (let at = 0; at < ranks.length; at += width + 1) {
-    const own = ranks[at]!
+    const own = ranks[at]
     if (own === 0) continue
     weight += own
-    for (let j = 0; j < width; j++) mean[j] = mean[j]! + (own / weight) * (ranks[at + 1 + j]! - mean[j]!)
+    for (let j = 0; j < width; j++) mean[j] = mean[j] + (own / weight) * (ranks[at + 1 + j] - mean[j])
   }
   return { weight, mean }
 }

@@ -39,11 +39,11 @@ it.each([
   // Of the largest that a sum of products can be (Cauchy, Schwarz).
   let off = 0
   for (let i = 0; i < d; i++) {
-    const own = plain[i * (padded(d) + 1)]! || 1
-    off = Math.max(off, Math.abs(sums[i]! - plainSums[i]!) / Math.sqrt(512 * own))
+    const own = plain[i * (padded(d) + 1)] || 1
+    off = Math.max(off, Math.abs(sums[i] - plainSums[i]) / Math.sqrt(512 * own))
     for (let j = i; j < d; j++) {
-      const other = plain[j * (padded(d) + 1)]! || 1
-      off = Math.max(off, Math.abs(gram[i * padded(d) + j]! - plain[i * padded(d) + j]!) / Math.sqrt(own * other))
+      const other = plain[j * (padded(d) + 1)] || 1
+      off = Math.max(off, Math.abs(gram[i * padded(d) + j] - plain[i * padded(d) + j]) / Math.sqrt(own * other))
     }
   }
   expect(off).toBeLessThan(kind === 'uint8' ? 1e-13 : 1e-6)

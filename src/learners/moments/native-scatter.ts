@@ -5,6 +5,7 @@
  */
 import { blockSizes, columnKernels, type ColumnMemory, mostBlockRows } from '../../kernels/columns.ts'
 import { padded } from '../../kernels/products.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { OnnxBuilder } from '../../runtime/onnx.ts'
 import { OrtSession } from '../../runtime/ort.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
@@ -83,7 +84,7 @@ export function addBlocks(
   }
 }
 
-const tensor = (data: Float32Array<ArrayBuffer>, rows: number, columns: number) => ({
+const tensor = (data: F32, rows: number, columns: number) => ({
   shape: [rows, columns],
   type: 'float32' as const,
   data,

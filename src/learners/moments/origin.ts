@@ -30,7 +30,7 @@ export function setOrigin(
   const some = new Float64Array(d * count)
   for (let i = 0; i < count; i++) {
     const place = placeOf(data, start + Math.floor((i * (end - start)) / count))
-    for (let j = 0; j < d; j++) some[j * count + i] = features[place * d + j]! * scale
+    for (let j = 0; j < d; j++) some[j * count + i] = features[place * d + j] * scale
   }
   for (let j = 0; j < d; j++) origin[j] = originOfColumn(some.subarray(j * count, (j + 1) * count), far)
 }
@@ -40,9 +40,9 @@ export function setOrigin(
  * @param far - The first value is the origin if it is `far` times as far from 0 as from the others
  */
 export function originOfColumn(some: Float64Array, far: number): number {
-  const first = some[0]!
+  const first = some[0]
   let spread = 0
-  for (let i = 1; i < some.length; i++) spread = Math.max(spread, Math.abs(some[i]! - first))
+  for (let i = 1; i < some.length; i++) spread = Math.max(spread, Math.abs(some[i] - first))
   if (Math.abs(first) > far * spread) return first
   // Missing dates are often 0.
   const filled = some.filter((value) => value !== 0).sort()
@@ -51,5 +51,5 @@ export function originOfColumn(some: Float64Array, far: number): number {
   // Bytes and other small values have digits to spare.
   if (Math.abs(median) <= farForMost) return 0
   const distances = filled.map((value) => Math.abs(value - median)).sort()
-  return Math.abs(median) > farForMost * distances[middle]! ? median : 0
+  return Math.abs(median) > farForMost * distances[middle] ? median : 0
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import type { F32 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { rng } from '../../rng.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
@@ -9,7 +10,7 @@ const [rows, width] = [2200, 1000]
 /** Products of columns about their mean, of one rank's rows that are mostly zeros, in units of `size` squared. */
 function scatter(size: number, digits: 'all' | 'few'): Float64Array {
   const segment = Segment.create(2 ** 26, 'scatter')
-  const features = segment.allocate('float32', rows * width) as Float32Array<ArrayBuffer>
+  const features = segment.allocate('float32', rows * width) as F32
   const random = rng(2)
   for (let row = 0; row < rows; row++)
     for (let some = 0; some < 8; some++) features[row * width + random.integer(width)] = size * random.normal()
@@ -26,7 +27,7 @@ it('adds up many float32 products in eight digits, whether or not their squares 
   const largest = (values: Float64Array): number => values.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const exact = scatter(1, 'all')
   for (const size of [1, 1e25, 1e-25]) {
-    const off = scatter(size, 'few').map((value, at) => value - exact[at]!)
+    const off = scatter(size, 'few').map((value, at) => value - exact[at])
     expect(largest(off) / largest(exact)).toBeLessThan(1e-6)
   }
 })

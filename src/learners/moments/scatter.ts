@@ -6,6 +6,7 @@
 import { copySparse } from '../../data/sparse.ts'
 import type { ColumnMemory } from '../../kernels/columns.ts'
 import { padded, productKernels, scatterBytes } from '../../kernels/products.ts'
+import type { F64, U8 } from '../../memory/dtype.ts'
 import { hasOrtLibrary } from '../../runtime/ort-library.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
@@ -14,8 +15,6 @@ import { addBlocks, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
-type F64 = Float64Array<ArrayBuffer>
-
 /** What a rank needs beside its rows. */
 export interface ScatterMemory {
   readonly gram: F64
@@ -23,7 +22,7 @@ export interface ScatterMemory {
   readonly origin: F64
   /** Some sparse rows, dense. */
   readonly block: F64
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly scratch: U8
   readonly blocks: ColumnMemory
   /** `[packed upper triangle of the products | weight and mean of each rank]`, what is summed. */
   readonly statistic: F64
@@ -80,9 +79,9 @@ function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, 
   statistic.fill(0)
   if (weight === 0) return
   for (let i = 0, to = 0; i < d; i++)
-    for (let j = i, from = i * padded(d); j < d; j++) statistic[to++] = gram[from + j]! - (sums[i]! * sums[j]!) / weight
+    for (let j = i, from = i * padded(d); j < d; j++) statistic[to++] = gram[from + j] - (sums[i] * sums[j]) / weight
   statistic[at] = weight
-  for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j]! + sums[j]! / weight
+  for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j] + sums[j] / weight
 }
 
 /** The products about the mean of all rows, from those of each rank about its own. */
@@ -92,13 +91,13 @@ function unpack(products: F64, ranks: F64, all: Mean, into: Float64Array): void 
   for (let right = 0; right < d; right += tile)
     for (let i = 0; i < Math.min(d, right + tile); i++) {
       const row = i * d - (i * (i + 1)) / 2
-      for (let j = Math.max(i, right); j < Math.min(d, right + tile); j++) into[j * d + i] = products[row + j]!
+      for (let j = Math.max(i, right); j < Math.min(d, right + tile); j++) into[j * d + i] = products[row + j]
     }
   for (let of = 0; of < ranks.length; of += d + 1) {
-    const own = ranks[of]!
+    const own = ranks[of]
     if (own === 0 || own === all.weight) continue
-    const apart = all.mean.map((mean, j) => ranks[of + 1 + j]! - mean)
-    for (let i = 0; i < d; i++) for (let j = 0; j <= i; j++) into[i * d + j] = into[i * d + j]! + own * apart[i]! * apart[j]!
+    const apart = all.mean.map((mean, j) => ranks[of + 1 + j] - mean)
+    for (let i = 0; i < d; i++) for (let j = 0; j <= i; j++) into[i * d + j] = into[i * d + j] + own * apart[i] * apart[j]
   }
 }
 
@@ -123,10 +122,10 @@ function addRows({ data, width: d }: Rows, memory: ScatterMemory, start: number,
     for (const part of partsOf(data, { start: rest, end }))
       kernels.scatter(part.start, part.end, origin, visible.weight, gram, sums, scratch)
   }
-  for (let j = 0; j < d; j++) origin[j] = origin[j]! + shift
+  for (let j = 0; j < d; j++) origin[j] = origin[j] + shift
   if (weights === undefined) return end - start
   let weight = 0
-  for (let row = start; row < end; row++) weight += weights[row]!
+  for (let row = start; row < end; row++) weight += weights[row]
   return weight
 }
 
@@ -143,10 +142,10 @@ function addNatively(
   const { features, weight, width: d, scale } = visibleRows(data)
   const fits = features instanceof Uint8Array || (digits === 'few' && features instanceof Float32Array)
   if (!fits || weight || (range.end - range.start) * d ** 2 < nativeSize || !hasOrtLibrary()) return range.start
-  for (let j = 0; j < d; j++) blocks.origin[j] = origin[j]! / scale
+  for (let j = 0; j < d; j++) blocks.origin[j] = origin[j] / scale
   const rest = addBlocks({ ...data, features }, blocks, range, gram, sums)
   let most = 0
-  for (let j = 0; j < d; j++) most = Math.max(most, gram[j * (padded(d) + 1)]! / scale ** 2)
+  for (let j = 0; j < d; j++) most = Math.max(most, gram[j * (padded(d) + 1)] / scale ** 2)
   if (most > 1e-24 && most < Number.POSITIVE_INFINITY) return rest
   // Squares of the largest and of the smallest numbers are none of float32.
   gram.fill(0)

@@ -19,12 +19,12 @@ function meansOf(
     // A row that is there itself is the only one that counts.
     const isThere = weights === 'distance' && distances[first] === 0
     let sum = 0
-    for (let i = first; i < first + k && places[i]! >= 0; i++) {
-      const weight = weights === 'uniform' ? 1 : isThere ? (distances[i] === 0 ? 1 : 0) : 1 / distances[i]!
+    for (let i = first; i < first + k && places[i] >= 0; i++) {
+      const weight = weights === 'uniform' ? 1 : isThere ? (distances[i] === 0 ? 1 : 0) : 1 / distances[i]
       sum += weight
-      add(means, at, places[i]!, weight)
+      add(means, at, places[i], weight)
     }
-    if (sum > 0) for (let o = at; o < at + outputs; o++) means[o]! /= sum
+    if (sum > 0) for (let o = at; o < at + outputs; o++) means[o] /= sum
   }
   return means
 }
@@ -38,13 +38,13 @@ export function sharesOf(
   classes: ArrayLike<number>,
 ): Float64Array {
   return meansOf(nearest, k, numClasses, weights, (into, at, neighbour, weight) => {
-    into[at + classes[neighbour]!]! += weight
+    into[at + classes[neighbour]] += weight
   })
 }
 
 /** Mean value of the neighbours. @param values - Of every row that can be one */
 export function valuesOf(nearest: Nearest, k: number, weights: NeighbourWeights, values: ArrayLike<number>): Float64Array {
   return meansOf(nearest, k, 1, weights, (into, at, neighbour, weight) => {
-    into[at]! += weight * values[neighbour]!
+    into[at] += weight * values[neighbour]
   })
 }

@@ -1,14 +1,12 @@
 import { kernelsFor } from '../../kernels/load.ts'
 import { askRows, type Nearest, tableBytes, tableRows } from '../../kernels/neighbours.ts'
 import { surveyBytes } from '../../kernels/scratch.ts'
+import type { F32, F64, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { nearRows } from '../near-rows.ts'
-
-type F32 = Float32Array<ArrayBuffer>
-type F64 = Float64Array<ArrayBuffer>
 
 /** What a search needs beside its rows. */
 export interface SearchMemory extends Nearest {
@@ -17,8 +15,8 @@ export interface SearchMemory extends Nearest {
   readonly block: F32
   readonly mean: F64
   readonly apart: F64
-  readonly records: Uint8Array<ArrayBuffer>
-  readonly table: Uint8Array<ArrayBuffer>
+  readonly records: U8
+  readonly table: U8
 }
 
 export function layOutSearch(
@@ -76,7 +74,7 @@ export function search(data: Rows, { references, start, end, asked = data, k, po
     askRows(rows, first, { values, first: own, records, apart, mean, power }, nearest, table)
   }
   if (power === Number.POSITIVE_INFINITY || power === 1) return nearest
-  for (let i = 0; i < distances.length; i++) distances[i] = power === 2 ? Math.sqrt(distances[i]!) : distances[i]! ** (1 / power)
+  for (let i = 0; i < distances.length; i++) distances[i] = power === 2 ? Math.sqrt(distances[i]) : distances[i] ** (1 / power)
   return nearest
 }
 
@@ -84,10 +82,10 @@ export function search(data: Rows, { references, start, end, asked = data, k, po
 function meanOf(rows: F32, mean: F64, others: F32, apart: F64): void {
   const d = mean.length
   mean.fill(0)
-  for (let at = 0; at < rows.length; ) for (let j = 0; j < d; j++) mean[j]! += (rows[at++]! * d) / rows.length
+  for (let at = 0; at < rows.length; ) for (let j = 0; j < d; j++) mean[j] += (rows[at++] * d) / rows.length
   for (let i = 0, at = 0; i < apart.length; i++) {
     let squares = 0
-    for (let j = 0; j < d; j++) squares += (others[at++]! - mean[j]!) ** 2
+    for (let j = 0; j < d; j++) squares += (others[at++] - mean[j]) ** 2
     apart[i] = squares
   }
 }

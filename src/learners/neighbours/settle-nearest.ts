@@ -1,7 +1,6 @@
 import type { Nearest } from '../../kernels/neighbours.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { setOrigin } from '../moments/origin.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** How many more neighbours than needed {@link settleNearest} takes. */
 export const spareNeighbours = 8
@@ -35,11 +34,11 @@ export function settleNearest(known: ExactRows, asked: F64, found: Nearest, k: n
       places: places.subarray(question * k, (question + 1) * k),
     }
     const first = question * each
-    const last = found.distances[first + each - 1]!
+    const last = found.distances[first + each - 1]
     const candidates = found.places.subarray(first, first + each)
     insertNearest(known, asked, question, candidates, own)
     const doubt = (moved + roundingOf(asked, question * d, origin)) * 1.001 + last * 1e-14
-    const isSure = each === n ? !candidates.includes(-1) : own.distances[k - 1]! < last - doubt
+    const isSure = each === n ? !candidates.includes(-1) : own.distances[k - 1] < last - doubt
     if (!isSure) insertNearest(known, asked, question, undefined, own)
   }
   return { distances, places }
@@ -49,7 +48,7 @@ export function settleNearest(known: ExactRows, asked: F64, found: Nearest, k: n
 function roundingOf(values: F64, at: number, origin: F64): number {
   let sum = 0
   for (let j = 0; j < origin.length; j++) {
-    const value = values[at + j]! - origin[j]!
+    const value = values[at + j] - origin[j]
     sum += Math.abs(value - Math.fround(value))
   }
   return sum
@@ -62,16 +61,15 @@ function insertNearest(known: ExactRows, asked: F64, question: number, rows: Int
   distances.fill(Number.POSITIVE_INFINITY)
   places.fill(-1)
   for (let i = 0; i < count; i++) {
-    const row = rows ? rows[i]! : i
+    const row = rows ? rows[i] : i
     if (row < 0) continue
     const distance = distanceOf(known, row, asked, question)
-    const isBehind = (at: number): boolean =>
-      places[at]! < 0 || distances[at]! > distance || (distances[at] === distance && places[at]! > row)
+    const isBehind = (at: number): boolean => places[at] < 0 || distances[at] > distance || (distances[at] === distance && places[at] > row)
     if (!isBehind(k - 1)) continue
     let at = k - 1
     for (; at > 0 && isBehind(at - 1); at--) {
-      distances[at] = distances[at - 1]!
-      places[at] = places[at - 1]!
+      distances[at] = distances[at - 1]
+      places[at] = places[at - 1]
     }
     distances[at] = distance
     places[at] = row
@@ -81,7 +79,7 @@ function insertNearest(known: ExactRows, asked: F64, question: number, rows: Int
 function distanceOf({ values, d, power }: ExactRows, row: number, asked: F64, question: number): number {
   let sum = 0
   for (let j = 0, a = row * d, b = question * d; j < d; j++) {
-    const apart = Math.abs(values[a++]! - asked[b++]!)
+    const apart = Math.abs(values[a++] - asked[b++])
     if (power === 2) sum += apart * apart
     else if (power === 1) sum += apart
     else if (power === Number.POSITIVE_INFINITY) sum = Math.max(sum, apart)

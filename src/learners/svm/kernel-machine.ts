@@ -1,3 +1,4 @@
+import type { F32, F64, I32 } from '../../memory/dtype.ts'
 import type { State } from '../../train/roles/role.ts'
 import { ComparedRows, type Kernel, kernelNames, lighter } from './kernel.ts'
 
@@ -38,16 +39,16 @@ export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64A
   const starts = counts && Array.from(counts, (_, c) => counts.subarray(0, c).reduce((a, b) => a + b, 0))
   const sum = (k: ArrayLike<number>, row: number, place: number, start: number, end: number): number => {
     let total = 0
-    for (let i = start, at = row * m, of = place * m; i < end; i++) total += coef[of + i]! * k[at + i]!
+    for (let i = start, at = row * m, of = place * m; i < end; i++) total += coef[of + i] * k[at + i]
     return total
   }
   /** Adds Σ coef·K of some rows for every pair. */
   const addRows = (k: ArrayLike<number>, n: number, answers: Float64Array): void => {
     for (let row = 0, at = 0; row < n; row++) {
-      if (!starts) answers[at++]! += sum(k, row, 0, 0, m)
+      if (!starts) answers[at++] += sum(k, row, 0, 0, m)
       else
         for (const [i, j] of pairsOf(starts.length))
-          answers[at++]! += sum(k, row, j - 1, starts[i]!, starts[i]! + counts[i]!) + sum(k, row, i, starts[j]!, starts[j]! + counts[j]!)
+          answers[at++] += sum(k, row, j - 1, starts[i], starts[i] + counts[i]) + sum(k, row, i, starts[j], starts[j] + counts[j])
     }
   }
   if (known) addRows(known.atOrigin, 1, moved)
@@ -75,25 +76,25 @@ export function machineState(machine: KernelMachine): State {
   const { vectors, width, coef, intercepts, counts, support, kernel, gamma, coef0, degree } = machine
   const m = vectors.length / width
   return {
-    vectors: { shape: [m, width], values: vectors as Float32Array<ArrayBuffer> },
-    coef: { shape: [coef.length / Math.max(1, m), m], values: coef as Float64Array<ArrayBuffer> },
-    intercept: { shape: [intercepts.length], values: intercepts as Float64Array<ArrayBuffer> },
+    vectors: { shape: [m, width], values: vectors as F32 },
+    coef: { shape: [coef.length / Math.max(1, m), m], values: coef as F64 },
+    intercept: { shape: [intercepts.length], values: intercepts as F64 },
     kernel: { shape: [4], values: Float64Array.of(kernelNames.indexOf(kernel), gamma, coef0, degree) },
-    ...(counts && { counts: { shape: [counts.length], values: counts as Int32Array<ArrayBuffer> } }),
-    ...(support && { support: { shape: [m], values: support as Int32Array<ArrayBuffer> } }),
+    ...(counts && { counts: { shape: [counts.length], values: counts as I32 } }),
+    ...(support && { support: { shape: [m], values: support as I32 } }),
   }
 }
 
 /** The machine in the learned state of a run. */
 export function machineFrom(state: State): KernelMachine {
   const { vectors, coef, intercept, kernel, counts, support } = state
-  const [name = 0, gamma = 0, coef0 = 0, degree = 0] = kernel!.values as Float64Array
+  const [name = 0, gamma = 0, coef0 = 0, degree = 0] = kernel.values as Float64Array
   return {
-    vectors: vectors!.values as Float32Array,
-    width: vectors!.shape[1]!,
-    coef: coef!.values as Float64Array,
-    intercepts: intercept!.values as Float64Array,
-    ...{ kernel: kernelNames[name]!, gamma, coef0, degree },
+    vectors: vectors.values as Float32Array,
+    width: vectors.shape[1],
+    coef: coef.values as Float64Array,
+    intercepts: intercept.values as Float64Array,
+    ...{ kernel: kernelNames[name], gamma, coef0, degree },
     ...(counts && { counts: counts.values as Int32Array }),
     ...(support && { support: support.values as Int32Array }),
   }

@@ -2,7 +2,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { copySparse, sparseFeatures, sparseOf, widthOf, withoutZeros } from '../../data/sparse.ts'
 import { kernelsFor } from '../../kernels/load.ts'
 import { padded } from '../../kernels/products.ts'
-import { dtypeOf } from '../../memory/dtype.ts'
+import { dtypeOf, type F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { setOrigin } from '../moments/origin.ts'
@@ -49,13 +49,13 @@ export function lighter(held: HeldRows): HeldRows {
 }
 
 /** Some rows as models know them, dense: `[numbers, width]`. */
-export function readRows({ features, normalize: { scale, shift } }: HeldRows, numbers: Int32Array): Float64Array<ArrayBuffer> {
+export function readRows({ features, normalize: { scale, shift } }: HeldRows, numbers: Int32Array): F64 {
   const d = widthOf({ features })
   const into = new Float64Array(numbers.length * d)
   const sparse = sparseOf(features)
   if (sparse) copySparse(sparse, d, numbers, into)
-  else for (let i = 0; i < numbers.length; i++) into.set(features.values.subarray(numbers[i]! * d, (numbers[i]! + 1) * d), i * d)
-  if (scale !== 1 || shift !== 0) for (let i = 0; i < into.length; i++) into[i] = into[i]! * scale + shift
+  else for (let i = 0; i < numbers.length; i++) into.set(features.values.subarray(numbers[i] * d, (numbers[i] + 1) * d), i * d)
+  if (scale !== 1 || shift !== 0) for (let i = 0; i < into.length; i++) into[i] = into[i] * scale + shift
   return into
 }
 
@@ -87,7 +87,7 @@ export class ComparedRows {
   /** |x − o|² */
   readonly #squares: Float64Array
   /** K(x, o) − K(o, o) of every row, 0 for `rbf`: the intercept of the true kernel is smaller by the sum of these times the coefficients. */
-  readonly atOrigin: Float64Array<ArrayBuffer>
+  readonly atOrigin: F64
   /** Whether the origin is taken off the rows themselves, instead of off the results. */
   readonly isMoved: boolean
   /** Whether the rows are so near each other that `rbf` is nearly 1 for all. */
@@ -111,7 +111,7 @@ export class ComparedRows {
     multiplyRows(rows, origin, new Float64Array(1), origin, this.atOrigin)
     if (kernel.kernel === 'linear') return
     const [resultOf, own] = [resultsOf(kernel), dot(origin, origin)]
-    for (let t = 0; t < rows.rows; t++) this.atOrigin[t] = resultOf(this.atOrigin[t]! + own) - resultOf(own)
+    for (let t = 0; t < rows.rows; t++) this.atOrigin[t] = resultOf(this.atOrigin[t] + own) - resultOf(own)
   }
 
   /** K(y, x) of each of `others` `[count, width]` with all rows: `[count, rows]`, until others are compared. */
@@ -139,7 +139,7 @@ export class ComparedRows {
     const lanes = padded(count)
     const weights = new Float64Array(lanes * d)
     weights.set(others)
-    if (isMoved) for (let i = 0, at = 0; i < count; i++) for (let j = 0; j < d; j++, at++) weights[at]! -= origin[j]!
+    if (isMoved) for (let i = 0, at = 0; i < count; i++) for (let j = 0; j < d; j++, at++) weights[at] -= origin[j]
     if (this.#products.length < lanes * n) this.#products = new Float64Array(lanes * n)
     const products = multiplyRows(this.#rows, weights, new Float64Array(lanes), isMoved ? origin : undefined, this.#products)
     const into = workbench((allocate) => allocate(this.#isExact ? 'float64' : 'float32', count * n, 'kernel rows'))
@@ -155,15 +155,15 @@ export class ComparedRows {
       for (let i = 0; i < count; i++) {
         let at = first * lanes + i
         const row = i * n
-        const ofOther = own[i]!
+        const ofOther = own[i]
         if (kernel === 'rbf')
-          for (let t = first; t < end; t++, at += lanes) into[row + t] = -gamma * Math.max(0, ofOther + squares[t]! - 2 * products[at]!)
-        else if (kernel === 'linear') for (let t = first; t < end; t++, at += lanes) into[row + t] = products[at]!
-        else for (let t = first; t < end; t++, at += lanes) into[row + t] = resultOf(products[at]!) - ofOther - atOrigin[t]!
+          for (let t = first; t < end; t++, at += lanes) into[row + t] = -gamma * Math.max(0, ofOther + squares[t] - 2 * products[at])
+        else if (kernel === 'linear') for (let t = first; t < end; t++, at += lanes) into[row + t] = products[at]
+        else for (let t = first; t < end; t++, at += lanes) into[row + t] = resultOf(products[at]) - ofOther - atOrigin[t]
       }
     }
     if (kernel !== 'rbf') return into
-    if (into instanceof Float64Array) for (let at = 0; at < into.length; at++) into[at] = Math.expm1(into[at]!)
+    if (into instanceof Float64Array) for (let at = 0; at < into.length; at++) into[at] = Math.expm1(into[at])
     else kernelsFor(Segment.of(into) as Segment).exp(into)
     return into
   }
@@ -182,7 +182,7 @@ function resultsOf({ kernel, gamma, coef0, degree }: Kernel): (product: number) 
 
 function dot(x: Float64Array, y: Float64Array): number {
   let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j]! * y[j]!
+  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
   return sum
 }
 
@@ -194,8 +194,8 @@ function squaresOf({ features, rows, normalize: { scale, shift } }: HeldRows, or
   const squares = new Float64Array(rows)
   for (let i = 0, at = 0; i < rows; i++) {
     let sum = 0
-    if (sparse) for (const end = sparse.starts[i + 1]!; at < end; at++) sum += (values[at]! * scale + shift) ** 2
-    else for (let j = 0; j < d; j++, at++) sum += (values[at]! * scale + shift - origin[j]!) ** 2
+    if (sparse) for (const end = sparse.starts[i + 1]; at < end; at++) sum += (values[at] * scale + shift) ** 2
+    else for (let j = 0; j < d; j++, at++) sum += (values[at] * scale + shift - origin[j]) ** 2
     squares[i] = sum
   }
   return squares

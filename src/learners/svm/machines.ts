@@ -41,15 +41,15 @@ export function machinesOf({ data, rows, classes, options, rank, worldSize: p }:
   const bound = (row: number): number => C * (weight?.[row] ?? 1)
   const ofValues = (): DualProblem => {
     const high = Float64Array.from(all, bound)
-    return { target: Float64Array.from(all, (row) => targets[row]!), epsilon, low: high.map((value) => -value), high }
+    return { target: Float64Array.from(all, (row) => targets[row]), epsilon, low: high.map((value) => -value), high }
   }
   if (classes === 0) return [{ number: 0, rows: all, places: all, smo: new Smo(ofValues(), tolerance), isShared: p > 1 }]
 
   const ofClass = Array.from({ length: Math.max(2, classes) }, (_, c) => all.filter((row) => targets[row] === c))
   const pairs = pairsOf(ofClass.length).map(([i, j], number) => {
-    const own = new Int32Array(ofClass[i]!.length + ofClass[j]!.length)
-    own.set(ofClass[i]!)
-    own.set(ofClass[j]!, ofClass[i]!.length)
+    const own = new Int32Array(ofClass[i].length + ofClass[j].length)
+    own.set(ofClass[i])
+    own.set(ofClass[j], ofClass[i].length)
     own.sort()
     return { number, rows: own, places: own.map((row) => (targets[row] === i ? j - 1 : i) * rows + row), second: j }
   })
@@ -58,7 +58,7 @@ export function machinesOf({ data, rows, classes, options, rank, worldSize: p }:
   const dealt = pairs.filter((pair) => !isShared(pair)).sort((a, b) => b.rows.length - a.rows.length || a.number - b.number)
   return [...pairs.filter(isShared), ...dealt.filter((_, at) => at % p === rank)].map(({ second, ...pair }) => {
     const target = Float64Array.from(pair.rows, (row) => (targets[row] === second ? 1 : -1))
-    const signed = target.map((side, at) => side * bound(pair.rows[at]!))
+    const signed = target.map((side, at) => side * bound(pair.rows[at]))
     const low = signed.map((value) => Math.min(0, value))
     const high = signed.map((value) => Math.max(0, value))
     return { ...pair, smo: new Smo({ target, epsilon: 0, low, high }, tolerance), isShared: isShared(pair) }
@@ -85,7 +85,7 @@ export function kernelOf(
     })
   }
   const ranges = Array.from({ length: worldSize }, (_, other) => blockRange(size, worldSize, other))
-  const { start, end } = ranges[rank]!
+  const { start, end } = ranges[rank]
   const compared = new ComparedRows(
     pick(
       some,
@@ -101,9 +101,9 @@ export function kernelOf(
     const into = valuesLike(own, numbers.length * size)
     const Values = into.constructor as Float64ArrayConstructor
     for (const [other, { buffer }] of parts.entries()) {
-      const columns = ranges[other]!.end - ranges[other]!.start
+      const columns = ranges[other].end - ranges[other].start
       const part = new Values(buffer)
-      for (let i = 0; i < numbers.length; i++) into.set(part.subarray(i * columns, (i + 1) * columns), i * size + ranges[other]!.start)
+      for (let i = 0; i < numbers.length; i++) into.set(part.subarray(i * columns, (i + 1) * columns), i * size + ranges[other].start)
     }
     return steady(into, numbers, size)
   })
@@ -116,7 +116,7 @@ export function kernelOf(
  */
 function steady(k: KernelValues, numbers: Int32Array, size: number): KernelValues {
   if (k instanceof Float64Array)
-    for (const [i, number] of numbers.entries()) k[i * size + number]! *= 1 + 2 * Number.EPSILON * Math.sqrt(size)
+    for (const [i, number] of numbers.entries()) k[i * size + number] *= 1 + 2 * Number.EPSILON * Math.sqrt(size)
   return k
 }
 
@@ -135,8 +135,8 @@ export function savedOf(machines: readonly Machine[]): State {
 
 export function goOn(machines: readonly Machine[], saved: State): void {
   for (const { number, smo } of machines) {
-    smo.coef.set(saved[`coef:${number}`]!.values)
-    smo.errors.set(saved[`errors:${number}`]!.values)
+    smo.coef.set(saved[`coef:${number}`].values)
+    smo.errors.set(saved[`errors:${number}`].values)
   }
 }
 
@@ -156,27 +156,27 @@ export function* joinMachines(
   const { atOrigin } = new ComparedRows(held, kernel, 0, origin)
   for (const machine of own) {
     const { number, places, smo } = machine
-    for (const [at, place] of places.entries()) coef[place] = smo.coef[at]!
-    intercepts[number] = machine.rows.reduce((sum, row, at) => sum - smo.coef[at]! * atOrigin[row]!, smo.intercept)
-    if (smo.isUnfinished) intercepts[numMachines]!++
+    for (const [at, place] of places.entries()) coef[place] = smo.coef[at]
+    intercepts[number] = machine.rows.reduce((sum, row, at) => sum - smo.coef[at] * atOrigin[row], smo.intercept)
+    if (smo.isUnfinished) intercepts[numMachines]++
   }
   yield* sum(coef)
   yield* sum(intercepts)
   const offsets = Array.from({ length: numPlaces }, (_, place) => place * rows)
   const support = Int32Array.from({ length: rows }, (_, row) => row).filter((row) => offsets.some((offset) => coef[offset + row] !== 0))
-  if (classes > 0) support.sort((a, b) => data.targets[a]! - data.targets[b]! || a - b)
+  if (classes > 0) support.sort((a, b) => data.targets[a] - data.targets[b] || a - b)
   const counts = new Int32Array(classes)
-  if (classes > 0) for (const row of support) counts[data.targets[row]!]!++
+  if (classes > 0) for (const row of support) counts[data.targets[row]]++
   const vectors = readRows(held, support)
   const unfinished = intercepts.subarray(numMachines)
   const state = machineState({
     ...kernel,
     vectors: data.features instanceof Float64Array || data.sparse?.values instanceof Float64Array ? vectors : Float32Array.from(vectors),
     width,
-    coef: Float64Array.from(offsets.flatMap((offset) => Array.from(support, (row) => coef[offset + row]!))),
+    coef: Float64Array.from(offsets.flatMap((offset) => Array.from(support, (row) => coef[offset + row]))),
     intercepts: intercepts.slice(0, numMachines),
     support,
     ...(classes > 2 && { counts }),
   })
-  return unfinished[0]! > 0 ? { ...state, unfinished: { shape: [1], values: unfinished } } : state
+  return unfinished[0] > 0 ? { ...state, unfinished: { shape: [1], values: unfinished } } : state
 }

@@ -1,16 +1,17 @@
 import { DataError } from '../../errors.ts'
+import type { F32, F64, I32 } from '../../memory/dtype.ts'
 import type { Site, State } from '../../train/roles/role.ts'
 import { floatRows } from '../float-rows.ts'
 
 /** Points of a kernel machine with their multipliers: what SMO solves for, and what sites send each other. */
 export interface Points {
   /** Row numbers: a point that comes twice is known by it. */
-  readonly ids: Int32Array<ArrayBuffer>
+  readonly ids: I32
   /** 1 or −1. */
-  readonly y: Int32Array<ArrayBuffer>
-  readonly alphas: Float64Array<ArrayBuffer>
+  readonly y: I32
+  readonly alphas: F64
   /** `[points, width]` */
-  readonly x: Float32Array<ArrayBuffer>
+  readonly x: F32
   readonly width: number
 }
 
@@ -41,14 +42,14 @@ export function ownPoints({ data, range: { start, end }, width, classes, rows }:
 
 /** The points with a multiplier above 0; where there are none, as among points of one class, the first: somebody must hear of this class. */
 export function supportOf(points: Points): Points {
-  const some = pick(points, (i) => (points.alphas[i] as number) > 0)
+  const some = pick(points, (i) => points.alphas[i] > 0)
   return some.ids.length > 0 ? some : pick(points, (i) => i === 0)
 }
 
 /** Points of `a`, then those of `b` that `a` has not; these begin at 0, so that yᵀα stays 0. */
 export function union(a: Points, b: Points): Points {
   const known = new Set(a.ids)
-  const more = pick(b, (i) => !known.has(b.ids[i] as number))
+  const more = pick(b, (i) => !known.has(b.ids[i]))
   if (more.ids.length === 0) return a
   const alphas = new Float64Array(a.ids.length + more.ids.length)
   alphas.set(a.alphas)
@@ -61,9 +62,9 @@ export function pick({ ids, y, alphas, x, width }: Points, keep: (i: number) => 
   const rows = new Float32Array(kept.length * width)
   for (const [n, i] of kept.entries()) rows.set(x.subarray(i * width, (i + 1) * width), n * width)
   return {
-    ids: kept.map((i) => ids[i] as number),
-    y: kept.map((i) => y[i] as number),
-    alphas: Float64Array.from(kept, (i) => alphas[i] as number),
+    ids: kept.map((i) => ids[i]),
+    y: kept.map((i) => y[i]),
+    alphas: Float64Array.from(kept, (i) => alphas[i]),
     x: rows,
     width,
   }
@@ -90,7 +91,7 @@ export function encodePoints({ ids, y, x }: Points): Uint8Array {
 export function decodePoints(bytes: Uint8Array, width: number): Points {
   const { buffer } = bytes.slice()
   const words = new Int32Array(buffer)
-  const n = words[0] as number
+  const n = words[0]
   return {
     ids: words.subarray(1, 1 + n),
     y: words.subarray(1 + n, 1 + 2 * n),
@@ -113,12 +114,12 @@ export function pointsState({ ids, y, alphas, x, width }: Points): State {
 
 /** The points of {@link pointsState}. */
 export function pointsFrom(state: State): Points {
-  const valuesOf = (name: string) => state[name]!.values
+  const valuesOf = (name: string) => state[name].values
   return {
     ids: valuesOf('ids') as Points['ids'],
     y: valuesOf('y') as Points['y'],
     alphas: valuesOf('alphas') as Points['alphas'],
     x: valuesOf('x') as Points['x'],
-    width: state['x']!.shape[1] as number,
+    width: state['x'].shape[1],
   }
 }

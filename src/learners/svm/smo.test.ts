@@ -8,7 +8,7 @@ import { type PointsOptions, type Solution, solvePoints } from './solve-points.t
 const smo = (of: Points, options: PointsOptions): Solution => solvePoints(of, options).next().value as Solution
 
 function points(x: readonly (readonly number[])[], y: readonly number[]): Points {
-  const width = x[0]!.length
+  const width = x[0].length
   return {
     ids: Int32Array.from(y.keys()),
     y: Int32Array.from(y),
@@ -30,7 +30,7 @@ function clouds(n: number, seed: number): Points {
 
 const gauss = (p: Points, gamma: number, i: number, j: number): number => {
   let square = 0
-  for (let c = 0; c < p.width; c++) square += (p.x[i * p.width + c]! - p.x[j * p.width + c]!) ** 2
+  for (let c = 0; c < p.width; c++) square += (p.x[i * p.width + c] - p.x[j * p.width + c]) ** 2
   return Math.exp(-gamma * square)
 }
 
@@ -59,12 +59,12 @@ describe('smo', () => {
     let [value, balance] = [0, 0]
     for (let i = 0; i < 120; i++) {
       let f = intercept
-      for (let j = 0; j < 120; j++) f += alphas[j]! * p.y[j]! * gauss(p, gamma, i, j)
-      const margin = p.y[i]! * f
-      if (alphas[i]! > 0) expect(margin).toBeLessThan(1 + 2 * tolerance)
-      if (alphas[i]! < C) expect(margin).toBeGreaterThan(1 - 2 * tolerance)
-      value += 0.5 * alphas[i]! * p.y[i]! * (f - intercept) - alphas[i]!
-      balance += alphas[i]! * p.y[i]!
+      for (let j = 0; j < 120; j++) f += alphas[j] * p.y[j] * gauss(p, gamma, i, j)
+      const margin = p.y[i] * f
+      if (alphas[i] > 0) expect(margin).toBeLessThan(1 + 2 * tolerance)
+      if (alphas[i] < C) expect(margin).toBeGreaterThan(1 - 2 * tolerance)
+      value += 0.5 * alphas[i] * p.y[i] * (f - intercept) - alphas[i]
+      balance += alphas[i] * p.y[i]
     }
     expect(balance).toBeCloseTo(0, 9)
     expect(objective).toBeCloseTo(value, 4)
@@ -95,7 +95,7 @@ describe('KernelRows', () => {
       4,
       function* (numbers) {
         asked.push([...numbers])
-        return Float32Array.from({ length: 4 * numbers.length }, (_, at) => 10 * numbers[Math.floor(at / 4)]! + (at % 4))
+        return Float32Array.from({ length: 4 * numbers.length }, (_, at) => 10 * numbers[Math.floor(at / 4)] + (at % 4))
       },
       3 * 16,
     )

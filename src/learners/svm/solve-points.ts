@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import type { Task } from '../../train/roles/role.ts'
 import { ComparedRows, readRows } from './kernel.ts'
 import { KernelRows } from './kernel-rows.ts'
@@ -16,7 +17,7 @@ export interface PointsOptions {
 
 /** Where the search ended. */
 export interface Solution {
-  readonly alphas: Float64Array<ArrayBuffer>
+  readonly alphas: F64
   /** b of f(x) = Σ α_i y_i K(x_i, x) + b */
   readonly intercept: number
   /** ½αᵀQα − Σα */
@@ -38,7 +39,7 @@ export function* solvePoints({ y, alphas, x, width }: Points, { C, gamma, tolera
   const high = target.map((side) => Math.max(0, side * C))
   const smo = new Smo({ target, epsilon: 0, low, high }, tolerance)
   yield* smo.start(
-    alphas.map((alpha, i) => alpha * y[i]!),
+    alphas.map((alpha, i) => alpha * y[i]),
     kernel,
   )
   while (yield* smo.improve(kernel));

@@ -1,8 +1,7 @@
+import type { F64 } from '../../memory/dtype.ts'
 import { solvePositive } from '../solve-positive.ts'
 import type { KernelValues } from './kernel.ts'
 import type { DualProblem } from './smo.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 /** The most points that a working set has. */
 export const mostTogether = 256
@@ -59,40 +58,40 @@ function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: W
     let most = Number.NEGATIVE_INFINITY
     let least = Number.POSITIVE_INFINITY
     for (let t = 0; t < n; t++) {
-      const at = a[t]!
-      if (at < high[t]!) {
-        const rise = e[t]! - (at >= 0 ? epsilon : -epsilon)
+      const at = a[t]
+      if (at < high[t]) {
+        const rise = e[t] - (at >= 0 ? epsilon : -epsilon)
         if (rise > most) {
           i = t
           most = rise
         }
       }
-      if (at > low[t]!) least = Math.min(least, e[t]! - (at > 0 ? epsilon : -epsilon))
+      if (at > low[t]) least = Math.min(least, e[t] - (at > 0 ? epsilon : -epsilon))
     }
     if (!(most - least > goal)) return turn
     const first = i * mostTogether
-    const own = k[first + i]!
+    const own = k[first + i]
     let j = -1
     let best = 0
     let step = 0
     for (let t = 0; t < n; t++) {
-      const at = a[t]!
-      if (!(at > low[t]!)) continue
-      const b = most - e[t]! + (at > 0 ? epsilon : -epsilon)
+      const at = a[t]
+      if (!(at > low[t])) continue
+      const b = most - e[t] + (at > 0 ? epsilon : -epsilon)
       if (b <= 0) continue
-      const curve = Math.max(tau, own + k[t * mostTogether + t]! - 2 * k[first + t]!)
+      const curve = Math.max(tau, own + k[t * mostTogether + t] - 2 * k[first + t])
       if (b * b <= best * curve) continue
       j = t
       best = (b * b) / curve
       step = b / curve
     }
     // At a bound exactly, whatever is rounded on the way; at 0 the slope of |β| changes.
-    const top = a[i]! < 0 ? 0 : high[i]!
-    const bottom = a[j]! > 0 ? 0 : low[j]!
-    const by = Math.min(step, top - a[i]!, a[j]! - bottom)
-    a[i] = by === top - a[i]! ? top : a[i]! + by
-    a[j] = by === a[j]! - bottom ? bottom : a[j]! - by
-    for (let t = 0, other = j * mostTogether; t < n; t++) e[t]! -= by * (k[first + t]! - k[other + t]!)
+    const top = a[i] < 0 ? 0 : high[i]
+    const bottom = a[j] > 0 ? 0 : low[j]
+    const by = Math.min(step, top - a[i], a[j] - bottom)
+    a[i] = by === top - a[i] ? top : a[i] + by
+    a[j] = by === a[j] - bottom ? bottom : a[j] - by
+    for (let t = 0, other = j * mostTogether; t < n; t++) e[t] -= by * (k[first + t] - k[other + t])
   }
   return mostTurns
 }
@@ -105,42 +104,42 @@ function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: W
 function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has }: WorkingSet): number {
   const n = a.length
   // The slope of |β| changes at 0, so a multiplier keeps its sign.
-  const bottomOf = (t: number): number => (epsilon > 0 && a[t]! > 0 ? 0 : low[t]!)
-  const topOf = (t: number): number => (epsilon > 0 && a[t]! < 0 ? 0 : high[t]!)
-  const free = Int32Array.from(a.keys()).filter((t) => a[t]! > low[t]! && a[t]! < high[t]! && (a[t] !== 0 || epsilon === 0))
+  const bottomOf = (t: number): number => (epsilon > 0 && a[t] > 0 ? 0 : low[t])
+  const topOf = (t: number): number => (epsilon > 0 && a[t] < 0 ? 0 : high[t])
+  const free = Int32Array.from(a.keys()).filter((t) => a[t] > low[t] && a[t] < high[t] && (a[t] !== 0 || epsilon === 0))
   const { factor, rank, ridge } = factorOf(k, free)
   const along = new Float64Array(n)
   let work = free.length * rank ** 2
   // With many columns in G, pairs do better than to solve anew for every multiplier that reaches a bound.
   for (let size = free.length; size > 1 && work < mostWork[has]; size--) {
-    const slopes = Float64Array.from({ length: size }, (_, i) => e[free[i]!]! - (epsilon === 0 ? 0 : epsilon * Math.sign(a[free[i]!]!)))
+    const slopes = Float64Array.from({ length: size }, (_, i) => e[free[i]] - (epsilon === 0 ? 0 : epsilon * Math.sign(a[free[i]])))
     const step = newtonStep(factor, rank, ridge, slopes)
     along.fill(0)
-    for (let i = 0; i < size; i++) for (let s = 0, at = free[i]! * mostTogether; s < n; s++) along[s]! += step[i]! * k[at + s]!
+    for (let i = 0; i < size; i++) for (let s = 0, at = free[i] * mostTogether; s < n; s++) along[s] += step[i] * k[at + s]
     let [slope, curve] = [0, 0]
     for (let i = 0; i < size; i++) {
-      slope += step[i]! * slopes[i]!
-      curve += step[i]! * along[free[i]!]!
+      slope += step[i] * slopes[i]
+      curve += step[i] * along[free[i]]
     }
     work += size * (rank ** 2 + n)
     if (!(slope > 0)) break
     let [share, stopped] = [curve > 0 ? slope / curve : Number.POSITIVE_INFINITY, -1]
     for (let i = 0; i < size; i++) {
-      const t = free[i]!
-      const room = (step[i]! > 0 ? topOf(t) : bottomOf(t)) - a[t]!
-      if (!(step[i]! * share > room === step[i]! > 0) || step[i] === 0) continue
-      share = room / step[i]!
+      const t = free[i]
+      const room = (step[i] > 0 ? topOf(t) : bottomOf(t)) - a[t]
+      if (!(step[i] * share > room === step[i] > 0) || step[i] === 0) continue
+      share = room / step[i]
       stopped = i
     }
     if (!Number.isFinite(share)) break
     for (let i = 0; i < size; i++) {
-      const t = free[i]!
-      const end = step[i]! > 0 ? topOf(t) : bottomOf(t)
-      a[t] = i === stopped ? end : a[t]! + share * step[i]!
+      const t = free[i]
+      const end = step[i] > 0 ? topOf(t) : bottomOf(t)
+      a[t] = i === stopped ? end : a[t] + share * step[i]
     }
-    for (let s = 0; s < n; s++) e[s]! -= share * along[s]!
+    for (let s = 0; s < n; s++) e[s] -= share * along[s]
     if (stopped < 0) break
-    free[stopped] = free[size - 1]!
+    free[stopped] = free[size - 1]
     factor.copyWithin(stopped * rank, (size - 1) * rank, size * rank)
   }
   return 20 + Math.ceil(work / (6 * n))
@@ -150,9 +149,9 @@ function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has 
 function factorOf(k: KernelValues, points: Int32Array): { readonly factor: F64; readonly rank: number; readonly ridge: number } {
   const n = points.length
   const from = (points[0] ?? 0) * mostTogether
-  const own = k[from + (points[0] ?? 0)]!
+  const own = k[from + (points[0] ?? 0)]
   const between = (i: number, j: number): number =>
-    k[points[i]! * mostTogether + points[j]!]! - k[from + points[i]!]! - (k[from + points[j]!]! - own)
+    k[points[i] * mostTogether + points[j]] - k[from + points[i]] - (k[from + points[j]] - own)
   const left = Float64Array.from({ length: n }, (_, i) => between(i, i))
   const ridge =
     4 * n * (k instanceof Float64Array ? Number.EPSILON : 2 ** -23) * left.reduce((most, each) => Math.max(most, each), Number.MIN_VALUE)
@@ -160,14 +159,14 @@ function factorOf(k: KernelValues, points: Int32Array): { readonly factor: F64; 
   let rank = 0
   for (; rank < n; rank++) {
     let pivot = 0
-    for (let i = 1; i < n; i++) if (left[i]! > left[pivot]!) pivot = i
-    if (!(left[pivot]! > ridge)) break
-    const root = Math.sqrt(left[pivot]!)
+    for (let i = 1; i < n; i++) if (left[i] > left[pivot]) pivot = i
+    if (!(left[pivot] > ridge)) break
+    const root = Math.sqrt(left[pivot])
     for (let i = 0, [at, other] = [0, pivot * n]; i < n; i++, at += n) {
       let sum = between(i, pivot)
-      for (let c = 0; c < rank; c++) sum -= columns[at + c]! * columns[other + c]!
+      for (let c = 0; c < rank; c++) sum -= columns[at + c] * columns[other + c]
       columns[at + rank] = sum / root
-      left[i]! -= (sum / root) ** 2
+      left[i] -= (sum / root) ** 2
     }
     left[pivot] = 0
   }
@@ -183,25 +182,25 @@ function newtonStep(factor: F64, rank: number, ridge: number, slopes: F64): F64 
   const [ofSlopes, ofOnes] = [new Float64Array(rank), new Float64Array(rank)]
   for (let i = 0, at = 0; i < n; i++, at += rank) {
     for (let c = 0; c < rank; c++) {
-      const value = factor[at + c]!
-      ofSlopes[c]! += value * slopes[i]!
-      ofOnes[c]! += value
-      for (let d = 0; d <= c; d++) gram[c * rank + d]! += value * factor[at + d]!
+      const value = factor[at + c]
+      ofSlopes[c] += value * slopes[i]
+      ofOnes[c] += value
+      for (let d = 0; d <= c; d++) gram[c * rank + d] += value * factor[at + d]
     }
   }
-  for (let c = 0; c < rank; c++) gram[c * rank + c]! += ridge
+  for (let c = 0; c < rank; c++) gram[c * rank + c] += ridge
   solvePositive(gram, rank, [ofSlopes, ofOnes], 0)
   const [x, ones] = [slopes.slice(), new Float64Array(n).fill(1)]
   let [sum, sumOfOnes] = [0, 0]
   for (let i = 0, at = 0; i < n; i++) {
     for (let c = 0; c < rank; c++, at++) {
-      x[i]! -= factor[at]! * ofSlopes[c]!
-      ones[i]! -= factor[at]! * ofOnes[c]!
+      x[i] -= factor[at] * ofSlopes[c]
+      ones[i] -= factor[at] * ofOnes[c]
     }
-    sum += x[i]!
-    sumOfOnes += ones[i]!
+    sum += x[i]
+    sumOfOnes += ones[i]
   }
-  for (let i = 0; i < n; i++) x[i] = (x[i]! - (sum / sumOfOnes) * ones[i]!) / ridge
+  for (let i = 0; i < n; i++) x[i] = (x[i] - (sum / sumOfOnes) * ones[i]) / ridge
   // Where few points are left, this is mostly what rounding left.
   const mean = x.reduce((total, each) => total + each, 0) / n
   return x.map((each) => each - mean)

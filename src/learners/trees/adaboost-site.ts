@@ -1,5 +1,6 @@
 import { DataError } from '../../errors.ts'
 import { type Growth, growthKernels } from '../../kernels/impurity.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { word } from '../../rng.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
@@ -22,7 +23,7 @@ export interface RoundOptions extends Readonly<Record<string, unknown>> {
 interface RoundMemory {
   readonly rows: CodedRows
   readonly growth: readonly Growth[]
-  readonly sums: readonly Float64Array<ArrayBuffer>[]
+  readonly sums: readonly F64[]
 }
 
 export function layOutRounds(shape: RoleShape, allocate: Allocate): RoundMemory {
@@ -52,7 +53,7 @@ const leastWeight = 2 ** -52
 export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const { data, rank, worldSize: p, rows: n, width: d, classes: K, options, seed, firstStep } = site
   const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as RoundMemory
-  const [growth, sums] = [ofRanks[rank] as Growth, ofSums[rank] as Float64Array<ArrayBuffer>]
+  const [growth, sums] = [ofRanks[rank], ofSums[rank]]
   const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
   const Kind = valueKindOf(data, 0, n)
   const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind)
@@ -60,7 +61,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
 
   const x: Values = rowsAs<Values>(Kind, data, 0, n)
   const { targets } = data
-  const centre = rows.origin[0] as number
+  const centre = rows.origin[0]
   const w = Float64Array.from({ length: n }, (_, i) => data.weight?.[i] ?? 1)
   const off = new Float64Array(n)
   const committee = new GrowingCommittee(undefined, centre)
@@ -68,7 +69,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   normalize()
 
   const before = site.resumed && committeeFrom(site.resumed)
-  for (const [tree] of before?.groups ?? []) vote(tree as Tree)
+  for (const [tree] of before?.groups ?? []) vote(tree)
   if (before) return rounds(new GrowingCommittee(before))
   return rounds(committee)
 
@@ -115,14 +116,14 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     const gainOf = (of: number): number => gains.subarray(of * d, (of + 1) * d).reduce((a, b) => a + b, 0)
     const best = trees.reduce((most, { feature }, of) => {
       if (feature.length === 0) return most
-      return trees[most]!.feature.length === 0 || gainOf(of) > gainOf(most) ? of : most
+      return trees[most].feature.length === 0 || gainOf(of) > gainOf(most) ? of : most
     }, 0)
-    return { tree: trees[best] as Tree, gains: gains.slice(best * d, (best + 1) * d) }
+    return { tree: trees[best], gains: gains.slice(best * d, (best + 1) * d) }
   }
 
   /** On rows drawn by their weight. */
   function valueTree(t: number): { readonly tree: Tree; readonly gains: Float64Array } {
-    for (let i = 0, sum = 0; i < n; i++) sums[i] = sum += w[i] as number
+    for (let i = 0, sum = 0; i < n; i++) sums[i] = sum += w[i]
     kernels.seed(word(seed, drawStream, t, 0), word(seed, drawStream, t, 1))
     kernels.drawRows(n, growth.weights, sums)
     const limits = { ...wholeTree, criterion: 'squared_error', features: d, depth: options.depth } as const
@@ -135,17 +136,17 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     let most = 0
     for (let i = 0; i < n; i++) {
       const leaf = leafOf(tree, x, i * d)
-      const y = targets[i] as number
-      off[i] = K > 0 ? 1 - (tree.leaves[leaf * K + y] as number) : Math.abs((tree.leaves[leaf] as number) - (y - centre))
-      if ((w[i] as number) > 0) most = Math.max(most, off[i] as number)
+      const y = targets[i]
+      off[i] = K > 0 ? 1 - tree.leaves[leaf * K + y] : Math.abs(tree.leaves[leaf] - (y - centre))
+      if (w[i] > 0) most = Math.max(most, off[i])
     }
     let error = 0
     for (let i = 0; i < n; i++) {
       if (K === 0 && most > 0) {
-        const share = (off[i] as number) / most
+        const share = off[i] / most
         off[i] = power === 'linear' ? share : power === 'square' ? share * share : 1 - Math.exp(-share)
       }
-      error += (w[i] as number) * (off[i] as number)
+      error += w[i] * off[i]
     }
     if (error <= 0) {
       goesOn = false
@@ -158,8 +159,8 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     const odds = Math.log((1 - error) / error)
     const alpha = learningRate * (K > 0 ? odds + Math.log(K - 1) : odds)
     for (let i = 0; i < n; i++) {
-      const own = w[i] as number
-      if (own > 0) w[i] = own * Math.exp(K > 0 ? alpha * (off[i] as number) : -alpha * (1 - (off[i] as number)))
+      const own = w[i]
+      if (own > 0) w[i] = own * Math.exp(K > 0 ? alpha * off[i] : -alpha * (1 - off[i]))
     }
     normalize()
     return { error, alpha }
@@ -167,7 +168,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
 
   function normalize(): void {
     const sum = w.reduce((a, b) => a + b, 0)
-    for (let i = 0; i < n; i++) if ((w[i] as number) > 0) w[i] = Math.max((w[i] as number) / sum, leastWeight)
+    for (let i = 0; i < n; i++) if (w[i] > 0) w[i] = Math.max(w[i] / sum, leastWeight)
   }
 }
 

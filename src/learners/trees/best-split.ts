@@ -1,4 +1,5 @@
 import { missingBin, numBins, type Pair, type SplitLimits, type TreeKernels } from '../../kernels/trees.ts'
+import type { F64 } from '../../memory/dtype.ts'
 
 /** Where a leaf is divided, and what goes left. */
 export interface Split extends Pair {
@@ -43,8 +44,8 @@ export function bestSplit(
   const missing = start + 2 * missingBin
   const left = { gradient: 0, hessian: 0 }
   const add = (slot: number): void => {
-    left.hessian += histogram[slot] as number
-    left.gradient += histogram[slot + 1] as number
+    left.hessian += histogram[slot]
+    left.gradient += histogram[slot + 1]
   }
   for (let slot = start; slot <= start + 2 * bin; slot += 2) add(slot)
   if (missingLeft) add(missing)
@@ -57,7 +58,7 @@ export function bestSplit(
 const width = 16
 
 /** Some numbers each, for other ranks. */
-export function encodeSplits(splits: readonly Split[]): Float64Array<ArrayBuffer> {
+export function encodeSplits(splits: readonly Split[]): F64 {
   const numbers = new Float64Array(splits.length * width)
   for (const [i, { gain, feature, bin, missingLeft, gradient, hessian, threshold = Number.NaN, set }] of splits.entries())
     numbers.set([gain, feature, bin, Number(missingLeft), gradient, hessian, threshold, set ? 1 : 0, ...(set ?? [])], i * width)

@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
@@ -25,9 +26,8 @@ export function scoresOf({ trees, prior }: BoostedTrees, x: ArrayLike<number>, d
   for (let row = 0; row < rows; row++) scores.set(prior, row * outputs)
   // Tree by tree: one tree stays in the cache, all of them do not.
   for (let t = 0; t < trees.length; t++) {
-    const tree = trees[t] as Tree
-    for (let row = 0, at = t % outputs; row < rows; row++, at += outputs)
-      scores[at] = (scores[at] as number) + (tree.leaves[leafOf(tree, x, row * d)] as number)
+    const tree = trees[t]
+    for (let row = 0, at = t % outputs; row < rows; row++, at += outputs) scores[at] = scores[at] + tree.leaves[leafOf(tree, x, row * d)]
   }
   return scores
 }
@@ -35,21 +35,20 @@ export function scoresOf({ trees, prior }: BoostedTrees, x: ArrayLike<number>, d
 /** Adds trees to the scores of rows `x` `[n, d]`, in float32 as they were added one after the other while they were learned. */
 export function addTrees(trees: readonly Tree[], x: ArrayLike<number>, d: number, scores: readonly Float32Array[], first: number): void {
   for (const [t, tree] of trees.entries()) {
-    const F = scores[t % scores.length] as Float32Array
-    for (let row = 0; row < x.length / d; row++)
-      F[first + row] = (F[first + row] as number) + (tree.leaves[leafOf(tree, x, row * d)] as number)
+    const F = scores[t % scores.length]
+    for (let row = 0; row < x.length / d; row++) F[first + row] = F[first + row] + tree.leaves[leafOf(tree, x, row * d)]
   }
 }
 
 /** The model in the learned state of a run. */
 export function boostedTreesFrom(state: Readonly<Record<string, NamedTensor>>): BoostedTrees {
-  const valuesOf = (name: string) => (state[name] as NamedTensor).values
+  const valuesOf = (name: string) => state[name].values
   return {
     trees: decodeTrees(valuesOf('trees') as Uint8Array),
     prior: valuesOf('prior') as Float64Array,
     losses: valuesOf('losses') as Float64Array,
     ...(state['gains'] && { gains: valuesOf('gains') as Float64Array }),
-    ...(state['lossOfPrior'] && { lossOfPrior: valuesOf('lossOfPrior')[0] as number }),
+    ...(state['lossOfPrior'] && { lossOfPrior: valuesOf('lossOfPrior')[0] }),
     ...(state['log'] && { isLog: true }),
   }
 }
@@ -60,14 +59,14 @@ export class GrowingTrees {
   readonly #lossOfPrior: number | undefined
   readonly #losses: number[] = []
   readonly #trees = new TreeBytes()
-  readonly #gains: Float64Array<ArrayBuffer>
+  readonly #gains: F64
   readonly #isLog: boolean
   #canLearn = true
 
   /** @param gains - Of each column, added to while trees grow. @param before - Learned by then, in a run that goes on */
   constructor(
     { prior, isLog = false, lossOfPrior }: Pick<BoostedTrees, 'prior' | 'isLog' | 'lossOfPrior'>,
-    gains: Float64Array<ArrayBuffer>,
+    gains: F64,
     before?: BoostedTrees,
   ) {
     this.#prior = prior
@@ -104,7 +103,7 @@ export class GrowingTrees {
     const { values } = this.#trees
     return {
       trees: { shape: [values.length], values },
-      prior: { shape: [this.#prior.length], values: this.#prior as Float64Array<ArrayBuffer> },
+      prior: { shape: [this.#prior.length], values: this.#prior as F64 },
       losses: { shape: [this.#losses.length], values: Float64Array.from(this.#losses) },
       gains: { shape: [this.#gains.length], values: this.#gains },
       ...(this.#lossOfPrior !== undefined && { lossOfPrior: { shape: [1], values: Float64Array.of(this.#lossOfPrior) } }),

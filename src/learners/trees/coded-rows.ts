@@ -5,6 +5,7 @@
  */
 import { type Codes, type Growth, type GrowthKernels, mostCodes } from '../../kernels/impurity.ts'
 import { DataError } from '../../errors.ts'
+import type { F64, I32 } from '../../memory/dtype.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
@@ -13,11 +14,11 @@ import { type ValueKind, valuesIn, widestKind } from './value-kind.ts'
 /** Rows that trees grow on. */
 export interface CodedRows extends Codes {
   /** Class numbers, or values as whole numbers of a unit. */
-  readonly targets: Int32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+  readonly targets: I32 | F64
   /** What 0 is in the targets, and a value of 1 more. */
-  readonly origin: Float64Array<ArrayBuffer>
+  readonly origin: F64
   /** Columns that somebody codes, or has coded. */
-  readonly taken: Int32Array<ArrayBuffer>
+  readonly taken: I32
 }
 
 /** Columns that are read at a time: rows that are stored one after the other are passed so much less often. */
@@ -94,7 +95,7 @@ export function codeRows(
     }
     const block = new Float32Array(scratch.items.buffer, scratch.items.byteOffset, count * n)
     for (let row = 0, at = start * d + first; row < n; row++, at += d)
-      for (let j = 0; j < count; j++) block[j * n + row] = (features[at + j] as number) * scale + shift
+      for (let j = 0; j < count; j++) block[j * n + row] = features[at + j] * scale + shift
     for (let j = 0; j < count; j++) kernels.code(block.subarray(j * n, (j + 1) * n), first + j, coded, scratch)
   }
   return coded
@@ -110,7 +111,7 @@ function codeExactly(
   into: CodedRows,
   scratch: Growth,
 ): void {
-  const values = Float64Array.from({ length: end - start }, (_, row) => (features[(start + row) * d + f] as number) * scale + shift)
+  const values = Float64Array.from({ length: end - start }, (_, row) => features[(start + row) * d + f] * scale + shift)
   const different = values.toSorted().filter((value, i, sorted) => value !== sorted[i - 1] && !Number.isNaN(value))
   const places = new Float32Array(scratch.items.buffer, scratch.items.byteOffset, values.length)
   for (const [row, value] of values.entries()) places[row] = Number.isNaN(value) ? Number.NaN : placeIn(different, value)
@@ -119,7 +120,7 @@ function codeExactly(
   for (const table of [into.lowest, into.highest]) {
     const own = table.subarray(f * most, (f + 1) * most)
     const ofCodes = new Float32Array(own.buffer, own.byteOffset, into.numCodes[f]).slice()
-    for (const [code, place] of ofCodes.entries()) own[code] = different[place] as number
+    for (const [code, place] of ofCodes.entries()) own[code] = different[place]
   }
 }
 
@@ -128,7 +129,7 @@ function placeIn(rising: Float64Array, value: number): number {
   let [low, high] = [0, rising.length - 1]
   while (low < high) {
     const middle = (low + high) >> 1
-    if ((rising[middle] as number) < value) low = middle + 1
+    if (rising[middle] < value) low = middle + 1
     else high = middle
   }
   return low
@@ -152,15 +153,15 @@ function readTargets(
   const divisor = Math.max(1, ofAll / own.length / 1000)
   let [low, high, sum] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]
   for (let i = 0; i < own.length; i++) {
-    const w = weight ? (weight[start + i] as number) : 1
+    const w = weight ? weight[start + i] : 1
     sum += Math.max(w / divisor, 1)
     if (w === 0) continue
-    low = Math.min(low, own[i] as number)
-    high = Math.max(high, own[i] as number)
+    low = Math.min(low, own[i])
+    high = Math.max(high, own[i])
   }
   const middle = areCounts ? 0 : (low + high) / 2
   const largest = Math.max(high - middle, middle - low)
   const unit = largest > 0 ? 2 ** Math.floor(51 - Math.log2(sum * largest)) : 1
-  for (let i = 0; i < own.length; i++) into[i] = Math.round(((own[i] as number) - middle) * unit)
+  for (let i = 0; i < own.length; i++) into[i] = Math.round((own[i] - middle) * unit)
   origin.set([middle, unit])
 }

@@ -18,7 +18,7 @@ export function* exactSums(
   const sums = new Float64Array(length)
   if (unit === undefined) return sums
   terms((at, term) => {
-    sums[at] = (sums[at] as number) + Math.round(term * unit)
+    sums[at] = sums[at] + Math.round(term * unit)
   })
   yield* site.sum(sums)
   return sums.map((each) => each / unit)
@@ -26,9 +26,7 @@ export function* exactSums(
 
 /** What terms are multiplied by before they are rounded, by the largest of all ranks; undefined where all are 0. */
 export function* commonUnit({ rows, gather }: Pick<Site, 'rows' | 'gather'>, largest: number): Task<number | undefined> {
-  const ofRanks = (yield* gather(new Uint8Array(Float64Array.of(largest).buffer))).map(
-    (bytes) => new Float64Array(bytes.buffer)[0] as number,
-  )
+  const ofRanks = (yield* gather(new Uint8Array(Float64Array.of(largest).buffer))).map((bytes) => new Float64Array(bytes.buffer)[0])
   const unit = 2 ** Math.floor(52 - Math.log2(rows * Math.max(...ofRanks, Number.MIN_VALUE)))
   return Number.isFinite(unit) ? unit : undefined
 }

@@ -70,7 +70,7 @@ export function findSplit(
   { categories, monotonic }: ColumnKinds,
   counts?: Int32Array,
 ): Split {
-  const owner = (column: number): number => owners[column * numBins] as number
+  const owner = (column: number): number => owners[column * numBins]
   const among = (start: number, end: number): Split => {
     const found = bestSplit(kernels, histogram.subarray(2 * numBins * start), used.subarray(start, end), leaf, limits)
     return found === noSplit ? found : { ...found, feature: owner(start + found.feature) }
@@ -80,7 +80,7 @@ export function findSplit(
     const ofColumn = (sums: Int32Array): Int32Array => sums.subarray(2 * numBins * column, 2 * numBins * (column + 1))
     const [own, ownCounts] = [ofColumn(histogram), counts && ofColumn(counts)]
     const feature = owner(column)
-    if (categories.has(feature)) found.push(categorySplit(own, used[column] as number, feature, leaf, limits, ownCounts))
+    if (categories.has(feature)) found.push(categorySplit(own, used[column], feature, leaf, limits, ownCounts))
     else if (monotonic || counts) found.push(orderedSplit(own, feature, leaf, limits, monotonic?.[feature], ownCounts))
     else {
       const start = column
@@ -90,11 +90,11 @@ export function findSplit(
   }
   if (alone < used.length && !counts) found.push(flagSplit(kernels, histogram, { used, alone, owners }, leaf, limits))
   for (let column = alone; counts && column < used.length; column++)
-    for (let slot = column * numBins + 1; slot < column * numBins + (used[column] as number); slot++) {
-      const rows = counts[2 * slot] as number
+    for (let slot = column * numBins + 1; slot < column * numBins + used[column]; slot++) {
+      const rows = counts[2 * slot]
       const right = pairIn(histogram, slot)
       if (Math.min(rows, leaf.count - rows) < limits.minRows || right.hessian < limits.leastHessian) continue
-      const split = splitByFlag(right, owners[slot] as number, leaf, limits.l2)
+      const split = splitByFlag(right, owners[slot], leaf, limits.l2)
       if (split.hessian >= limits.leastHessian) found.push(split)
     }
   return bestOf(found)
@@ -116,9 +116,9 @@ export function centred(split: Split, histogram: Int32Array, { alone, owners }: 
   // Features that share a column have one cut, and missing values no place among the others.
   if (column === alone || last < 0 || next === missingBin) return split
   const at = feature * numBins
-  const threshold = between(ends.highest[at + last] as number, ends.lowest[at + next] as number, cuts)
+  const threshold = between(ends.highest[at + last], ends.lowest[at + next], cuts)
   let bin = last
-  while (bin + 1 < next && (ends.highest[at + bin + 1] as number) <= threshold) bin++
+  while (bin + 1 < next && ends.highest[at + bin + 1] <= threshold) bin++
   return { ...split, bin, ...(ends.isWhole && { threshold }) }
 }
 
@@ -133,7 +133,7 @@ function flagSplit(
   const at = kernels.bestFlag(histogram.subarray(2 * numBins * alone), used.subarray(alone), leaf, limits)
   if (at < 0) return noSplit
   const slot = numBins * alone + at
-  return splitByFlag(pairIn(histogram, slot), owners[slot] as number, leaf, limits.l2)
+  return splitByFlag(pairIn(histogram, slot), owners[slot], leaf, limits.l2)
 }
 
 /** Sends the rows right that have the feature. */
@@ -146,8 +146,8 @@ function splitByFlag(right: Pair, feature: number, leaf: Pair, l2: number): Spli
 const share = ({ gradient, hessian }: Pair, l2: number): number => (gradient * gradient) / (hessian + l2)
 const without = (all: Pair, part: Pair): Pair => ({ gradient: all.gradient - part.gradient, hessian: all.hessian - part.hessian })
 const pairIn = (histogram: Int32Array, bin: number): Pair => ({
-  hessian: histogram[2 * bin] as number,
-  gradient: histogram[2 * bin + 1] as number,
+  hessian: histogram[2 * bin],
+  gradient: histogram[2 * bin + 1],
 })
 
 /** Fewest rows of a category that goes left, and the hessian that is added to that of each. */
@@ -169,7 +169,7 @@ function categorySplit(
   const smooth = leastSupport * hessianUnit
   const some: (Pair & { readonly bin: number; readonly mean: number })[] = []
   for (let bin = 0; bin <= missingBin; bin = bin + 1 === used ? missingBin : bin + 1) {
-    const [hessian, gradient] = [histogram[2 * bin] as number, histogram[2 * bin + 1] as number]
+    const [hessian, gradient] = [histogram[2 * bin], histogram[2 * bin + 1]]
     if (hessian * rows >= leastSupport) some.push({ bin, hessian, gradient, mean: gradient / (hessian + smooth) })
   }
   some.sort((a, b) => a.mean - b.mean)
@@ -182,7 +182,7 @@ function categorySplit(
     let left: Pair = { gradient: 0, hessian: 0 }
     let rowsLeft = 0
     for (let i = 0; i < most && some.length > 1; i++) {
-      const { gradient, hessian, bin } = order[i] as (typeof some)[number]
+      const { gradient, hessian, bin } = order[i]
       left = { gradient: left.gradient + gradient, hessian: left.hessian + hessian }
       rowsLeft += counts?.[2 * bin] ?? 0
       const right = without(leaf, left)
@@ -196,7 +196,7 @@ function categorySplit(
   }
   if (best === noSplit) return best
   const set = new Int32Array(8)
-  for (const { bin } of chosen) set[bin >> 5] = (set[bin >> 5] as number) | (1 << (bin & 31))
+  for (const { bin } of chosen) set[bin >> 5] = set[bin >> 5] | (1 << (bin & 31))
   return { ...best, missingLeft: chosen.some(({ bin }) => bin === missingBin), set }
 }
 

@@ -1,4 +1,5 @@
 import { type Criterion, type Growth, growthKernels, type ImpurityLimits } from '../../kernels/impurity.ts'
+import type { F64, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { word } from '../../rng.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
@@ -35,7 +36,7 @@ export interface ForestMemory {
   readonly rows: CodedRows
   readonly growth: readonly Growth[]
   /** Rising sums of what rows weigh, of each rank. */
-  readonly sums: readonly Float64Array<ArrayBuffer>[]
+  readonly sums: readonly F64[]
 }
 
 export function layOutForest(shape: RoleShape<ForestOptions>, allocate: Allocate): ForestMemory {
@@ -50,7 +51,7 @@ export function layOutForest(shape: RoleShape<ForestOptions>, allocate: Allocate
 
 /** A tree with what came of it. */
 export interface Grown {
-  readonly tree: Uint8Array<ArrayBuffer>
+  readonly tree: U8
   readonly gains: Float64Array
 }
 
@@ -77,7 +78,7 @@ const treeStream = 9
 export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite> {
   const { data, rank, rows: n, width: d, classes: K, options, seed, sum } = site
   const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
-  const growth = ofRanks[rank] as Growth
+  const growth = ofRanks[rank]
   const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
   const { criterion, bootstrap } = options
   const Kind = valueKindOf(data, 0, n)
@@ -89,12 +90,12 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
   const given = (options['classWeights'] as readonly number[] | undefined) ?? []
   // Squares of tiny or huge weights would be 0 or infinite.
   const weightUnit = data.weight ? 2 ** -Math.round(Math.log2(data.weight.reduce((a, b) => Math.max(a, b), Number.MIN_VALUE))) : 1
-  for (let i = 0; i < n; i++) weights[i] = (data.weight?.[i] ?? 1) * weightUnit * (given[labels[i] as number] ?? 1)
+  for (let i = 0; i < n; i++) weights[i] = (data.weight?.[i] ?? 1) * weightUnit * (given[labels[i]] ?? 1)
   // Without draws, the rows of each tree are all rows.
   if (options.classWeight === 'balanced' || (options.classWeight === 'subsample' && !bootstrap)) balanceClasses(weights, labels, K)
   const isWeighted = weights.some((each) => each !== 1)
-  const sums = isWeighted && bootstrap ? (ofSums[rank] as Float64Array<ArrayBuffer>) : undefined
-  for (let i = 0, all = 0; sums && i < n; i++) sums[i] = all += weights[i] as number
+  const sums = isWeighted && bootstrap ? ofSums[rank] : undefined
+  for (let i = 0, all = 0; sums && i < n; i++) sums[i] = all += weights[i]
   const drawn = Math.max(1, options.drawn <= 1 ? Math.round(options.drawn * n) : Math.min(n, options.drawn))
 
   /** Puts in what each row counts for tree t. */
@@ -116,7 +117,7 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
   const isCounted = (i: number): boolean => !bootstrap || weights[numberOf(i)] === 0
   function add(tree: Tree): void {
     addAnswers(tree, x, d, answers, isCounted)
-    for (let i = 0; i < scored; i++) if (isCounted(i)) times[i] = (times[i] as number) + 1
+    for (let i = 0; i < scored; i++) if (isCounted(i)) times[i] = times[i] + 1
   }
 
   function prune(tree: Tree): ReturnType<typeof pruneTree> {
@@ -125,15 +126,15 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
       const some = rowsAs<Values>(Kind, data, start, Math.min(n, start + scoredRows))
       for (let i = 0, at = 0; at < some.length; i++, at += d) {
         const leaf = leafOf(tree, some, at)
-        held[leaf] = (held[leaf] as number) + (weights[start + i] as number)
+        held[leaf] = held[leaf] + weights[start + i]
       }
     }
     return pruneTree(tree, held, { criterion: limits.criterion, alpha: options.pruning, columns: d })
   }
 
-  const limits = limitsOf(options, d, K, rows.origin[1] as number)
-  const centre = rows.origin[0] as number
-  const truth = (i: number): number => (data.targets[numberOf(i)] as number) - centre
+  const limits = limitsOf(options, d, K, rows.origin[1])
+  const centre = rows.origin[0]
+  const truth = (i: number): number => data.targets[numberOf(i)] - centre
   return {
     centre,
     grow(t) {
@@ -182,11 +183,11 @@ function errorOf(answers: Float64Array, times: Float64Array, truth: (i: number) 
     const at = i * outputs
     if (outputs > 1) {
       let most = 0
-      for (let c = 1; c < outputs; c++) if ((answers[at + c] as number) > (answers[at + most] as number)) most = c
+      for (let c = 1; c < outputs; c++) if (answers[at + c] > answers[at + most]) most = c
       if (most !== y) wrong++
       continue
     }
-    wrong += (y - (answers[at] as number) / (times[i] as number)) ** 2
+    wrong += (y - answers[at] / times[i]) ** 2
     const off = y - mean
     mean += off / count
     squares += off * (y - mean)

@@ -1,3 +1,4 @@
+import type { F64 } from '../../memory/dtype.ts'
 import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
@@ -17,7 +18,7 @@ export interface Forest {
 export function forestMeans({ trees, centre = 0 }: Pick<Forest, 'trees' | 'centre'>, x: ArrayLike<number>, d: number): Float64Array {
   const means = new Float64Array((x.length / d) * (trees[0]?.outputs ?? 1))
   for (const tree of trees) addAnswers(tree, x, d, means)
-  for (let at = 0; at < means.length; at++) means[at] = centre + (means[at] as number) / trees.length
+  for (let at = 0; at < means.length; at++) means[at] = centre + means[at] / trees.length
   return means
 }
 
@@ -27,7 +28,7 @@ export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Fl
   for (let row = 0, at = 0; at < into.length; row++, at += outputs) {
     if (!counts(row)) continue
     const leaf = leafOf(tree, x, row * d) * outputs
-    for (let c = 0; c < outputs; c++) into[at + c] = (into[at + c] as number) + (leaves[leaf + c] as number)
+    for (let c = 0; c < outputs; c++) into[at + c] = into[at + c] + leaves[leaf + c]
   }
 }
 
@@ -38,15 +39,15 @@ export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest
   return {
     trees: decodeTrees(trees.values as Uint8Array),
     importances: importances.values as Float64Array,
-    ...(error && { error: error.values[0] as number }),
-    ...(centre && { centre: centre.values[0] as number }),
+    ...(error && { error: error.values[0] }),
+    ...(centre && { centre: centre.values[0] }),
   }
 }
 
 /** A {@link Forest} while it is learned. */
 export class GrowingForest {
   readonly #trees = new TreeBytes()
-  readonly #importances: Float64Array<ArrayBuffer>
+  readonly #importances: F64
   /** Of all trees, once it is known. */
   error: number | undefined
   centre: number
@@ -62,7 +63,7 @@ export class GrowingForest {
   /** Adds an encoded tree. @param gains - By how much each column has lowered its impurity */
   add(tree: Uint8Array, gains: Float64Array): void {
     this.#trees.add(tree)
-    for (const [f, share] of sharesOfSum(gains).entries()) this.#importances[f] = (this.#importances[f] as number) + share
+    for (const [f, share] of sharesOfSum(gains).entries()) this.#importances[f] = this.#importances[f] + share
   }
 
   /** As a run keeps it. */
@@ -78,7 +79,7 @@ export class GrowingForest {
 }
 
 /** Each as its share of all; nothing of nothing. */
-export function sharesOfSum(values: Float64Array): Float64Array<ArrayBuffer> {
+export function sharesOfSum(values: Float64Array): F64 {
   const sum = values.reduce((a, b) => a + b, 0)
   return Float64Array.from(values, (value) => (sum > 0 ? value / sum : 0))
 }

@@ -22,7 +22,7 @@ export function growTree(kernels: GrowthKernels, rows: CodedRows, classes: numbe
   const capacity = nodes.length / 5
   const thresholds = new Float64Array(nodes.buffer, nodes.byteOffset, inner)
   const held = leaves.slice(0, (inner + 1) * outputs)
-  const unit = rows.origin[1] as number
+  const unit = rows.origin[1]
   return {
     feature: nodes.slice(2 * capacity, 2 * capacity + inner),
     threshold: rows.lowest instanceof Float64Array ? thresholds.slice() : Float32Array.from(thresholds),
@@ -38,8 +38,8 @@ export function sharesOf(tree: Tree): Tree {
   const leaves = tree.leaves.slice()
   for (let at = 0; at < leaves.length; at += outputs) {
     let sum = 0
-    for (let c = 0; c < outputs; c++) sum += leaves[at + c] as number
-    for (let c = 0; c < outputs; c++) leaves[at + c] = (leaves[at + c] as number) / sum
+    for (let c = 0; c < outputs; c++) sum += leaves[at + c]
+    for (let c = 0; c < outputs; c++) leaves[at + c] = leaves[at + c] / sum
   }
   return { ...tree, leaves }
 }

@@ -61,10 +61,10 @@ export function openIsolation(site: Site<IsolationMemory>, samples: number, colu
     drawn.set(counted)
     for (let i = 0; i < size; i++) {
       const other = i + random.integer(drawn.length - i)
-      const row = drawn[other] as number
-      drawn[other] = drawn[i] as number
+      const row = drawn[other]
+      drawn[other] = drawn[i]
       drawn[i] = row
-      for (let j = 0; j < columns; j++) x[i * columns + j] = (features[row * d + (chosen[j] as number)] as number) * scale + shift
+      for (let j = 0; j < columns; j++) x[i * columns + j] = features[row * d + chosen[j]] * scale + shift
     }
     memory.rows.taken[0] = 0
     const own = { rows: size, width: columns, features: x, targets, targetWidth: 1, units: 1, scale: 1, shift: 0 }
@@ -73,7 +73,7 @@ export function openIsolation(site: Site<IsolationMemory>, samples: number, colu
     kernels.seed(word(seed, treeStream, t, 1), word(seed, treeStream, t, 2))
     const limits = { ...wholeTree, criterion: 'squared_error', isRandom: true, features: 1, depth } as const
     const tree = withPaths(growTree(kernels, rows, 0, growth, limits), x, columns)
-    return { ...tree, feature: tree.feature.map((f) => (f < 0 ? ~(chosen[~f] as number) : (chosen[f] as number))) }
+    return { ...tree, feature: tree.feature.map((f) => (f < 0 ? ~chosen[~f] : chosen[f])) }
   }
 }
 
@@ -82,14 +82,14 @@ function withPaths(tree: Tree, x: Values, d: number): Tree {
   const leaves = new Float32Array(tree.leaves.length)
   for (let at = 0; at < x.length; at += d) {
     const leaf = leafOf(tree, x, at)
-    leaves[leaf] = (leaves[leaf] as number) + 1
+    leaves[leaf] = leaves[leaf] + 1
   }
   for (const [leaf, rows] of leaves.entries()) leaves[leaf] = meanPath(rows)
   const open: (readonly [number, number])[] = [[tree.feature.length === 0 ? -1 : 0, 0]]
   for (let next = open.pop(); next; next = open.pop()) {
     const [node, depth] = next
-    if (node < 0) leaves[~node] = (leaves[~node] as number) + depth
-    else open.push([tree.children[2 * node] as number, depth + 1], [tree.children[2 * node + 1] as number, depth + 1])
+    if (node < 0) leaves[~node] = leaves[~node] + depth
+    else open.push([tree.children[2 * node], depth + 1], [tree.children[2 * node + 1], depth + 1])
   }
   return { ...tree, leaves }
 }

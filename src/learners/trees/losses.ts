@@ -5,28 +5,26 @@
  */
 import type { Pair, Scored, TreeKernels, Units } from '../../kernels/trees.ts'
 import { DataError } from '../../errors.ts'
+import type { F32, F64, I32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 
-type F32 = Float32Array<ArrayBuffer>
-type I32 = Int32Array<ArrayBuffer>
-
 /** Scores of own rows, and what their loss is taken from. */
 export interface LossMemory {
   /** `[outputs, stride]` */
   readonly scores: F32
   /** `[outputs, stride, 2]` */
-  readonly pairs: Int32Array<ArrayBuffer>
+  readonly pairs: I32
   /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
   readonly learned: F32
   /** Row numbers, and room to reorder them. Every user lists the rows anew. */
   readonly rows: I32
   readonly spare: I32
   /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
-  readonly targets: I32 | Float64Array<ArrayBuffer> | undefined
+  readonly targets: I32 | F64 | undefined
   /** Room for a block of held-out rows. */
   readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
 }
@@ -77,7 +75,7 @@ export function targetsOf({ data, range }: Site, { targets, pairs }: LossMemory)
 /** A loss at the present scores. */
 export interface Loss {
   /** F₀, one a score: what a model answers without trees. */
-  readonly prior: Float64Array<ArrayBuffer>
+  readonly prior: F64
   /** Takes gradients and hessians of own rows. Returns the mean loss of all rows: of those held out, if there are any. */
   gradients(): Task<number>
   /** What a weight of 1 is in the arrays: weights of any size keep their digits in float32. */
@@ -98,7 +96,7 @@ export interface Loss {
 
 /** A leaf that is not split any more, with its own rows. */
 export interface FinishedLeaf extends Pair {
-  readonly rows: Int32Array<ArrayBuffer>
+  readonly rows: I32
 }
 
 /** Which loss is descended. */
@@ -122,7 +120,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   const targets = targetsOf(site, memory)
   const { weightUnit, areEqual } = yield* weightsOfAll(site)
   const weightOf = (i: number): number => Math.fround((data.weight?.[range.start + i] ?? 1) * weightUnit)
-  const heldOutWeight = (i: number): number => weightOf(i) - (learned[i] as number)
+  const heldOutWeight = (i: number): number => weightOf(i) - learned[i]
   const firstRow = range.start + (data.firstRow ?? 0)
   for (let i = 0; i < rows; i++) {
     const weight = weightOf(i)
@@ -136,7 +134,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
   const [sumLearned, sumHeldOut] = (yield* exactSums(site, 2, (add) => {
     for (let i = 0; i < rows; i++) {
-      add(0, learned[i] as number)
+      add(0, learned[i])
       add(1, heldOutWeight(i))
     }
   })) as unknown as [number, number]
@@ -174,10 +172,10 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     for (let first = 0; first < leftOut.length; first += blockRows) {
       const count = Math.min(blockRows, leftOut.length - first)
       for (let i = 0; i < count; i++) {
-        const row = leftOut[first + i] as number
+        const row = leftOut[first + i]
         heldOut.weights[i] = weightOf(row)
-        if (classes > 0) heldOut.targets[i] = targets[row] as number
-        for (let from = row, to = i; from < scores.length; from += stride, to += blockRows) heldOut.scores[to] = scores[from] as number
+        if (classes > 0) heldOut.targets[i] = targets[row]
+        for (let from = row, to = i; from < scores.length; from += stride, to += blockRows) heldOut.scores[to] = scores[from]
       }
       loss += run({ ...heldOut, rows: count })
     }
@@ -187,7 +185,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   function* mean(ownLoss: number, sum: number): Task<number> {
     const loss = Float64Array.of(ownLoss)
     yield* site.sum(loss)
-    return (loss[0] as number) / units.loss / sum
+    return loss[0] / units.loss / sum
   }
 
   const start = classes > 0 ? yield* startClasses() : yield* startValues()
@@ -229,30 +227,30 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     newton,
   }
 
-  function* startClasses(): Task<{ prior: Float64Array<ArrayBuffer>; units: Units }> {
+  function* startClasses(): Task<{ prior: F64; units: Units }> {
     const sums = yield* exactSums(site, classes, (add) => {
-      for (let i = 0; i < rows; i++) add(targets[i] as number, learned[i] as number)
+      for (let i = 0; i < rows; i++) add(targets[i], learned[i])
     })
     // A class without rows has a score too.
     const logs = Float64Array.from(sums, (sum) => Math.log(Math.max(sum / sumLearned, 1e-9)))
-    const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - (logs[0] as number))
+    const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - logs[0])
     const stride = scores.length / prior.length
     for (const [k, score] of prior.entries()) scores.fill(score, k * stride, (k + 1) * stride)
     const gradient = finest(sumLearned)
     return { prior, units: { gradient, hessian: 4 * gradient, loss: 2 ** 16 } }
   }
 
-  function* startValues(): Task<{ prior: Float64Array<ArrayBuffer>; units: Units }> {
+  function* startValues(): Task<{ prior: F64; units: Units }> {
     const [sum] = yield* exactSums(site, 1, (add) => {
-      for (let i = 0; i < rows; i++) add(0, (learned[i] as number) * (targets[i] as number))
+      for (let i = 0; i < rows; i++) add(0, learned[i] * targets[i])
     })
-    const prior = (sum as number) / sumLearned
+    const prior = sum / sumLearned
     // Scores are residuals: small numbers keep their digits in float32, whatever the mean is.
-    for (let i = 0; i < rows; i++) scores[i] = prior - (targets[i] as number)
+    for (let i = 0; i < rows; i++) scores[i] = prior - targets[i]
     const [squares] = yield* exactSums(site, 1, (add) => {
-      for (let i = 0; i < rows; i++) add(0, (scores[i] as number) ** 2)
+      for (let i = 0; i < rows; i++) add(0, scores[i] ** 2)
     })
-    const loss = 2 ** Math.floor(50 - Math.log2((squares as number) || 1))
+    const loss = 2 ** Math.floor(50 - Math.log2(squares || 1))
     return { prior: Float64Array.of(prior), units: { gradient: 1, hessian: finest(sumLearned), loss } }
   }
 }
@@ -260,9 +258,9 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
 /** What to multiply weights by so that the largest is near 1, and whether rows of all ranks have the same weight. */
 function* weightsOfAll({ data, range, gather }: Site): Task<{ readonly weightUnit: number; readonly areEqual: boolean }> {
   const own = data.weight?.subarray(range.start, range.end) ?? Float64Array.of(1)
-  const ends = own.reduce(([least, most], weight) => [Math.min(least!, weight), Math.max(most!, weight)], [Infinity, 0])
+  const ends = own.reduce(([least, most], weight) => [Math.min(least, weight), Math.max(most, weight)], [Infinity, 0])
   const ofRanks = (yield* gather(new Uint8Array(Float64Array.from(ends).buffer))).map(({ buffer }) => new Float64Array(buffer))
-  const [least, most] = [Math.min(...ofRanks.map(([low]) => low!)), Math.max(...ofRanks.map(([, high]) => high!))]
+  const [least, most] = [Math.min(...ofRanks.map(([low]) => low)), Math.max(...ofRanks.map(([, high]) => high))]
   // Powers of 2 change no digit of weights that differ.
   return least === most ? { weightUnit: 1 / most, areEqual: true } : { weightUnit: 2 ** -Math.round(Math.log2(most)), areEqual: false }
 }

@@ -22,20 +22,20 @@ export class Mislabels {
   ofRows(into: Float64Array): void {
     into.fill(0)
     this.#each((at, _, row) => {
-      into[row] = (into[row] as number) + (this.#D[at] as number)
+      into[row] = into[row] + this.#D[at]
       return 0
     })
   }
 
   /** ½ Σ D(i, y)·(1 − h(x_i, y_i) + h(x_i, y)) */
   pseudoLoss(h: Float64Array): number {
-    return this.#each((at, own) => 0.5 * (this.#D[at] as number) * (1 - (h[own] as number) + (h[at] as number)))
+    return this.#each((at, own) => 0.5 * this.#D[at] * (1 - h[own] + h[at]))
   }
 
   /** D(i, y) ← D(i, y)·β^(½(1 + h(x_i, y_i) − h(x_i, y))); returns their sum. */
   reweigh(beta: number, h: Float64Array): number {
     return this.#each((at, own) => {
-      const weight = (this.#D[at] as number) * beta ** (0.5 * (1 + (h[own] as number) - (h[at] as number)))
+      const weight = this.#D[at] * beta ** (0.5 * (1 + h[own] - h[at]))
       this.#D[at] = weight
       return weight
     })
@@ -43,14 +43,14 @@ export class Mislabels {
 
   /** D ← D / Z */
   divide(z: number): void {
-    for (let at = 0; at < this.#D.length; at++) this.#D[at] = (this.#D[at] as number) / z
+    for (let at = 0; at < this.#D.length; at++) this.#D[at] = this.#D[at] / z
   }
 
   /** Σ of `term` over mislabels: where they stand, where the true label of the row does, and the row. */
   #each(term: (at: number, own: number, row: number) => number): number {
     let sum = 0
     for (let row = 0, first = 0; row < this.#labels.length; row++, first += this.#classes) {
-      const label = this.#labels[row] as number
+      const label = this.#labels[row]
       for (let y = 0; y < this.#classes; y++) if (y !== label) sum += term(first + y, first + label, row)
     }
     return sum

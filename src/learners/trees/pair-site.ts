@@ -1,4 +1,5 @@
 import { type Bins, missingBin, numBins, type TreeKernels, treeKernels } from '../../kernels/trees.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
@@ -52,7 +53,7 @@ export interface PairSite extends Pick<Loss, 'prior' | 'gradients'> {
   /** Scores that a row has: a round grows a tree for each. */
   readonly outputs: number
   /** By how much each column has lowered the loss. */
-  readonly gains: Float64Array<ArrayBuffer>
+  readonly gains: F64
   /** Grows a tree by the last gradients of score k, and adds it to that score. */
   grow(k: number, together: Together): Task<Tree>
 }
@@ -101,7 +102,7 @@ export function* openPairs(
   const all = memory.rows.subarray(0, count)
   kernels.listBySign(memory.learned, all, memory.spare)
   kernels.histogramCounts(bins, all, memory.histogram.fill(0))
-  const ofCategories = categorical.map((f) => countsOf(memory.histogram, (memory.places.of[f] as number) >> 8))
+  const ofCategories = categorical.map((f) => countsOf(memory.histogram, memory.places.of[f] >> 8))
   const kinds = { categories: new Map(yield* unseenCategories(site, categorical, ofCategories)), ...(monotonic && { monotonic }) }
   const gains = new Float64Array(d)
   const misses = Float64Array.from(memory.places.of, (place) =>
@@ -188,13 +189,13 @@ function* unseenCategories(
   if (columns.length > 0) yield* sum(rows)
   return columns.map((column, i) => {
     const unseen = new Int32Array(8)
-    for (let bin = 0; bin < missingBin; bin++) if (rows[i * numBins + bin] === 0) unseen[bin >> 5]! |= 1 << (bin & 31)
+    for (let bin = 0; bin < missingBin; bin++) if (rows[i * numBins + bin] === 0) unseen[bin >> 5] |= 1 << (bin & 31)
     return [column, unseen]
   })
 }
 
 function countsOf(histogram: Int32Array, column: number): Int32Array {
-  return Int32Array.from({ length: numBins }, (_, bin) => histogram[2 * (column * numBins + bin)] as number)
+  return Int32Array.from({ length: numBins }, (_, bin) => histogram[2 * (column * numBins + bin)])
 }
 
 /** Bins own rows, and fills `targets` if the rows are on the disk. Features stay together that no row of any rank has at once. */

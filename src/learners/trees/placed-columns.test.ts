@@ -30,11 +30,11 @@ test('every value can be told from the bins of its column, whether the sample sh
       const { values, owners, count, alone } = binned
       numShared += count - alone
       for (let i = 0; i < x.length; i++) {
-        const place = places.of[i % d]!
-        const own = values[i - (i % d) + (place >> 8)]!
-        const below = cuts.subarray((i % d) * numBins, (1 + (i % d)) * numBins).filter((cut) => cut < x[i]!).length
+        const place = places.of[i % d]
+        const own = values[i - (i % d) + (place >> 8)]
+        const below = cuts.subarray((i % d) * numBins, (1 + (i % d)) * numBins).filter((cut) => cut < x[i]).length
         expect(owners[place]).toBe(i % d)
-        if ((place & 255) === 0) expect(own).toBe(Number.isNaN(x[i]!) ? 255 : below)
+        if ((place & 255) === 0) expect(own).toBe(Number.isNaN(x[i]) ? 255 : below)
         else expect(own === (place & 255)).toBe(below > 0)
       }
       expect([...places.clashes].every((each) => each === 0)).toBe(true)

@@ -37,7 +37,7 @@ export function groupsOf(sample: Values, d: number, cuts: Values, apart: (featur
     } else {
       groups[at]?.push(f)
       const rows = taken[at] as Int32Array
-      for (let i = 0; i < words; i++) rows[i] = (rows[i] as number) | ((own as Int32Array)[i] as number)
+      for (let i = 0; i < words; i++) rows[i] = rows[i] | (own as Int32Array)[i]
     }
   }
   return groups
@@ -45,18 +45,18 @@ export function groupsOf(sample: Values, d: number, cuts: Values, apart: (featur
 
 /** Whether two sets of rows have one in common. */
 function meet(a: Int32Array, b: Int32Array): boolean {
-  for (let i = 0; i < a.length; i++) if (((a[i] as number) & (b[i] as number)) !== 0) return true
+  for (let i = 0; i < a.length; i++) if ((a[i] & b[i]) !== 0) return true
   return false
 }
 
 /** Rows above the first cut, a bit each; undefined where the feature is missing in one. */
 function rowsAbove(sample: Values, d: number, f: number, cuts: Values, words: number): Int32Array | undefined {
   const above = new Int32Array(words)
-  const cut = cuts[f * numBins] as number
+  const cut = cuts[f * numBins]
   for (let at = f, row = 0; at < sample.length; at += d, row++) {
-    const value = sample[at] as number
+    const value = sample[at]
     if (Number.isNaN(value)) return undefined
-    if (value > cut) above[row >> 5] = (above[row >> 5] as number) | (1 << (row & 31))
+    if (value > cut) above[row >> 5] = above[row >> 5] | (1 << (row & 31))
   }
   return above
 }
@@ -67,7 +67,7 @@ export function placeColumns(groups: Groups, cuts: Values, { of, clashes }: Plac
   const used = new Int32Array(groups.length)
   const owners = new Int32Array(groups.length * numBins)
   for (const [column, features] of [...alone, ...shared].entries()) {
-    const own = cuts.subarray(numBins * (features[0] as number), numBins * ((features[0] as number) + 1))
+    const own = cuts.subarray(numBins * features[0], numBins * (features[0] + 1))
     used[column] = features.length > 1 ? features.length + 1 : Math.min(missingBin, own.indexOf(Number.POSITIVE_INFINITY) + 1)
     for (const [i, f] of features.entries()) {
       const flag = features.length > 1 ? i + 1 : 0
@@ -81,7 +81,5 @@ export function placeColumns(groups: Groups, cuts: Values, { of, clashes }: Plac
 
 /** Groups without those in whose column rows have clashed: their features stand alone. */
 export function partClashing(groups: Groups, { of, clashes }: Places): Groups {
-  return groups.flatMap((features) =>
-    (clashes[(of[features[0] as number] as number) >> 8] as number) > 0 ? features.map((f) => [f]) : [features],
-  )
+  return groups.flatMap((features) => (clashes[of[features[0]] >> 8] > 0 ? features.map((f) => [f]) : [features]))
 }

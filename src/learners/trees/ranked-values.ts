@@ -30,16 +30,16 @@ export function* rankValues(
   let end = groups.length
   for (const [g, rows] of groups.entries()) {
     const start = end
-    for (const row of rows) if (!weights || (weights[row] as number) > 0) own[end++] = valueAt(row)
+    for (const row of rows) if (!weights || weights[row] > 0) own[end++] = valueAt(row)
     lengths[g] = end - start
   }
-  if (weights) for (const rows of groups) for (const row of rows) if ((weights[row] as number) > 0) own[end++] = weights[row] as number
+  if (weights) for (const rows of groups) for (const row of rows) if (weights[row] > 0) own[end++] = weights[row]
   const parts = (yield* gather(new Uint8Array(own.buffer, 0, Kind.BYTES_PER_ELEMENT * end))).map(({ buffer }) => new Kind(buffer))
   const from = parts.map(() => groups.length)
   return groups.map((_, g) => {
     const ofRanks = parts.map((part, rank) => {
-      const start = from[rank] as number
-      const length = new Int32Array(part.buffer)[g] as number
+      const start = from[rank]
+      const length = new Int32Array(part.buffer)[g]
       from[rank] = start + length
       const behind = start + (part.length - groups.length) / 2
       return [part.subarray(start, start + length), part.subarray(behind, behind + length)] as const
@@ -50,8 +50,8 @@ export function* rankValues(
 }
 
 function joined(parts: readonly Values[]): Values {
-  if (parts.length === 1) return parts[0]!
-  const whole = new (parts[0]!.constructor as ValueKind)(parts.reduce((sum, { length }) => sum + length, 0))
+  if (parts.length === 1) return parts[0]
+  const whole = new (parts[0].constructor as ValueKind)(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
   for (const part of parts) {
     whole.set(part, at)
@@ -62,12 +62,10 @@ function joined(parts: readonly Values[]): Values {
 
 function inOrder(values: Values, weights: Values): RankedValues {
   if (weights.every((weight) => weight === 1)) return { values }
-  const order = Uint32Array.from(values, (_, i) => i).sort(
-    (a, b) => (values[a] as number) - (values[b] as number) || (weights[a] as number) - (weights[b] as number),
-  )
+  const order = Uint32Array.from(values, (_, i) => i).sort((a, b) => values[a] - values[b] || weights[a] - weights[b])
   return {
-    values: values.map((_, at) => values[order[at] as number] as number),
-    weights: weights.map((_, at) => weights[order[at] as number] as number),
+    values: values.map((_, at) => values[order[at]]),
+    weights: weights.map((_, at) => weights[order[at]]),
   }
 }
 
@@ -83,6 +81,6 @@ export function quantileOf({ values, weights }: RankedValues, q: number, isValue
   for (const weight of weights) all += weight
   const wanted = q * all
   let i = 0
-  for (let reached = weights[0] as number; reached < wanted && i < last; ) reached += weights[++i] as number
-  return values[i] as number
+  for (let reached = weights[0]; reached < wanted && i < last; ) reached += weights[++i]
+  return values[i]
 }

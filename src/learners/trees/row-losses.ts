@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 import { DataError } from '../../errors.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { commonUnit, exactSums, finestUnit } from './exact-sums.ts'
 import type { FinishedLeaf, Loss, LossMemory } from './losses.ts'
@@ -94,25 +95,25 @@ export function* openRowLoss(
   const [sumLearned, sumHeldOut] = sums
   const loss: RowLoss = name === 'quantile' || name === 'huber' ? { bend: bendAt(quantile) } : smooth[name]
   for (let i = 0; i < rows && loss.fits; i++) {
-    const target = targets[i] as number
+    const target = targets[i]
     if (!loss.fits.test(target))
       throw new DataError(
         `boosting: the target does not fit the loss ${name} — expected ${loss.fits.expected}, got ${target} (leave out such rows, or take another loss)`,
       )
   }
   const weights = areEqual ? undefined : learned
-  const targetOf = (i: number): number => targets[i] as number
+  const targetOf = (i: number): number => targets[i]
 
   let prior: number
   if (loss.prior) {
     const [sum] = yield* exactSums(site, 1, (add) => {
-      for (let i = 0; i < rows; i++) add(0, (learned[i] as number) * targetOf(i))
+      for (let i = 0; i < rows; i++) add(0, learned[i] * targetOf(i))
     })
-    prior = loss.prior((sum as number) / sumLearned)
+    prior = loss.prior(sum / sumLearned)
     scores.fill(prior)
   } else {
     const [values] = yield* rankValues(site, [usedRows()], targetOf, weights, Float64Array)
-    prior = quantileOf(values as RankedValues, name === 'huber' ? 0.5 : quantile, isWeighted)
+    prior = quantileOf(values, name === 'huber' ? 0.5 : quantile, isWeighted)
     for (let i = 0; i < rows; i++) scores[i] = prior - targetOf(i)
   }
 
@@ -129,34 +130,34 @@ export function* openRowLoss(
     let ofLosses = 0
     let ofSlopes = 0
     for (let i = 0; i < rows; i++) {
-      if (power) cached[i] = power(scores[i]!, targets[i]!)
-      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
-      const weight = learned[i]!
-      ofLosses = Math.max(ofLosses, Math.abs((weight || heldOutWeight(i)) * ofRow[0]!))
-      ofSlopes = Math.max(ofSlopes, Math.abs(weight * ofRow[1]!), weight * ofRow[2]!)
+      if (power) cached[i] = power(scores[i], targets[i])
+      bend(scores[i], targets[i], ofRow, cached[i])
+      const weight = learned[i]
+      ofLosses = Math.max(ofLosses, Math.abs((weight || heldOutWeight(i)) * ofRow[0]))
+      ofSlopes = Math.max(ofSlopes, Math.abs(weight * ofRow[1]), weight * ofRow[2])
     }
     return [ofLosses, ofSlopes]
   }
 
   /** Sums of whole numbers, as in {@link exactSums}: the loss that is reported, the sizes of the slopes, and the curvatures. */
-  function totalsOf(bend: Bend, lossUnit: number, slopeUnit: number): Float64Array<ArrayBuffer> {
+  function totalsOf(bend: Bend, lossUnit: number, slopeUnit: number): F64 {
     const totals = new Float64Array(3)
     for (let i = 0; i < rows; i++) {
-      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
-      const weight = learned[i]!
-      totals[0]! += Math.round((sumHeldOut > 0 ? heldOutWeight(i) : weight) * ofRow[0]! * lossUnit)
-      totals[1]! += Math.round(Math.abs(weight * ofRow[1]!) * slopeUnit)
-      totals[2]! += Math.round(weight * ofRow[2]! * slopeUnit)
+      bend(scores[i], targets[i], ofRow, cached[i])
+      const weight = learned[i]
+      totals[0] += Math.round((sumHeldOut > 0 ? heldOutWeight(i) : weight) * ofRow[0] * lossUnit)
+      totals[1] += Math.round(Math.abs(weight * ofRow[1]) * slopeUnit)
+      totals[2] += Math.round(weight * ofRow[2] * slopeUnit)
     }
     return totals
   }
 
   function fillPairs(bend: Bend): void {
     for (let i = 0; i < rows; i++) {
-      bend(scores[i]!, targets[i]!, ofRow, cached[i]!)
-      const weight = learned[i]!
-      pairs[2 * i] = Math.round((isEven ? weight : weight * ofRow[2]!) * units.hessian)
-      pairs[2 * i + 1] = Math.round(weight * ofRow[1]! * units.gradient)
+      bend(scores[i], targets[i], ofRow, cached[i])
+      const weight = learned[i]
+      pairs[2 * i] = Math.round((isEven ? weight : weight * ofRow[2]) * units.hessian)
+      pairs[2 * i + 1] = Math.round(weight * ofRow[1] * units.gradient)
     }
   }
 
@@ -174,8 +175,8 @@ export function* openRowLoss(
     *gradients() {
       let { bend } = loss
       if (name === 'huber') {
-        const [distances] = yield* rankValues(site, [usedRows()], (i) => Math.abs(scores[i] as number), weights)
-        limit = quantileOf(distances as RankedValues, quantile, true)
+        const [distances] = yield* rankValues(site, [usedRows()], (i) => Math.abs(scores[i]), weights)
+        limit = quantileOf(distances, quantile, true)
         bend = bendWithin(limit)
       }
       const [largestLoss, largestSlope] = largestTerms(bend)
@@ -183,10 +184,10 @@ export function* openRowLoss(
       const slopeUnit = (yield* commonUnit(site, largestSlope)) ?? 0
       const totals = totalsOf(bend, lossUnit, slopeUnit)
       yield* site.sum(totals)
-      units.gradient = finestUnit(slopeUnit && totals[1]! / slopeUnit, site.rows)
-      units.hessian = finestUnit(isEven ? sumLearned : slopeUnit && totals[2]! / slopeUnit, site.rows)
+      units.gradient = finestUnit(slopeUnit && totals[1] / slopeUnit, site.rows)
+      units.hessian = finestUnit(isEven ? sumLearned : slopeUnit && totals[2] / slopeUnit, site.rows)
       fillPairs(bend)
-      return totals[0]! / (lossUnit || 1) / (sumHeldOut > 0 ? sumHeldOut : sumLearned)
+      return totals[0] / (lossUnit || 1) / (sumHeldOut > 0 ? sumHeldOut : sumLearned)
     },
     newton: ({ gradient, hessian }, l2) =>
       gradient === 0 || hessian === 0 ? 0 : -gradient / units.gradient / (hessian / units.hessian + l2),
@@ -194,18 +195,18 @@ export function* openRowLoss(
       ? isEven && {
           *steps(leaves, l2) {
             for (let i = 0; i < rows; i++) {
-              loss.bend(scores[i]!, targets[i]!, ofRow, power(scores[i]!, targets[i]!))
-              cached[i] = learned[i]! * ofRow[2]!
+              loss.bend(scores[i], targets[i], ofRow, power(scores[i], targets[i]))
+              cached[i] = learned[i] * ofRow[2]
             }
             const hessians = yield* exactSums(site, leaves.length, (add) => {
-              for (const [leaf, own] of leaves.map(rowsOf).entries()) for (const i of own) add(leaf, cached[i]!)
+              for (const [leaf, own] of leaves.map(rowsOf).entries()) for (const i of own) add(leaf, cached[i])
             })
-            return hessians.map((hessian, leaf) => (hessian > 0 ? -leaves[leaf]!.gradient / units.gradient / (hessian + l2) : 0))
+            return hessians.map((hessian, leaf) => (hessian > 0 ? -leaves[leaf].gradient / units.gradient / (hessian + l2) : 0))
           },
         }
       : {
           *steps(leaves) {
-            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -(scores[i] as number), weights)
+            const ofLeaves = yield* rankValues(site, leaves.map(rowsOf), (i) => -scores[i], weights)
             return Float64Array.from(ofLeaves, (left) =>
               name === 'huber' ? huberStep(left, limit) : quantileOf(left, quantile, isWeighted || isEven),
             )

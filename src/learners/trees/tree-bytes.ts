@@ -1,6 +1,8 @@
+import type { U8 } from '../../memory/dtype.ts'
+
 /** Encoded trees one after the other, while more are learned: what a run saves is there at any time, without writing old trees again. */
 export class TreeBytes {
-  #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(2 ** 12)
+  #bytes: U8 = new Uint8Array(2 ** 12)
   #length = 0
 
   add(tree: Uint8Array): void {
@@ -14,7 +16,7 @@ export class TreeBytes {
     this.#length = length
   }
 
-  get values(): Uint8Array<ArrayBuffer> {
+  get values(): U8 {
     return this.#bytes.subarray(0, this.#length)
   }
 }

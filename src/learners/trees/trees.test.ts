@@ -18,7 +18,7 @@ const trees = fc
     for (const [feature, missingLeft, threshold, which] of splits) {
       const [slot] = open.splice(which % open.length, 1)
       const children = nodes.split(feature, missingLeft, threshold)
-      nodes.join(slot!, children / 2)
+      nodes.join(slot, children / 2)
       open.push(children, children + 1)
     }
     for (const [leaf, slot] of open.entries()) nodes.join(slot, nodes.leaf(...Array.from({ length: outputs }, (_, k) => leaf + k / 8)))
@@ -29,7 +29,7 @@ test('trees come back from their bytes, one after the other', () => {
   fc.assert(
     fc.property(fc.array(trees, { maxLength: 4 }), (some) => {
       const bytes = some.map(encodeTree)
-      for (const [i, { length }] of bytes.entries()) expect(length).toBe(12 + 16 * some[i]!.feature.length + 4 * some[i]!.leaves.length)
+      for (const [i, { length }] of bytes.entries()) expect(length).toBe(12 + 16 * some[i].feature.length + 4 * some[i].leaves.length)
       expect(decodeTrees(Buffer.concat(bytes))).toEqual(some)
     }),
     { seed: 1 },
@@ -88,8 +88,8 @@ test('the best split is that of a search over all of them', () => {
       const histogram = new Int32Array(2 * numBins)
       const all = { hessian: 0, gradient: 0 }
       for (const [h, g, bin] of rows.map(([h, g, bin]) => [h + 1, g, bin] as const)) {
-        histogram[2 * bin]! += h
-        histogram[2 * bin + 1]! += g
+        histogram[2 * bin] += h
+        histogram[2 * bin + 1] += g
         all.hessian += h
         all.gradient += g
       }

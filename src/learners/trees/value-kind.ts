@@ -1,10 +1,10 @@
 import { rowsNeedFloat64 } from '../../data/needs-float64.ts'
 import type { FeatureDType } from '../../data/dataset.ts'
-import { dtypeOf } from '../../memory/dtype.ts'
+import { dtypeOf, type F32, type F64 } from '../../memory/dtype.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 
 /** Values of rows, and thresholds between them. */
-export type Values = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+export type Values = F32 | F64
 export type ValueKind = Float32ArrayConstructor | Float64ArrayConstructor
 
 /** The array type in which trees compare the values of these rows: `Float64Array` if float32 would make different values equal, as it does with time stamps. */

@@ -1,11 +1,12 @@
 import * as ort from 'onnxruntime-node'
 import { describe, expect, test } from 'vitest'
 import { ConfigError, ShapeError } from '../../errors.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'
 
-type Arrays = Record<string, Float32Array<ArrayBuffer> | Int32Array<ArrayBuffer>>
+type Arrays = Record<string, F32 | I32>
 
 /** Weights of a model from its initialisers. */
 function weightsOf(model: nn.Model): Arrays {
@@ -152,7 +153,7 @@ describe('transformers', () => {
       text.map((row) => [...row, 0, 0]),
       weights,
     )
-    const table = weights['param:positions.weight'] as Float32Array<ArrayBuffer>
+    const table = weights['param:positions.weight'] as F32
     const exact = await scores(short, text, { ...weights, 'param:positions.weight': table.slice(0, 5 * 16) })
     const worst = Math.max(...(padded.output as Float32Array).map((value, i) => Math.abs(value - (exact.output?.[i] as number))))
     expect(worst).toBeLessThan(1e-5)

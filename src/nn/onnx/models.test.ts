@@ -7,6 +7,7 @@ import onnxProto from 'onnx-proto'
 import * as ort from 'onnxruntime-node'
 import { afterAll, describe, expect, test } from 'vitest'
 import { bindShape, elementCount, parameterPrefix } from '../../graph/graph.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'
@@ -50,7 +51,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-function initialised(model: nn.Model): Record<string, Float32Array<ArrayBuffer>> {
+function initialised(model: nn.Model): Record<string, F32> {
   const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
   nn.initialise(model.parameters, 4, values)
   for (const { name, update } of model.parameters) {
@@ -71,7 +72,7 @@ async function compareWithFile(
   const inference = nn.inferenceGraph(model)
   await using executable = await compile(inference, { batchSize })
   const fed: Record<string, ort.Tensor> = {}
-  const bound: Record<string, Float32Array<ArrayBuffer> | Int32Array<ArrayBuffer>> = {}
+  const bound: Record<string, F32 | I32> = {}
   for (const [n, input] of inference.inputs.entries()) {
     const stored = values[input.name.slice(parameterPrefix.length)]
     if (input.name.startsWith(parameterPrefix) && stored !== undefined) {

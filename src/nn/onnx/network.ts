@@ -2,6 +2,7 @@ import { DataError } from '../../errors.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import type { Value } from '../../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../../graph/graph.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { init } from '../parameter.ts'
 import type { Initializer, ParameterSpec } from '../parameter.ts'
 import { transposed } from './fold.ts'
@@ -47,7 +48,7 @@ interface Declared {
 export class Network {
   readonly builder = new GraphBuilder()
   readonly parameters: ParameterSpec[] = []
-  readonly values: Record<string, Float32Array<ArrayBuffer>> = {}
+  readonly values: Record<string, F32> = {}
   readonly opset: number
   /** Rows for which the file was made, where its inputs have a fixed first extent. */
   readonly batchSize: number | undefined

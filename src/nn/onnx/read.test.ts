@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import * as ort from 'onnxruntime-node'
 import { describe, expect, test } from 'vitest'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'
 
@@ -28,7 +29,7 @@ test.each(['onnx-lstm.onnx', 'onnx-gru.onnx'])('%s: a step of training lowers th
   const graph = nn.trainingGraph(model, 'cross-entropy')
   const batchSize = 3
   await using executable = await compile(graph, { batchSize })
-  const arrays: Record<string, Float32Array<ArrayBuffer> | Int32Array<ArrayBuffer>> = {
+  const arrays: Record<string, F32 | I32> = {
     x: file.includes('lstm') ? Int32Array.from(input) : Float32Array.from(input),
     target: Int32Array.of(0, 1, 2),
     weight: new Float32Array(batchSize).fill(1),

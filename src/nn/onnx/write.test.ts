@@ -1,6 +1,7 @@
 import * as ort from 'onnxruntime-node'
 import { describe, expect, test } from 'vitest'
 import { ConfigError, DataError, ShapeError } from '../../errors.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'
 import { type messages, onnx } from '../../runtime/onnx-proto.ts'
@@ -34,9 +35,7 @@ describe('exportOnnx', () => {
         await using executable = await compile(nn.inferenceGraph(model), { batchSize, driver: 'reference' })
         const x = Float32Array.from({ length: batchSize * shape.reduce((a, b) => a * b, 1) }, (_, i) => u(1, 1, 0, i) - 0.5)
         const ours = new Float32Array(executable.outputs[0]?.length ?? 0)
-        const parameters = Object.fromEntries(
-          Object.entries(values).map(([name, array]) => [`param:${name}`, array as Float32Array<ArrayBuffer>]),
-        )
+        const parameters = Object.fromEntries(Object.entries(values).map(([name, array]) => [`param:${name}`, array as F32]))
         await executable.bind({ ...parameters, [input]: x, output: ours }).run()
         const { output } = await session.run({ [input]: new ort.Tensor('float32', x, [batchSize, ...shape]) })
         expect(output?.dims).toEqual(executable.outputs[0]?.shape)

@@ -52,8 +52,7 @@ describe('CartPole', () => {
     expect(Math.abs(steps / 5000 - 22.14)).toBeLessThan(0.7)
 
     environment.reset(state)
-    const upright = (): number =>
-      (state[2] as number) + 0.3 * (state[3] as number) + 0.03 * (state[0] as number) + 0.1 * (state[1] as number) > 0 ? 1 : 0
+    const upright = (): number => (state[2] + 0.3 * state[3] + 0.03 * state[0] + 0.1 * state[1] > 0 ? 1 : 0)
     let length = 0
     do length += environment.step(upright(), state)
     while (!environment.terminated && !environment.truncated)

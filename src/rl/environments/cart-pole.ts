@@ -19,7 +19,7 @@ export function moveCart(state: Float64Array, action: number): void {
 
 /** Whether the cart has left its track, or the pole has fallen. */
 export function hasFallen(state: Float64Array): boolean {
-  return Math.abs(state[0] as number) > limit.position || Math.abs(state[2] as number) > limit.angle
+  return Math.abs(state[0]) > limit.position || Math.abs(state[2]) > limit.angle
 }
 
 class CartPole implements Environment {

@@ -96,6 +96,6 @@ export const nbSums = defineRoleSystem({
 
 /** @throws {DataError} for a value below 0 */
 function requireCounts({ features, sparse, width, scale, shift }: PlacedRows, { start, end }: Site['range']): void {
-  const [values, from, to] = sparse ? [sparse.values, sparse.starts[start]!, sparse.starts[end]!] : [features, start * width, end * width]
-  for (let at = from; at < to; at++) if (values[at]! * scale + shift < 0) throw negativeCount(values[at]! * scale + shift)
+  const [values, from, to] = sparse ? [sparse.values, sparse.starts[start], sparse.starts[end]] : [features, start * width, end * width]
+  for (let at = from; at < to; at++) if (values[at] * scale + shift < 0) throw negativeCount(values[at] * scale + shift)
 }

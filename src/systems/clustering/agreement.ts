@@ -12,7 +12,7 @@ export async function agreementWithCentral(
   const options = { extra: { initialCenters } }
   const all = await run({ ...central, steps: 50, systemOptions: { init: 'given' }, options })
   const many = await run({ fabric: 'virtual', workers: peers, steps: 50, systemOptions, options })
-  const [labels, theirs] = [all.ofRows['labels'] as Int32Array, many.ofRows['labels'] as Int32Array]
+  const [labels, theirs] = [all.ofRows['labels'], many.ofRows['labels']]
   return {
     off: labels.filter((label, row) => label !== theirs[row]).length / labels.length,
     bytes: bytesSent(many) / peers / many.summary.steps,

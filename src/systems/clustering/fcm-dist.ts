@@ -75,8 +75,8 @@ export const fcmDist = defineRoleSystem({
       const { k, fuzziness, tol } = options
       const { centers, sums, counts, statistic } = memory
       const { origin, centres } = yield* startingCentres(site, k)
-      const shift = (at: number): number => origin[at % d]! + data.shift
-      centers.set(resumed ? (resumed['centers']!.values as Float64Array).map((value, at) => value - shift(at)) : centres)
+      const shift = (at: number): number => origin[at % d] + data.shift
+      centers.set(resumed ? (resumed['centers'].values as Float64Array).map((value, at) => value - shift(at)) : centres)
 
       /** Adds up own rows; returns their objective. */
       const assign = (): number => {
@@ -103,13 +103,13 @@ export const fcmDist = defineRoleSystem({
         for (let c = 0; c < k; c++) {
           let way = 0
           for (let at = c * d; at < (c + 1) * d; at++) {
-            const mean = statistic[at]! / (statistic[k * d + c]! || 1)
-            way += (mean - centers[at]!) ** 2
+            const mean = statistic[at] / (statistic[k * d + c] || 1)
+            way += (mean - centers[at]) ** 2
             centers[at] = mean
           }
           farthest = Math.max(farthest, Math.sqrt(way))
         }
-        goesOn = (yield* site.step(statistic[k * (d + 1)]!, state)) && farthest > tol
+        goesOn = (yield* site.step(statistic[k * (d + 1)], state)) && farthest > tol
       }
       assign()
       return { state: state(), ofRows: { labels: memory.labels.slice(0, range.end - range.start) } }

@@ -64,7 +64,7 @@ export const kmLsp2p = defineRoleSystem({
   roles: {
     *peer(site) {
       const means = new PeerMeans(site)
-      const neighbours = overlay(site.options.links, site.worldSize, site.seed)[site.rank] as readonly number[]
+      const neighbours = overlay(site.options.links, site.worldSize, site.seed)[site.rank]
 
       // The initiator's centres go from neighbour to neighbour.
       means.centres.set(site.rank === 0 ? means.start : new Float32Array((yield* site.receive(tags.start)).bytes.slice().buffer))
@@ -89,7 +89,7 @@ export const kmLsp2p = defineRoleSystem({
         for (const to of neighbours) yield* site.send(to, tags.poll, toBytes(Int32Array.of(l)))
         for (let missing = neighbours.length; missing > 0; ) {
           const { tag, from, bytes } = yield* site.receive([tags.poll, tags.answer])
-          if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0] as number)
+          if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0])
           else {
             add(merged, toNumbers(bytes))
             missing--
@@ -109,7 +109,7 @@ export const kmLsp2p = defineRoleSystem({
       yield* site.send(0, tags.finished, new Uint8Array(0))
       for (let running = site.worldSize; ; ) {
         const { tag, from, bytes } = yield* site.receive([tags.poll, tags.finished, tags.end])
-        if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0] as number)
+        if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0])
         else if (tag === tags.end) return means.result()
         else if (--running === 0) for (let peer = 0; peer < site.worldSize; peer++) yield* site.send(peer, tags.end, new Uint8Array(0))
       }

@@ -71,10 +71,10 @@ export const kmMinibatch = defineRoleSystem({
       const start = yield* (data.sparse ? startingSparseCentres : startingCentres)(site, k)
       const { origin, centres } = start
       const batches = openBatches(memory, start)
-      const shift = (at: number): number => origin[at % d]! + data.shift
-      if (resumed) for (const [at, value] of (resumed['centers']!.values as Float64Array).entries()) centres[at] = value - shift(at)
+      const shift = (at: number): number => origin[at % d] + data.shift
+      if (resumed) for (const [at, value] of (resumed['centers'].values as Float64Array).entries()) centres[at] = value - shift(at)
       const seen = new Float64Array(k + 3)
-      if (resumed) seen.set(resumed['batch:seen']!.values as Float64Array)
+      if (resumed) seen.set(resumed['batch:seen'].values as Float64Array)
       const draw = drawing(site)
       const all = site.blocks.reduce((sum, { weight }) => sum + weight, 0)
       const state = (): State => ({
@@ -92,7 +92,7 @@ export const kmMinibatch = defineRoleSystem({
         statistic[k * (d + 1)] = batches.add(drawnRows, ahead ? ahead.next().value : drawNext())
         yield* site.sum(statistic)
         moveCentres(centres, seen.subarray(0, k), statistic)
-        const inertia = statistic[k * (d + 1)]! / size
+        const inertia = statistic[k * (d + 1)] / size
         const isDone = hasSettled(seen.subarray(k), inertia, Math.min(1, (2 * size) / (rows + 1)), patience)
         goesOn = (yield* site.step(inertia * all, state)) && !isDone
       }
@@ -113,9 +113,9 @@ export const kmMinibatch = defineRoleSystem({
 
 /** Whether the moving mean of the inertia has stopped falling. `means`: itself, its least so far, and for how many batches. */
 function hasSettled(means: Float64Array, inertia: number, share: number, patience: number): boolean {
-  const mean = means[0] === 0 ? inertia : means[0]! * (1 - share) + inertia * share
+  const mean = means[0] === 0 ? inertia : means[0] * (1 - share) + inertia * share
   means[0] = mean
-  if (means[1] === 0 || mean < means[1]!) means.set([mean, 0], 1)
-  else means[2]! += 1
-  return patience > 0 && means[2]! >= patience
+  if (means[1] === 0 || mean < means[1]) means.set([mean, 0], 1)
+  else means[2] += 1
+  return patience > 0 && means[2] >= patience
 }

@@ -70,12 +70,12 @@ export const kmUsp2p = defineRoleSystem({
       const network = overlay(options.links, worldSize, site.seed)
       const random = site.rng(2)
       const length = worldSize === 1 ? 0 : Math.ceil(10 * Math.log(worldSize))
-      const degree = (peer: number): number => (network[peer] as readonly number[]).length
+      const degree = (peer: number): number => network[peer].length
 
       /** Steps that a walk makes here before it leaves: it stays where a neighbour has many more links. */
       const walk = (left: number): { readonly left: number; readonly to: number } => {
         for (; left > 0; left--) {
-          const to = (network[rank] as readonly number[])[random.integer(degree(rank))] as number
+          const to = network[rank][random.integer(degree(rank))]
           if (random.uniform() < degree(rank) / degree(to)) return { left: left - 1, to }
         }
         return { left: 0, to: rank }
@@ -106,7 +106,7 @@ export const kmUsp2p = defineRoleSystem({
         }
         const { tag, from, bytes } = yield* site.receive()
         if (tag === tags.walk) {
-          const { left, to } = walk(new Int32Array(bytes.slice().buffer)[0] as number)
+          const { left, to } = walk(new Int32Array(bytes.slice().buffer)[0])
           if (to === rank) yield* site.send(0, tags.here, new Uint8Array(0))
           else yield* site.send(to, tags.walk, toBytes(Int32Array.of(left, 0)))
         } else if (tag === tags.here) yield* site.send(from, tags.centres, toBytes(means.centres))

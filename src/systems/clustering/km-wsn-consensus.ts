@@ -73,9 +73,9 @@ export const kmWsnConsensus = defineRoleSystem({
           const drawn = new Float64Array(1 + d).fill(Number.POSITIVE_INFINITY) // [e | row]
           for (let i = 0; i < distances.length; i++) {
             const x = data.features.subarray((range.start + i) * d, (range.start + i + 1) * d)
-            if (c > 0) distances[i] = Math.min(distances[i] as number, squaredDistance(x, data.scale, means.centres, (c - 1) * d))
-            const e = -Math.log(random.uniform()) / (c === 0 ? 1 : Math.max(distances[i] as number, leastDistance))
-            if (e < (drawn[0] as number)) drawn.set([e, ...Array.from(x, (value) => value * data.scale)])
+            if (c > 0) distances[i] = Math.min(distances[i], squaredDistance(x, data.scale, means.centres, (c - 1) * d))
+            const e = -Math.log(random.uniform()) / (c === 0 ? 1 : Math.max(distances[i], leastDistance))
+            if (e < drawn[0]) drawn.set([e, ...Array.from(x, (value) => value * data.scale)])
           }
           yield* all.least(drawn)
           means.centres.set(drawn.subarray(1), c * d)
@@ -95,7 +95,7 @@ export const kmWsnConsensus = defineRoleSystem({
         }
         const end = Float64Array.of(moved, goesOn ? 0 : 1)
         yield* all.max(end)
-        if ((end[0] as number) < options.tolerance || end[1] === 1) break
+        if (end[0] < options.tolerance || end[1] === 1) break
       }
       return means.result()
     },
@@ -107,6 +107,6 @@ const leastDistance = 1e-30
 
 function squaredDistance(x: ArrayLike<number>, scale: number, centres: Float32Array, at: number): number {
   let sum = 0
-  for (let j = 0; j < x.length; j++) sum += ((x[j] as number) * scale - (centres[at + j] as number)) ** 2
+  for (let j = 0; j < x.length; j++) sum += (x[j] * scale - centres[at + j]) ** 2
   return sum
 }

@@ -1,13 +1,9 @@
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
 import { shifted } from '../../learners/clustering/shifted.ts'
+import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
-import type { RowBlock } from '../../train/rows/row-plan.ts'
 import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic/statistic.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
-
-type F32 = Float32Array<ArrayBuffer>
-type F64 = Float64Array<ArrayBuffer>
-type I32 = Int32Array<ArrayBuffer>
 
 /** Arrays of one rank in the data segment. */
 export interface LloydMemory {
@@ -25,8 +21,8 @@ export interface LloydMemory {
   /** For one block of rows: their distances, their labels of the last pass, and their survey. */
   readonly blockDistances: F64
   readonly previous: I32
-  readonly survey: Uint8Array<ArrayBuffer>
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly survey: U8
+  readonly scratch: U8
 }
 
 /** Stream of the draws of k-means++ (suite, section 1.1). */
@@ -104,7 +100,7 @@ class Lloyd implements Learner {
       case 'variance':
         // Σx, Σx² and the count of own rows, for the tolerance; x from the first centre, which all ranks know.
         this.#rows.addMoments(statistic, this.#centers)
-        statistic[2 * this.#d] = (blocks[rank] as RowBlock).weight
+        statistic[2 * this.#d] = blocks[rank].weight
         break
       case 'mass':
         statistic[rank] = this.#approach(this.#phase.center - 1)
@@ -133,7 +129,7 @@ class Lloyd implements Learner {
     const phase = this.#phase
     if (stage === 'setup' && phase.kind === 'lloyd') return false
     if (phase.kind === 'lloyd') {
-      this.score = statistic[this.#k * (this.#d + 1)] as number
+      this.score = statistic[this.#k * (this.#d + 1)]
       return stage === 'drain' ? true : this.#moveCenters()
     }
     this.#phase = this.#afterSeeding(phase)
@@ -153,8 +149,8 @@ class Lloyd implements Learner {
     switch (phase.kind) {
       case 'variance': {
         let variance = 0
-        const n = statistic[2 * this.#d] as number
-        for (let j = 0; j < this.#d; j++) variance += (statistic[this.#d + j] as number) / n - ((statistic[j] as number) / n) ** 2
+        const n = statistic[2 * this.#d]
+        for (let j = 0; j < this.#d; j++) variance += statistic[this.#d + j] / n - (statistic[j] / n) ** 2
         this.#shiftLimit = (this.#tol * variance) / this.#d
         return this.#hasCenters ? { kind: 'lloyd' } : this.#afterCenter(0)
       }
@@ -162,11 +158,11 @@ class Lloyd implements Learner {
         return { kind: 'row', center: phase.center, row: -1, owner: this.#drawOwner(phase.center, statistic), then: 'mass' }
       case 'farthest': {
         let owner = 0
-        for (let r = 1; r < this.#c.worldSize; r++) if ((statistic[r] as number) > (statistic[owner] as number)) owner = r
+        for (let r = 1; r < this.#c.worldSize; r++) if (statistic[r] > statistic[owner]) owner = r
         return { kind: 'row', center: phase.center, row: this.#farthestRow, owner, then: 'lloyd' }
       }
       case 'row':
-        for (let j = 0; j < this.#d; j++) this.#centers[phase.center * this.#d + j] = statistic[j] as number
+        for (let j = 0; j < this.#d; j++) this.#centers[phase.center * this.#d + j] = statistic[j]
         if (phase.then === 'lloyd') return { kind: 'lloyd' }
         return phase.center === 0 && this.#tol > 0 ? { kind: 'variance' } : this.#afterCenter(phase.center)
     }
@@ -185,7 +181,7 @@ class Lloyd implements Learner {
     }
     const row = Math.floor(rows * u(this.#c.seed, seedingStream, 0, 0))
     const owner = blocks.findIndex(({ end }) => row < end)
-    return { kind: 'row', center: 0, row: row - (blocks[owner] as RowBlock).start, owner, then: 'mass' }
+    return { kind: 'row', center: 0, row: row - blocks[owner].start, owner, then: 'mass' }
   }
 
   /** Where in the cumulated masses of all ranks the draw of this centre falls. */
@@ -193,11 +189,11 @@ class Lloyd implements Learner {
   #drawOwner(center: number, masses: ArrayLike<number>): number {
     const { worldSize, seed } = this.#c
     let total = 0
-    for (let r = 0; r < worldSize; r++) total += masses[r] as number
+    for (let r = 0; r < worldSize; r++) total += masses[r]
     this.#target = total * u(seed, seedingStream, center, 0)
     for (let r = 0; r < worldSize - 1; r++) {
-      if (this.#target < (masses[r] as number)) return r
-      this.#target -= masses[r] as number
+      if (this.#target < masses[r]) return r
+      this.#target -= masses[r]
     }
     return worldSize - 1
   }
@@ -211,7 +207,7 @@ class Lloyd implements Learner {
       const weight = this.#weights?.[row] ?? 1
       if (weight === 0) continue
       last = row
-      left -= center === 0 ? weight : weight * (memory.distances[row] as number)
+      left -= center === 0 ? weight : weight * memory.distances[row]
       if (left < 0) return row
     }
     return last
@@ -228,7 +224,7 @@ class Lloyd implements Learner {
     let sum = 0
     for (const block of ownBlocks(this.#c)) {
       const unweighted = this.#rows.approach(block, this.#centerAt(center), distances.subarray(block.start))
-      if (weights) for (let row = block.start; row < block.end; row++) sum += weights[row]! * distances[row]!
+      if (weights) for (let row = block.start; row < block.end; row++) sum += weights[row] * distances[row]
       else sum += unweighted
     }
     return sum
@@ -239,9 +235,9 @@ class Lloyd implements Learner {
     let farthest = -1
     for (const block of ownBlocks(this.#c)) {
       blockDistances.fill(Number.POSITIVE_INFINITY)
-      for (let c = 0; c < this.#k; c++) if ((counts[c] as number) > 0) this.#rows.approach(block, this.#centerAt(c), blockDistances)
+      for (let c = 0; c < this.#k; c++) if (counts[c] > 0) this.#rows.approach(block, this.#centerAt(c), blockDistances)
       for (let row = block.start; row < block.end; row++) {
-        const distance = blockDistances[row - block.start] as number
+        const distance = blockDistances[row - block.start]
         if (this.#weights?.[row] !== 0 && distance > farthest) {
           farthest = distance
           this.#farthestRow = row
@@ -256,7 +252,7 @@ class Lloyd implements Learner {
     const { statistic, memory } = this.#c
     let shift = 0
     for (let c = 0; c < this.#k; c++) {
-      const count = statistic[this.#k * this.#d + c] as number
+      const count = statistic[this.#k * this.#d + c]
       // Of all ranks from here on: they look for the farthest row alike.
       memory.counts[c] = count
       if (count === 0) {
@@ -265,13 +261,13 @@ class Lloyd implements Learner {
       }
       for (let j = 0; j < this.#d; j++) {
         const at = c * this.#d + j
-        const mean = (statistic[at] as number) / count
-        shift += (mean - (this.#centers[at] as number)) ** 2
+        const mean = statistic[at] / count
+        shift += (mean - this.#centers[at]) ** 2
         this.#centers[at] = mean
       }
     }
     if (this.#phase.kind === 'farthest') return false
-    const changed = statistic[this.#k * (this.#d + 1) + 1] as number
+    const changed = statistic[this.#k * (this.#d + 1) + 1]
     return (changed === 0 && this.#c.options.untilMaxSteps !== true) || (this.#tol > 0 && shift <= this.#shiftLimit)
   }
 }

@@ -4,12 +4,13 @@ import type { Rows, RowSurvey } from '../../kernels/kernels.ts'
 import { surveyBytes } from '../../kernels/scratch.ts'
 import { usesMargins } from '../../kernels/segment-kernels.ts'
 import { addSparseRow, nearerSparse, SparseCentres } from '../../learners/clustering/sparse-centres.ts'
+import type { F32, F64 } from '../../memory/dtype.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import type { LearnerContext, LearnerShape } from '../../train/statistic/statistic.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 
 /** Centres `[k, d]`, or one of them. */
-export type Centers = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+export type Centers = F32 | F64
 
 /** What Lloyd's step asks of a worker's rows, however they are held. Rows are numbered from the start of its range. Weights are counted. */
 export interface LloydRows {
@@ -52,7 +53,7 @@ class RowLengths {
     const step = surveyBytes(1, d) / 4
     const words = new Int32Array(records.buffer, records.byteOffset, (end - start) * step)
     for (let at = 1; at < words.length; at += step) {
-      const exponent = words[at]! >> 20
+      const exponent = words[at] >> 20
       if (exponent <= 0) continue
       this.#highest = Math.max(this.#highest, exponent)
       this.#sum += exponent
@@ -86,7 +87,7 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
 
   function surveyOf(rows: Rows, index: number): RowSurvey {
     const end = rows.length / d
-    if (index < squares.length) return { start: 0, end, d, records: memory.survey, squares: squares[index]!, isStale: squares.length > 1 }
+    if (index < squares.length) return { start: 0, end, d, records: memory.survey, squares: squares[index], isStale: squares.length > 1 }
     const survey = kernels.survey(rows, 0, end, d, memory.survey)
     squares.push(survey.squares)
     if (rows instanceof Float32Array) lengths.add(survey)
@@ -97,11 +98,11 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
   function measureMoves(): void {
     const moves = Array.from({ length: k }, (_, c) => {
       let square = 0
-      for (let at = c * d; at < (c + 1) * d; at++) square += ((centers[at] as number) - (before[at] as number)) ** 2
+      for (let at = c * d; at < (c + 1) * d; at++) square += (centers[at] - before[at]) ** 2
       return Math.sqrt(square)
     })
     const [most, next = 0] = moves.toSorted((a, b) => b - a)
-    for (const [c, move] of moves.entries()) losses[c] = 1.000001 * (move + (move === most ? next : (most as number)))
+    for (const [c, move] of moves.entries()) losses[c] = 1.000001 * (move + (move === most ? next : most))
     before.set(centers)
   }
 
@@ -109,16 +110,16 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
   function weigh(rows: Rows, { start, end }: RowRange, weights: Float64Array): number {
     let inertia = 0
     for (let row = start; row < end; row++) {
-      const weight = weights[row]!
+      const weight = weights[row]
       if (weight === 0) continue
-      const label = labels[row]!
+      const label = labels[row]
       let distance = 0
       for (let j = 0, from = (row - start) * d, to = label * d; j < d; j++, from++, to++) {
-        const value = rows[from]! * scale
-        sums[to]! += weight * value
-        distance += (value - centers[to]!) ** 2
+        const value = rows[from] * scale
+        sums[to] += weight * value
+        distance += (value - centers[to]) ** 2
       }
-      counts[label]! += weight
+      counts[label] += weight
       inertia += weight * distance
     }
     return inertia
@@ -171,7 +172,7 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
     approach: (block, center, distances) => kernels.nearer(rowsOf(block), scale, 0, block.end - block.start, center, d, distances),
     copy(row, into) {
       const values = rowsOf({ start: row, end: row + 1 })
-      for (let j = 0; j < d; j++) into[j] = values[j]! * scale
+      for (let j = 0; j < d; j++) into[j] = values[j] * scale
     },
     addMoments(into, origin) {
       for (const block of ownBlocks(context)) addMoments(rowsOf(block), d, scale, weights?.subarray(block.start), origin, into)
@@ -181,11 +182,11 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
 
 function addMoments(rows: Rows, d: number, scale: number, weights: Float64Array | undefined, origin: Centers, into: Float64Array): void {
   for (let row = 0, at = 0; at < rows.length; row++) {
-    const weight = weights ? weights[row]! : 1
+    const weight = weights ? weights[row] : 1
     for (let j = 0; j < d; j++) {
-      const value = rows[at++]! * scale - origin[j]!
-      into[j]! += weight * value
-      into[d + j]! += weight * value * value
+      const value = rows[at++] * scale - origin[j]
+      into[j] += weight * value
+      into[d + j] += weight * value * value
     }
   }
 }
@@ -206,10 +207,10 @@ export function sparseRows(context: Context, centers: Centers): LloydRows {
       let [inertia, changed] = [0, 0]
       for (let row = 0; row < labels.length; row++) {
         const label = table.nearest(rows, row)
-        const weight = weights ? weights[row]! : 1
+        const weight = weights ? weights[row] : 1
         if (label !== labels[row] && weight !== 0) changed++
         labels[row] = label
-        counts[label]! += weight
+        counts[label] += weight
         inertia += weight * table.distance(rows, row, label)
         addSparseRow(rows, row, weight, sums, label * d)
       }
@@ -220,11 +221,11 @@ export function sparseRows(context: Context, centers: Centers): LloydRows {
     addMoments(into) {
       const { starts, columns, values, scale } = rows
       for (let row = 0; row < labels.length; row++) {
-        const weight = weights ? weights[row]! : 1
-        for (let at = starts[row]!; at < starts[row + 1]!; at++) {
-          const value = values[at]! * scale
-          into[columns[at]!]! += weight * value
-          into[d + columns[at]!]! += weight * value * value
+        const weight = weights ? weights[row] : 1
+        for (let at = starts[row]; at < starts[row + 1]; at++) {
+          const value = values[at] * scale
+          into[columns[at]] += weight * value
+          into[d + columns[at]] += weight * value * value
         }
       }
     },

@@ -43,7 +43,7 @@ export const bidir = defineSystem({
         for (const codec of ['top-k', 'signs', 'levels']) tried.push(await besideBsp(bench, { steps: 400, systemOptions: { codec } }))
         return {
           baseline: 'bsp on the same rows',
-          measured: `accuracy ${tried.map(({ own }) => own.toFixed(3)).join(', ')} with top-k, signs, levels, against ${tried[0]!.full.toFixed(3)}`,
+          measured: `accuracy ${tried.map(({ own }) => own.toFixed(3)).join(', ')} with top-k, signs, levels, against ${tried[0].full.toFixed(3)}`,
           expected: 'at most .01 lower each',
           holds: tried.every(({ own, full }) => own >= full - 0.01),
         }

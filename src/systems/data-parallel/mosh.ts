@@ -123,11 +123,11 @@ export const mosh = defineRoleSystem({
         const start = firstStep + t * tau
         const end = Math.min(start + tau, maxSteps)
         const loss = new Float32Array(1)
-        for (let step = start; step < end; step++) loss[0] = (loss[0] as number) + (yield* train(step)) / (end - start)
+        for (let step = start; step < end; step++) loss[0] = loss[0] + (yield* train(step)) / (end - start)
         yield* group.average(t, [parameters, ...slots, loss], n)
         if (rank !== 0) continue
         const isJudged = t === group.last || epochOf(end) > epochOf(start)
-        site.report(end, loss[0] as number, isJudged ? yield* training.score() : 'later')
+        site.report(end, loss[0], isJudged ? yield* training.score() : 'later')
         // What is left is the mean of all: it comes with one more round.
         if (!(yield* site.save(() => learned(network)))) yield* group.endWith(t + 1)
       }

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../errors.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import { optim } from '../../nn/optim.ts'
 import { type LbfgsSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import { unitsOf } from '../../train/rows/batch-source.ts'
@@ -9,7 +10,6 @@ import { Portions, type PortionWork, workOnPortions } from '../../train/roles/po
 import type { Judged, RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-type F64 = Float64Array<ArrayBuffer>
 type Shape = RoleShape<{ readonly portions: number }>
 
 /**

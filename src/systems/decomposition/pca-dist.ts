@@ -71,7 +71,7 @@ export const pcaDist = defineRoleSystem({
       const all = yield* scatterOfAll(site, memory.rows, site.range, matrix, options.components >= 1 ? 'few' : 'all')
       const { weight, mean } = all
       let spread = 0
-      for (let j = 0; j < d; j++) spread += matrix[j * d + j]!
+      for (let j = 0; j < d; j++) spread += matrix[j * d + j]
       const solve = () => {
         if (!options.center) {
           const { values: squares, ...found } = findFromZero(memory.eigen, mean, weight, options.components, spread)

@@ -79,16 +79,16 @@ export const pcaIncremental = defineRoleSystem({
         const own = { start: ownPlace(first), end: ownPlace(last) }
         const { weight, mean } = yield* scatterOfAll(site, memory.rows, own, matrix)
         let spread = 0
-        for (let j = 0; j < d; j++) spread += matrix[j * d + j]!
+        for (let j = 0; j < d; j++) spread += matrix[j * d + j]
         const all = { weight: weight + (before?.weight ?? 0), mean }
         if (before) {
           const between = (before.weight * weight) / all.weight
-          const apart = before.mean.map((value, j) => value - mean[j]!)
+          const apart = before.mean.map((value, j) => value - mean[j])
           spread += before.totalVariance * (before.weight - 1) + between * apart.reduce((sum, value) => sum + value ** 2, 0)
           addTo(matrix, d, apart, between)
           for (const [v, value] of before.singularValues.entries())
             addTo(matrix, d, before.components.subarray(v * d, (v + 1) * d), value ** 2)
-          all.mean = mean.map((value, j) => value + (before!.weight / all.weight) * apart[j]!)
+          all.mean = mean.map((value, j) => value + (before!.weight / all.weight) * apart[j])
         }
         // By default as many as the first rows span, as in scikit-learn.
         const wanted = options.components || (before ? before.scales.length : Math.min(d, last - first))
@@ -105,5 +105,5 @@ export const pcaIncremental = defineRoleSystem({
 
 /** S += factor·xxᵀ, on and below the diagonal. */
 function addTo(matrix: Float64Array, d: number, x: Float64Array, factor: number): void {
-  for (let i = 0; i < d; i++) for (let j = 0, own = factor * x[i]!; j <= i; j++) matrix[i * d + j]! += own * x[j]!
+  for (let i = 0; i < d; i++) for (let j = 0, own = factor * x[i]; j <= i; j++) matrix[i * d + j] += own * x[j]
 }

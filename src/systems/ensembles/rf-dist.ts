@@ -33,7 +33,7 @@ export const rfDist = defineRoleSystem({
         const trees = await Promise.all(
           [1, 2, 3].map(async (workers) => (await run({ fabric: 'virtual', workers, steps: 6 })).learned['trees']?.values as Uint8Array),
         )
-        const same = trees.filter((bytes) => Buffer.compare(bytes, trees[0] as Uint8Array) === 0).length
+        const same = trees.filter((bytes) => Buffer.compare(bytes, trees[0]) === 0).length
         return {
           baseline: 'one rank',
           measured: `${same} of 3 runs, with 1, 2 and 3 ranks, learned the same bytes`,

@@ -88,7 +88,7 @@ export const linDual = defineRoleSystem({
         for (let count = counted.length, visits = 0, sweeps = 0; visits < visitsPerStep * counted.length; sweeps++) {
           visits += count
           count = kernels.sweep(rows, machine, count, { most, least, seed: orders + sweeps })
-          most = largest[0]!
+          most = largest[0]
           if (most <= options.tol) return sweeps === 0
           least = shareOfLargest * most
         }
@@ -103,7 +103,7 @@ export const linDual = defineRoleSystem({
         const objective = machines.reduce((sum, machine) => sum + dualObjective(machine), 0)
         const told = Float64Array.of(left.length, (options.l2 * objective) / weight)
         yield* site.sum(told)
-        goesOn = (yield* site.step(told[1]!, () => savedMachines(memory))) && told[0]! > 0
+        goesOn = (yield* site.step(told[1], () => savedMachines(memory))) && told[0] > 0
       }
       return { state: yield* joinMachines(site, machines) }
     },

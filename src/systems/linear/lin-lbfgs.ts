@@ -1,14 +1,13 @@
 import { mostProducts } from '../../learners/linear/design.ts'
 import { layOutObjective, type ObjectiveMemory, openObjective, weightsOf } from '../../learners/linear/objective.ts'
 import { preconditioner } from '../../learners/linear/precondition.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../train/parameters/lbfgs.ts'
 import type { RoleShape, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions } from './objective-options.ts'
 import { sameWeights } from './same-weights.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 const rule = { kind: 'lbfgs', learningRate: 1, history: 10, sufficientDecrease: 1e-4, curvature: 0.9, weightDecay: 0 } as const
 
@@ -92,18 +91,18 @@ export const linLbfgs = defineRoleSystem({
         do {
           lbfgsUpdate(kernels, rule, w, gradient, [search, ...slots], yield* objective.evaluate(w, options.bend), precondition as never)
         } while (!lbfgsHasMoved([search]))
-        return search[1]!
+        return search[1]
       }
       const state = (): State => objective.state(lbfgsAccepted([search, ...slots]))
       const saved = (): State => ({ ...state(), 'search:points': { shape: [memory.search.length], values: memory.search } })
-      const steepest = (): number => objective.steepness(slots[1]!)
+      const steepest = (): number => objective.steepness(slots[1])
 
-      if (site.resumed) memory.search.set(site.resumed['search:points']!.values as F64)
-      let value = site.resumed ? search[1]! : yield* move()
+      if (site.resumed) memory.search.set(site.resumed['search:points'].values as F64)
+      let value = site.resumed ? search[1] : yield* move()
       // What tol is a share of is kept behind the words of the search.
       if (!site.resumed) search[words - 1] = options.relative ? steepest() : 1
       // Targets that are far from 0, too, make the gradient at the start large.
-      const least = options.tol * search[words - 1]! * (objective.design.farColumns ? 1e-8 : 1)
+      const least = options.tol * search[words - 1] * (objective.design.farColumns ? 1e-8 : 1)
       for (let goesOn = site.firstStep < site.maxSteps && steepest() > least; goesOn; ) {
         const before = value
         value = yield* move()

@@ -8,13 +8,12 @@ import {
   openObjective,
   weightsOf,
 } from '../../learners/linear/objective.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
 import { sameWeights } from './same-weights.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 interface Memory extends ObjectiveMemory {
   /** Curvature of the loss of every own row, `[own rows, lanes]`. */
@@ -113,9 +112,9 @@ export const linNewtonCg = defineRoleSystem({
         return value
       }
 
-      if (site.resumed) w.set(site.resumed['weights:now']!.values as F64)
+      if (site.resumed) w.set(site.resumed['weights:now'].values as F64)
       let value = yield* evaluate()
-      const start = (site.resumed?.['search:start']?.values[0] as number | undefined) ?? largest(gradient)
+      const start = site.resumed?.['search:start']?.values[0] ?? largest(gradient)
       const saved = (): State => ({
         ...objective.state(w),
         'weights:now': { shape: [w.length], values: w },
@@ -154,7 +153,7 @@ function* lengthsOf(site: Site<Memory>, { design, l2, interceptL2 }: Objective):
   const { lanes } = outputsOf(site)
   const lengths = new Float64Array((squares.length + 1) * lanes)
   const share = shareOfSquares / design.weight
-  for (let j = 0; j < squares.length; j++) lengths.fill(1 / (l2 + share * squares[j]! || 1), j * lanes, (j + 1) * lanes)
+  for (let j = 0; j < squares.length; j++) lengths.fill(1 / (l2 + share * squares[j] || 1), j * lanes, (j + 1) * lanes)
   return lengths.fill(1 / ((interceptL2 ?? 0) + shareOfSquares), squares.length * lanes)
 }
 
@@ -162,7 +161,7 @@ function* lengthsOf(site: Site<Memory>, { design, l2, interceptL2 }: Objective):
 function* findMove({ memory, kernels }: Site<Memory>, { bent, gradient }: Objective, lengths: F64): Task {
   const { bends, move, rest, direction, product, scaled } = memory
   const rescale = (): number => {
-    for (let at = 0; at < rest.length; at++) scaled[at] = rest[at]! * lengths[at]!
+    for (let at = 0; at < rest.length; at++) scaled[at] = rest[at] * lengths[at]
     return kernels.dot(rest, scaled)
   }
   move.fill(0)

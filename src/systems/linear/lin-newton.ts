@@ -8,13 +8,12 @@ import {
   weightsOf,
 } from '../../learners/linear/objective.ts'
 import { descendCoordinates } from '../../learners/linear/penalised-quadratic.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
 import { sameWeights } from './same-weights.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
@@ -99,7 +98,7 @@ export const linNewton = defineRoleSystem({
       const howFarOff = (): number => (isSmooth ? objective.steepness(gradient) : largest(broken()))
       const broken = (): F64 => brokenConditions(w, gradient, weightsAlone.length, l1, options.positive)
 
-      if (site.resumed) w.set(site.resumed['weights:now']!.values as F64)
+      if (site.resumed) w.set(site.resumed['weights:now'].values as F64)
       const kept = site.resumed?.['search:bend']?.values as F64 | undefined
       // The first bend is as wide as the mean loss at the start, whatever the unit of the target. Then it gets narrower.
       let bend = kept?.[0] ?? 0
@@ -126,7 +125,7 @@ export const linNewton = defineRoleSystem({
         origin.set(w)
         let isDown = false
         for (let share = 1; share > 1e-9 && !isDown; share /= 2) {
-          for (let at = 0; at < w.length; at++) w[at] = origin[at]! + share * moves[at]!
+          for (let at = 0; at < w.length; at++) w[at] = origin[at] + share * moves[at]
           value = yield* evaluate(bend)
           isDown = value <= before + 1e-14 * Math.abs(before)
         }
@@ -150,7 +149,7 @@ export const linNewton = defineRoleSystem({
 function brokenConditions(w: F64, gradient: F64, penalised: number, l1: number, positive: boolean): F64 {
   return gradient.map((slope, at) => {
     if (at >= penalised) return slope
-    if (w[at] !== 0) return slope + l1 * Math.sign(w[at]!)
+    if (w[at] !== 0) return slope + l1 * Math.sign(w[at])
     return positive ? Math.min(0, slope + l1) : Math.sign(slope) * Math.max(0, Math.abs(slope) - l1)
   })
 }
@@ -175,9 +174,9 @@ function* newtonStep(
     yield* site.sum(products)
     design.centred(products, columns)
     const last = size - 1
-    for (let at = 0; at < products.length; at++) products[at]! *= scale
-    const places = Int32Array.from({ length: size }, (_, i) => (i < last ? columns[i]! : d) * lanes + k)
-    const slope = Float64Array.from(places, (at) => gradient[at]!)
+    for (let at = 0; at < products.length; at++) products[at] *= scale
+    const places = Int32Array.from({ length: size }, (_, i) => (i < last ? columns[i] : d) * lanes + k)
+    const slope = Float64Array.from(places, (at) => gradient[at])
     const { farColumns } = design
     if (farColumns && l1 === 0 && !positive) {
       farColumns.curvature(products, l2, interceptL2)
@@ -187,26 +186,26 @@ function* newtonStep(
       farColumns.slopes(found, 1)
       design.kernels.solve(products, size, found, 1, memory.offsets)
       farColumns.weights(found, 1)
-      for (let i = 0; i < size; i++) moves[places[i]!] = -found[i]!
+      for (let i = 0; i < size; i++) moves[places[i]] = -found[i]
       continue
     }
     farColumns?.plain(products)
     for (let i = 0; i < last; i++) {
-      products[i * size + i]! += l2
+      products[i * size + i] += l2
       if (interceptL2 === undefined) products[i * size + last] = 0
     }
-    products[last * size + last] = interceptL2 === undefined ? 0 : products[last * size + last]! + interceptL2
+    products[last * size + last] = interceptL2 === undefined ? 0 : products[last * size + last] + interceptL2
     if (l1 > 0 || positive) {
-      const from = Float64Array.from(places, (at) => w[at]!)
+      const from = Float64Array.from(places, (at) => w[at])
       const found = descendCoordinates({ curvature: products, slope, from, l1, positive })
-      for (let i = 0; i < size; i++) moves[places[i]!] = found[i]!
+      for (let i = 0; i < size; i++) moves[places[i]] = found[i]
       continue
     }
     design.kernels.factor(products, size, 1e-13, memory.factor)
     const found = solution.subarray(0, size)
     found.set(slope)
     design.kernels.solve(products, size, found, 1, memory.offsets)
-    for (let i = 0; i < size; i++) moves[places[i]!] = -found[i]!
+    for (let i = 0; i < size; i++) moves[places[i]] = -found[i]
   }
   return moves
 }
@@ -215,7 +214,7 @@ function* newtonStep(
 function columnsToMove(w: F64, broken: F64, d: number, lanes: number, k: number): Int32Array {
   const all = Int32Array.from({ length: d }, (_, j) => j)
   if (d <= mostProducts) return all
-  const pressing = (j: number): number => Math.abs(broken[j * lanes + k]!)
+  const pressing = (j: number): number => Math.abs(broken[j * lanes + k])
   const wanted = all.filter((j) => w[j * lanes + k] !== 0 || pressing(j) > 0)
   if (wanted.length <= mostProducts) return wanted
   return wanted

@@ -1,23 +1,23 @@
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { learnedDistance } from '../claim.ts'
 import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
-import type { RowBlock } from '../../train/rows/row-plan.ts'
 import type { Learner, StatisticLearner } from '../../train/statistic/statistic.ts'
 import { DataError } from '../../errors.ts'
 import { gramScratchBytes } from '../../kernels/scratch.ts'
 import { copyFloats } from '../../learners/float-rows.ts'
+import type { F64, U8 } from '../../memory/dtype.ts'
 import { option, defineStatisticSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/all-reduce-option.ts'
 import { statisticProgram } from '../statistic-program.ts'
 
 interface Memory {
   /** Σ w·[x, y][x, y]ᵀ, `[(d+1), (d+1)]`, upper triangle. */
-  readonly gram: Float64Array<ArrayBuffer>
-  readonly sums: Float64Array<ArrayBuffer>
-  readonly scratch: Uint8Array<ArrayBuffer>
+  readonly gram: F64
+  readonly sums: F64
+  readonly scratch: U8
   /** Some rows and their targets, from the first row, times √w. */
-  readonly block: Float64Array<ArrayBuffer>
-  readonly blockTargets: Float64Array<ArrayBuffer>
+  readonly block: F64
+  readonly blockTargets: F64
 }
 
 /** Rows that are read at a time. */
@@ -66,22 +66,22 @@ const learner: StatisticLearner<Memory> = {
       const origin = new Float64Array(d + 1)
       const ofOrigin = placeOf(data, first)
       copyFloats(features.subarray(ofOrigin * d, (ofOrigin + 1) * d), scale, shift, origin)
-      origin[d] = targets[ofOrigin] as number
+      origin[d] = targets[ofOrigin]
       const sums = new Float64Array(d + 1)
       for (let start = range.start; start < range.end; start += blockRows) {
         const count = Math.min(blockRows, range.end - start)
         const place = placeOf(data, start, start + count, range.end)
         copyFloats(features.subarray(place * d, (place + count) * d), scale, shift, block)
         for (let i = 0, at = 0; i < count; i++) {
-          const weight = weights === undefined ? 1 : (weights[start + i] as number)
+          const weight = weights === undefined ? 1 : weights[start + i]
           const root = weights === undefined ? 1 : Math.sqrt(weight)
           for (let j = 0; j < d; j++, at++) {
-            const value = (block[at] as number) - (origin[j] as number)
-            sums[j] = (sums[j] as number) + weight * value
+            const value = block[at] - origin[j]
+            sums[j] = sums[j] + weight * value
             block[at] = root * value
           }
-          const target = (targets[place + i] as number) - (origin[d] as number)
-          sums[d] = (sums[d] as number) + weight * target
+          const target = targets[place + i] - origin[d]
+          sums[d] = sums[d] + weight * target
           blockTargets[i] = root * target
         }
         kernels.gram(block, blockTargets, 0, count, d, gram, memory.sums, scratch)
@@ -92,12 +92,12 @@ const learner: StatisticLearner<Memory> = {
     return {
       localStat() {
         statistic.fill(0)
-        const { weight } = blocks[rank] as RowBlock
+        const { weight } = blocks[rank]
         if (weight === 0) return
         memory.gram.fill(0)
         const { origin, sums } = addRows()
         const packed = packAboutMean(memory.gram, sums, weight, statistic)
-        statistic.set([weight, ...origin.map((value, j) => value + (sums[j] as number) / weight)], packed + rank * (d + 2))
+        statistic.set([weight, ...origin.map((value, j) => value + sums[j] / weight)], packed + rank * (d + 2))
       },
       nextState() {
         const solution = solveNormalEquations(statistic, d, { lambda, fitIntercept })

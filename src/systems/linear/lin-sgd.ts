@@ -12,6 +12,7 @@ import {
   startOutputs,
   stateOfOutputs,
 } from '../../learners/linear/sgd-models.ts'
+import type { F64, I32 } from '../../memory/dtype.ts'
 import { ShuffledPasses } from '../../train/rows/shuffled-passes.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
@@ -19,16 +20,14 @@ import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { sameWeights } from './same-weights.ts'
 
-type F64 = Float64Array<ArrayBuffer>
-
 interface Memory {
   readonly settings: F64
   readonly targets: F64
-  readonly order: Int32Array<ArrayBuffer>
+  readonly order: I32
   /** Weights of all rows for one output; empty where they are the same for all. */
   readonly weights: F64
   /** Rows that the kernel cannot read where they lie, some at a time. */
-  readonly block: { readonly values: F64; readonly targets: F64; readonly weights: F64; readonly order: Int32Array<ArrayBuffer> }
+  readonly block: { readonly values: F64; readonly targets: F64; readonly weights: F64; readonly order: I32 }
   /** Of every output: its state, then its weights. */
   readonly outputs: F64
 }
@@ -114,7 +113,7 @@ export const linSgd = defineRoleSystem({
       const length = outputLength(d)
       const models = startOutputs(memory.outputs, d, eta0)
       for (const { state } of models) state[best] = Number.POSITIVE_INFINITY
-      if (site.resumed) memory.outputs.set(site.resumed['sgd:models']!.values as F64)
+      if (site.resumed) memory.outputs.set(site.resumed['sgd:models'].values as F64)
       memory.settings.set(sgdSettings(options))
       const classWeights = classWeightsOf(options)
       const { targets, weight } = visibleRows(data)
@@ -125,36 +124,36 @@ export const linSgd = defineRoleSystem({
       function learn(own: readonly number[], epoch: number): void {
         const losses = new Float64Array(outputs)
         for (const order of ordersOf(epoch)) {
-          for (let row = 0; row < memory.targets.length; row++) memory.targets[row] = targets[row]!
+          for (let row = 0; row < memory.targets.length; row++) memory.targets[row] = targets[row]
           for (const k of own) {
             for (let row = 0; row < memory.weights.length; row++)
-              memory.weights[row] = (weight?.[row] ?? 1) * (targets[row] === k ? classWeights![k]! : 1)
-            losses[k]! += visit(order, positiveClass(classes, k), models[k]!)
+              memory.weights[row] = (weight?.[row] ?? 1) * (targets[row] === k ? classWeights![k] : 1)
+            losses[k] += visit(order, positiveClass(classes, k), models[k])
           }
         }
-        for (const k of own) judge(models[k]!, objectiveOf(models[k]!, losses[k]! / n, options))
+        for (const k of own) judge(models[k], objectiveOf(models[k], losses[k] / n, options))
       }
 
       /** Ends a model, or lowers its rate, if its objective no longer falls. */
       function judge({ state }: SgdOutput, objective: number): void {
-        state[idle] = objective > state[best]! - options.tol ? state[idle]! + 1 : 0
-        state[best] = Math.min(state[best]!, objective)
-        if (state[idle]! < options.patience) return
-        const isSmall = learningRate !== 'adaptive' || state[sgdState.rate]! <= 1e-6
+        state[idle] = objective > state[best] - options.tol ? state[idle] + 1 : 0
+        state[best] = Math.min(state[best], objective)
+        if (state[idle] < options.patience) return
+        const isSmall = learningRate !== 'adaptive' || state[sgdState.rate] <= 1e-6
         if (isSmall) state[ended] = 1
-        else state.set([state[sgdState.rate]! / 5], sgdState.rate)
-        state[idle] = isSmall ? state[idle]! : 0
+        else state.set([state[sgdState.rate] / 5], sgdState.rate)
+        state[idle] = isSmall ? state[idle] : 0
       }
       const state = (): State => stateOfOutputs(models, d, average)
 
       for (let step = site.firstStep, goesOn = step < site.maxSteps; goesOn; step++) {
-        const own = [...models.keys()].filter((k) => k % worldSize === rank && models[k]!.state[ended] === 0)
+        const own = [...models.keys()].filter((k) => k % worldSize === rank && models[k].state[ended] === 0)
         if (own.length > 0) learn(own, step)
         for (const k of models.keys()) if (k % worldSize !== rank) memory.outputs.fill(0, k * length, (k + 1) * length)
         // Others have zeros where a rank has its models: their sum is all models, to the last bit.
         if (worldSize > 1) yield* site.sum(memory.outputs)
         const isOver = models.every(({ state }) => state[ended] === 1)
-        const score = models.reduce((sum, { state }) => sum + state[best]!, 0) / outputs
+        const score = models.reduce((sum, { state }) => sum + state[best], 0) / outputs
         const saved = (): State => ({ ...state(), 'sgd:models': { shape: [outputs, length], values: memory.outputs } })
         goesOn = (yield* site.step(score, saved)) && !isOver
       }
@@ -199,9 +198,9 @@ function visitorOf(
     for (let start = 0; start < order.length; start += blockRows) {
       const count = Math.min(blockRows, order.length - start)
       for (let i = 0; i < count; i++) {
-        const row = order[start + i]!
+        const row = order[start + i]
         copyFloats(features.subarray(row * d, (row + 1) * d), scale, shift, values.subarray(i * d, (i + 1) * d))
-        own[i] = targets[row]!
+        own[i] = targets[row]
         weights[i] = weight?.[row] ?? 1
         places[i] = i
       }

@@ -3,13 +3,13 @@ import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
 
 /** The statistic of one rank with all rows; the last column is the target. */
 function statisticOf(rows: readonly (readonly number[])[]): Float64Array {
-  const size = rows[0]!.length
+  const size = rows[0].length
   const gram = new Float64Array(size * size)
   const sums = new Float64Array(size)
   for (const row of rows) {
     row.forEach((value, i) => {
-      sums[i]! += value
-      for (const [j, other] of row.entries()) gram[i * size + j]! += value * other
+      sums[i] += value
+      for (const [j, other] of row.entries()) gram[i * size + j] += value * other
     })
   }
   const statistic = new Float64Array((size * (size + 1)) / 2 + size + 1)
@@ -29,8 +29,8 @@ describe('solveNormalEquations', () => {
     ])
     const { coefficients, intercept, rmse } = solveNormalEquations(statisticOf(rows), 5, { lambda: 0, fitIntercept: true })
     for (const row of rows) {
-      const said = intercept + coefficients.reduce((sum, each, j) => sum + each * row[j]!, 0)
-      expect(said).toBeCloseTo(row[5]!, 9)
+      const said = intercept + coefficients.reduce((sum, each, j) => sum + each * row[j], 0)
+      expect(said).toBeCloseTo(row[5], 9)
     }
     expect(coefficients[1]).toBeCloseTo(0, 9)
     expect(coefficients[3]).toBeCloseTo(0, 15)

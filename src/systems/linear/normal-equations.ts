@@ -3,6 +3,7 @@ import { straighten } from '../../learners/decomposition/straighten.ts'
 import { solvePositive } from '../../learners/solve-positive.ts'
 import { layOutEigen, symmetricEigen } from '../../learners/decomposition/symmetric-eigen.ts'
 import { workbench } from '../../learners/workbench.ts'
+import type { F64 } from '../../memory/dtype.ts'
 
 /**
  * Writes Σ w·zzᵀ − W·z̄z̄ᵀ, the products about the mean, into `into`: the upper triangle, row by row.
@@ -14,8 +15,7 @@ import { workbench } from '../../learners/workbench.ts'
 export function packAboutMean(gram: Float64Array, sums: Float64Array, weight: number, into: Float64Array): number {
   const size = sums.length
   let at = 0
-  for (let i = 0; i < size; i++)
-    for (let j = i; j < size; j++) into[at++] = (gram[i * size + j] as number) - ((sums[i] as number) * (sums[j] as number)) / weight
+  for (let i = 0; i < size; i++) for (let j = i; j < size; j++) into[at++] = gram[i * size + j] - (sums[i] * sums[j]) / weight
   return at
 }
 
@@ -40,21 +40,18 @@ export function solveNormalEquations(
   const packed = (size * (size + 1)) / 2
   const ranks = Array.from({ length: (statistic.length - packed) / (size + 1) }, (_, r) => {
     const at = packed + r * (size + 1)
-    return { weight: statistic[at] as number, mean: statistic.subarray(at + 1, at + 1 + size) }
+    return { weight: statistic[at], mean: statistic.subarray(at + 1, at + 1 + size) }
   }).filter(({ weight }) => weight > 0)
   const count = ranks.reduce((sum, { weight }) => sum + weight, 0)
   // From the first rank's mean on, so that a constant column stays one.
-  const base = ranks[0]!.mean
-  const mean = base.map((origin, j) => origin + ranks.reduce((sum, of) => sum + of.weight * ((of.mean[j] as number) - origin), 0) / count)
-  const products = (about: Float64Array): Float64Array<ArrayBuffer> => {
+  const base = ranks[0].mean
+  const mean = base.map((origin, j) => origin + ranks.reduce((sum, of) => sum + of.weight * (of.mean[j] - origin), 0) / count)
+  const products = (about: Float64Array): F64 => {
     const full = new Float64Array(size * size)
     for (let i = 0, at = 0; i < size; i++) {
       for (let j = i; j < size; j++, at++) {
-        const between = ranks.reduce(
-          (sum, of) => sum + of.weight * ((of.mean[i] as number) - (about[i] as number)) * ((of.mean[j] as number) - (about[j] as number)),
-          0,
-        )
-        full[i * size + j] = full[j * size + i] = (statistic[at] as number) + between
+        const between = ranks.reduce((sum, of) => sum + of.weight * (of.mean[i] - about[i]) * (of.mean[j] - about[j]), 0)
+        full[i * size + j] = full[j * size + i] = statistic[at] + between
       }
     }
     return full
@@ -63,20 +60,20 @@ export function solveNormalEquations(
   const a = new Float64Array(d * d)
   const b = new Float64Array(d)
   for (let i = 0; i < d; i++) {
-    for (let j = 0; j < d; j++) a[i * d + j] = (full[i * size + j] as number) + (i === j ? options.lambda : 0)
-    b[i] = full[i * size + d] as number
+    for (let j = 0; j < d; j++) a[i * d + j] = full[i * size + j] + (i === j ? options.lambda : 0)
+    b[i] = full[i * size + d]
   }
   const coefficients = (options.fitIntercept ? undefined : solveFar(products(mean), mean, count, options.lambda)) ?? solve(a, b, d)
   let intercept = 0
   if (options.fitIntercept) {
-    intercept = mean[d] as number
-    for (let j = 0; j < d; j++) intercept -= (coefficients[j] as number) * (mean[j] as number)
+    intercept = mean[d]
+    for (let j = 0; j < d; j++) intercept -= coefficients[j] * mean[j]
   }
   // ‖y − Xw‖² = yᵀy − 2wᵀb + wᵀAw, of the centred sums.
-  let residual = full[d * size + d] as number
+  let residual = full[d * size + d]
   for (let i = 0; i < d; i++) {
-    residual -= 2 * (coefficients[i] as number) * (b[i] as number)
-    for (let j = 0; j < d; j++) residual += (coefficients[i] as number) * (full[i * size + j] as number) * (coefficients[j] as number)
+    residual -= 2 * coefficients[i] * b[i]
+    for (let j = 0; j < d; j++) residual += coefficients[i] * full[i * size + j] * coefficients[j]
   }
   return { coefficients, intercept, rmse: Math.sqrt(Math.max(0, residual) / count) }
 }
@@ -85,15 +82,15 @@ export function solveNormalEquations(
  * Solves without an intercept where columns are far from 0; undefined where none is, or where they depend on each other.
  * @param products - About the mean of [x, y], `[d + 1, d + 1]`
  */
-function solveFar(products: Float64Array<ArrayBuffer>, mean: Float64Array, weight: number, lambda: number): Float64Array | undefined {
+function solveFar(products: F64, mean: Float64Array, weight: number, lambda: number): Float64Array | undefined {
   const d = mean.length - 1
   const size = d + 1
-  const deviations = Float64Array.from({ length: d }, (_, j) => Math.sqrt(Math.max(0, products[j * size + j]! / weight)))
+  const deviations = Float64Array.from({ length: d }, (_, j) => Math.sqrt(Math.max(0, products[j * size + j] / weight)))
   const far = farColumnsOf(Float64Array.from(mean.subarray(0, d)), deviations, false)
   if (!far) return undefined
-  const b = Float64Array.from({ length: size }, (_, j) => (j < d ? products[j * size + d]! : 0))
+  const b = Float64Array.from({ length: size }, (_, j) => (j < d ? products[j * size + d] : 0))
   far.slopes(b, 1)
-  b[d]! += weight * mean[d]!
+  b[d] += weight * mean[d]
   // The last column was that of y; now it is that of the answer at the mean.
   for (let j = 0; j < d; j++) products[j * size + d] = 0
   products[size * size - 1] = weight
@@ -101,13 +98,13 @@ function solveFar(products: Float64Array<ArrayBuffer>, mean: Float64Array, weigh
   // Without an intercept, the unknown in the place of the pivot is 0.
   const kept = Array.from({ length: size }, (_, j) => j).filter((j) => j !== far.pivot)
   const a = Float64Array.from({ length: d * d }, (_, at) => {
-    const [i, j] = [kept[Math.floor(at / d)]!, kept[at % d]!]
-    return products[Math.min(i, j) * size + Math.max(i, j)]!
+    const [i, j] = [kept[Math.floor(at / d)], kept[at % d]]
+    return products[Math.min(i, j) * size + Math.max(i, j)]
   })
-  const x = Float64Array.from(kept, (j) => b[j]!)
+  const x = Float64Array.from(kept, (j) => b[j])
   if (!solvePositive(a, d, [x], leastShare)) return undefined
   const unknowns = new Float64Array(size)
-  for (const [i, j] of kept.entries()) unknowns[j] = x[i]!
+  for (const [i, j] of kept.entries()) unknowns[j] = x[i]
   far.weights(unknowns, 1)
   return unknowns.subarray(0, d)
 }
@@ -124,34 +121,34 @@ function solve(a: Float64Array, b: Float64Array, d: number): Float64Array {
 
 /** By the eigenvectors of the matrix in units of the deviations of the columns: there rounding shows, whatever the units of the table are. */
 function solveSmallest(a: Float64Array, b: Float64Array, d: number): Float64Array {
-  const scale = Float64Array.from({ length: d }, (_, i) => (a[i * d + i]! > 0 ? 1 / Math.sqrt(a[i * d + i]!) : 0))
+  const scale = Float64Array.from({ length: d }, (_, i) => (a[i * d + i] > 0 ? 1 / Math.sqrt(a[i * d + i]) : 0))
   const memory = workbench((allocate) => layOutEigen(d, allocate))
-  for (let i = 0; i < d; i++) for (let j = 0; j < d; j++) memory.matrix[i * d + j] = a[i * d + j]! * scale[i]! * scale[j]!
+  for (let i = 0; i < d; i++) for (let j = 0; j < d; j++) memory.matrix[i * d + j] = a[i * d + j] * scale[i] * scale[j]
   let rank = 0
   const { values, vectors } = symmetricEigen(memory, d, (all) => {
-    rank = all.filter((value) => value > d * leastShare * all[0]!).length
+    rank = all.filter((value) => value > d * leastShare * all[0]).length
     return 2 * rank > d ? d : rank
   })
   const x = new Float64Array(d)
   for (let k = 0; k < rank; k++) {
     const vector = vectors.subarray(k * d, (k + 1) * d)
-    const part = vector.reduce((sum, each, i) => sum + each * scale[i]! * b[i]!, 0) / values[k]!
-    for (let i = 0; i < d; i++) x[i]! += part * vector[i]! * scale[i]!
+    const part = vector.reduce((sum, each, i) => sum + each * scale[i] * b[i], 0) / values[k]
+    for (let i = 0; i < d; i++) x[i] += part * vector[i] * scale[i]
   }
   // The smallest solution has no part that changes no prediction. Such parts are given by the other vectors, or as what the first ones leave.
   const isRest = 2 * rank > d
   const directions = vectors.slice(isRest ? rank * d : 0)
   for (let at = 0; at < directions.length; at++) {
     // Constant columns have no unit.
-    const unit = scale[at % d]! || 1
-    directions[at] = isRest ? directions[at]! * unit : directions[at]! / unit
+    const unit = scale[at % d] || 1
+    directions[at] = isRest ? directions[at] * unit : directions[at] / unit
   }
   straighten(directions, d)
   const kept = isRest ? x.slice() : new Float64Array(d)
   for (let at = 0; at < directions.length; at += d) {
     const direction = directions.subarray(at, at + d)
-    const part = direction.reduce((sum, each, i) => sum + each * x[i]!, 0)
-    for (let i = 0; i < d; i++) kept[i]! += (isRest ? -part : part) * direction[i]!
+    const part = direction.reduce((sum, each, i) => sum + each * x[i], 0)
+    for (let i = 0; i < d; i++) kept[i] += (isRest ? -part : part) * direction[i]
   }
   return kept
 }

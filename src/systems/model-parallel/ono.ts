@@ -99,18 +99,18 @@ export const ono = defineSystem({
       return on(
         rank,
         ...seen.map((part) => ({ do: 'batch', part, of: parts.length }) as const),
-        ...layers.flatMap((stage) => seen.flatMap((part) => parts[part]!.forward(stage, how(part, false)))),
+        ...layers.flatMap((stage) => seen.flatMap((part) => parts[part].forward(stage, how(part, false)))),
         ...own.flatMap((part) => [
-          ...parts[part]!.forward(last, how(part, part !== rank)),
-          ...parts[part]!.backward(last, how(part, part !== rank)),
+          ...parts[part].forward(last, how(part, part !== rank)),
+          ...parts[part].backward(last, how(part, part !== rank)),
         ]),
-        ...layers.toReversed().flatMap((stage) => seen.flatMap((part, n) => parts[part]!.backward(stage, how(part, n > 0)))),
+        ...layers.toReversed().flatMap((stage) => seen.flatMap((part, n) => parts[part].backward(stage, how(part, n > 0)))),
       )
     })
     const buckets = [context.backwardOrder.filter((name) => !isOfHead(name)), context.backwardOrder.filter(isOfHead)]
     return trainingProgram(
       context,
-      { evaluates: 'replica', learns: 'serial', pieces: parts[0]!.pieces, buckets },
+      { evaluates: 'replica', learns: 'serial', pieces: parts[0].pieces, buckets },
       ...step,
       { do: 'allReduce', buffer: 'gradients', bucket: 1, algorithm: ownAllReduce(reproducible) },
       { do: 'agree', by: 'tail' },

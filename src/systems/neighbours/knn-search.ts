@@ -4,6 +4,7 @@ import type { Nearest } from '../../kernels/neighbours.ts'
 import { highestClass } from '../../learners/highest-class.ts'
 import { sharesOf, valuesOf } from '../../learners/neighbours/answers.ts'
 import { layOutSearch, search, type SearchMemory } from '../../learners/neighbours/search.ts'
+import type { U8 } from '../../memory/dtype.ts'
 import { accuracyScore } from '../../metrics/classification.ts'
 import { r2Score } from '../../metrics/regression.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
@@ -85,10 +86,10 @@ export const knnSearch = defineRoleSystem({
       const { neighbours: k, power } = options
       const own = search(data, { ...partOf(site, site.rank), k, power }, memory)
       const ofRanks = yield* site.gather(bytesOf(own))
-      const all = Array.from({ length: worldSize }, (_, rank) => nearestIn(ofRanks[rank]!))
+      const all = Array.from({ length: worldSize }, (_, rank) => nearestIn(ofRanks[rank]))
       const places = joined(all.map((each) => each.places))
       const distances = new Float64Array(places.length)
-      for (let rank = 0, at = 0; rank < worldSize; at += all[rank++]!.distances.length) distances.set(all[rank]!.distances, at)
+      for (let rank = 0, at = 0; rank < worldSize; at += all[rank++].distances.length) distances.set(all[rank].distances, at)
       const shape = [places.length / k, k]
       const state = { neighbours: { shape, values: places }, distances: { shape, values: distances } }
       const truth = data.targetWidth === 1 ? data.targets.subarray(rows - places.length / k) : undefined
@@ -111,7 +112,7 @@ function bytesOf({ distances, places }: Nearest): Uint8Array {
   return bytes
 }
 
-function nearestIn({ buffer, length }: Uint8Array<ArrayBuffer>): Nearest {
+function nearestIn({ buffer, length }: U8): Nearest {
   const count = length / 12
   return { distances: new Float64Array(buffer, 0, count), places: new Int32Array(buffer, 8 * count, count) }
 }

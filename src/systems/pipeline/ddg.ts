@@ -41,7 +41,7 @@ export const ddg = defineSystem({
           baseline: 'solo',
           measured: `${shares.map((share) => share.toFixed(2)).join(' and ')} of the time on 2 and 4 ranks; ${accuracy}`,
           expected: 'at most 0.7 and 0.5; accuracy at most .01 lower',
-          holds: shares[0]! <= 0.7 && shares[1]! <= 0.5 && lost <= 0.01,
+          holds: shares[0] <= 0.7 && shares[1] <= 0.5 && lost <= 0.01,
         }
       },
     },

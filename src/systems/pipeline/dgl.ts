@@ -44,7 +44,7 @@ export const dgl = defineSystem({
           baseline: 'solo',
           measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 ranks; ${accuracy}`,
           expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most .02 lower',
-          holds: [1.6, 2.2, 2.5].every((least, i) => times[i]! >= least) && lost <= 0.02,
+          holds: [1.6, 2.2, 2.5].every((least, i) => times[i] >= least) && lost <= 0.02,
         }
       },
     },
@@ -80,7 +80,7 @@ export const dgl = defineSystem({
           baseline: 'fdg',
           measured: `test accuracy ${shown(greedy)} against ${shown(delayed)} on 2 and 3 ranks`,
           expected: 'that of fdg is at least as high',
-          holds: delayed.every((score, i) => score >= greedy[i]!),
+          holds: delayed.every((score, i) => score >= greedy[i]),
         }
       },
     },

@@ -80,8 +80,8 @@ export const als = defineRoleSystem({
       const alternation = openAlternation(byUser, byItem, mean, options)
       const { users: U, items: V } = alternation
       drawFactors(V, n, site.seed)
-      if (resumed) U.set(resumed['users']!.values as typeof U)
-      if (resumed) V.set(resumed['items']!.values as typeof V)
+      if (resumed) U.set(resumed['users'].values as typeof U)
+      if (resumed) V.set(resumed['items'].values as typeof V)
       const state = (): State => ({
         users: { shape: [users, n], values: U },
         items: { shape: [items, n], values: V },

@@ -86,7 +86,7 @@ export const svmSmo = defineRoleSystem({
           own.reduce((sum, { smo }) => sum + smo.objective, 0),
         )
         yield* site.sum(told)
-        goesOn = (yield* site.step(told[1]!, () => savedOf(machines))) && told[0]! > 0
+        goesOn = (yield* site.step(told[1], () => savedOf(machines))) && told[0] > 0
       }
       return { state: yield* joinMachines(site, own, held, kernel, origin) }
     },

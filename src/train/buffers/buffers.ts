@@ -1,5 +1,5 @@
 import { blockRange } from '../../fabric/communicator.ts'
-import { type ArrayOf, arrayConstructor, type DType } from '../../memory/dtype.ts'
+import { type ArrayOf, arrayConstructor, type DType, type F32, type F64, type I32 } from '../../memory/dtype.ts'
 import { allocationBytes } from '../../memory/handle.ts'
 import { carryPrefix } from '../../graph/graph.ts'
 import { layerRows } from '../../nn/summary.ts'
@@ -11,8 +11,6 @@ import { instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
 import { tallyLength } from './tally-length.ts'
 
-type Flat = Float32Array<ArrayBuffer>
-
 /** Who gives out arrays: a region of a segment, or a counter that only adds up what would be given. */
 export type Allocate = <D extends DType>(dtype: D, length: number, label: string) => ArrayOf[D]
 
@@ -22,35 +20,35 @@ const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
 /** What updates write. */
 export interface Replica {
   /** Parameters, tail and what is frozen. */
-  readonly parameters: Flat
-  readonly slots: readonly Flat[]
+  readonly parameters: F32
+  readonly slots: readonly F32[]
 }
 
 /** The flat buffers of one rank: one a class of state, each one contiguous range. */
 export interface TrainBuffers extends Replica {
   /** Gradient and tail; where a passive store holds it, this array is the store's. */
-  readonly gradients: Flat
+  readonly gradients: F32
   /** Blocks of tables that lie on disk, by table: those that were used last. */
-  readonly blocks: Readonly<Record<string, Flat>>
+  readonly blocks: Readonly<Record<string, F32>>
   /** What the Program declares, by name. */
-  readonly arrays: Readonly<Record<string, Flat>>
+  readonly arrays: Readonly<Record<string, F32>>
   /**
    * Parameters that are scored when they are not this rank's own (average, snapshot), and what is put together of a model that is spread.
    */
-  readonly scored: Flat
+  readonly scored: F32
   /** This rank's parameters when the score was best, where the job keeps them. */
-  readonly best: Flat | undefined
+  readonly best: F32 | undefined
   /** Scalars of graphs: training loss and divisor, evaluation loss and correct rows. */
-  readonly scalars: Flat
+  readonly scalars: F32
   /** What the metric adds up of one evaluation batch. */
-  readonly tally: Flat
+  readonly tally: F32
   /** [loss, weight, tallies …] of an evaluation, summed over batches and ranks. */
-  readonly sums: Float64Array<ArrayBuffer>
+  readonly sums: F64
   /** What {@link ScoreState} says, for whoever saves from memory. */
-  readonly score: Float64Array<ArrayBuffer>
+  readonly score: F64
 
   /** A small exchange of wishes: stop, save. */
-  readonly wishes: Int32Array<ArrayBuffer>
+  readonly wishes: I32
 }
 
 /** The replica of a rank, or the one that all threads share. */
@@ -96,10 +94,10 @@ export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: nu
 
 /** One batch in the data segment: what a graph reads. */
 export interface BatchBuffers {
-  readonly rows: Int32Array<ArrayBuffer>
-  readonly features: Flat | Int32Array<ArrayBuffer>
-  readonly target: Flat | Int32Array<ArrayBuffer>
-  readonly weight: Flat
+  readonly rows: I32
+  readonly features: F32 | I32
+  readonly target: F32 | I32
+  readonly weight: F32
 }
 
 /** What one rank stages in the data segment: the training batches of its frames and one to evaluate. */

@@ -1,16 +1,15 @@
 import { bindShape, carriedPrefix, carryPrefix, elementCount } from '../../graph/graph.ts'
 import type { Graph } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { Allocate } from './buffers.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /**
  * What one batch of running text hands to the next: the hidden state of a recurrent network, row for row. It is zero where an epoch begins.
  * A graph reads `carry:<name>` and writes `carried:<name>`; both of a batch lie here.
  */
 export class CarriedState {
-  readonly #pairs: readonly { readonly name: string; readonly into: Flat; readonly out: Flat }[]
+  readonly #pairs: readonly { readonly name: string; readonly into: F32; readonly out: F32 }[]
 
   /** @param rows - Rows of a batch. */
   constructor(graph: Graph, rows: number, allocate: Allocate) {
@@ -23,8 +22,8 @@ export class CarriedState {
   }
 
   /** Arrays for the rows `[start, end)` of `rows`, by the names of the graph's inputs and outputs. */
-  arrays(start: number, end: number, rows: number): Record<string, Flat> {
-    const part = (array: Flat): Flat => array.subarray((start * array.length) / rows, (end * array.length) / rows)
+  arrays(start: number, end: number, rows: number): Record<string, F32> {
+    const part = (array: F32): F32 => array.subarray((start * array.length) / rows, (end * array.length) / rows)
     return Object.fromEntries(
       this.#pairs.flatMap(({ name, into, out }) => [
         [`${carryPrefix}${name}`, part(into)],
@@ -34,7 +33,7 @@ export class CarriedState {
   }
 
   /** What the last batch wrote, by the names of the graph's outputs: where a run goes on from. */
-  get written(): Readonly<Record<string, Flat>> {
+  get written(): Readonly<Record<string, F32>> {
     return Object.fromEntries(this.#pairs.map(({ name, out }) => [carriedPrefix + name, out]))
   }
 

@@ -1,5 +1,6 @@
 import { elementsPerSample } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { maskInputs } from '../../nn/forms.ts'
 import { modelFromJSON } from '../../nn/model.ts'
 import type { Allocate } from './buffers.ts'
@@ -10,11 +11,11 @@ import type { Program } from '../program/program.ts'
 /** Noise of one dropout for one batch, in the data segment (the row numbers that key it lie there). */
 export interface MaskBuffer {
   readonly name: string
-  readonly values: Float32Array<ArrayBuffer>
+  readonly values: F32
   readonly keep: number
   readonly width: number
   /** What this rank has of it, where ranks share the layer: `length` of every `stride` elements, from `start` on. */
-  readonly part?: { readonly values: Float32Array<ArrayBuffer>; readonly start: number; readonly length: number; readonly stride: number }
+  readonly part?: { readonly values: F32; readonly start: number; readonly length: number; readonly stride: number }
 }
 
 /** Masks of a batch of `rows` rows. */
@@ -39,7 +40,7 @@ export function maskBuffers(
 const maskStream = 100
 
 /** Draws the masks of a batch: a function of seed, step and row. */
-export function fillMasks(masks: readonly MaskBuffer[], kernels: Kernels, seed: number, step: number, rows: Int32Array<ArrayBuffer>): void {
+export function fillMasks(masks: readonly MaskBuffer[], kernels: Kernels, seed: number, step: number, rows: I32): void {
   for (const [index, { values, width, keep, part }] of masks.entries()) {
     kernels.dropoutMask(seed, maskStream + index, step, rows, width, keep, values)
     if (part === undefined) continue

@@ -7,7 +7,7 @@ import type { RankTask } from '../../fabric/launch.ts'
 import { gradientPrefix, parameterPrefix } from '../../graph/graph.ts'
 import { summedPrefix } from '../../graph/transforms/micro.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import { flopsPerSample } from '../../nn/summary.ts'
 import { compile } from '../../runtime/compile.ts'
 import type { Executable } from '../../runtime/executable.ts'
@@ -20,14 +20,13 @@ import { tail, viewsByName } from '../parameters/layout.ts'
 import type { MaskBuffer } from './masks.ts'
 import { appliesOwnGradient, type TouchedRows, touchedRows, withRowSums } from './row-gradients.ts'
 
-type Flat = Float32Array<ArrayBuffer>
 type Named = Record<string, NumericArray>
 
 /** What pieces run on. */
 export interface PieceMemory {
-  readonly parameters: Flat
-  readonly gradients: Flat
-  readonly divisor: Flat
+  readonly parameters: F32
+  readonly gradients: F32
+  readonly divisor: F32
   readonly carried: CarriedState
   /** By frame. */
   readonly batches: readonly BatchBuffers[]
@@ -112,14 +111,14 @@ export class Pieces {
     const bound = executable.bind(named)
     if (this.#runs.length === 1 && appliesOwnGradient(program)) this.touched.push(...touchedRows(uses, named, layout, optimizer))
     const { values } = this.#memory.frames[frame] as FrameMemory
-    const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as Flat]))
+    const parts = instruction.adds && Object.fromEntries(uses.map(({ parameter }) => [parameter, values[partOf(parameter)] as F32]))
     return withRowSums(() => bound.run(), uses, named, kernels, this.touched, parts || undefined)
   }
 
   #weights({ weights }: Run, frame: number): Named {
     const { layout } = this.#job
     const { parameters, frames } = this.#memory
-    const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as Flat)
+    const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as F32)
     const views = viewsByName(layout, read, parameterPrefix)
     // Running statistics have no versions: a step takes off them what it found there.
     for (const { name, offset, length, update } of layout.ranges)

@@ -5,13 +5,11 @@
 import { gradientPrefix } from '../../graph/graph.ts'
 import type { RowUse } from '../../graph/transforms/sparse-rows.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout, ParameterRange } from '../parameters/layout.ts'
 import { type Program, walk } from '../program/program.ts'
 import { passesOverZeros } from '../parameters/update-rule.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** A table whose gradient is zero but for rows that are known. */
 export interface TouchedRows {
@@ -53,18 +51,18 @@ export function withRowSums(
   named: Readonly<Record<string, NumericArray>>,
   kernels: Kernels,
   touched: readonly TouchedRows[],
-  parts?: Readonly<Record<string, Flat>>,
+  parts?: Readonly<Record<string, F32>>,
 ): () => Promise<void> {
   if (uses.length === 0) return run
   const sums = uses.map(({ parameter, rows, gradient }) => {
     const [numbers, values] = [named[rows] as Int32Array, named[gradient] as Float32Array]
     const isTouched = touched.some(({ range }) => range.name === parameter)
-    const table = parts?.[parameter] ?? (named[gradientPrefix + parameter] as Flat)
+    const table = parts?.[parameter] ?? (named[gradientPrefix + parameter] as F32)
     return { numbers, values, width: values.length / numbers.length, table, isTouched }
   })
   const byRows = sums.filter(({ isTouched }) => isTouched)
   const whole = new Set(sums.filter(({ isTouched }) => !isTouched).map(({ table }) => table))
-  const added = Object.entries(parts ?? {}).map(([name, part]) => [named[gradientPrefix + name] as Flat, part] as const)
+  const added = Object.entries(parts ?? {}).map(([name, part]) => [named[gradientPrefix + name] as F32, part] as const)
   return async () => {
     for (const { numbers, width, table } of byRows) kernels.clearRows(numbers, width, table)
     for (const table of whole) kernels.fill(table, 0)

@@ -1,10 +1,10 @@
+import type { F32, I32, U8 } from '../../memory/dtype.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 
 /** Floats as they lie in a rank's region. */
-export type Flat = Float32Array<ArrayBuffer>
 
 /** Random words for one message, from number `first` on: the same for the same (seed, step, rank). */
-export type Draw = (first: number, into: Int32Array<ArrayBuffer>) => void
+export type Draw = (first: number, into: I32) => void
 
 /**
  * Visits some floats at a time, with random bits for each in `scratch`.
@@ -12,10 +12,10 @@ export type Draw = (first: number, into: Int32Array<ArrayBuffer>) => void
  * @param visit - is told where they lie, how many they are and the number of the first
  */
 export function eachDrawn(
-  values: Flat,
+  values: F32,
   bits: 1 | 16,
   draw: Draw,
-  scratch: Int32Array<ArrayBuffer>,
+  scratch: I32,
   visit: (at: number, count: number, first: number) => void,
 ): void {
   const atOnce = (32 / bits) * scratch.length
@@ -34,9 +34,9 @@ export interface Codec<Spec = unknown> {
   /** Bytes of the codes of `length` floats. */
   bytes(length: number, spec: Spec): number
   /** Writes all bytes of `codes`. @param scratch - 4,096 words that nobody needs */
-  encode(values: Flat, codes: Uint8Array<ArrayBuffer>, spec: Spec, draw: Draw, scratch: Int32Array<ArrayBuffer>): void
+  encode(values: F32, codes: U8, spec: Spec, draw: Draw, scratch: I32): void
   /** into += factor · what the codes decode to. */
-  add(codes: Uint8Array<ArrayBuffer>, into: Flat, factor: 1 | -1, spec: Spec): void
+  add(codes: U8, into: F32, factor: 1 | -1, spec: Spec): void
 }
 
 /** One layer of the model in a message. */

@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import type { Communicator } from '../../fabric/communicator.ts'
 import { kernelsFor } from '../../kernels/load.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { rng } from '../../rng.ts'
-import type { Draw, Flat } from './codec.ts'
+import type { Draw } from './codec.ts'
 import { LowRankSum } from './low-rank.ts'
 import { codecs, type GatheredSpec, isCodecSpec } from './table.ts'
 
 /** What is left of values that were sent through a codec. */
-function through(spec: GatheredSpec, given: Flat, draw: Draw = () => {}): Flat {
+function through(spec: GatheredSpec, given: F32, draw: Draw = () => {}): F32 {
   const codec = codecs[spec.kind]
   const bytes = codec.bytes(given.length, spec as never)
   using segment = Segment.create(8 * given.length + bytes + 2 ** 15, 'codes')
@@ -31,7 +32,7 @@ describe('natural', () => {
     const draws = 20_000
     const coded = through(
       { kind: 'natural' },
-      Float32Array.from({ length: draws * values.length }, (_, i) => values[i % values.length]!),
+      Float32Array.from({ length: draws * values.length }, (_, i) => values[i % values.length]),
       draw,
     )
     for (const [n, value] of values.entries()) {
@@ -71,12 +72,12 @@ describe('levels', () => {
     let [offLevel, offValue, offMean] = [0, 0, 0]
     for (let n = 0; n < draws; n++) {
       for (const [i, value] of through(spec, values, draw).entries()) {
-        offLevel = Math.max(offLevel, Math.abs(value / units[i]! - Math.round(value / units[i]!)))
-        offValue = Math.max(offValue, Math.abs(value - values[i]!) / units[i]!)
-        sums[i]! += value / draws
+        offLevel = Math.max(offLevel, Math.abs(value / units[i] - Math.round(value / units[i])))
+        offValue = Math.max(offValue, Math.abs(value - values[i]) / units[i])
+        sums[i] += value / draws
       }
     }
-    for (const [i, sum] of sums.entries()) offMean = Math.max(offMean, Math.abs(sum - values[i]!) / units[i]!)
+    for (const [i, sum] of sums.entries()) offMean = Math.max(offMean, Math.abs(sum - values[i]) / units[i])
     expect(offLevel).toBeLessThan(1e-4)
     expect(offValue).toBeLessThan(1.0001)
     // Half a level is the most that a draw deviates: six standard errors, of 700 numbers.
@@ -126,12 +127,12 @@ it('factors of low rank are exact for matrices that have it, and remember the re
   const form = new LowRankSum({ kind: 'low-rank', rank, basis: 'basis', error: 'left' }, layers, length)
   const [basis, lost, data] = [floats(length), floats(length), floats(length + 16)]
   const random = rng(3)
-  const draw = (into: Flat): void => {
+  const draw = (into: F32): void => {
     for (let i = 0; i < into.length; i++) into[i] = random.normal()
   }
   const alone = { size: 1, start: () => ({}) } as unknown as Communicator
   const room = segment.allocate('uint8', form.roomFor())
-  const sumOf = (matrix: Flat): Flat => {
+  const sumOf = (matrix: F32): F32 => {
     data.fill(0).set(matrix)
     for (const _ of form.sum(alone, 'native', room, { data, basis, lost }, kernelsFor(segment), draw));
     return data.slice(0, matrix.length)
@@ -139,16 +140,16 @@ it('factors of low rank are exact for matrices that have it, and remember the re
   const thin = [0, 1].map(() => [floats(rows), floats(columns)] as const)
   for (const pair of thin) pair.forEach(draw)
   const matrix = Float32Array.from({ length: rows * columns }, (_, at) =>
-    thin.reduce((sum, [p, q]) => sum + p[Math.floor(at / columns)]! * q[at % columns]!, 0),
+    thin.reduce((sum, [p, q]) => sum + p[Math.floor(at / columns)] * q[at % columns], 0),
   )
-  const off = (a: Flat, b: Flat): number => Math.max(...a.map((value, i) => Math.abs(value - b[i]!)))
+  const off = (a: F32, b: F32): number => Math.max(...a.map((value, i) => Math.abs(value - b[i])))
   expect(off(sumOf(Float32Array.of(...matrix, 7, 8, 9)), Float32Array.of(...matrix, 7, 8, 9))).toBeLessThan(1e-4)
   draw(matrix)
   const near = sumOf(matrix)
   expect(off(near, matrix)).toBeGreaterThan(0.5)
   expect(
     off(
-      near.map((value, i) => value + lost[i]!),
+      near.map((value, i) => value + lost[i]),
       matrix,
     ),
   ).toBeLessThan(1e-5)
@@ -163,9 +164,9 @@ describe('top-k', () => {
       (_, i) => (i % 3 === 0 ? random.integer(9) - 4 : random.uniform() - 0.5) * 10 ** (i % 5),
     )
     const kept = Math.round(share * values.length)
-    const order = Array.from(values.keys()).sort((a, b) => Math.abs(values[b] as number) - Math.abs(values[a] as number) || a - b)
+    const order = Array.from(values.keys()).sort((a, b) => Math.abs(values[b]) - Math.abs(values[a]) || a - b)
     const expected = new Float32Array(values.length)
-    for (const i of order.slice(0, kept)) expected[i] = values[i] as number
+    for (const i of order.slice(0, kept)) expected[i] = values[i]
     expect(through({ kind: 'top-k', share }, values)).toEqual(expected)
   })
 })

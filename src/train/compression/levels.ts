@@ -1,5 +1,6 @@
 import { codedFloats } from '../../kernels/coded-floats.ts'
 import { kernelsFor } from '../../kernels/load.ts'
+import type { U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { type Codec, eachDrawn } from './codec.ts'
 
@@ -43,6 +44,6 @@ export const levels: Codec<Levels> = {
 }
 
 /** Where tops and levels lie in the segment. */
-function placesOf({ byteOffset }: Uint8Array<ArrayBuffer>, values: number): { tops: number; packed: number } {
+function placesOf({ byteOffset }: U8, values: number): { tops: number; packed: number } {
   return { tops: byteOffset, packed: byteOffset + 4 * Math.ceil(values / blockLength) }
 }

@@ -1,8 +1,9 @@
 import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, U8 } from '../../memory/dtype.ts'
 import { tailLength } from '../parameters/layout.ts'
-import type { Flat, Layer } from './codec.ts'
+import type { Layer } from './codec.ts'
 import type { LowRankSpec } from './table.ts'
 
 /** A matrix M as the product of two thin ones, P·Qᵀ. */
@@ -24,23 +25,23 @@ interface Matrix {
 
 /** The same as arrays: made once, so that a step makes none. */
 interface Factors {
-  readonly whole: Flat
+  readonly whole: F32
   /** Rows of M. */
-  readonly m: readonly Flat[]
+  readonly m: readonly F32[]
   /** Columns of P, of Q, and of the Q that the step begins with. */
-  readonly p: readonly Flat[]
-  readonly q: readonly Flat[]
-  readonly basis: readonly Flat[]
-  readonly lost: Flat | undefined
+  readonly p: readonly F32[]
+  readonly q: readonly F32[]
+  readonly basis: readonly F32[]
+  readonly lost: F32 | undefined
 }
 
 /** What a rank sums, and what it remembers. */
 interface Summed {
-  readonly data: Flat
+  readonly data: F32
   /** Zeros at first. */
-  readonly basis: Flat
+  readonly basis: F32
   /** Gets what the sum leaves out of this rank's matrices. */
-  readonly lost: Flat | undefined
+  readonly lost: F32 | undefined
 }
 
 interface Plain {
@@ -94,20 +95,20 @@ export class LowRankSum {
     return 4 * (this.#sizes[0] + this.#sizes[1])
   }
 
-  #sumsIn({ buffer, byteOffset }: Uint8Array<ArrayBuffer>): readonly [Flat, Flat] {
+  #sumsIn({ buffer, byteOffset }: U8): readonly [F32, F32] {
     const [first, second] = this.#sizes
     return [new Float32Array(buffer, byteOffset, first), new Float32Array(buffer, byteOffset + 4 * first, second)]
   }
 
   /** What ranks exchange, one after the other. */
-  exchanges(room: Uint8Array<ArrayBuffer>, _worldSize: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
+  exchanges(room: U8, _worldSize: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
     return this.#sumsIn(room).map((data) => ({ kind: 'allReduce', data, op: 'sum', algorithm }))
   }
 
-  #bind({ data, basis, lost }: Summed, first: Flat, second: Flat): readonly Factors[] {
+  #bind({ data, basis, lost }: Summed, first: F32, second: F32): readonly Factors[] {
     if (this.#boundAt === data.byteOffset) return this.#factors
     this.#boundAt = data.byteOffset
-    const cut = (flat: Flat, start: number, count: number, length: number): Flat[] =>
+    const cut = (flat: F32, start: number, count: number, length: number): F32[] =>
       Array.from({ length: count }, (_, i) => flat.subarray(start + i * length, start + (i + 1) * length))
     const k = this.spec.rank
     this.#factors = this.#matrices.map(({ start, rows, columns, p, q }) => ({
@@ -128,10 +129,10 @@ export class LowRankSum {
   *sum(
     comm: Communicator,
     algorithm: AllReduceAlgorithm,
-    room: Uint8Array<ArrayBuffer>,
+    room: U8,
     summed: Summed,
     kernels: Kernels,
-    draw: (into: Flat, first: number) => void,
+    draw: (into: F32, first: number) => void,
   ): RankTask {
     const { data } = summed
     const [first, second] = this.#sumsIn(room)
@@ -145,7 +146,7 @@ export class LowRankSum {
       for (const [c, column] of basis.entries()) {
         // At first, and where a gradient had fewer directions than columns.
         if (kernels.dot(column, column) === 0) draw(column, c * column.length)
-        for (let i = 0; i < m.length; i++) p[c]![i] = kernels.dot(m[i]!, column)
+        for (let i = 0; i < m.length; i++) p[c][i] = kernels.dot(m[i], column)
       }
     }
     yield comm.start(sumFirst, { waitsAtOnce: true, phase: 'gradients' })
@@ -154,7 +155,7 @@ export class LowRankSum {
     for (const { whole, m, p, q, lost } of factors) {
       for (let c = 0; c < p.length; c++) {
         straighten(kernels, p, c)
-        for (let i = 0; i < m.length; i++) kernels.axpy(p[c]![i]!, m[i]!, q[c]!)
+        for (let i = 0; i < m.length; i++) kernels.axpy(p[c][i], m[i], q[c])
       }
       if (!lost) continue
       addProduct(kernels, -1, p, q, m)
@@ -168,7 +169,7 @@ export class LowRankSum {
       whole.fill(0)
       addProduct(kernels, 1, p, q, m)
       for (const [c, column] of basis.entries()) {
-        kernels.copy(q[c]!, column)
+        kernels.copy(q[c], column)
         toUnit(kernels, column)
       }
     }
@@ -176,20 +177,20 @@ export class LowRankSum {
 }
 
 /** M += factor·P·Qᵀ */
-function addProduct(kernels: Kernels, factor: 1 | -1, p: readonly Flat[], q: readonly Flat[], m: readonly Flat[]): void {
-  for (let c = 0; c < p.length; c++) for (let i = 0; i < m.length; i++) kernels.axpy(factor * p[c]![i]!, q[c]!, m[i]!)
+function addProduct(kernels: Kernels, factor: 1 | -1, p: readonly F32[], q: readonly F32[], m: readonly F32[]): void {
+  for (let c = 0; c < p.length; c++) for (let i = 0; i < m.length; i++) kernels.axpy(factor * p[c][i], q[c], m[i])
 }
 
 /** Takes the parts along the columns before it off column c, and gives it length 1; twice, for their digits. */
-function straighten(kernels: Kernels, columns: readonly Flat[], c: number): void {
-  const own = columns[c]!
+function straighten(kernels: Kernels, columns: readonly F32[], c: number): void {
+  const own = columns[c]
   for (let round = 0; round < 2; round++) {
-    for (let other = 0; other < c; other++) kernels.axpy(-kernels.dot(columns[other]!, own), columns[other]!, own)
+    for (let other = 0; other < c; other++) kernels.axpy(-kernels.dot(columns[other], own), columns[other], own)
     toUnit(kernels, own)
   }
 }
 
-function toUnit(kernels: Kernels, vector: Flat): void {
+function toUnit(kernels: Kernels, vector: F32): void {
   const length = Math.sqrt(kernels.dot(vector, vector))
   if (length > 0) kernels.scale(1 / length, vector)
 }

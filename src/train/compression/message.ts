@@ -1,10 +1,9 @@
 import type { Operation } from '../../fabric/communicator.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
+import type { F32, I32, U8 } from '../../memory/dtype.ts'
 import { tailLength } from '../parameters/layout.ts'
-import type { Codec, Draw, Flat, Layer } from './codec.ts'
+import type { Codec, Draw, Layer } from './codec.ts'
 import { codecs, type GatheredSpec } from './table.ts'
-
-type Bytes = Uint8Array<ArrayBuffer>
 
 interface Part {
   /** Floats of the flat buffer. */
@@ -22,7 +21,7 @@ const plain: Codec<unknown> = {
   encode: (values, codes) => codes.set(bytesOf(values)),
   add(codes, into, factor) {
     const values = new Float32Array(codes.buffer, codes.byteOffset, into.length)
-    for (let i = 0; i < into.length; i++) into[i]! += factor * values[i]!
+    for (let i = 0; i < into.length; i++) into[i] += factor * values[i]
   },
 }
 
@@ -55,12 +54,12 @@ export class Message {
     return this.bytes * (worldSize + 1)
   }
 
-  partsOf(room: Bytes, worldSize: number): { readonly own: Bytes; readonly all: Bytes } {
+  partsOf(room: U8, worldSize: number): { readonly own: U8; readonly all: U8 } {
     return { own: room.subarray(0, this.bytes), all: room.subarray(this.bytes, this.roomFor(worldSize)) }
   }
 
   /** What ranks exchange, one after the other. */
-  exchanges(room: Bytes, worldSize: number): readonly Operation[] {
+  exchanges(room: U8, worldSize: number): readonly Operation[] {
     const { own, all } = this.partsOf(room, worldSize)
     if (!this.spec.server) return [{ kind: 'allGather', data: own, into: all }]
     return [
@@ -69,13 +68,13 @@ export class Message {
     ]
   }
 
-  write(data: Flat, codes: Bytes, draw: Draw, words: Int32Array<ArrayBuffer>): void {
+  write(data: F32, codes: U8, draw: Draw, words: I32): void {
     for (const { start, end, at, bytes, codec } of this.#parts)
       codec.encode(data.subarray(start, end), codes.subarray(at, at + bytes), this.spec, (first, into) => draw(start + first, into), words)
   }
 
   /** into += factor · what the codes decode to. */
-  add(codes: Bytes, into: Flat, factor: 1 | -1): void {
+  add(codes: U8, into: F32, factor: 1 | -1): void {
     for (const { start, end, at, bytes, codec } of this.#parts)
       codec.add(codes.subarray(at, at + bytes), into.subarray(start, end), factor, this.spec)
   }

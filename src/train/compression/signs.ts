@@ -1,4 +1,5 @@
 import { codedFloats } from '../../kernels/coded-floats.ts'
+import type { F32, U8 } from '../../memory/dtype.ts'
 import { type Codec, eachDrawn } from './codec.ts'
 
 /**
@@ -19,8 +20,8 @@ export const signs: Codec = {
     eachDrawn(values, 1, draw, scratch, (at, count, first) => kernels.signZeros(at, count, scratch.byteOffset, bits + first / 8))
   },
   add(codes, into, factor) {
-    codedFloats(into).addSigns(codes.byteOffset + 4, into.length, into.byteOffset, factor * meanOf(codes)[0]!)
+    codedFloats(into).addSigns(codes.byteOffset + 4, into.length, into.byteOffset, factor * meanOf(codes)[0])
   },
 }
 
-const meanOf = ({ buffer, byteOffset }: Uint8Array<ArrayBuffer>): Float32Array<ArrayBuffer> => new Float32Array(buffer, byteOffset, 1)
+const meanOf = ({ buffer, byteOffset }: U8): F32 => new Float32Array(buffer, byteOffset, 1)

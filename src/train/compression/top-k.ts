@@ -1,5 +1,6 @@
 import { codedFloats } from '../../kernels/coded-floats.ts'
-import type { Codec, Flat } from './codec.ts'
+import type { F32, U8 } from '../../memory/dtype.ts'
+import type { Codec } from './codec.ts'
 
 /** Which share of the floats is sent. */
 export interface TopK {
@@ -24,8 +25,8 @@ export const topK: Codec<TopK> = {
   add(codes, into, factor) {
     const { places, kept } = parts(codes)
     for (let n = 0; n < places.length; n++) {
-      const place = places[n] as number
-      into[place] = (into[place] as number) + factor * (kept[n] as number)
+      const place = places[n]
+      into[place] = into[place] + factor * kept[n]
     }
   },
 }
@@ -34,7 +35,7 @@ function countOf(length: number, share: number): number {
   return Math.min(length, Math.max(1, Math.round(share * length)))
 }
 
-function parts({ buffer, byteOffset, length }: Uint8Array<ArrayBuffer>): { places: Int32Array; kept: Flat } {
+function parts({ buffer, byteOffset, length }: U8): { places: Int32Array; kept: F32 } {
   return { places: new Int32Array(buffer, byteOffset, length / 8), kept: new Float32Array(buffer, byteOffset + length / 2, length / 8) }
 }
 
@@ -42,7 +43,7 @@ function parts({ buffer, byteOffset, length }: Uint8Array<ArrayBuffer>): { place
  * The magnitude of the `count`-th largest float, as a word, and how many floats that large are kept. Magnitudes are ordered as their bits are, so three
  * passes count them by 11, 10 and 10 bits.
  */
-function leastKept(values: Flat, count: number, scratch: Int32Array): { readonly least: number; readonly ties: number } {
+function leastKept(values: F32, count: number, scratch: Int32Array): { readonly least: number; readonly ties: number } {
   let least = 0
   let left = count
   for (const [shift, bits] of [
@@ -53,7 +54,7 @@ function leastKept(values: Flat, count: number, scratch: Int32Array): { readonly
     const counts = scratch.subarray(0, 2 ** bits)
     codedFloats(values).countDigits(values.byteOffset, values.length, least, shift, bits, counts.byteOffset)
     let digit = counts.length - 1
-    while (left > (counts[digit] as number)) left -= counts[digit--] as number
+    while (left > counts[digit]) left -= counts[digit--]
     least |= digit << shift
   }
   return { least, ties: left }

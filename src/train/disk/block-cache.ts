@@ -1,10 +1,9 @@
+import type { F32 } from '../../memory/dtype.ts'
 import type { BlockFile } from './block-file.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** A block in memory. */
 interface Kept {
-  readonly values: Flat
+  readonly values: F32
   hasChanged: boolean
 }
 
@@ -16,20 +15,20 @@ export class BlockCache {
   /** Blocks that came from the disk. */
   reads = 0
   readonly #file: BlockFile
-  readonly #memory: Flat
+  readonly #memory: F32
   readonly #blockLength: number
   /** Least recently used first. */
   readonly #kept = new Map<number, Kept>()
 
   /** @param memory - Of at least one block */
-  constructor(file: BlockFile, memory: Flat, blockLength: number) {
+  constructor(file: BlockFile, memory: F32, blockLength: number) {
     this.#file = file
     this.#memory = memory
     this.#blockLength = blockLength
   }
 
   /** The values of a block, until the next call. @param changes - The caller writes there */
-  block(number: number, changes: boolean): Flat {
+  block(number: number, changes: boolean): F32 {
     const block = this.#kept.get(number) ?? this.#read(number)
     this.#kept.delete(number)
     this.#kept.set(number, block)
@@ -44,7 +43,7 @@ export class BlockCache {
     return { values, hasChanged: false }
   }
 
-  #room(): Flat {
+  #room(): F32 {
     const start = this.#kept.size * this.#blockLength
     if (start + this.#blockLength <= this.#memory.length) return this.#memory.subarray(start, start + this.#blockLength)
     const [number, { values, hasChanged }] = this.#kept.entries().next().value as [number, Kept]

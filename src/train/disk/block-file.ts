@@ -3,8 +3,7 @@ import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError } from '../../errors.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
-
-type Flat = Float32Array<ArrayBuffer>
+import type { F32 } from '../../memory/dtype.ts'
 
 /**
  * Blocks of equal size in a file that has no name: it is removed as soon as it is open, so the system takes its room back once it is
@@ -23,7 +22,7 @@ export class BlockFile {
   }
 
   /** What was never written is 0. */
-  read(block: number, into: Flat): void {
+  read(block: number, into: F32): void {
     const bytes = bytesOf(into)
     const first = block * bytes.length
     let at = 0
@@ -33,7 +32,7 @@ export class BlockFile {
   }
 
   /** @throws {ConfigError} when the disk is full */
-  write(block: number, from: Flat): void {
+  write(block: number, from: F32): void {
     const bytes = bytesOf(from)
     const first = block * bytes.length
     for (let at = 0; at < bytes.length; )

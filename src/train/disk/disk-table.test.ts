@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import type { F32 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
 import { cacheLength, DiskTable } from './disk-table.ts'
 
@@ -8,9 +9,9 @@ const range = { name: 'table', offset: 16, length: 6 * width, shape: [6, width],
 
 /** A table whose rows begin at 1, with a state that begins at 5. */
 function open(weightDecay = 0) {
-  const arrays = [1, 5].map((first) => new Float32Array(64).fill(first)) as [Float32Array<ArrayBuffer>, Float32Array<ArrayBuffer>]
+  const arrays = [1, 5].map((first) => new Float32Array(64).fill(first)) as [F32, F32]
   const table = new DiskTable({ spec, rows, range, arrays, cache: new Float32Array(cacheLength(spec, range, 2)), weightDecay })
-  const all = (own: Float32Array<ArrayBuffer>): number[] => {
+  const all = (own: F32): number[] => {
     const values = new Float32Array(rows * width)
     table.read(own, values)
     return [...values]
@@ -31,11 +32,11 @@ it.each(['together', 'hash'] as const)('holds what a table in memory holds, laid
     const places = asked.slice()
     table.bring(places)
     for (const [n, row] of asked.entries())
-      for (let j = 0; j < width; j++) expect(parameters[16 + places[n]! * width + j]).toBe(memory[row * width + j])
-    for (const [row, place] of new Map([...asked].map((row, n) => [row, places[n]!]))) {
+      for (let j = 0; j < width; j++) expect(parameters[16 + places[n] * width + j]).toBe(memory[row * width + j])
+    for (const [row, place] of new Map([...asked].map((row, n) => [row, places[n]]))) {
       for (let j = 0; j < width; j++) {
-        memory[row * width + j]! += 1
-        parameters[16 + place * width + j]! += 1
+        memory[row * width + j] += 1
+        parameters[16 + place * width + j] += 1
       }
     }
     table.putBack(0.1)
@@ -51,7 +52,7 @@ it('a row makes up for the decay that it has missed', () => {
   for (let step = 0; step < 3; step++) {
     table.bring(Int32Array.of(7))
     // The update itself lets the rows decay that it sees.
-    for (let j = 0; j < width; j++) arrays[0][16 + j]! *= 1 - 0.1 * 0.5
+    for (let j = 0; j < width; j++) arrays[0][16 + j] *= 1 - 0.1 * 0.5
     table.putBack(0.1)
   }
   for (const value of all(arrays[0])) expect(value).toBeCloseTo(0.95 ** 3, 6)

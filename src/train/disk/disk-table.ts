@@ -11,14 +11,13 @@
  * @packageDocumentation
  */
 import { tmpdir } from 'node:os'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { permutation } from '../../rng.ts'
 import type { ParameterRange } from '../parameters/layout.ts'
 import { distinct, firstNotBelow, roomFor } from './sorted-numbers.ts'
 import { BlockCache } from './block-cache.ts'
 import { BlockFile } from './block-file.ts'
 import { rowsTogether } from './rows-together.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** How a table lies on disk: part of a Program. */
 export interface DiskSpec {
@@ -31,7 +30,7 @@ export interface DiskSpec {
 
 /** Elements of the cache. @param arrays - Parameters, states of the optimiser, and the best parameters where they are kept */
 export function cacheLength({ rowsPerBlock, blocksKept }: DiskSpec, { shape }: ParameterRange, arrays: number): number {
-  return blocksKept * rowsPerBlock * (shape[1] as number) * arrays
+  return blocksKept * rowsPerBlock * shape[1] * arrays
 }
 
 /** What a table is made of on one rank. */
@@ -42,8 +41,8 @@ export interface DiskTableParts {
   /** Where rows of a step lie in each of the flat arrays. */
   readonly range: ParameterRange
   /** The flat arrays of which rows are kept, parameters first. What lies there now is what every row has at first. */
-  readonly arrays: readonly Flat[]
-  readonly cache: Flat
+  readonly arrays: readonly F32[]
+  readonly cache: F32
   /** Of the optimiser, where it holds for this table; otherwise 0. */
   readonly weightDecay: number
 }
@@ -58,10 +57,10 @@ export class DiskTable {
   #file: BlockFile
   #blocks: BlockCache
   /** The row at each place of the file, and the place of each row. */
-  #rowAt: Int32Array<ArrayBuffer>
-  readonly #placeOf: Int32Array<ArrayBuffer>
+  #rowAt: I32
+  readonly #placeOf: I32
   /** Places of the rows that are in the flat arrays, ascending. */
-  #present: Int32Array<ArrayBuffer> = new Int32Array(0)
+  #present: I32 = new Int32Array(0)
   #count = 0
   /** Σ log(1 − rate·decay) over all steps, and what of it each row has had, by place. */
   #decay = 0
@@ -74,7 +73,7 @@ export class DiskTable {
     const { rows, range, arrays, spec, cache, weightDecay } = parts
     this.#parts = parts
     this.rows = rows
-    this.#width = range.shape[1] as number
+    this.#width = range.shape[1]
     this.#rowLength = this.#width * arrays.length
     this.#file = new BlockFile(tmpdir())
     this.#blocks = new BlockCache(this.#file, cache, spec.rowsPerBlock * this.#rowLength)
@@ -93,11 +92,11 @@ export class DiskTable {
   bring(rows: Int32Array): void {
     const before = this.#blocks.reads
     this.#present = roomFor(this.#present, rows.length)
-    for (let n = 0; n < rows.length; n++) rows[n] = this.#placeOf[rows[n] as number] as number
+    for (let n = 0; n < rows.length; n++) rows[n] = this.#placeOf[rows[n]]
     this.#count = distinct(rows, this.#present)
     const present = this.#present.subarray(0, this.#count)
-    for (let n = 0; n < present.length; n++) this.#take(present[n] as number, n)
-    for (let n = 0; n < rows.length; n++) rows[n] = firstNotBelow(present, rows[n] as number)
+    for (let n = 0; n < present.length; n++) this.#take(present[n], n)
+    for (let n = 0; n < rows.length; n++) rows[n] = firstNotBelow(present, rows[n])
     this.blockReads += this.#blocks.reads - before
   }
 
@@ -106,30 +105,30 @@ export class DiskTable {
     const before = this.#blocks.reads
     this.#decay += Math.log1p(-rate * this.#parts.weightDecay)
     // The last first: their blocks are still in memory, and those that come last here the next step finds there.
-    for (let n = this.#count - 1; n >= 0; n--) this.#give(this.#present[n] as number, n)
+    for (let n = this.#count - 1; n >= 0; n--) this.#give(this.#present[n], n)
     this.#count = 0
     this.blockReads += this.#blocks.reads - before
   }
 
   /** Copies all rows, in the order of their numbers. @param own - The flat array whose rows they are */
-  read(own: Flat, into: Flat): void {
+  read(own: F32, into: F32): void {
     const width = this.#width
     const first = this.#parts.arrays.indexOf(own) * width
     for (let place = 0; place < this.rows; place++) {
       const block = this.#blockOf(place, false)
       const from = this.#startOf(place) + first
-      const to = (this.#rowAt[place] as number) * width
+      const to = this.#rowAt[place] * width
       const factor = first === 0 ? this.#factorOf(place) : 1
-      for (let j = 0; j < width; j++) into[to + j] = factor * (block[from + j] as number)
+      for (let j = 0; j < width; j++) into[to + j] = factor * block[from + j]
     }
   }
 
   /** Sets all rows; see {@link read}. */
-  write(own: Flat, values: Flat): void {
+  write(own: F32, values: F32): void {
     const width = this.#width
     const first = this.#parts.arrays.indexOf(own) * width
     for (let place = 0; place < this.rows; place++) {
-      const from = (this.#rowAt[place] as number) * width
+      const from = this.#rowAt[place] * width
       this.#blockOf(place, true).set(values.subarray(from, from + width), this.#startOf(place) + first)
       if (first === 0 && this.#decayed) this.#decayed[place] = this.#decay
     }
@@ -151,7 +150,7 @@ export class DiskTable {
     const file = new BlockFile(tmpdir())
     const block = new Float32Array(rowsPerBlock * this.#rowLength)
     for (const [place, row] of order.entries()) {
-      const from = this.#placeOf[row] as number
+      const from = this.#placeOf[row]
       const start = this.#startOf(from)
       block.set(this.#blockOf(from, false).subarray(start, start + this.#rowLength), this.#startOf(place))
       if ((place + 1) % rowsPerBlock === 0 || place + 1 === this.rows) file.write(Math.floor(place / rowsPerBlock), block)
@@ -168,7 +167,7 @@ export class DiskTable {
     this.#file.close()
   }
 
-  #blockOf(place: number, changes: boolean): Flat {
+  #blockOf(place: number, changes: boolean): F32 {
     return this.#blocks.block(Math.floor(place / this.#parts.spec.rowsPerBlock), changes)
   }
 
@@ -179,7 +178,7 @@ export class DiskTable {
 
   /** What weight decay has left of a row since it was last here. */
   #factorOf(place: number): number {
-    return this.#decayed === undefined ? 1 : Math.exp(this.#decay - (this.#decayed[place] as number))
+    return this.#decayed === undefined ? 1 : Math.exp(this.#decay - this.#decayed[place])
   }
 
   /** Row n of the flat arrays ← file */
@@ -190,7 +189,7 @@ export class DiskTable {
     let factor = this.#factorOf(place)
     for (const flat of this.#parts.arrays) {
       const to = this.#parts.range.offset + n * width
-      for (let j = 0; j < width; j++) flat[to + j] = factor * (block[from + j] as number)
+      for (let j = 0; j < width; j++) flat[to + j] = factor * block[from + j]
       from += width
       factor = 1
     }
@@ -203,7 +202,7 @@ export class DiskTable {
     let to = this.#startOf(place)
     for (const flat of this.#parts.arrays) {
       const from = this.#parts.range.offset + n * width
-      for (let j = 0; j < width; j++) block[to + j] = flat[from + j] as number
+      for (let j = 0; j < width; j++) block[to + j] = flat[from + j]
       to += width
     }
     if (this.#decayed) this.#decayed[place] = this.#decay

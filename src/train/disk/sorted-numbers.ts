@@ -1,12 +1,12 @@
-type Whole = Int32Array<ArrayBuffer>
+import type { I32 } from '../../memory/dtype.ts'
 
 /** The array, or a larger one. */
-export function roomFor(array: Whole, length: number): Whole {
+export function roomFor(array: I32, length: number): I32 {
   return array.length < length ? new Int32Array(length) : array
 }
 
 /** Fills `into` with the different numbers, in order. @returns how many */
-export function distinct(numbers: Int32Array, into: Whole): number {
+export function distinct(numbers: Int32Array, into: I32): number {
   const sorted = into.subarray(0, numbers.length)
   sorted.set(numbers)
   sorted.sort()
@@ -20,7 +20,7 @@ export function firstNotBelow(ascending: Int32Array, least: number): number {
   let [start, end] = [0, ascending.length]
   while (start < end) {
     const middle = (start + end) >> 1
-    if ((ascending[middle] as number) < least) start = middle + 1
+    if (ascending[middle] < least) start = middle + 1
     else end = middle
   }
   return start

@@ -5,12 +5,13 @@
  */
 import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
+import type { F32, I32, U8 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
 import type { Trainer } from '../trainer/trainer.ts'
-import { type Draw, type Flat, layersOf } from '../compression/codec.ts'
+import { type Draw, layersOf } from '../compression/codec.ts'
 import { LowRankSum } from '../compression/low-rank.ts'
 import { Message } from '../compression/message.ts'
 import type { CodecSpec } from '../compression/table.ts'
@@ -18,8 +19,8 @@ import type { CodecSpec } from '../compression/table.ts'
 /** In a rank's own region. */
 export interface CodedMemory {
   /** What travels: messages, or thin factors. */
-  readonly room: Uint8Array<ArrayBuffer>
-  readonly words: Int32Array<ArrayBuffer>
+  readonly room: U8
+  readonly words: I32
 }
 
 /** How a flat buffer travels. */
@@ -69,7 +70,7 @@ export class CodedSum {
   }
 
   /** data ← Σ decode(encode(data of rank r)); its tail is summed as it is. */
-  *sum(comm: Communicator, spec: CodecSpec, data: Flat, algorithm: AllReduceAlgorithm): RankTask {
+  *sum(comm: Communicator, spec: CodecSpec, data: F32, algorithm: AllReduceAlgorithm): RankTask {
     const form = this.#forms.get(spec) ?? formOf(spec, this.#rank.job.layout)
     this.#forms.set(spec, form)
     const { kernels } = this.#rank
@@ -97,12 +98,12 @@ export class CodedSum {
   }
 
   /** What a codec has lost so far, without the tail. */
-  #remembered(name: string | undefined): Flat | undefined {
+  #remembered(name: string | undefined): F32 | undefined {
     return name === undefined ? undefined : this.#rank.flat(name).subarray(0, this.#rank.job.layout.length)
   }
 
   /** @param lost - Gets what the codes leave out */
-  #write(form: Message, data: Flat, codes: Uint8Array<ArrayBuffer>, lost: Flat | undefined, stream: number): void {
+  #write(form: Message, data: F32, codes: U8, lost: F32 | undefined, stream: number): void {
     const { job, kernels, step } = this.#rank
     const draw: Draw = (first, into) => kernels.philox(job.seed, codeStream + stream, step, first, into)
     form.write(data, codes, draw, this.#memory.words)
@@ -111,13 +112,13 @@ export class CodedSum {
     kernels.copy(data.subarray(0, lost.length), lost)
   }
 
-  #add(form: Message, all: Uint8Array<ArrayBuffer>, data: Flat): void {
+  #add(form: Message, all: U8, data: F32): void {
     data.fill(0)
     for (let at = 0; at < all.length; at += form.bytes) form.add(all.subarray(at, at + form.bytes), data, 1)
   }
 
   /** The same numbers on every rank, from number `first` on. */
-  #fill(into: Flat, first: number): void {
+  #fill(into: F32, first: number): void {
     const { words } = this.#memory
     for (let i = 0; i < into.length; i++) {
       if (i % words.length === 0) this.#rank.kernels.philox(this.#rank.job.seed, codeStream, 0, first + i, words)

@@ -7,6 +7,7 @@ import { ProtocolError } from '../../errors.ts'
 import type { Communicator, Post, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../graph/graph.ts'
+import type { I32 } from '../../memory/dtype.ts'
 import { frameCount } from '../program/frames.ts'
 import type { AnyRank } from '../program/instructions/rule.ts'
 import type { ParameterRange } from '../parameters/layout.ts'
@@ -107,7 +108,7 @@ export class Exchanges {
   }
 
   /** The largest of the wishes of all ranks, in place. */
-  agreeOn(wishes: Int32Array<ArrayBuffer>): Request {
+  agreeOn(wishes: I32): Request {
     return this.comm.start(
       { kind: 'allReduce', data: wishes, op: 'max' },
       { waitsAtOnce: true, phase: 'agree', patient: isAsynchronous(this.#program) },

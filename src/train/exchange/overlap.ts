@@ -9,6 +9,7 @@
 import { availableParallelism } from 'node:os'
 import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import { wait } from '../program/executor.ts'
 import type { OverlapChannel } from './exchanges.ts'
@@ -25,7 +26,7 @@ const firstSlot = 16
 const slots = 64
 
 /** The words, in the rank's own region. */
-export function overlapWords(allocate: Allocate): Int32Array<ArrayBuffer> {
+export function overlapWords(allocate: Allocate): I32 {
   return allocate('int32', firstSlot + slots, 'overlap queue')
 }
 
@@ -34,7 +35,7 @@ export class OverlapQueue implements OverlapChannel {
   readonly #rank: RankEnvironment
   readonly #words: Int32Array<SharedArrayBuffer>
 
-  constructor(rank: RankEnvironment, words: Int32Array<ArrayBuffer>) {
+  constructor(rank: RankEnvironment, words: I32) {
     this.#rank = rank
     this.#words = rank.segment.shared(rank.segment.handleOf(words))
   }
@@ -61,8 +62,8 @@ export class OverlapQueue implements OverlapChannel {
 /** The service thread's end: sums buckets in the order in which they were posted, until the rank closes the queue. */
 export function* serveOverlap(
   rank: RankEnvironment,
-  words: Int32Array<ArrayBuffer>,
-  bucketOf: (bucket: number) => Float32Array<ArrayBuffer>,
+  words: I32,
+  bucketOf: (bucket: number) => F32,
   algorithm: AllReduceAlgorithm,
 ): RankTask {
   const shared = rank.segment.shared(rank.segment.handleOf(words))

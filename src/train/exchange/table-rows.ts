@@ -10,12 +10,10 @@
  */
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import type { ParameterRange } from '../parameters/layout.ts'
 import { distinct, firstNotBelow, roomFor } from '../disk/sorted-numbers.ts'
-
-type Flat = Float32Array<ArrayBuffer>
-type Whole = Int32Array<ArrayBuffer>
 
 /** The rank's part of one table. */
 export class TableRows {
@@ -25,16 +23,16 @@ export class TableRows {
   readonly #disk: DiskTable | undefined
   /** Rows of every part but the last, which may have fewer. */
   #rowsEach = 0
-  #wanted: Whole = new Int32Array(0)
-  #place: Whole = new Int32Array(0)
+  #wanted: I32 = new Int32Array(0)
+  #place: I32 = new Int32Array(0)
   /** What others asked of this rank, in rank order. */
-  #given: Whole = new Int32Array(0)
+  #given: I32 = new Int32Array(0)
   /** Values of wanted rows, and of given ones. */
-  #own: Flat = new Float32Array(0)
-  #others: Flat = new Float32Array(0)
+  #own: F32 = new Float32Array(0)
+  #others: F32 = new Float32Array(0)
   /** Where the part of each rank begins in what is wanted and in what is given; then the end. */
-  readonly #wantedAt: Whole
-  readonly #givenAt: Whole
+  readonly #wantedAt: I32
+  readonly #givenAt: I32
 
   /**
    * @param range - Of this rank's rows in its flat arrays
@@ -50,7 +48,7 @@ export class TableRows {
   }
 
   /** into[i, :] ← row rows[i] of the whole table. */
-  *fetch(rows: Int32Array, parameters: Flat, into: Flat): RankTask {
+  *fetch(rows: Int32Array, parameters: F32, into: F32): RankTask {
     const width = this.#width
     yield* this.#ask(rows)
     this.#disk?.bring(this.#askedRows)
@@ -60,7 +58,7 @@ export class TableRows {
   }
 
   /** Adds errors[i, :] to the gradient of the row that use i was, at its owner. */
-  *giveBack(errors: Flat, gradients: Flat): RankTask {
+  *giveBack(errors: F32, gradients: F32): RankTask {
     const width = this.#width
     this.#own.fill(0)
     addRows(errors, this.#place, errors.length / width, width, this.#own)
@@ -77,7 +75,7 @@ export class TableRows {
   }
 
   /** Of this rank's part, by those who asked. */
-  get #askedRows(): Whole {
+  get #askedRows(): I32 {
     return this.#given.subarray(0, this.#givenAt.at(-1))
   }
 
@@ -110,8 +108,8 @@ export class TableRows {
   }
 
   /** Part r of `out` goes to rank r, what comes from it fills part r of `into`; parts are in rows of `width`. */
-  *#swap<T extends Flat | Whole>(out: T, outAt: Whole, into: T, intoAt: Whole, width: number): RankTask {
-    const part = (array: T, at: Whole, r: number) => array.subarray(width * (at[r] as number), width * (at[r + 1] as number)) as T
+  *#swap<T extends F32 | I32>(out: T, outAt: I32, into: T, intoAt: I32, width: number): RankTask {
+    const part = (array: T, at: I32, r: number) => array.subarray(width * (at[r] as number), width * (at[r + 1] as number)) as T
     const { rank, size } = this.#comm
     part(into, intoAt, rank).set(part(out, outAt, rank))
     const requests = []
@@ -125,12 +123,12 @@ export class TableRows {
   }
 }
 
-function partOf(at: Whole, r: number): number {
+function partOf(at: I32, r: number): number {
   return (at[r + 1] as number) - (at[r] as number)
 }
 
 /** into[n, :] ← table[rows[n], :] */
-function copyRows(table: Flat, rows: Whole, count: number, width: number, into: Flat): void {
+function copyRows(table: F32, rows: I32, count: number, width: number, into: F32): void {
   for (let n = 0; n < count; n++) {
     const from = (rows[n] as number) * width
     for (let j = 0; j < width; j++) into[n * width + j] = table[from + j] as number
@@ -138,7 +136,7 @@ function copyRows(table: Flat, rows: Whole, count: number, width: number, into: 
 }
 
 /** table[rows[n], :] += values[n, :] */
-function addRows(values: Flat, rows: Whole, count: number, width: number, table: Flat): void {
+function addRows(values: F32, rows: I32, count: number, width: number, table: F32): void {
   for (let n = 0; n < count; n++) {
     const to = (rows[n] as number) * width
     for (let j = 0; j < width; j++) table[to + j] = (table[to + j] as number) + (values[n * width + j] as number)

@@ -1,3 +1,4 @@
+import type { F32 } from '../../memory/dtype.ts'
 import type { TraceEvent } from '../../records/record.ts'
 import type { NamedTensor } from '../checkpoint/safetensors.ts'
 
@@ -21,9 +22,9 @@ export interface RankResult {
    * Flat parameters as the layout places them; rank 0 of a training job, and every rank's part of a model that is spread ({@link
    * putTogether}).
    */
-  readonly parameters?: Float32Array<ArrayBuffer>
+  readonly parameters?: F32
   /** The same with the best score, where the job keeps them. */
-  readonly best?: { readonly step: number; readonly metric: number; readonly parameters: Float32Array<ArrayBuffer> }
+  readonly best?: { readonly step: number; readonly metric: number; readonly parameters: F32 }
   /** Learned state of a classical learner; rank 0. */
   readonly state?: Readonly<Record<string, NamedTensor>>
   /** One value a row of this rank's range. */

@@ -5,6 +5,7 @@
  */
 import { blockRange, type Communicator, type Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
@@ -13,8 +14,6 @@ import type { StoreClient, StoreState } from './store.ts'
 import { type Message, message, messageHead as head, ownerCount, pushesAsk, tailAt, wordLength } from './store-messages.ts'
 import { makeStoreSlots, storeRule } from './store-rule.ts'
 
-type Flat = Float32Array<ArrayBuffer>
-
 /** Tags: pushes and words travel side by side, a word says how many pushes went before it. */
 export const tags = { push: 1, reply: 2, snapshot: 3, word: 4, clocks: 5 } as const
 /** First word of a push or a word. */
@@ -22,10 +21,10 @@ export const kinds = { push: 1, pull: 2, retire: 3, snapshot: 4, close: 5 } as c
 
 /** One rank's shard and its message buffers. */
 export interface ShardMemory {
-  readonly parameters: Flat
-  readonly slots: readonly Flat[]
+  readonly parameters: F32
+  readonly slots: readonly F32[]
   /** Clock of every worker, as the service thread knows it; set by the rank before it starts. */
-  readonly clocks: Int32Array<ArrayBuffer>
+  readonly clocks: I32
   /** Pushes of every worker, each kept until it is applied, where gradients are summed in rank order. */
   readonly inbox: readonly Message[]
   readonly words: readonly Message[]
@@ -35,7 +34,7 @@ export interface ShardMemory {
   readonly word: Message
   readonly fromServer: readonly Message[]
   /** Parameters, then slots. */
-  readonly snapshot: Flat
+  readonly snapshot: F32
 }
 
 /** Elements of the flat parameters that server `server` holds. */
@@ -100,14 +99,14 @@ export class ServedStore implements StoreClient {
     this.#memory.clocks.set(clocks)
   }
 
-  *push(pushed: Flat, clock: number): RankTask {
+  *push(pushed: F32, clock: number): RankTask {
     if (this.#pushesAsk || this.#isElastic) this.#expectReplies()
     yield* this.#sendPush(kinds.push, clock, pushed)
     // What a spring leaves of the pushed array is its answer.
     if (this.#isElastic) yield* this.#readReplies(pushed)
   }
 
-  *pull(into: Flat, clock: number): RankTask<number> {
+  *pull(into: F32, clock: number): RankTask<number> {
     if (this.#replies.length === 0) {
       this.#expectReplies()
       yield* this.#say(kinds.pull, clock, 'ask')
@@ -134,7 +133,7 @@ export class ServedStore implements StoreClient {
       const { start, end } = this.#shard(server)
       return { start, length: end - start, values: new Float32Array((end - start) * (1 + numSlots)) }
     })
-    const receive = (data: Flat | Int32Array<ArrayBuffer>, from: number, tag: number): Request =>
+    const receive = (data: F32 | I32, from: number, tag: number): Request =>
       this.#mailbox.start({ kind: 'recv', into: data, from, tag }, { phase: 'checkpoint' })
     const received = answers.map(({ values }, from) => receive(values, from, tags.snapshot))
     // All servers count alike.
@@ -157,13 +156,13 @@ export class ServedStore implements StoreClient {
     )
   }
 
-  *#readReplies(into: Flat): RankTask {
+  *#readReplies(into: F32): RankTask {
     for (const reply of this.#replies.splice(0)) yield reply
     for (const [server, { values }] of this.#memory.fromServer.entries()) into.set(values.subarray(head), this.#shard(server).start)
     this.lead = this.#memory.fromServer[0]?.head[0] ?? 0
   }
 
-  *#sendPush(kind: number, clock: number, pushed?: Flat): RankTask {
+  *#sendPush(kind: number, clock: number, pushed?: F32): RankTask {
     const { length } = this.#job.layout
     const sent = this.#memory.toServer.map((message, to) => {
       message.head[0] = kind

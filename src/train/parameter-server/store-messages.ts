@@ -10,6 +10,7 @@
  * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { tailLength } from '../parameters/layout.ts'
 import type { Instruction, Program } from '../program/program.ts'
 
@@ -22,11 +23,11 @@ export const wordLength = 4
 
 /** A message, and the whole numbers at its beginning. */
 export interface Message {
-  readonly values: Float32Array<ArrayBuffer>
-  readonly head: Int32Array<ArrayBuffer>
+  readonly values: F32
+  readonly head: I32
 }
 
-export function message(values: Float32Array<ArrayBuffer>): Message {
+export function message(values: F32): Message {
   return { values, head: new Int32Array(values.buffer, values.byteOffset, Math.min(values.length, tailAt)) }
 }
 

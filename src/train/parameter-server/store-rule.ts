@@ -1,10 +1,9 @@
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import type { StoreRule } from '../program/program.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** What the store of a run does with what is pushed: the Program's own rule, or the optimiser of the run. */
 export function storeRule({ program, optimizer }: Pick<TrainJob, 'program' | 'optimizer'>): StoreRule {
@@ -12,7 +11,7 @@ export function storeRule({ program, optimizer }: Pick<TrainJob, 'program' | 'op
 }
 
 /** State arrays of a rule, with their first values; a spring has none. */
-export function makeStoreSlots(rule: StoreRule, make: (name: string) => Flat): Flat[] {
+export function makeStoreSlots(rule: StoreRule, make: (name: string) => F32): F32[] {
   return rule.kind === 'elastic' ? [] : makeSlots(rule, make)
 }
 
@@ -25,8 +24,8 @@ export function applyStoreRule(
   kernels: Kernels,
   rule: StoreRule,
   layout: ParameterLayout,
-  { parameters, slots }: { readonly parameters: Flat; readonly slots: readonly Flat[] },
-  pushed: Flat,
+  { parameters, slots }: { readonly parameters: F32; readonly slots: readonly F32[] },
+  pushed: F32,
   learningRate: number,
   update: number,
   start: number,
@@ -37,7 +36,7 @@ export function applyStoreRule(
 }
 
 /** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d, without memory for d: once x̃ has moved, x is x̃ + (1 − 2α)(x − x̃ of before). */
-function pullTogether(kernels: Kernels, alpha: number, x: Flat, center: Flat): void {
+function pullTogether(kernels: Kernels, alpha: number, x: F32, center: F32): void {
   kernels.axpy(-1, center, x)
   kernels.axpy(alpha, x, center)
   kernels.scale(1 - 2 * alpha, x)

@@ -1,6 +1,7 @@
 import type { Communicator, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../kernels/load.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { wait } from '../program/executor.ts'
 import type { TrainJob } from '../job/job.ts'
 import { type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
@@ -11,8 +12,6 @@ import { type Message, messageHead as head, pushesAsk, tailAt } from './store-me
 import { applyStoreRule, storeRule } from './store-rule.ts'
 import { pushesPerStep, sumPushes } from './summed-pushes.ts'
 import { upTo } from '../../up-to.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /**
  * The server's side of a store between processes, on the service thread of a rank that holds a shard: returns when every worker has closed. Of every worker
@@ -92,9 +91,9 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     if (taken.length < pushesPerStep(spec, worldSize)) return
     const gradients = taken.map((worker) => (memory.inbox[worker] as Message).values)
     const sums = gradients.map((values) => values.subarray(tailAt))
-    sumPushes(kernels, sums[0] as Flat, sums, tail.share, worldSize)
-    tailSum.set((sums[0] as Flat).subarray(0, tailLength))
-    update(gradients[0] as Flat)
+    sumPushes(kernels, sums[0] as F32, sums, tail.share, worldSize)
+    tailSum.set((sums[0] as F32).subarray(0, tailLength))
+    update(gradients[0] as F32)
     // Who is late has this step behind it as well.
     memory.clocks.fill(clock)
     for (const worker of taken) pushes[worker] = nextPush(worker)
@@ -113,8 +112,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   function* snapshot(worker: number): RankTask {
     const { snapshot: into, clocks, parameters, slots } = memory
     for (const [index, flat] of [parameters, ...slots].entries()) into.set(flat, index * parameters.length)
-    const send = (data: Flat | typeof clocks, tag: number) =>
-      mailbox.start({ kind: 'send', data, to: worker, tag }, { phase: 'checkpoint' })
+    const send = (data: F32 | typeof clocks, tag: number) => mailbox.start({ kind: 'send', data, to: worker, tag }, { phase: 'checkpoint' })
     yield* wait(send(into, tags.snapshot))
     // All servers count alike: one of them says so.
     if (rank.rank === 0) yield* wait(send(clocks, tags.clocks))
@@ -138,7 +136,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     }
   }
 
-  function update(message: Flat): void {
+  function update(message: F32): void {
     applied++
     applyStoreRule(kernels, rule, layout, memory, message.subarray(head), rateAt(applied), applied, 0, memory.parameters.length)
   }

@@ -8,6 +8,7 @@
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask, Transfer } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { exchangedPart, type ParameterLayout, tail, tailLength } from '../parameters/layout.ts'
 import type { TrainJob } from '../job/job.ts'
 import { isAsynchronous, type StoreRule, type StoreSpec } from '../program/program.ts'
@@ -15,17 +16,15 @@ import { messageBytes, ownerCount, pushesAsk, wordLength } from './store-message
 import { applyStoreRule, makeStoreSlots, storeRule } from './store-rule.ts'
 import { pushesPerStep, sumPushes } from './summed-pushes.ts'
 
-type Flat = Float32Array<ArrayBuffer>
-
 /** What a rank does with a store. `clock` counts the pushes of a rank, from 1. */
 export interface StoreClient {
   /** Hands an array over, which a spring changes. Where pushes are summed it must rest until the next pull of this rank has completed. */
-  push(pushed: Flat, clock: number): RankTask
+  push(pushed: F32, clock: number): RankTask
   /**
    * Fills `into` when the admission rule lets a rank at `clock` go on; `lead` then says how far it is ahead of the slowest.
    * @returns the clock that it goes on from: a later one where others have made steps without it
    */
-  pull(into: Flat, clock: number): RankTask<number>
+  pull(into: F32, clock: number): RankTask<number>
   /** This rank pushes no more. */
   retire(): RankTask
   /** Sets the store to a start: initial parameters at step 0, or what a checkpoint held. Every rank calls it before a barrier. */
@@ -40,9 +39,9 @@ export interface StoreClient {
 
 /** The whole state of a store. */
 export interface StoreState {
-  readonly parameters: Flat
-  readonly slots: readonly Flat[]
-  readonly clocks: Int32Array<ArrayBuffer>
+  readonly parameters: F32
+  readonly slots: readonly F32[]
+  readonly clocks: I32
 }
 
 /** Learning rate for the n-th update of the store. */
@@ -62,10 +61,10 @@ export const retired = 0x7fffffff
 export interface PassiveStoreMemory {
   readonly state: StoreState
   /** One gradient buffer a rank: pushes hand over what lies there. */
-  readonly gradients: readonly Flat[]
-  readonly sum: Flat
+  readonly gradients: readonly F32[]
+  readonly sum: F32
   /** `[applied, lock of shard 0, …]` */
-  readonly control: Int32Array<ArrayBuffer>
+  readonly control: I32
 }
 
 /** The same memory for every rank: `allocate` is the shared region, or a counter that only adds up. */
@@ -130,12 +129,12 @@ export class PassiveStore implements StoreClient {
     this.#needed = pushesPerStep(this.#spec, rank.worldSize)
   }
 
-  *push(pushed: Flat, clock: number): RankTask {
+  *push(pushed: F32, clock: number): RankTask {
     const { rank } = this.#rank
     yield this.#rank.transfer(this.#pushes, 'push')
     this.#asked = this.#pushesAsk
     if (this.#isSum) {
-      const own = this.#memory.gradients[rank] as Flat
+      const own = this.#memory.gradients[rank] as F32
       if (pushed !== own) this.#kernels.copy(pushed.subarray(0, own.length), own)
       yield* this.#locked(0, () => this.#take(clock))
     } else {
@@ -155,7 +154,7 @@ export class PassiveStore implements StoreClient {
     yield this.#rank.transfer(this.#replies, 'pull')
   }
 
-  *pull(into: Flat, clock: number): RankTask<number> {
+  *pull(into: F32, clock: number): RankTask<number> {
     const { admission } = this.#spec
     if (!this.#asked) yield this.#rank.transfer(this.#words, 'ask')
     this.#asked = false
@@ -236,7 +235,7 @@ export class PassiveStore implements StoreClient {
     Atomics.store(this.#control, appliedWord, clock)
   }
 
-  #update(pushed: Flat, start: number, end: number, update: number): void {
+  #update(pushed: F32, start: number, end: number, update: number): void {
     applyStoreRule(this.#kernels, this.#rule, this.#layout, this.#memory.state, pushed, this.#rateAt(update), update, start, end)
   }
 

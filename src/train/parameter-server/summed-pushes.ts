@@ -1,8 +1,7 @@
 /** A store whose steps are sums: of what all ranks push for the same clock, or of what came first (Chen et al. 2016). */
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { StoreSpec } from '../program/program.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** How many pushes of the same clock make a step. */
 export function pushesPerStep({ admission }: StoreSpec, worldSize: number): number {
@@ -13,8 +12,8 @@ export function pushesPerStep({ admission }: StoreSpec, worldSize: number): numb
  * into ← Σ pushes, in their order. Where ranks are missing, the sum is of a part of the global batch: divided by that part, its mean is right.
  * @param shareAt - Where each says which part of the global batch it is of
  */
-export function sumPushes(kernels: Kernels, into: Flat, pushes: readonly Flat[], shareAt: number, worldSize: number): void {
-  const [first, ...others] = pushes as [Flat, ...Flat[]]
+export function sumPushes(kernels: Kernels, into: F32, pushes: readonly F32[], shareAt: number, worldSize: number): void {
+  const [first, ...others] = pushes as [F32, ...F32[]]
   if (first !== into) kernels.copy(first, into)
   for (const other of others) kernels.reduce('sum', into, other, into)
   const share = into[shareAt] as number

@@ -1,7 +1,6 @@
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** What a job says of clipping. */
 export interface ClipLimits {
@@ -10,7 +9,7 @@ export interface ClipLimits {
 }
 
 /** What a step takes off running statistics is no gradient and stays as it is. */
-function partsOf(gradient: Flat, ranges: readonly ParameterRange[]): Flat[] {
+function partsOf(gradient: F32, ranges: readonly ParameterRange[]): F32[] {
   return ranges.filter(({ update }) => update === 'optimizer').map(({ offset, length }) => gradient.subarray(offset, offset + length))
 }
 
@@ -18,25 +17,25 @@ function partsOf(gradient: Flat, ranges: readonly ParameterRange[]): Flat[] {
  * Limits each element to ±gradClipValue and then the Euclidean norm to gradClipNorm, in place, where they are set.
  * @see Pascanu, Mikolov, Bengio, On the difficulty of training recurrent neural networks, ICML 2013
  */
-export function clipGradient(kernels: Kernels, gradient: Flat, { ranges }: ParameterLayout, limits: ClipLimits): void {
+export function clipGradient(kernels: Kernels, gradient: F32, { ranges }: ParameterLayout, limits: ClipLimits): void {
   if (limits.gradClipNorm === undefined && limits.gradClipValue === undefined) return
   clipValues(kernels, gradient, ranges, limits)
   if (limits.gradClipNorm !== undefined) clipNorm(kernels, gradient, ranges, limits, squaresOf(kernels, gradient, ranges))
 }
 
-export function clipValues(kernels: Kernels, gradient: Flat, ranges: readonly ParameterRange[], { gradClipValue }: ClipLimits): void {
+export function clipValues(kernels: Kernels, gradient: F32, ranges: readonly ParameterRange[], { gradClipValue }: ClipLimits): void {
   if (gradClipValue !== undefined) for (const part of partsOf(gradient, ranges)) kernels.clamp(part, gradClipValue)
 }
 
 /** The square of the norm of some parameters' gradients. */
-export function squaresOf(kernels: Kernels, gradient: Flat, ranges: readonly ParameterRange[]): number {
+export function squaresOf(kernels: Kernels, gradient: F32, ranges: readonly ParameterRange[]): number {
   return partsOf(gradient, ranges).reduce((sum, part) => sum + kernels.dot(part, part), 0)
 }
 
 /** @param squares - of the whole gradient, of which `gradient` may be a part */
 export function clipNorm(
   kernels: Kernels,
-  gradient: Flat,
+  gradient: F32,
   ranges: readonly ParameterRange[],
   { gradClipNorm = Number.POSITIVE_INFINITY }: ClipLimits,
   squares: number,

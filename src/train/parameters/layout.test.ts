@@ -48,7 +48,7 @@ it('fills buckets in order, none above the limit unless one parameter alone is',
       fc.integer({ min: 64, max: 2000 }),
       (lengths, bytes) => {
         const order = lengths.map((_, i) => `p${i}`)
-        const sizes = new Map(order.map((name, i) => [name, lengths[i] as number]))
+        const sizes = new Map(order.map((name, i) => [name, lengths[i]]))
         const buckets = bucketParameters(order, sizes, bytes)
         expect(buckets.flat()).toEqual(order)
         for (const bucket of buckets) {

@@ -1,5 +1,6 @@
 import { parameterLength, type ParameterSpec } from '../../nn/parameter.ts'
 import { ConfigError } from '../../errors.ts'
+import type { F32 } from '../../memory/dtype.ts'
 
 /** Where one parameter lies in the flat buffers of its class (parameters, gradients, slots). */
 export interface ParameterRange {
@@ -77,7 +78,7 @@ export function exchangedRange({ buckets, length }: ParameterLayout, bucket?: nu
 }
 
 /** The part of a flat buffer that an exchange covers; see {@link exchangedRange}. */
-export function exchangedPart(layout: ParameterLayout, flat: Float32Array<ArrayBuffer>, bucket?: number): Float32Array<ArrayBuffer> {
+export function exchangedPart(layout: ParameterLayout, flat: F32, bucket?: number): F32 {
   const { start, end } = exchangedRange(layout, bucket)
   return flat.subarray(start, end)
 }
@@ -99,11 +100,7 @@ export function bucketParameters(order: readonly string[], sizes: ReadonlyMap<st
 }
 
 /** Views of the parameters in a flat buffer, by name behind `prefix`; of frozen ones where the buffer holds them. */
-export function viewsByName(
-  { ranges }: Pick<ParameterLayout, 'ranges'>,
-  flat: Float32Array<ArrayBuffer>,
-  prefix = '',
-): Record<string, Float32Array<ArrayBuffer>> {
+export function viewsByName({ ranges }: Pick<ParameterLayout, 'ranges'>, flat: F32, prefix = ''): Record<string, F32> {
   const held = ranges.filter(({ offset, length }) => offset + length <= flat.length)
   return Object.fromEntries(held.map(({ name, offset, length }) => [prefix + name, flat.subarray(offset, offset + length)]))
 }

@@ -41,7 +41,7 @@ describe('L-BFGS', () => {
   test('solves a bowl in a few evaluations', () => {
     const { w, losses } = minimise(bowl, new Array<number>(16).fill(0), optim.lbfgs(), 40)
     for (const value of w) expect(value).toBeCloseTo(1, 4)
-    expect(losses.at(-1)).toBeLessThan(1e-8 * (losses[0] as number))
+    expect(losses.at(-1)).toBeLessThan(1e-8 * losses[0])
   })
 
   test('finds its way through a curved valley', () => {

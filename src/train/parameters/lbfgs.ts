@@ -11,9 +11,10 @@
  * @packageDocumentation
  */
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, F64 } from '../../memory/dtype.ts'
 import type { LbfgsSpec } from '../../nn/optimizer-spec.ts'
 
-type Flat = Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+type Flat = F32 | F64
 
 /** Divides a direction by what is known of the curvature beforehand, in place. */
 export type Precondition = (direction: Flat) => void
@@ -50,16 +51,16 @@ export function lbfgsUpdate(
     kernels.axpy(spec.weightDecay, w, g)
   }
   if (search[word.phase] === 0) return begin(precondition ? 1 : Math.min(1, 1 / Math.max(1e-12, norm(kernels, g))))
-  const step = search[word.step] as number
+  const step = search[word.step]
   const along = kernels.dot(direction, g)
-  const allowed = (search[word.loss] as number) + spec.sufficientDecrease * step * (search[word.slope] as number)
-  const tried = (search[word.trials] as number) + 1
+  const allowed = search[word.loss] + spec.sufficientDecrease * step * search[word.slope]
+  const tried = search[word.trials] + 1
   const isTooHigh = !(value <= allowed)
-  const isTooSteep = along < spec.curvature * (search[word.slope] as number)
+  const isTooSteep = along < spec.curvature * search[word.slope]
   if ((isTooHigh || isTooSteep) && tried < maxTrials) {
     search[word.trials] = tried
     search[isTooHigh ? word.high : word.low] = step
-    const [low, high] = [search[word.low] as number, search[word.high] as number]
+    const [low, high] = [search[word.low], search[word.high]]
     moveTo(high === Number.POSITIVE_INFINITY ? 2 * low : (low + high) / 2)
     return
   }
@@ -68,7 +69,7 @@ export function lbfgsUpdate(
     search[word.pairs] = 0
     kernels.copy(origin, w)
     kernels.copy(slope, g)
-    value = search[word.loss] as number
+    value = search[word.loss]
     return begin(step / 2)
   }
   remember()
@@ -102,28 +103,28 @@ export function lbfgsUpdate(
 
   /** Stores s = w − w₀ and y = g − g₀ where they are of use: sᵀy > 0. */
   function remember(): void {
-    const at = search[word.next] as number
-    const [s, y] = [points[at] as Flat, gradients[at] as Flat]
+    const at = search[word.next]
+    const [s, y] = [points[at], gradients[at]]
     kernels.copy(w, s)
     kernels.axpy(-1, origin, s)
     kernels.copy(g, y)
     kernels.axpy(-1, slope, y)
     if (!(kernels.dot(s, y) > 1e-10 * kernels.dot(y, y))) {
       // Nothing to remember; where all places were taken, the oldest pair lay here.
-      search[word.pairs] = Math.min(spec.history - 1, search[word.pairs] as number)
+      search[word.pairs] = Math.min(spec.history - 1, search[word.pairs])
       return
     }
     search[word.next] = (at + 1) % spec.history
-    search[word.pairs] = Math.min(spec.history, (search[word.pairs] as number) + 1)
+    search[word.pairs] = Math.min(spec.history, search[word.pairs] + 1)
   }
 
   /** d = −H·g by the two loops. */
   function chooseDirection(): void {
-    const pairs = search[word.pairs] as number
-    const latest = Array.from({ length: pairs }, (_, k) => ((search[word.next] as number) - 1 - k + 2 * spec.history) % spec.history)
+    const pairs = search[word.pairs]
+    const latest = Array.from({ length: pairs }, (_, k) => (search[word.next] - 1 - k + 2 * spec.history) % spec.history)
     kernels.copy(slope, direction)
     const alphas = latest.map((k) => {
-      const [s, y] = [points[k] as Flat, gradients[k] as Flat]
+      const [s, y] = [points[k], gradients[k]]
       const along = kernels.dot(y, s)
       const alpha = kernels.dot(s, direction) / along
       kernels.axpy(-alpha, y, direction)
@@ -131,7 +132,7 @@ export function lbfgsUpdate(
     })
     const [last] = latest
     if (last !== undefined) {
-      const [s, y] = [points[last] as Flat, gradients[last] as Flat]
+      const [s, y] = [points[last], gradients[last]]
       const along = kernels.dot(s, y)
       if (precondition) {
         // `w` is free until the next point is tried.
@@ -142,8 +143,8 @@ export function lbfgsUpdate(
       kernels.scale(along / kernels.dot(y, precondition ? w : y), direction)
     } else precondition?.(direction)
     for (const [i, k] of [...latest.entries()].reverse()) {
-      const [s, y] = [points[k] as Flat, gradients[k] as Flat]
-      const [alpha, along] = alphas[i]!
+      const [s, y] = [points[k], gradients[k]]
+      const [alpha, along] = alphas[i]
       kernels.axpy(alpha - kernels.dot(y, direction) / along, s, direction)
     }
     kernels.scale(-1, direction)
@@ -152,12 +153,12 @@ export function lbfgsUpdate(
 
 /** Whether the next point is the first of a new direction: the last one was accepted. */
 export function lbfgsHasMoved([search]: readonly Flat[]): boolean {
-  return search![word.trials] === 0
+  return search[word.trials] === 0
 }
 
 /** The last point that a search has accepted: what the model is after the last step. A run that is stopped before stays at its trial, so that it can go on. */
 export function lbfgsAccepted<F extends Flat>(slots: readonly F[]): F {
-  return slots[1] as F
+  return slots[1]
 }
 
 function norm(kernels: Kernels, values: Flat): number {

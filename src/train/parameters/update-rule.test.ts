@@ -1,12 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { plainKernels } from '../../kernels/plain.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { optim } from '../../nn/optim.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import { init } from '../../nn/parameter.ts'
 import type { ParameterSpec } from '../../nn/parameter.ts'
 import { clipGradient } from './clip-gradient.ts'
-import { layoutParameters, type ParameterRange, viewsByName } from './layout.ts'
+import { layoutParameters, viewsByName } from './layout.ts'
 import { applyRule, makeSlots, passesOverZeros } from './update-rule.ts'
 
 /** Written by optimizers.py: five steps of PyTorch, or of the paper's formula, in float64. */
@@ -71,7 +72,7 @@ describe.each(Object.entries(rules))('%s', (name, rule) => {
     if (rule.weightDecay > 0) expect(after.b).not.toEqual(after.w)
     expectClose(
       after.mean,
-      golden.start.map((value, i) => golden.gradients.reduce((sum, step) => sum - (step[i] as number), value)),
+      golden.start.map((value, i) => golden.gradients.reduce((sum, step) => sum - step[i], value)),
     )
     expect(after.old).toEqual(golden.start)
   })
@@ -79,7 +80,7 @@ describe.each(Object.entries(rules))('%s', (name, rule) => {
 
 test('clipping leaves statistics out of the norm and untouched', () => {
   const layout = layoutParameters([spec('w', true), spec('mean', false, 'statistic')], [['w', 'mean']])
-  const flat = (): Float32Array<ArrayBuffer> => {
+  const flat = (): F32 => {
     const gradient = new Float32Array(layout.length)
     for (const { offset } of layout.ranges) gradient.set([3, 0, -4, 0], offset)
     return gradient
@@ -114,7 +115,7 @@ test('the rows that are known are all that a rule visits, where zero gradients c
 
   const specs = [spec('before', true), { ...spec('table', true), shape: [10, 2] }, spec('after', true)]
   const layout = layoutParameters(specs, [specs.map(({ name }) => name)])
-  const range = layout.ranges[1] as ParameterRange
+  const range = layout.ranges[1]
   for (const rule of [plain, sgd]) {
     const after = [undefined, [{ range, numbers: [Int32Array.of(3, 9, 3), Int32Array.of(9)] }]].map((touched) => {
       const parameters = new Float32Array(layout.length).map((_, i) => Math.sin(i))

@@ -1,13 +1,12 @@
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
 import { lbfgsUpdate } from './lbfgs.ts'
 import type { TouchedRows } from '../buffers/row-gradients.ts'
 
-type Flat = Float32Array<ArrayBuffer>
-
 /** The optimiser's state arrays, as long as the parameters, made by `make` in the order in which its rule takes them, with their first values. */
-export function makeSlots(optimizer: OptimizerSpec, make: (name: string) => Flat): Flat[] {
+export function makeSlots(optimizer: OptimizerSpec, make: (name: string) => F32): F32[] {
   return slotsOf(optimizer).map(({ name, initial }) => {
     const slot = make(name)
     return initial === 0 ? slot : slot.fill(initial)
@@ -25,9 +24,9 @@ export function applyRule(
   kernels: Kernels,
   optimizer: OptimizerSpec,
   layout: ParameterLayout,
-  parameters: Flat,
-  gradient: Flat,
-  slots: readonly Flat[],
+  parameters: F32,
+  gradient: F32,
+  slots: readonly F32[],
   learningRate: number,
   update: number,
   start: number,
@@ -36,7 +35,7 @@ export function applyRule(
   touched?: readonly TouchedRows[],
 ): void {
   if (optimizer.kind === 'lbfgs') {
-    const whole = (flat: Flat): Flat => flat.subarray(start, end)
+    const whole = (flat: F32): F32 => flat.subarray(start, end)
     lbfgsUpdate(kernels, optimizer, whole(parameters), whole(gradient), slots.map(whole), loss)
     return
   }
@@ -113,15 +112,15 @@ function partsOf(
 function applyToRows(
   kernels: Kernels,
   optimizer: OptimizerSpec,
-  w: Flat,
-  g: Flat,
-  slots: readonly Flat[],
+  w: F32,
+  g: F32,
+  slots: readonly F32[],
   learningRate: number,
   { range, numbers }: TouchedRows,
 ): void {
-  const width = range.shape[1] as number
+  const width = range.shape[1]
   for (const rows of numbers) {
-    if (optimizer.kind === 'adagrad') kernels.adagradRows(w, g, slots[0] as Flat, rows, width, learningRate, optimizer.epsilon)
+    if (optimizer.kind === 'adagrad') kernels.adagradRows(w, g, slots[0], rows, width, learningRate, optimizer.epsilon)
     else kernels.sgdRows(w, g, rows, width, learningRate)
   }
 }
@@ -129,9 +128,9 @@ function applyToRows(
 function applyToPart(
   kernels: Kernels,
   optimizer: Exclude<OptimizerSpec, { kind: 'lbfgs' }>,
-  w: Flat,
-  g: Flat,
-  slots: readonly Flat[],
+  w: F32,
+  g: F32,
+  slots: readonly F32[],
   learningRate: number,
   update: number,
   decays: boolean,
@@ -145,18 +144,18 @@ function applyToPart(
       return
     case 'adam': {
       const { beta1, beta2, epsilon, decoupled } = optimizer
-      kernels.adam(w, g, first as Flat, second as Flat, learningRate, beta1, beta2, epsilon, update, decay, decoupled)
+      kernels.adam(w, g, first, second, learningRate, beta1, beta2, epsilon, update, decay, decoupled)
       return
     }
     case 'adagrad':
-      kernels.adagrad(w, g, first as Flat, learningRate, optimizer.epsilon, decay)
+      kernels.adagrad(w, g, first, learningRate, optimizer.epsilon, decay)
       return
     case 'rmsprop': {
       const { decay: rho, epsilon, epsilonPlacement, centered, momentum } = optimizer
       const [epsilonInside, epsilonOutside] = epsilonPlacement === 'inside' ? [epsilon, 0] : [0, epsilon]
       const velocity = momentum > 0 ? (centered ? third : second) : undefined
       const constants = { learningRate, rho, epsilonInside, epsilonOutside, momentum, decay }
-      kernels.rmsprop(w, g, first as Flat, centered ? second : undefined, velocity, constants)
+      kernels.rmsprop(w, g, first, centered ? second : undefined, velocity, constants)
       return
     }
     case 'lars': {
@@ -165,18 +164,18 @@ function applyToPart(
       const lambda = decays && ofWeight > 0 && ofGradient > 0 ? (optimizer.trust * ofWeight) / (ofGradient + decay * ofWeight) : 1
       if (decay > 0) kernels.axpy(decay, w, g)
       kernels.scale(learningRate * lambda, g)
-      kernels.momentum(w, g, first as Flat, 1, optimizer.momentum, 0, false)
+      kernels.momentum(w, g, first, 1, optimizer.momentum, 0, false)
       return
     }
     case 'lamb': {
       const { beta1, beta2, epsilon } = optimizer
-      kernels.adamDirection(w, g, first as Flat, second as Flat, beta1, beta2, epsilon, update, decay)
+      kernels.adamDirection(w, g, first, second, beta1, beta2, epsilon, update, decay)
       const [ofWeight, ofDirection] = [norm(kernels, w), norm(kernels, g)]
       kernels.sgd(w, g, decays && ofWeight > 0 && ofDirection > 0 ? (learningRate * ofWeight) / ofDirection : learningRate, 0)
     }
   }
 }
 
-function norm(kernels: Kernels, values: Flat): number {
+function norm(kernels: Kernels, values: F32): number {
   return Math.sqrt(kernels.dot(values, values))
 }

@@ -15,7 +15,7 @@ import {
 } from '../../graph/graph.ts'
 import { addingUp } from '../../graph/transforms/micro.ts'
 import { type RowUse, sparseRows } from '../../graph/transforms/sparse-rows.ts'
-import type { DType, NumericArray } from '../../memory/dtype.ts'
+import type { DType, NumericArray, F32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import type { Run } from './instructions/batches.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
@@ -84,7 +84,7 @@ export interface FrameMemory {
   /** What pieces hand on, to each other or to the rank, by name. */
   readonly values: Readonly<Record<string, NumericArray>>
   /** Arrays that the Program declares in frames. */
-  readonly copies: Readonly<Record<string, Float32Array<ArrayBuffer>>>
+  readonly copies: Readonly<Record<string, F32>>
 }
 
 const handedOn = [edgePrefix, rowsPrefix, rowGradientPrefix]

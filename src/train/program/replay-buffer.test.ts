@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { bytesOf } from '../../memory/bytes-of.ts'
+import type { U8 } from '../../memory/dtype.ts'
 import { entryTag, ReplayBuffer, valueTag } from './replay-buffer.ts'
 
 const begin = (buffer: ReplayBuffer, step: number, batch: number) =>
-  buffer.add({ tag: entryTag, bytes: bytesOf(Int32Array.of(step, batch)) as Uint8Array<ArrayBuffer> })
+  buffer.add({ tag: entryTag, bytes: bytesOf(Int32Array.of(step, batch)) as U8 })
 const write = (buffer: ReplayBuffer, batch: number) => {
   begin(buffer, batch, batch)
   buffer.add({ tag: valueTag, bytes: Uint8Array.of(batch) })

@@ -1,5 +1,5 @@
 import type { Letter } from '../../fabric/communicator.ts'
-import { bytesPerElement } from '../../memory/dtype.ts'
+import { bytesPerElement, type U8 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import { valueSizes } from './frames.ts'
 import { instructionsOf, type Program } from './program.ts'
@@ -71,9 +71,9 @@ export class ReplayBuffer {
 /** What a rank writes and reads: see `instructions/replays.ts`. */
 export interface LetterMemory {
   /** Where letters lie until they are read. */
-  readonly outbox: Uint8Array<ArrayBuffer>
+  readonly outbox: U8
   /** The entries that it has of another rank. */
-  readonly room: Uint8Array<ArrayBuffer>
+  readonly room: U8
 }
 
 /** Entries that may lie unread, as long as they are small: who writes must not wait for who reads now and then. */

@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { partition } from '../../data/partition.ts'
-import { dtypeOf } from '../../memory/dtype.ts'
+import { dtypeOf, type I32 } from '../../memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
 import type { Site } from './role.ts'
 
@@ -9,7 +9,7 @@ export function clientRows(
   { data, rows, classes, seed }: Pick<Site, 'data' | 'rows' | 'classes' | 'seed'>,
   count: number,
   spec: PartitionSpec,
-): readonly Int32Array<ArrayBuffer>[] {
+): readonly I32[] {
   const { targets } = data
   const dataset = {
     rows,

@@ -2,10 +2,9 @@
  * Agreement of peers that only talk to their neighbours. Every peer takes the same steps, so all end an agreement in the same round.
  * @packageDocumentation
  */
+import type { F64 } from '../../memory/dtype.ts'
 import type { Neighbours } from '../program/overlay.ts'
 import type { Site, Task } from './role.ts'
-
-type F64 = Float64Array<ArrayBuffer>
 
 const tag = 1
 

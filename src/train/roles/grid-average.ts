@@ -11,9 +11,8 @@
 import { blockRange } from '../../data/block-range.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { Site, Task } from './role.ts'
-
-type F32 = Float32Array<ArrayBuffer>
 
 type Peer = Pick<Site, 'rank' | 'worldSize' | 'send' | 'receive' | 'poll' | 'lost'>
 

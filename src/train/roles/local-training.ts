@@ -4,6 +4,7 @@
  */
 import { ConfigError } from '../../errors.ts'
 import { elementsPerSample, type Graph, outputNamed } from '../../graph/graph.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
 import { type LossName, targetType } from '../../nn/losses.ts'
 import { type MetricName, metricOf } from '../../nn/metrics.ts'
@@ -105,7 +106,7 @@ export class LocalTraining {
   readonly #site: Pick<Site, 'data' | 'judged' | 'kernels' | 'seed'>
   readonly #divisor = new Float32Array(1)
   readonly #loss = new Float32Array(1)
-  readonly #tally: Float32Array<ArrayBuffer>
+  readonly #tally: F32
   #step: Bound | undefined
   #judge: Bound | undefined
 

@@ -5,7 +5,7 @@
  */
 import { gradientPrefix, type Graph, parameterPrefix } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import { initialise } from '../../nn/initialise.ts'
 import type { Model } from '../../nn/model.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
@@ -18,27 +18,25 @@ import { layoutParameters, type ParameterLayout, viewsByName } from '../paramete
 import type { State, Task } from './role.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
-type Flat = Float32Array<ArrayBuffer>
-
 /** Flat arrays of a model, laid out alike. */
 export interface NetworkMemory {
   readonly layout: ParameterLayout
-  readonly parameters: Flat
-  readonly gradients: Flat
-  readonly slots: readonly Flat[]
+  readonly parameters: F32
+  readonly gradients: F32
+  readonly slots: readonly F32[]
 }
 
 /** A network as it stood: see {@link Network.snapshot}. */
 export interface Snapshot {
   readonly updates: number
   /** Parameters, then the slots of the optimiser. */
-  readonly arrays: readonly Flat[]
+  readonly arrays: readonly F32[]
 }
 
 /** For `layOut` of a system of roles. @param optimizer - Undefined for a model that only answers */
 export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined, allocate: Allocate): NetworkMemory {
   const layout = layoutParameters(model.parameters, [model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))])
-  const flat = (label: string): Flat => allocate('float32', layout.wholeLength, label)
+  const flat = (label: string): F32 => allocate('float32', layout.wholeLength, label)
   return { layout, parameters: flat('parameters'), gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
 }
 
@@ -58,7 +56,7 @@ export class Network {
   }
 
   /** The forward pass for batches of one size: reads `inputs` in place, writes `output`. */
-  forward(batchSize: number, inputs: Readonly<Record<string, NumericArray>>, output: Flat): Task<Bound> {
+  forward(batchSize: number, inputs: Readonly<Record<string, NumericArray>>, output: F32): Task<Bound> {
     return this.bind(inferenceGraph(this.model), batchSize, { ...inputs, output })
   }
 
@@ -84,7 +82,7 @@ export class Network {
   get state(): State {
     const { layout, parameters } = this.memory
     const views = viewsByName(layout, parameters)
-    return Object.fromEntries(layout.ranges.map(({ name, shape }) => [name, { shape, values: views[name] as Flat }]))
+    return Object.fromEntries(layout.ranges.map(({ name, shape }) => [name, { shape, values: views[name] as F32 }]))
   }
 
   set state(state: State) {
@@ -102,6 +100,6 @@ export class Network {
   restore({ updates, arrays }: Snapshot): void {
     const { parameters, slots } = this.memory
     this.updates = updates
-    for (const [n, own] of [parameters, ...slots].entries()) own.set(arrays[n] as Flat)
+    for (const [n, own] of [parameters, ...slots].entries()) own.set(arrays[n] as F32)
   }
 }

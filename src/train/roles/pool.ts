@@ -9,6 +9,7 @@
 import { deserialize, serialize } from 'node:v8'
 import { RankFailedError } from '../../errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
+import type { U8 } from '../../memory/dtype.ts'
 import type { Site, Task } from './role.ts'
 
 const tags = { ready: 101, task: 102, result: 103, end: 104 } as const
@@ -206,7 +207,7 @@ interface Answer<R> {
 }
 
 /** The result of a task, or why there is none, as bytes. */
-function* answerTo<T, R>(task: T, run: RunTask<T, R>): Task<Uint8Array<ArrayBuffer>> {
+function* answerTo<T, R>(task: T, run: RunTask<T, R>): Task<U8> {
   let answer: Uint8Array
   try {
     const result = run(task)

@@ -12,11 +12,9 @@
 import { RankFailedError } from '../../errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
+import type { F32, F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from './role.ts'
 import { upTo } from '../../up-to.ts'
-
-type F32 = Float32Array<ArrayBuffer>
-type F64 = Float64Array<ArrayBuffer>
 
 const tags = { ready: 111, point: 112, order: 113, done: 114, sum: 115, end: 116 } as const
 

@@ -22,7 +22,7 @@ import type { FeatureDType } from '../../data/dataset.ts'
 import type { Letter, Tags } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, U8 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { Allocate } from '../buffers/buffers.ts'
@@ -105,7 +105,7 @@ export interface Sums {
   /** Sums over all ranks of which each gets its block, `into`; `values` has as many blocks of that length as there are ranks, and is scratch afterwards. */
   sumBlocks(values: NumericArray, into: NumericArray): Task
   /** What every rank says, by rank; lengths may differ. */
-  gather(bytes: Uint8Array): Task<readonly Uint8Array<ArrayBuffer>[]>
+  gather(bytes: Uint8Array): Task<readonly U8[]>
 }
 
 /** What a model is worth on rows that it did not learn from. */

@@ -1,5 +1,6 @@
 import { ProtocolError } from '../../errors.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
+import type { I32 } from '../../memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { RoleSaver, Standing } from './role-saver.ts'
@@ -31,7 +32,7 @@ export function siteProgress(
   rank: RankEnvironment<RoleJob>,
   code: RoleCode,
   rows: number,
-  wishes: Int32Array<ArrayBuffer>,
+  wishes: I32,
   clock: RoleClock,
   saver: RoleSaver,
 ): RankProgress {

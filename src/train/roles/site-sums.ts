@@ -1,6 +1,6 @@
 import type { Operation } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, U8 } from '../../memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
 import { ownAllReduce } from '../program/parts.ts'
 import type { Sums, Task } from './role.ts'
@@ -13,11 +13,7 @@ export const stagingBytes = 2 ** 20
  * What the ranks of a site do together.
  * @param staging - In the segment of the communicator: an all-reduce of 57 kB takes 10 µs there and 70 elsewhere, and a copy there and back 3
  */
-export function siteSums(
-  { comm, rank, worldSize, job }: RankEnvironment<RoleJob>,
-  staging: Uint8Array<ArrayBuffer>,
-  clock: RoleClock,
-): Sums {
+export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob>, staging: U8, clock: RoleClock): Sums {
   // MPI's blocking calls would keep this thread from taking in letters, and whoever wrote them from getting to the same call.
   const waitsAtOnce = comm.transport === 'threads'
   const { reproducible = false } = job
@@ -58,7 +54,7 @@ export function siteSums(
       yield* reduce(staged, block)
       into.set(block as never)
     },
-    *gather(bytes): Task<readonly Uint8Array<ArrayBuffer>[]> {
+    *gather(bytes): Task<readonly U8[]> {
       const lengths = new Int32Array(worldSize)
       yield* together({ kind: 'allGather', data: Int32Array.of(bytes.length), into: lengths }, 'gather')
       const longest = Math.max(...lengths)
@@ -72,7 +68,7 @@ export function siteSums(
 }
 
 /** An array of the kind of `like` on the staging bytes. */
-function stagedAs(staging: Uint8Array<ArrayBuffer>, like: NumericArray, length: number): NumericArray {
+function stagedAs(staging: U8, like: NumericArray, length: number): NumericArray {
   const Constructor = like.constructor as new (buffer: ArrayBuffer, byteOffset: number, length: number) => NumericArray
   return new Constructor(staging.buffer, staging.byteOffset, length)
 }

@@ -6,11 +6,12 @@
  *
  * @packageDocumentation
  */
+import type { F32 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'
 import type { Site, Task } from './role.ts'
 
 /** What it carries, then its number and its visits. */
-export type Token = Float32Array<ArrayBuffer>
+export type Token = F32
 
 const tags = { tokens: 201, home: 202, recall: 203, end: 204 } as const
 const all = Object.values(tags)

@@ -1,4 +1,5 @@
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, I32 } from '../../memory/dtype.ts'
 import { word } from '../../rng.ts'
 import type { Allocate, BatchBuffers } from '../buffers/buffers.ts'
 
@@ -18,8 +19,8 @@ export class Augmentation {
   readonly #spec: Required<AugmentationSpec>
   readonly #shape: readonly [number, number, number]
   readonly #seed: number
-  readonly #moves: Int32Array<ArrayBuffer>
-  readonly #scratch: Float32Array<ArrayBuffer>
+  readonly #moves: I32
+  readonly #scratch: F32
 
   /** @param shape - Channels, height and width of an image. @param rows - Of a batch. */
   constructor(spec: AugmentationSpec, shape: readonly [number, number, number], seed: number, rows: number, allocate: Allocate) {

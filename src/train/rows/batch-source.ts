@@ -1,6 +1,7 @@
 import type { Batches } from '../../data/batches.ts'
 import { copySparse, type SparseRows } from '../../data/sparse.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
 import type { Augmentation } from './augmentation.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { type RowWindow, visibleRows } from './row-window.ts'
@@ -15,15 +16,15 @@ export interface PlacedRows {
   readonly window?: RowWindow
   /** Elements of one row. */
   readonly width: number
-  readonly features: Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer> | Uint8Array<ArrayBuffer> | Int32Array<ArrayBuffer>
-  readonly targets: Int32Array<ArrayBuffer> | Float32Array<ArrayBuffer> | Float64Array<ArrayBuffer>
+  readonly features: F32 | F64 | U8 | I32
+  readonly targets: I32 | F32 | F64
   readonly targetWidth: number
   readonly scale: number
   readonly shift: number
   /** Positions of each row that a loss counts; a number where all rows have the same. */
   readonly units: number | Int32Array
   /** What each row counts in a sum over rows: as many times as if it stood there so often (absent: 1). */
-  readonly weight?: Float64Array<ArrayBuffer>
+  readonly weight?: F64
   /** Rows without their zeros, for who takes them so; `features` is empty then. */
   readonly sparse?: SparseRows
 }

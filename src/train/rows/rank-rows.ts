@@ -14,7 +14,7 @@ import { countOf, type RowRange, spanOf } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import { ProtocolError } from '../../errors.ts'
 import type { Prepared, ProcessInfo } from '../../fabric/launch.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F64 } from '../../memory/dtype.ts'
 import type { Handle } from '../../memory/handle.ts'
 import { requireMemory } from '../../memory/machine.ts'
 import { Segment } from '../../memory/segment.ts'
@@ -141,7 +141,7 @@ export function attachRows({ disk, ...held }: HeldRows, segment: Segment, rank: 
     ...rest,
     features: segment.view(features) as PlacedRows['features'],
     targets: segment.view(targets) as PlacedRows['targets'],
-    ...(weight && { weight: segment.view(weight) as Float64Array<ArrayBuffer> }),
+    ...(weight && { weight: segment.view(weight) as F64 }),
     ...(sparse && {
       sparse: {
         starts: segment.view(sparse.starts) as Int32Array,

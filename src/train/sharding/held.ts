@@ -7,6 +7,7 @@
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import { maskPrefix, parameterPrefix } from '../../graph/graph.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { DiskSpec, DiskTable } from '../disk/disk-table.ts'
 import { wait } from '../program/executor.ts'
 import type { TrainJob } from '../job/job.ts'
@@ -14,8 +15,6 @@ import type { ParameterLayout, ParameterRange } from '../parameters/layout.ts'
 import { tailLength, wholeLines } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
 import { upTo } from '../../up-to.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** Of a model that is put together: 4 MiB. */
 const wordsAtOnce = 2 ** 20
@@ -74,10 +73,10 @@ function heldBy(program: Program, rank: number, unread: readonly string[]): read
 const wholly = (name: string): Held => ({ name, dim: 0, part: 0, of: 1 })
 
 /** The whole of a model that ranks hold in parts, or rank 0 alone. @param parts - Flat parameters, by rank */
-export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (Flat | undefined)[]): Flat {
-  if (!isSpread(program, parts.length)) return parts[0] as Flat
+export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (F32 | undefined)[]): F32 {
+  if (!isSpread(program, parts.length)) return parts[0] as F32
   const whole = new Float32Array(layout.wholeLength)
-  for (const [rank, own] of parts.entries()) new HeldPart(inMemory(program), layout, rank, parts.length).give(own as Flat, whole)
+  for (const [rank, own] of parts.entries()) new HeldPart(inMemory(program), layout, rank, parts.length).give(own as F32, whole)
   return whole
 }
 
@@ -138,7 +137,7 @@ export class HeldPart {
   }
 
   /** Takes this rank's part out of one whole parameter. */
-  take(name: string, values: Flat, own: Flat): void {
+  take(name: string, values: F32, own: F32): void {
     const each = this.#held.get(name)
     if (each === undefined) return
     const table = this.tables.get(name)
@@ -150,7 +149,7 @@ export class HeldPart {
   }
 
   /** Puts what this rank speaks for where it belongs. @param places - Where parameters lie in `whole` */
-  give(own: Flat, whole: Flat, places: readonly ParameterRange[] = this.whole.ranges): void {
+  give(own: F32, whole: F32, places: readonly ParameterRange[] = this.whole.ranges): void {
     for (const from of places) {
       const each = this.#held.get(from.name)
       if (each?.isFirst)
@@ -159,14 +158,14 @@ export class HeldPart {
   }
 
   /** into ← a stretch of one parameter, or all that lies on disk of it */
-  #read(name: string, own: Flat, from: number, into: Flat): void {
+  #read(name: string, own: F32, from: number, into: F32): void {
     const table = this.tables.get(name)
     if (table) table.read(own, into)
     else into.set(own.subarray(from, from + into.length))
   }
 
   /** Copies a flat array into another, with what lies on disk. @param room - For any one parameter */
-  copy(own: Flat, into: Flat, room: Flat): void {
+  copy(own: F32, into: F32, room: F32): void {
     into.set(own)
     for (const table of this.tables.values()) {
       table.read(own, room)
@@ -175,7 +174,7 @@ export class HeldPart {
   }
 
   /** This rank's part with what lies on disk, as {@link putTogether} takes it. */
-  handOver(own: Flat): Flat {
+  handOver(own: F32): F32 {
     if (this.tables.size === 0) return own
     const layout = layoutOf(
       [...this.#held.values()].map((each) => ({ ...each, disk: undefined })),
@@ -188,7 +187,7 @@ export class HeldPart {
   }
 
   /** whole ← these parameters, from the parts of all ranks. @param places - Where they lie there */
-  *assemble(places: readonly ParameterRange[], own: Flat, whole: Flat, comm: Communicator): RankTask {
+  *assemble(places: readonly ParameterRange[], own: F32, whole: F32, comm: Communicator): RankTask {
     const end = Math.max(0, ...places.map(({ offset, length }) => offset + length))
     // Sums of words: those of numbers would make 0 of −0.
     const words = new Int32Array(whole.buffer, whole.byteOffset, end).fill(0)

@@ -4,6 +4,7 @@
  */
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../kernels/load.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Handle } from '../../memory/handle.ts'
 import { Region } from '../../memory/region.ts'
 import type { Segment } from '../../memory/segment.ts'
@@ -90,6 +91,6 @@ function shapeOf({ rows: plan, options }: FitJob, worldSize: number): LearnerSha
   return { rows: plan.rows, width: plan.width, worldSize, options, ownRows: largestBlock(plan), windowRows: plan.windowRows }
 }
 
-function layOutStatistic(learner: StatisticLearner, shape: LearnerShape, allocate: Allocate): Float64Array<ArrayBuffer> {
+function layOutStatistic(learner: StatisticLearner, shape: LearnerShape, allocate: Allocate): F64 {
   return allocate('float64', learner.statisticLength(shape) + wishes, 'statistic')
 }

@@ -1,6 +1,6 @@
 import { CheckpointError } from '../../errors.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F64 } from '../../memory/dtype.ts'
 import { publishCheckpoint, readManifest, readTensors, requireSameLearning, writeTensors } from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
@@ -21,7 +21,7 @@ export class StatisticMachine implements Machine, WorkingRank {
   readonly #rank: RankEnvironment
   readonly #learner: Learner
   /** Statistic and two wishes behind it. */
-  readonly #summed: Float64Array<ArrayBuffer>
+  readonly #summed: F64
   readonly #rows: number
   #saveWanted = false
   readonly #checkpoints: CheckpointClock
@@ -31,7 +31,7 @@ export class StatisticMachine implements Machine, WorkingRank {
   stopping = false
   interrupted = false
 
-  constructor(job: FitJob, rank: RankEnvironment, learner: Learner, summed: Float64Array<ArrayBuffer>, rows: number, clock: StepClock) {
+  constructor(job: FitJob, rank: RankEnvironment, learner: Learner, summed: F64, rows: number, clock: StepClock) {
     this.#job = job
     this.#rank = rank
     this.#learner = learner

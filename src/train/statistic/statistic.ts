@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F64 } from '../../memory/dtype.ts'
 import type { Allocate } from '../buffers/buffers.ts'
 import type { NamedTensor } from '../checkpoint/safetensors.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
@@ -37,7 +38,7 @@ export interface LearnerContext<Memory, O extends Options = Options> extends Lea
   readonly kernels: Kernels
   readonly memory: Memory
   /** Merged over the ranks, in place, between `localStat` and `nextState`. */
-  readonly statistic: Float64Array<ArrayBuffer>
+  readonly statistic: F64
 }
 
 /** Where in the Program a step stands: finding a start, learning, or a last look at the result. */

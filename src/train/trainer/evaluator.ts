@@ -1,6 +1,7 @@
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { isBetter, metricOf } from '../../nn/metrics.ts'
 import { gatherRows, unitsOf } from '../rows/batch-source.ts'
 import { wait } from '../program/executor.ts'
@@ -9,8 +10,6 @@ import type { PlacedRows } from '../rows/batch-source.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import { placeOf, visibleRows } from '../rows/row-window.ts'
 import type { TrainerParts } from './trainer-parts.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** Where on the run a score belongs. */
 export interface Moment {
@@ -101,7 +100,7 @@ export class Evaluator {
    * Scores the result of a run that was judged by validation rows on the test rows, once: rank 0's final parameters for all ranks, or the
    * parts of all.
    */
-  *scoreTest(parameters: Flat, moment: Moment): RankTask {
+  *scoreTest(parameters: F32, moment: Moment): RankTask {
     const { test, held, buffers } = this.#parts
     if (test === undefined) return
     if (held.isWhole) yield* this.#share(parameters)
@@ -133,7 +132,7 @@ export class Evaluator {
   }
 
   /** @param parameters - The replica or `buffers.scored`; of a model that is spread this rank's part */
-  *#score(parameters: Flat, moment: Moment): RankTask {
+  *#score(parameters: F32, moment: Moment): RankTask {
     const { buffers, scored, job } = this.#parts
     if (scored === undefined) return
     const metric = (yield* this.#measure(parameters, scored, job.validation ? 'validation' : 'test', moment)) as number
@@ -146,7 +145,7 @@ export class Evaluator {
   }
 
   /** Loss and metric over `rows`, each rank its share of them. */
-  *#measure(parameters: Flat, rows: PlacedRows, split: 'validation' | 'test', moment: Moment): RankTask<number> {
+  *#measure(parameters: F32, rows: PlacedRows, split: 'validation' | 'test', moment: Moment): RankTask<number> {
     const { rank, buffers, staging, scoring, carried, job, held } = this.#parts
     const { evaluation } = staging
     const size = evaluation.rows.length

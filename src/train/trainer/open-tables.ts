@@ -1,3 +1,4 @@
+import type { F32 } from '../../memory/dtype.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import type { HeldPart } from '../sharding/held.ts'
 import type { TrainJob } from '../job/job.ts'
@@ -14,7 +15,7 @@ export function openTables({ program, layout, optimizer }: TrainJob, held: HeldP
       range,
       rows: held.rowsOf(range.name),
       arrays: [parameters, ...slots, ...(best ? [best] : [])],
-      cache: blocks[range.name] as Float32Array<ArrayBuffer>,
+      cache: blocks[range.name] as F32,
       weightDecay: optimizer.kind === 'sgd' && range.decay ? optimizer.weightDecay : 0,
     })
     held.tables.set(range.name, table)

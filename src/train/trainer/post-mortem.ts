@@ -1,5 +1,6 @@
 import type { ErrorJSON } from '../../errors.ts'
 import type { LostProcess } from '../../fabric/launch.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { Segment } from '../../memory/segment.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
 import { publishCheckpoint, writeTensors } from '../checkpoint/checkpoint.ts'
@@ -27,7 +28,7 @@ export function saveFromMemory(job: TrainJob, process: LostProcess, error: Error
   const step = saver === undefined ? 0 : (process.steps[saver] ?? 0)
   if (saver === undefined || !process.ranks.includes(saver) || step === 0) return
   const segment = process.segments.model as Segment
-  const flat = (label: string): Float32Array<ArrayBuffer> | undefined => {
+  const flat = (label: string): F32 | undefined => {
     const handle = process.handles[`${saver}/${label}`] ?? process.handles[`shared/${label}`]
     return handle && segment.view({ ...handle, dtype: 'float32' })
   }
@@ -36,7 +37,7 @@ export function saveFromMemory(job: TrainJob, process: LostProcess, error: Error
   const scores = process.handles[`${saver}/score`]
   const slots = slotNames(job.optimizer).map(flat)
   if (parameters === undefined || scores === undefined || slots.includes(undefined)) return
-  const tensors = namedTensors(job.layout, parameters, slots as Float32Array<ArrayBuffer>[], best)
+  const tensors = namedTensors(job.layout, parameters, slots as F32[], best)
   const score = readScoreState(segment.view({ ...scores, dtype: 'float64' }))
   const isSaved = new CheckpointWrites((event) => process.emit(event)).attempt(step, () => {
     writeTensors(checkpoint.dir, step, undefined, tensors)

@@ -21,7 +21,7 @@ import { wait } from '../program/executor.ts'
 import { isSpread } from '../sharding/held.ts'
 import type { TrainJob } from '../job/job.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import { isBetter } from '../../nn/metrics.ts'
 import { slotNames } from '../../nn/optimizer-spec.ts'
 import { type Replacement, writeFailure } from '../../records/replace-file.ts'
@@ -31,8 +31,6 @@ import { formsOf, type NamedTensor, type TensorForm } from '../checkpoint/safete
 import { retired, type StoreState } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { makeStoreSlots, storeRule } from '../parameter-server/store-rule.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** Saves and restores what a run needs to go on: parameters, slots and what batches carry on, of one replica, of every rank, or of the store. */
 export class Saver {
@@ -134,13 +132,13 @@ export class Saver {
    */
   *#saveParts(
     step: number,
-    classes: readonly (readonly [string, Flat])[],
+    classes: readonly (readonly [string, F32])[],
     begin: (forms: Readonly<Record<string, TensorForm>>) => Replacement | undefined,
     carried: Readonly<Record<string, NamedTensor>>,
     writes = this.#writes,
   ): RankTask<boolean> {
     const { rank, buffers, held } = this.#parts
-    const tensors: Record<string, { readonly range: ParameterRange; readonly own: Flat }> = {}
+    const tensors: Record<string, { readonly range: ParameterRange; readonly own: F32 }> = {}
     for (const [prefix, own] of classes) {
       const hasFrozen = own.length > held.layout.length
       for (const range of held.whole.ranges) if (hasFrozen || range.update !== 'nothing') tensors[prefix + range.name] = { range, own }
@@ -186,7 +184,7 @@ export class Saver {
     for (const [name, whole] of Object.entries(evaluation.written)) {
       // Sums of words: those of numbers would make 0 of −0.
       const words = new Int32Array(whole.buffer, whole.byteOffset, whole.length).fill(0)
-      this.#ownRows(whole).set(train.written[name] as Flat)
+      this.#ownRows(whole).set(train.written[name] as F32)
       yield* wait(rank.comm.start({ kind: 'allReduce', data: words, op: 'sum' }, { waitsAtOnce: true, phase: 'checkpoint' }))
       gathered[name] = { shape: [job.globalBatchSize, whole.length / job.globalBatchSize], values: whole }
     }
@@ -194,7 +192,7 @@ export class Saver {
   }
 
   /** This rank's part of what has a row for each row of the global batch. */
-  #ownRows(whole: Flat): Flat {
+  #ownRows(whole: F32): F32 {
     const { job, rank } = this.#parts
     const { start, end } = blockRange(job.globalBatchSize, rank.worldSize, rank.rank)
     const width = whole.length / job.globalBatchSize
@@ -210,7 +208,7 @@ export class Saver {
     const state = store && storeState(job, rank.worldSize, buffers.parameters)
     const { parameters, slots } = state ?? buffers
     const best = tensors.names.some((name) => name.startsWith(bestPrefix)) ? buffers.best : undefined
-    const read = (name: string, into: Flat): Flat => {
+    const read = (name: string, into: F32): F32 => {
       const length = tensors.readInto(name, into)
       if (length === into.length) return into
       const what = /^slot\d+\//.test(name) ? 'optimiser' : 'model'
@@ -228,7 +226,7 @@ export class Saver {
     }
     const { train, evaluation } = carried
     for (const [name, view] of Object.entries(train.written)) {
-      if (this.#goTogether) view.set(this.#ownRows(read(name, evaluation.written[name] as Flat)))
+      if (this.#goTogether) view.set(this.#ownRows(read(name, evaluation.written[name] as F32)))
       // What the warm-up has left there.
       else view.fill(0)
     }
@@ -260,10 +258,10 @@ export function manifest(job: TrainJob, step: number, worldSize: number, score: 
 /** Parameters, slots and the best parameters so far as named tensors, without padding or tail. */
 export function namedTensors(
   layout: ParameterLayout,
-  parameters: Flat,
-  slots: readonly Flat[],
-  best: Flat | undefined,
-  declared: readonly (readonly [string, Flat])[] = [],
+  parameters: F32,
+  slots: readonly F32[],
+  best: F32 | undefined,
+  declared: readonly (readonly [string, F32])[] = [],
 ): Record<string, NamedTensor> {
   const shapes = new Map(layout.ranges.map(({ name, shape }) => [name, shape]))
   return Object.fromEntries(
@@ -277,11 +275,11 @@ const bestPrefix = 'best/'
 
 /** Flat arrays with what the names of their tensors begin with, in the order of the file. */
 function classesOf(
-  parameters: Flat,
-  slots: readonly Flat[],
-  best: Flat | undefined,
-  declared: readonly (readonly [string, Flat])[] = [],
-): readonly (readonly [string, Flat])[] {
+  parameters: F32,
+  slots: readonly F32[],
+  best: F32 | undefined,
+  declared: readonly (readonly [string, F32])[] = [],
+): readonly (readonly [string, F32])[] {
   return [
     ['', parameters],
     ...slots.map((slot, index) => [`slot${index}/`, slot] as const),
@@ -291,7 +289,7 @@ function classesOf(
 }
 
 /** What a store says of itself, with room for the parameters that it does not hold: the frozen ones of `parameters`. */
-function storeState(job: TrainJob, worldSize: number, parameters: Flat): StoreState {
+function storeState(job: TrainJob, worldSize: number, parameters: F32): StoreState {
   return {
     parameters: parameters.slice(),
     slots: makeStoreSlots(storeRule(job), () => new Float32Array(job.layout.length)),

@@ -1,6 +1,6 @@
 import type { RankTask } from '../../fabric/launch.ts'
 import { parameterPrefix } from '../../graph/graph.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import { modelFromJSON } from '../../nn/model.ts'
 import { evaluationGraph } from '../../nn/training-graph.ts'
 import { compile } from '../../runtime/compile.ts'
@@ -11,8 +11,6 @@ import type { TrainJob } from '../job/job.ts'
 import { type ParameterLayout, type ParameterRange, viewsByName } from '../parameters/layout.ts'
 import { valuesFor } from '../buffers/pieces.ts'
 import type { ScoringUnit } from '../sharding/scoring-units.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** What scores are computed on. */
 export interface ScoringMemory {
@@ -37,7 +35,7 @@ class Scorer {
 
   constructor({ places }: ScoringUnit, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
     const { buffers, isWhole, handedOn } = memory
-    const bind = (flat: Flat, values: Readonly<Record<string, NumericArray>>): Bound =>
+    const bind = (flat: F32, values: Readonly<Record<string, NumericArray>>): Bound =>
       executable.bind({ ...viewsByName({ ranges: places }, flat, parameterPrefix), ...shared, ...valuesFor(executable, values) })
     this.places = places
     this.#replica = isWhole ? bind(buffers.parameters, {}) : undefined
@@ -57,7 +55,7 @@ export class Scoring {
   /** How many batches a unit may run on before the next one does. */
   readonly batchesAtOnce: number
   /** Σ w·ℓ of the last batch. */
-  readonly loss: Flat
+  readonly loss: F32
 
   private constructor(memory: ScoringMemory, units: readonly ScoringUnit[], executables: readonly Executable[], input: string) {
     const { buffers, batch, carried, handedOn } = memory

@@ -9,6 +9,7 @@ import { optim } from '../../nn/optim.ts'
 import { compile } from '../../runtime/compile.ts'
 import { hasLibrary } from '../../runtime/onednn/library.ts'
 import { backwardOrder } from '../../graph/transforms/bucket.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { layoutParameters, viewsByName } from '../parameters/layout.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
@@ -32,7 +33,7 @@ test.each(hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime']
     const slots = makeSlots(optimizer, flat)
     initialise(model.parameters, 1, viewsByName(layout, parameters))
     await using executable = await compile(graph, { batchSize: 16, driver })
-    const named = (prefix: string, array: Float32Array<ArrayBuffer>) =>
+    const named = (prefix: string, array: F32) =>
       Object.fromEntries(Object.entries(viewsByName(layout, array)).map(([name, view]) => [prefix + name, view]))
     const bound = executable.bind({
       image: segment.allocate('float32', 16 * 144, 'image').fill(0.5),

@@ -1,5 +1,6 @@
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../kernels/load.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { Handle } from '../../memory/handle.ts'
 import { Region } from '../../memory/region.ts'
 import type { Segment } from '../../memory/segment.ts'
@@ -84,7 +85,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   const staged = layOutStaging(job, rank.rank, worldSize, (...of) => region.allocate(...of))
   const shared = layOutShared(job, worldSize, info.sharesMemory, (...of) => rank.shared(...of))
   const own = layOutRank(rank.job, rank.rank, worldSize, info.sharesMemory, (...of) => rank.allocate(...of))
-  const pushed = shared.store && { gradients: shared.store.gradients[rank.rank] as Float32Array<ArrayBuffer> }
+  const pushed = shared.store && { gradients: shared.store.gradients[rank.rank] as F32 }
   const buffers: TrainBuffers = { ...own.buffers, ...shared.replica, ...pushed }
 
   openTables(job, held, buffers)
@@ -187,7 +188,7 @@ export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
 }
 
 /** What a rank's result says the model is: what the run last scored. */
-function finalParameters(job: TrainJob, buffers: TrainBuffers, trainer: Trainer): Float32Array<ArrayBuffer> {
+function finalParameters(job: TrainJob, buffers: TrainBuffers, trainer: Trainer): F32 {
   const averaged = job.program.replicasDiffer && trainer.interrupted
   return averaged ? buffers.scored : buffers.parameters
 }

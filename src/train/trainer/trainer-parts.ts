@@ -1,5 +1,6 @@
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
 import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
 import type { CarriedState } from '../buffers/carried-state.ts'
@@ -32,7 +33,7 @@ export interface TrainerParts {
   /** Noise of each frame. */
   readonly masks: readonly (readonly MaskBuffer[])[]
   /** What the training loss is divided by. */
-  readonly divisor: Float32Array<ArrayBuffer>
+  readonly divisor: F32
   readonly dataKernels: Kernels
   readonly clock: StepClock
   readonly store?: StoreClient

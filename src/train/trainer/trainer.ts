@@ -10,7 +10,7 @@ import { edgePrefix } from '../../graph/graph.ts'
 import { kernelsFor } from '../../kernels/load.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import type { NumericArray, F32, F64 } from '../../memory/dtype.ts'
 import { CodedSum } from '../exchange/coded-sum.ts'
 import type { DiskTable } from '../disk/disk-table.ts'
 import { Evaluator, type Moment } from './evaluator.ts'
@@ -32,8 +32,6 @@ import type { StoreClient } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { applyRule } from '../parameters/update-rule.ts'
 import { blockSeconds, runSeconds } from '../job/virtual-costs.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** Least time between two step events, in seconds of the train clock. */
 const reportEverySeconds = 0.1
@@ -162,7 +160,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   /** A flat array, whole. @throws {ConfigError} when there is none of that name */
-  flat(name: string, ago?: number): Flat {
+  flat(name: string, ago?: number): F32 {
     const { buffers } = this.#parts
     if (name === 'gradients' || name === 'parameters') return buffers[name]
     const flat = name === 'slot 0' ? buffers.slots[0] : (buffers.arrays[name] ?? this.frames.memory(ago).copies[name])
@@ -173,8 +171,8 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   /** A value of a frame, or what a step changes of a flat array: neither its tail nor what is frozen. */
-  elements(name: string, ago?: number): Flat {
-    if (name.startsWith(edgePrefix)) return this.array(name, { ago }) as Flat
+  elements(name: string, ago?: number): F32 {
+    if (name.startsWith(edgePrefix)) return this.array(name, { ago }) as F32
     return this.flat(name, ago).subarray(0, this.job.layout.length)
   }
 
@@ -222,7 +220,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   /** For small sums over the ranks. */
-  get sums(): Float64Array<ArrayBuffer> {
+  get sums(): F64 {
     return this.#parts.buffers.sums.subarray(0, 1)
   }
 

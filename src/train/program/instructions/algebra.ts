@@ -1,6 +1,7 @@
 /** What a network computes on flat arrays. */
 import type { Request } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
+import type { F32 } from '../../../memory/dtype.ts'
 import { clipGradient, clipNorm, clipValues, squaresOf } from '../../parameters/clip-gradient.ts'
 import type { Trainer } from '../../trainer/trainer.ts'
 import { array, atLeast, like, optional, word } from './fields.ts'
@@ -8,8 +9,6 @@ import type { InstructionRule, ShortForm } from './rule.ts'
 
 /** A number, or one that moves: this rank's share of the global batch, a multiple of the learning rate, `c / (step + 1)^power`. */
 export type Factor = number | { readonly share: number } | { readonly rate: number } | { readonly falling: number; readonly power: number }
-
-type Flat = Float32Array<ArrayBuffer>
 
 const factorNames = ['share', 'rate', 'falling']
 const isFactor = (value: unknown): boolean =>
@@ -59,14 +58,14 @@ export const combine: InstructionRule<Combine, Trainer> = {
     // What is written is read first; without it the first term starts the sum.
     const own = terms.findIndex(([, name]) => name === into)
     const first = Math.max(0, own)
-    const addUp = (target: Flat, sources: readonly Flat[]): void => {
-      if (own < 0) kernels.copy(sources[first] as Flat, target)
+    const addUp = (target: F32, sources: readonly F32[]): void => {
+      if (own < 0) kernels.copy(sources[first] as F32, target)
       if (factors[first] !== 1) kernels.scale(factors[first] as number, target)
       for (const [n, source] of sources.entries()) if (n !== first) kernels.axpy(factors[n] as number, source, target)
     }
     if (only === undefined) return addUp(target, sources)
     for (const { update, offset, length } of rank.job.layout.ranges) {
-      const part = (flat: Flat): Flat => flat.subarray(offset, offset + length)
+      const part = (flat: F32): F32 => flat.subarray(offset, offset + length)
       if (update === 'statistic') addUp(part(target), sources.map(part))
     }
   },

@@ -2,7 +2,7 @@
 import { type AllReduceAlgorithm, allReduceAlgorithms, blockRange } from '../../../fabric/communicator.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
-import type { NumericArray } from '../../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../../memory/dtype.ts'
 import { type CodecSpec, codecForms, isCodecSpec } from '../../compression/table.ts'
 import { array, atLeast, bucket, flag, isWhole, like, names, optional, text, word, wordOf } from './fields.ts'
 import { type AnyRank, exchange, type InstructionRule, nothing } from './rule.ts'
@@ -58,7 +58,7 @@ const summed: InstructionRule<AllReduce> = exchange({
     if (overlap && isItsWork && rank.overlap) return rank.overlap.post(bucket ?? 0)
     const comm = exchanges.among(over)
     const data = rank.array(buffer, { bucket, ago })
-    if (codec && rank.coded) return yield* rank.coded.sum(comm, codec, data as Float32Array<ArrayBuffer>, algorithm)
+    if (codec && rank.coded) return yield* rank.coded.sum(comm, codec, data as F32, algorithm)
     const request = comm.start({ kind: 'allReduce', data, op: 'sum', algorithm }, { waitsAtOnce: !overlap, phase: buffer })
     if (overlap) exchanges.pending.push(request)
     else yield request

@@ -5,7 +5,7 @@
  */
 import type { AllReduceAlgorithm } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
-import type { NumericArray } from '../../../memory/dtype.ts'
+import type { NumericArray, F32 } from '../../../memory/dtype.ts'
 import type { CodecSpec } from '../../compression/table.ts'
 import type { DiskTable } from '../../disk/disk-table.ts'
 import type { Exchanges, OverlapChannel } from '../../exchange/exchanges.ts'
@@ -43,7 +43,7 @@ export interface AnyRank {
 
 /** data ← Σ decode(encode(data of rank r)). */
 export interface CodedSums {
-  sum(comm: Exchanges['comm'], spec: CodecSpec, data: Float32Array<ArrayBuffer>, algorithm: AllReduceAlgorithm): RankTask
+  sum(comm: Exchanges['comm'], spec: CodecSpec, data: F32, algorithm: AllReduceAlgorithm): RankTask
 }
 
 /** A rank at work, for a network or a classical learner: what it does between its steps. */

@@ -1,11 +1,10 @@
 /** Rows of a table that is dealt out over the ranks. */
 import type { RankTask } from '../../../fabric/launch.ts'
+import type { F32 } from '../../../memory/dtype.ts'
 import type { SimulatedRank } from '../../dry-run/simulated-rank.ts'
 import type { Trainer } from '../../trainer/trainer.ts'
 import { array, text, word } from './fields.ts'
 import type { InstructionRule } from './rule.ts'
-
-type Flat = Float32Array<ArrayBuffer>
 
 /** Rows from their owners. */
 export interface FetchRows {
@@ -20,7 +19,7 @@ export const fetchRows: InstructionRule<FetchRows, Trainer> = {
   fields: { table: text, rows: array, into: array },
   activity: 'exchange',
   perform: ({ table, rows, into }, rank) =>
-    rank.exchanges.tableOf(table, rank).fetch(rank.array(rows) as Int32Array, rank.flat('parameters'), rank.array(into) as Flat),
+    rank.exchanges.tableOf(table, rank).fetch(rank.array(rows) as Int32Array, rank.flat('parameters'), rank.array(into) as F32),
   checked: ({ table }, rank) => rank.meet(`rows of ${table}`),
   simulated: ({ into }, rank) => swap(rank, into),
 }
@@ -36,8 +35,7 @@ export const giveRows: InstructionRule<GiveRows> = {
   of: 'deep',
   fields: { table: text, from: array },
   activity: 'exchange',
-  perform: ({ table, from }, rank) =>
-    rank.exchanges.tableOf(table, rank).giveBack(rank.array(from) as Flat, rank.array('gradients') as Flat),
+  perform: ({ table, from }, rank) => rank.exchanges.tableOf(table, rank).giveBack(rank.array(from) as F32, rank.array('gradients') as F32),
   checked: ({ table }, rank) => rank.meet(`gradients of ${table}`),
   simulated: ({ from }, rank) => swap(rank, from),
 }
