@@ -10,7 +10,7 @@ import type { Skipped } from './verdict/missing.ts'
 import { AbortError, ConfigError } from '../errors.ts'
 import type { FabricName, FaultSpec } from '../fabric/launch.ts'
 import { lockFolder } from '../records/folder-lock.ts'
-import { kinds, requireOptions } from '../option-checks.ts'
+import { type Count, kinds, type Positive, requireOptions } from '../option-checks.ts'
 import type { RunRecord } from '../records/record.ts'
 import { RunFolder } from '../records/run-folder.ts'
 import type { AnySystem } from '../systems/define.ts'
@@ -40,30 +40,33 @@ export interface CompareCase {
   readonly faults?: readonly FaultSpec[]
 }
 
-/** What to compare: cases one by one, or the product of lists. */
+/** The runs to compare: a list of `cases`, or every combination of the other lists. */
 export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'timeoutMs' | 'reproducible'> {
+  /** The individual runs, instead of combinations. */
   readonly cases?: readonly CompareCase[]
-  /** What the planner of `cases` left out, with the reason: the report says it. */
+  /** Runs that were left out of `cases`, with the reasons. The report lists them. */
   readonly skipped?: readonly Skipped[]
-  /** Systems by id, or systems of your own (default: the workload's). */
+  /** Systems to compare. Give ids or custom systems. @default the workload's systems */
   readonly systems?: readonly (string | AnySystem)[]
+  /** Workloads to run. */
   readonly workloads?: readonly string[]
-  /** Default `threads`. */
+  /** Where workers run. @default threads */
   readonly fabrics?: readonly FabricName[]
-  /** Default [1, 2]. */
+  /** Numbers of workers. @default 1,2 */
   readonly workers?: readonly number[]
-  /** Default: the workload's. */
+  /** Numbers of training rows. @default set by the workload */
   readonly rows?: readonly number[]
-  /** Runs of every case, with seeds 1, 2, … (default 1). */
-  readonly repeat?: number
+  /** Runs per combination, with seeds 1, 2, … @default 1 */
+  readonly repeat?: Count
+  /** When to stop. @default set by the workload */
   readonly until?: WorkloadOptions['until']
-  /** Refuse cases that need more than so many bytes on this machine. */
-  readonly memoryLimitBytes?: number
-  /** Options of the systems, by name: each takes those that it has. */
+  /** Skip runs that need more memory than this on this machine. */
+  readonly memoryLimitBytes?: Positive
+  /** Options of the systems, by name. Each system receives those that it has. */
   readonly systemOptions?: Readonly<Record<string, unknown>>
-  /** Any option of `train`, over the recipes’. */
+  /** Options of `train` that override those of the workloads. */
   readonly train?: WorkloadOptions['train']
-  /** Folder for the records, one below it for each run; kept in memory only when absent. */
+  /** Folder for the records, with one subfolder per run. Without it, the records stay in memory. */
   readonly out?: string
 }
 

@@ -20,7 +20,7 @@ import { inRowOrder, largestBlock, noRows, type RowsNeeded } from '../train/rows
 import type { NamedTensor } from '../train/checkpoint/safetensors.ts'
 import { buildProgram } from './prepare/build-program.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
-import { requireOptions, shown } from '../option-checks.ts'
+import { type Count, type NotNegative, requireOptions, shown } from '../option-checks.ts'
 import { checkPartition } from './options/check-train-spec.ts'
 import { jobRows } from './prepare/job-rows.ts'
 import { fitOptions } from './options/known-options.ts'
@@ -33,25 +33,26 @@ import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { type Spread, spreadOf } from './launch/spread.ts'
 import { warnOfCodes } from './warn-of-codes.ts'
 
-/** How rows count, and whose they are: for `fit` and for what fits (estimators). */
+/** Weights and partition of the rows, for `fit` and for estimators. */
 export interface RowOptions {
-  /** How rows are dealt out (default: a block for each rank, as they stand). */
+  /** How to assign rows to workers. @default one contiguous block per worker */
   readonly partition?: PartitionSpec | undefined
-  /** What each row counts: 2 as if it stood there twice, 0 as if it did not (default: 1). Not every system takes weights. */
+  /** Weight of each row: 2 counts it twice, 0 ignores it. Some systems do not accept weights. @default 1 */
   readonly sampleWeight?: ArrayLike<number>
 }
 
 /** What a classical system is fitted to, and how. */
 export interface FitSpec extends SpreadOptions, RowOptions {
+  /** The id of a classical system, or a custom system. */
   readonly system: string | AnySystem
-  /** Needed but by systems that learn from no rows. */
+  /** The dataset. Required unless the system uses no rows. */
   readonly data?: Dataset
-  /** Most learning steps (default 300). */
-  readonly maxSteps?: number
+  /** Maximum number of steps. @default 300 */
+  readonly maxSteps?: Count
   /** Plain data for the learner beside its system's options (initial centres). */
   readonly extra?: Readonly<Record<string, unknown>>
-  /** Seconds between two periodic checkpoints (default 60). */
-  readonly checkpointEverySeconds?: number
+  /** Time between checkpoints, in seconds. @default 60 */
+  readonly checkpointEverySeconds?: NotNegative
 }
 
 /** A finished fit: its record, and what was learned. */
@@ -90,7 +91,6 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
   const { data, rows: plan } = rowsOf(spec, system, spread)
   const systemOptions = resolveOptions(system, spec.systemOptions ?? {})
   const maxSteps = spec.maxSteps ?? 300
-  if (!Number.isInteger(maxSteps) || maxSteps < 1) throw new ConfigError(`fit: maxSteps — expected a whole number ≥ 1, got ${maxSteps}`)
   const context = { worldSize: spread.workers, maxSteps, reproducible: spec.reproducible ?? false }
   const { rows, width } = plan
   const learnerOptions = { ...systemOptions, ...spec.extra }

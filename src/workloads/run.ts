@@ -161,7 +161,7 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
     until: budget,
   }
   // What a step is, and so when it is scored, is the affair of a system of roles.
-  return roleSystemOf(spec) ? spec : { evaluateEvery, ...spec }
+  return roleSystemOf(spec) ? spec : { ...spec, evaluateEvery: spec.evaluateEvery ?? evaluateEvery }
 }
 
 function fitSpec(workload: StatisticWorkload, options: WorkloadOptions, data: Dataset): FitSpec {

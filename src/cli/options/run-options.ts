@@ -4,15 +4,18 @@
  * @packageDocumentation
  */
 import { type Command, Option } from 'commander'
-import { ownDefaults } from '../../workloads/own-defaults.ts'
+import type { CompareSpec } from '../../compare/compare.ts'
 import { ConfigError } from '../../errors.ts'
 import { fabricNames } from '../../fabric/launch.ts'
+import { compareSpec, ending, trainSpec } from '../../run/options/option-table.ts'
+import type { Ending, TrainSpec } from '../../run/options/spec.ts'
+import { ownDefaults } from '../../workloads/own-defaults.ts'
 import { requireKnownKeys } from './config-file.ts'
+import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
 import {
   argument,
   kebabCase,
-  parseBoolean,
   parseBytes,
   parseCells,
   parseInteger,
@@ -58,183 +61,165 @@ function parseMemory(text: string): number {
 }
 const aboveZero = (text: string): number => parseNumber(text, { above: 0 })
 
+const ofTrain = flagsOf<TrainSpec>(trainSpec)
+
 const rows = {
   system: {
     value: 'id',
-    doc: 'how the work is spread: an id of `tutti systems`, a file of yours (./my-system.ts), or auto: the first of `tutti plan`',
+    doc: 'id from `tutti systems`, your own file (./my-system.ts), or auto for the fastest system',
     parse: String,
   },
   workload: {
     value: 'id',
-    doc: 'what is learned from which data: an id of `tutti workloads` (default: the home of the system)',
+    doc: "id from `tutti workloads` (default: the system's default workload)",
     parse: String,
   },
   data: {
     value: 'file',
-    doc: 'instead of a workload: a table of yours, such as my.csv, or a folder with images in a folder for each class; how it is learned is said below',
+    doc: 'your table, such as my.csv, or a folder with one subfolder of images per class',
     parse: String,
   },
-  target: { value: 'column', doc: 'with --data: what is learned, by name or number from 0 (default: the last column)', parse: String },
+  target: { value: 'column', doc: 'column to predict: name, or number from 0 (default: the last column)', parse: String },
   task: {
     value: 'classes|values',
-    doc: 'with --data: what the target holds (default: values where it has many different numbers)',
+    doc: 'type of the target (default: values if it has many different numbers)',
     parse: parseOneOf(['classes', 'values']),
   },
   model: {
     value: 'model',
-    doc: `with --data: mlp:${ownDefaults.units} (hidden units, the default), or a file that exports a model or a function that makes one`,
+    doc: `hidden layer sizes, such as mlp:64,32, or a file that exports a model (default: mlp:${ownDefaults.units})`,
     parse: String,
   },
-  rows: { value: 'n', doc: 'only the first n training rows (500, 10k, 1M)', parse: parseSize },
-  seed: { value: 'n', doc: 'seed of everything random (default 1)', parse: (text: string) => parseInteger(text, { min: 0 }) },
-} as const
-
-const listOfColumns = 'columns, by name or number from 0'
-
-/** Options of readers of tables, for messages that name them. */
-const reading = {
-  ignore: { value: 'a,b', doc: `${listOfColumns}, to leave out, such as lists or ids`, parse: parseCells, repeatable: true },
-  numeric: {
-    value: 'a,b',
-    doc: `${listOfColumns}, whose numbers have something around them: $1,200 is 1200, 30% is 30`,
-    parse: parseCells,
-    repeatable: true,
-  },
-  categorical: {
-    value: 'a,b',
-    doc: `${listOfColumns}, that hold words: all others are numbers or dates (default: seen from the file)`,
-    parse: parseCells,
-    repeatable: true,
-  },
-  missingValues: {
-    value: 'a,b',
-    doc: 'fields that stand for a missing value, as empty ones do (default: ?, NA, NaN, null, None)',
-    parse: parseCells,
-    repeatable: true,
-  },
-  decimal: {
-    value: '.|,',
-    doc: 'what stands before a fraction in a text file (default: seen from the file)',
-    parse: parseOneOf(['.', ',']),
-  },
-  dtype: {
-    value: 'float32|float64',
-    doc: 'what numbers are kept as (default float32): float64 has all digits of time stamps',
-    parse: parseOneOf(['float32', 'float64']),
-  },
-  dates: { value: 'day|month', doc: 'what stands first in dates such as 03/04/2024', parse: parseOneOf(['day', 'month']) },
-} as const
-
-const spreading = {
-  fabric: { value: 'name', doc: `${fabricNames.join(', ')} (default threads)`, parse: parseOneOf(fabricNames) },
-  workers: { value: 'n', doc: 'ranks (default 1)', parse: positive },
-  threadsPerProcess: { value: 'n', doc: 'hybrid: rank threads in each process', parse: positive },
-  hosts: { value: 'a:8,b:8', doc: 'hosts and their slots, as mpirun takes them', parse: parseHosts },
-  memory: {
-    value: 'bytes',
-    doc: 'most memory to use on each host, such as 2GB; larger data is read from the disk in passes (default: the free memory)',
-    parse: parseMemory,
-  },
-  reproducible: { doc: 'same bits for the same ranks, seed and plan: collectives in a fixed order', parse: parseBoolean },
-  timeoutMs: { value: 'ms', doc: 'longest wait for another rank (default 60000)', parse: positive },
-  network: { value: 'profile', doc: 'limit every link: lan, 10gbit, 100mbit, wan, or 5ms:12.5mb', parse: parseNetwork },
-} as const
-
-const budget = {
-  epochs: { value: 'n', doc: 'passes over the training rows (default: the recipe of the workload)', parse: aboveZero },
-  steps: { value: 'n', doc: 'learning steps, instead of epochs', parse: positive },
-  until: { value: 'metric=value', doc: 'end as soon as the score reaches it, such as accuracy=0.98', parse: parseUntil },
-} as const
-
-const training = {
-  globalBatchSize: { value: 'n', doc: 'rows of all ranks in one step', parse: positive },
-  microBatches: { value: 'n', doc: "parts of each rank's batch, computed one after another", parse: positive },
-  lastBatch: { value: 'drop|pad', doc: "what becomes of an epoch's last, partial batch", parse: parseOneOf(['drop', 'pad']) },
-  partition: {
-    value: 'kind',
-    doc: 'how rows are dealt out: shared, iid, contiguous, by-label, dirichlet:ALPHA, by-group:COLUMN',
-    parse: parsePartition,
-  },
-  optimizer: {
-    value: 'name',
-    doc: `${optimizerNames.join(', ')}, with its usual options; sgd and lars need --learning-rate (default: that of the workload)`,
-    parse: parseOneOf(optimizerNames),
-  },
-  learningRate: { value: 'x', doc: 'base rate of the optimiser', parse: aboveZero },
-  momentum: { value: 'x', doc: 'of sgd, rmsprop or lars', parse: (text: string) => parseNumber(text, { min: 0, below: 1 }) },
-  weightDecay: { value: 'x', doc: 'of the optimiser', parse: (text: string) => parseNumber(text, { min: 0 }) },
-  schedule: {
-    value: 'kind',
-    doc: 'constant, cosine[:FLOOR], step:EVERY[:FACTOR], polynomial[:POWER] or inverse-sqrt:STEPS',
-    parse: parseSchedule,
-  },
-  warmup: { value: 'steps', doc: 'steps over which the learning rate grows from 0', parse: positive },
-  gradClipNorm: {
-    value: 'x|none',
-    doc: 'longest gradient; none: as long as it is',
-    parse: parseClipping,
-  },
-  gradClipValue: { value: 'x', doc: 'largest element of a gradient', parse: aboveZero },
-  validation: {
-    value: 'share',
-    doc: 'share of the training rows that is held out and scored',
-    parse: (text: string) => parseNumber(text, { above: 0, below: 1 }),
-  },
-  evaluateEvery: {
-    value: 'steps',
-    doc: 'steps between two evaluations (default: 10 to 40 evaluations a run; --steps below an epoch: one, at the end)',
-    parse: positive,
-  },
-  patience: { value: 'n', doc: 'end when n evaluations brought no improvement', parse: positive },
-  keepBest: { doc: 'keep the parameters with the best score too', parse: parseBoolean },
-  checkpointEverySeconds: {
-    value: 's',
-    doc: 'between two checkpoints (default 60)',
-    parse: (text: string) => parseNumber(text, { min: 0 }),
-  },
-  intraOpThreads: {
-    value: 'n',
-    doc: 'threads inside one operator, or auto: the cores over the workers (default 1: parallelism comes from ranks)',
-    parse: (text: string) => (text === 'auto' ? ('auto' as const) : positive(text)),
-  },
-  driver: {
-    value: 'auto|onnxruntime|onednn',
-    doc: 'what runs the graphs (default auto: the faster one, measured once for each graph and machine)',
-    parse: parseOneOf(['auto', 'onnxruntime', 'onednn']),
-  },
-} as const
-
-const several = {
+  rows: { value: 'n', doc: 'use only the first n training rows (500, 10k, 1M)', parse: parseSize },
+  ...ofTrain({ seed: {} }),
   set: {
     value: 'key=value',
     doc: 'option of the system (tutti systems ID lists them); may be repeated',
     parse: parseSetting,
     repeatable: true,
   },
+} as const
+
+/** Flags for reading tables. */
+const reading = {
+  ignore: { value: 'a,b', doc: 'columns to leave out: names, or numbers from 0', parse: parseCells, repeatable: true },
+  numeric: {
+    value: 'a,b',
+    doc: 'columns of numbers with extra characters, such as $1,200 or 30% (read as 1200 and 30)',
+    parse: parseCells,
+    repeatable: true,
+  },
+  categorical: {
+    value: 'a,b',
+    doc: 'columns to read as categories; all others must be numbers or dates (default: detected)',
+    parse: parseCells,
+    repeatable: true,
+  },
+  missingValues: {
+    value: 'a,b',
+    doc: 'texts that mean a missing value, like an empty field (default: ?, NA, NaN, null, None)',
+    parse: parseCells,
+    repeatable: true,
+  },
+  decimal: {
+    value: '.|,',
+    doc: 'decimal separator of a text file (default: detected)',
+    parse: parseOneOf(['.', ',']),
+  },
+  dtype: {
+    value: 'float32|float64',
+    doc: 'type of the numbers; float64 keeps all digits of timestamps (default: float32)',
+    parse: parseOneOf(['float32', 'float64']),
+  },
+  dates: { value: 'day|month', doc: 'which part comes first in dates such as 03/04/2024', parse: parseOneOf(['day', 'month']) },
+} as const
+
+const ofWorkload = 'set by the workload'
+const networks = 'lan, 10gbit, 100mbit, wan, or LATENCY:BANDWIDTH such as 5ms:12.5mb'
+const fabric = { value: 'name', takes: fabricNames.join(', '), parse: parseOneOf(fabricNames) } as const
+
+const spreading = ofTrain({
+  fabric,
+  workers: {},
+  threadsPerProcess: {},
+  hosts: { value: 'a:8,b:8', parse: parseHosts },
+  memory: { value: 'bytes', takes: 'such as 2GB; larger data is read from the disk in passes', parse: parseMemory },
+  reproducible: {},
+  timeoutMs: { value: 'ms' },
+  network: { value: 'profile', takes: networks, parse: parseNetwork },
+  mpirunArg: { of: 'mpirunArgs', value: 'arg', parse: String, repeatable: true },
   fault: {
+    of: 'faults',
     value: 'kind:rank@n',
-    doc: 'inject a fault after n communications of a rank: crash, throw, hang, slow (slow:1@100x2)',
+    takes: 'crash, throw, hang or slow, as in slow:1@100x2',
     parse: parseFault,
     repeatable: true,
   },
-  mpirunArg: { value: 'arg', doc: 'further argument for mpirun; may be repeated', parse: String, repeatable: true },
-} as const
+})
 
-type ValueOf<O> = O extends { readonly repeatable: true; parse(text: string): infer V }
-  ? readonly V[]
-  : O extends { parse(text: string): infer V }
-    ? V
-    : never
+const budget = flagsOf<Ending>(ending)({
+  epochs: { value: 'n', default: ofWorkload },
+  steps: {},
+  until: { of: 'metric', value: 'metric=value', takes: 'such as accuracy=0.98', parse: parseUntil },
+})
+
+const training = ofTrain({
+  globalBatchSize: { default: ofWorkload },
+  microBatches: {},
+  lastBatch: {},
+  partition: {
+    value: 'kind',
+    takes: 'shared, iid, contiguous, by-label, dirichlet:ALPHA, by-group:COLUMN',
+    parse: parsePartition,
+  },
+  optimizer: {
+    value: 'name',
+    takes: `${optimizerNames.join(', ')}, with default options; sgd and lars need --learning-rate`,
+    default: ofWorkload,
+    parse: parseOneOf(optimizerNames),
+  },
+  learningRate: { value: 'x', doc: 'base learning rate', parse: aboveZero },
+  momentum: { value: 'x', doc: 'momentum of sgd, rmsprop or lars', parse: (text: string) => parseNumber(text, { min: 0, below: 1 }) },
+  weightDecay: { value: 'x', doc: 'weight decay of the optimiser', parse: (text: string) => parseNumber(text, { min: 0 }) },
+  schedule: {
+    value: 'kind',
+    takes: 'constant, cosine[:FLOOR], step:EVERY[:FACTOR], polynomial[:POWER] or inverse-sqrt:STEPS',
+    default: ofWorkload,
+    parse: parseSchedule,
+  },
+  warmup: { value: 'steps', doc: 'steps over which the learning rate grows from 0', parse: positive },
+  gradClipNorm: { value: 'x|none', takes: 'a number, or none for no clipping', default: ofWorkload, parse: parseClipping },
+  gradClipValue: {},
+  validation: {
+    value: 'share',
+    takes: 'the fraction of the training rows to hold out',
+    parse: (text: string) => parseNumber(text, { above: 0, below: 1 }),
+  },
+  evaluateEvery: { value: 'steps', default: '10 to 40 evaluations per run, or one if --steps is less than an epoch' },
+  patience: { value: 'n', doc: 'stop after n evaluations without improvement', parse: positive },
+  keepBest: {},
+  checkpointEverySeconds: { value: 's' },
+  intraOpThreads: {},
+  driver: {},
+})
+
 type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
 /** What `tutti run` was told. */
-export type RunSettings = ValuesOf<typeof rows & typeof reading & typeof spreading & typeof budget & typeof training & typeof several>
+export type RunSettings = ValuesOf<typeof rows & typeof reading & typeof spreading & typeof budget & typeof training>
 
 /** What is told about training and ending, by `run` and `compare` alike. */
 export type TrainingSettings = ValuesOf<typeof budget & typeof training>
 
 /** Options that only networks have. */
 export const trainingNames = Object.keys(training) as readonly (keyof typeof training)[]
+
+/** How work is spread, under the names of the library. */
+export const spreadOf = (settings: Settings) => inLibrary(spreading, settings)
+/** Options of training that the library has, under its names. */
+export const trainingOf = (settings: Settings) => inLibrary(training, settings)
+/** What holds for all runs of a comparison, under the names of the library. */
+export const limitsOf = (settings: Settings) => inLibrary(limits, settings)
 
 const tableOf = (group: string, entries: Readonly<Record<string, Omit<RunOption, 'name' | 'group'>>>): RunOption[] =>
   Object.entries(entries).map(([name, entry]) => ({ name, group, ...entry }))
@@ -256,9 +241,9 @@ export function refuseForListed(where: string, settings: Settings, options = rea
 
 /** Options of `tutti run`. */
 export const runOptions: readonly RunOption[] = [
-  ...tableOf('What to run:', { ...rows, set: several.set }),
+  ...tableOf('What to run:', rows),
   ...readingOptions,
-  ...tableOf('How to spread it:', { ...spreading, mpirunArg: several.mpirunArg, fault: several.fault }),
+  ...tableOf('How to spread it:', spreading),
   ...tableOf('When to end:', budget),
   ...tableOf('Training of networks, over the recipe of the workload:', training),
 ]
@@ -272,17 +257,20 @@ export type PlanSettings = Pick<
 /** Options of `tutti plan`. */
 export const planOptions: readonly RunOption[] = [
   ...tableOf('What to plan:', {
-    workload: { ...rows.workload, doc: 'a network and its data: an id of `tutti workloads`' },
+    workload: { ...rows.workload, doc: 'id of a network from `tutti workloads`' },
     rows: rows.rows,
   }),
-  ...tableOf('What there is:', {
-    workers: { ...spreading.workers, doc: 'ranks (default: the cores of this machine, at least 2)' },
-    network: {
-      ...spreading.network,
-      doc: 'links between machines like this one, a rank each: lan, 10gbit, 100mbit, wan, or 5ms:12.5mb (default: ranks are threads of this machine)',
-    },
-    fabric: { ...spreading.fabric, doc: `only systems that run on it: ${fabricNames.join(', ')}` },
-  }),
+  ...tableOf(
+    'What there is:',
+    ofTrain({
+      workers: { default: 'the cores of this machine, at least 2' },
+      network: {
+        ...spreading.network,
+        doc: `plan for one worker per machine, with this network: ${networks} (default: threads on this machine)`,
+      },
+      fabric: { ...fabric, doc: `list only systems that run on this fabric: ${fabricNames.join(', ')}` },
+    }),
+  ),
   ...tableOf('Training, over the recipe of the workload:', {
     globalBatchSize: training.globalBatchSize,
     microBatches: training.microBatches,
@@ -291,33 +279,34 @@ export const planOptions: readonly RunOption[] = [
   }),
 ]
 
+const ofCompare = flagsOf<CompareSpec>(compareSpec)
+
 /** Lists where `run` has one value. */
-const compared = {
-  systems: { value: 'a,b', doc: "ids of `tutti systems`, or files of yours (default: the workload's own)", parse: parseListOf(String) },
-  workloads: { value: 'a,b', doc: 'ids of `tutti workloads` (default: the preset of `tutti compare`)', parse: parseListOf(String) },
-  fabrics: { value: 'a,b', doc: `${fabricNames.join(', ')} (default threads)`, parse: parseListOf(parseOneOf(fabricNames)) },
-  workers: { value: '1,2,4', doc: 'numbers of ranks (default 1,2)', parse: parseListOf(positive) },
-  rows: { value: '1k,10k', doc: "numbers of training rows (default: the workload's)", parse: parseListOf(parseSize) },
-  repeat: { value: 'n', doc: 'runs of every case, with seeds 1, 2, … (default 1)', parse: positive },
-} as const
+const compared = ofCompare({
+  systems: { value: 'a,b', takes: 'ids from `tutti systems`, or your own files', parse: parseListOf(String) },
+  workloads: { value: 'a,b', takes: 'ids from `tutti workloads`', default: 'a preset', parse: parseListOf(String) },
+  fabrics: { value: 'a,b', takes: fabricNames.join(', '), parse: parseListOf(parseOneOf(fabricNames)) },
+  workers: { value: '1,2,4', parse: parseListOf(positive) },
+  rows: { value: '1k,10k', parse: parseListOf(parseSize) },
+  repeat: {},
+})
 
 const limits = {
   hosts: spreading.hosts,
   network: spreading.network,
-  memoryLimit: { value: 'bytes', doc: 'leave out what needs more memory on this machine (512mb, 2GiB)', parse: parseBytes },
+  ...ofCompare({ memoryLimit: { of: 'memoryLimitBytes', value: 'bytes', takes: 'such as 512mb or 2GiB', parse: parseBytes } }),
   reproducible: spreading.reproducible,
   timeoutMs: spreading.timeoutMs,
-} as const
+  mpirunArg: spreading.mpirunArg,
+}
 
 /** What `tutti compare` was told. */
-export type CompareSettings = ValuesOf<
-  typeof compared & typeof limits & typeof budget & typeof training & Pick<typeof several, 'set' | 'mpirunArg'>
->
+export type CompareSettings = ValuesOf<typeof compared & typeof limits & typeof budget & typeof training & Pick<typeof rows, 'set'>>
 
 /** Options of `tutti compare`. */
 export const compareOptions: readonly RunOption[] = [
-  ...tableOf('What to compare:', { ...compared, set: several.set }),
-  ...tableOf('How to spread it:', { ...limits, mpirunArg: several.mpirunArg }),
+  ...tableOf('What to compare:', { ...compared, set: rows.set }),
+  ...tableOf('How to spread it:', limits),
   ...tableOf('When to end:', budget),
   ...tableOf('Training of networks, over the recipes of the workloads:', training),
 ]
@@ -333,7 +322,7 @@ export function addOptions(command: Command, options: readonly RunOption[]): Com
   return command
 }
 
-/** Picks what commander parsed, under the library's names. */
+/** Picks what commander parsed, under the names of the rows. */
 export function settingsOf(parsed: Readonly<Record<string, unknown>>, options: readonly RunOption[]): Settings {
   return Object.fromEntries(options.flatMap(({ name }) => (parsed[name] === undefined ? [] : [[name, parsed[name]]])))
 }

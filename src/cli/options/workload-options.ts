@@ -7,29 +7,21 @@ import { schedule } from '../../nn/schedule.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import { type OptimizerName, optimizers } from './optimizers.ts'
 import { flagOf } from '../terminal/output.ts'
-import { type RunSettings, type TrainingSettings, trainingNames } from './run-options.ts'
+import { type RunSettings, spreadOf, type TrainingSettings, trainingNames, trainingOf } from './run-options.ts'
 
 /** Settings of `tutti run` → options of `runWorkload`. @throws {ConfigError} for an option that the workload does not have. */
 export function workloadOptions(settings: RunSettings, workload: AnyWorkload): WorkloadOptions {
-  const { fabric, workers, threadsPerProcess, hosts, mpirunArg, memory, reproducible, timeoutMs, network, fault, seed, rows, set } =
-    settings
-  return present({
-    fabric,
-    workers,
-    threadsPerProcess,
-    hosts,
-    mpirunArgs: mpirunArg,
-    memory,
-    reproducible,
-    timeoutMs,
-    network,
-    faults: fault,
-    seed,
-    rows,
-    systemOptions: set && Object.fromEntries(set),
-    until: untilOf(settings, workload),
-    train: trainOverrides(settings, workload),
-  })
+  const { seed, rows, set } = settings
+  return {
+    ...spreadOf(settings),
+    ...present({
+      seed,
+      rows,
+      systemOptions: set && Object.fromEntries(set),
+      until: untilOf(settings, workload),
+      train: trainOverrides(settings, workload),
+    }),
+  }
 }
 
 /** When to end, or undefined for the recipe's budget. */
@@ -51,53 +43,20 @@ export function trainOverrides(settings: TrainingSettings, workload: AnyWorkload
   if (Object.keys(given).length === 0) return undefined
   requireTaken(workload, given)
   if (workload.kind !== 'deep') return given as WorkloadOptions['train']
-  const { optimizer, learningRate, momentum, weightDecay, schedule: shape, warmup, patience, ...direct } = settings
-  const { epochs: _, steps: __, until: ___, ...own } = direct
+  const { optimizer, learningRate, momentum, weightDecay, schedule: shape, warmup, patience } = settings
   const changes = present({ learningRate, momentum, weightDecay })
   const { recipe } = workload
   const base = shape ?? recipe.schedule
   const asked = optimizer && usualOptimizer(optimizer, learningRate, recipe.optimizer)
   const options = present({
-    ...pick(own),
+    ...trainingOf(settings),
+    gradClipNorm: settings.gradClipNorm === 'none' ? undefined : settings.gradClipNorm,
     optimizer: Object.keys(changes).length === 0 ? asked : changedOptimizer(asked ?? recipe.optimizer, changes, optimizer),
     schedule: warmup === undefined ? shape : schedule.warmup(warmup, base),
     earlyStopping: patience === undefined ? undefined : { patience },
   })
   // Undefined, and there: it takes the place of that of the recipe.
   return settings.gradClipNorm === 'none' ? { ...options, gradClipNorm: undefined } : options
-}
-
-/** Those of the training options that `train` knows by the same name. */
-function pick(settings: TrainingSettings): NonNullable<WorkloadOptions['train']> {
-  const {
-    globalBatchSize,
-    microBatches,
-    lastBatch,
-    partition,
-    gradClipValue,
-    validation,
-    evaluateEvery,
-    keepBest,
-    checkpointEverySeconds,
-    intraOpThreads,
-    driver,
-  } = settings
-  const gradClipNorm = settings.gradClipNorm === 'none' ? undefined : settings.gradClipNorm
-  const all = {
-    globalBatchSize,
-    microBatches,
-    lastBatch,
-    partition,
-    gradClipNorm,
-    gradClipValue,
-    validation,
-    evaluateEvery,
-    keepBest,
-    checkpointEverySeconds,
-    intraOpThreads,
-    driver,
-  }
-  return present(all)
 }
 
 /** An optimiser as the library makes it when it is told no more; where it has no usual rate and none is given, that of the recipe, if it is one of this kind. */

@@ -3,9 +3,9 @@ import { ConfigError } from '../../errors.ts'
 import { Model } from '../../nn/model.ts'
 import { requireOptimizer } from '../../nn/require-optimizer.ts'
 import { requireSchedule } from '../../nn/require-schedule.ts'
-import { type Kind, kinds, requireKind, requireOptions } from '../../option-checks.ts'
+import { type Kind, kinds, required, requireKind, requireOptions } from '../../option-checks.ts'
 import { Transformer } from '../../preprocessing/transformer.ts'
-import { trainOptions } from './known-options.ts'
+import { endings, trainOptions } from './known-options.ts'
 import type { TrainSpec } from './spec.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
 
@@ -22,7 +22,7 @@ const prepareKind: Kind = {
   expected: "'auto', or an estimator such as ColumnTransformer",
   fits: (value) => value === 'auto' || value instanceof Transformer,
 }
-const endings: Kind = {
+const untilKind: Kind = {
   expected: '{ epochs } or { steps } (a metric alone might never be reached)',
   fits: (value) => kinds.object.fits(value),
 }
@@ -46,10 +46,10 @@ export function checkTrainSpec(spec: TrainSpec): void {
   if (spec.validation !== undefined) requireKind('train', 'validation', validationKind, spec.validation)
   requireOptimizer('train', spec.optimizer)
   if (spec.schedule !== undefined) requireSchedule('train', spec.schedule)
-  requireKind('train', 'until', endings, spec.until)
-  requireOptions('until', spec.until, { epochs: true, steps: true, metric: kinds.number })
-  if (spec.earlyStopping !== undefined) requireOptions('earlyStopping', spec.earlyStopping, { patience: true })
-  if (spec.augmentation !== undefined) requireOptions('augmentation', spec.augmentation, { flip: kinds.flag, shift: true })
+  requireKind('train', 'until', untilKind, spec.until)
+  requireOptions('until', spec.until, endings)
+  if (spec.earlyStopping !== undefined) requireOptions('earlyStopping', spec.earlyStopping, { patience: required(kinds.count) })
+  if (spec.augmentation !== undefined) requireOptions('augmentation', spec.augmentation, { flip: kinds.flag, shift: kinds.wholeNumber })
   if (spec.partition !== undefined) checkPartition('train', spec.partition)
   if (typeof spec.model !== 'function') requireTrainable(spec.model instanceof TrainedModel ? spec.model.model : spec.model)
 }

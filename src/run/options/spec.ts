@@ -1,3 +1,8 @@
+/**
+ * Declares the options of training. `npm run docs` generates their checks (`option-table.ts`), their help and their manual page from this file.
+ * The first sentence of a comment is the help of the flag, `@default` is the default, and a type such as {@link Count} is the check.
+ * @packageDocumentation
+ */
 import type { Dataset } from '../../data/dataset.ts'
 import type { FabricName, FaultSpec, LinkShape } from '../../fabric/launch.ts'
 import type { Model } from '../../nn/model.ts'
@@ -6,119 +11,123 @@ import type { ScheduleSpec } from '../../nn/schedule.ts'
 import type { LossName } from '../../nn/losses.ts'
 import type { MetricName } from '../../nn/metrics.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import type { DriverPlan } from '../../runtime/choice/driver-plan.ts'
+import type { Count, NotNegative, Positive, WholeNumber } from '../../option-checks.ts'
 import type { Transformer } from '../../preprocessing/transformer.ts'
 import type { AugmentationSpec } from '../../train/rows/augmentation.ts'
-import type { PartitionSpec } from '../../train/job/job.ts'
+import type { PartitionSpec, TrainSettings } from '../../train/job/job.ts'
 import type { RunEvent } from './events.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 
-/** How work is spread: the same options for `train`, `fit` and the command line (`--workers`, `--fabric`, …). */
+/** Options that `train`, `fit` and the command line share: the system, the workers and the run folder. */
 export interface SpreadOptions {
-  /** System by id, or a system of your own. `auto` (networks only): the fastest here that learns what one worker learns, by `plan`. */
+  /** The id of a system, or a custom system. For networks, `auto` lets `plan` choose the fastest system that learns the same as one worker. */
   readonly system?: string | AnySystem
   /** Options of the system, by name. */
   readonly systemOptions?: Readonly<Record<string, unknown>>
-  /** Default `threads`. */
+  /** Where workers run. @default threads */
   readonly fabric?: FabricName
-  /** Ranks (default 1). */
-  readonly workers?: number
-  /** `hybrid`: rank threads in each process (default 2, or the workers divided over the hosts). */
-  readonly threadsPerProcess?: number
-  /** Hosts as mpirun takes them: `['a:8', 'b:8']`. */
+  /** Number of workers. @default 1 */
+  readonly workers?: Count
+  /** Worker threads in each process, for the fabric `hybrid`. @default one process per host, and at least two processes */
+  readonly threadsPerProcess?: Count
+  /** Hosts and their numbers of slots, as for mpirun. For example, `['a:8', 'b:8']`. */
   readonly hosts?: readonly string[]
-  /** Further arguments for mpirun. */
+  /** Extra arguments for mpirun. */
   readonly mpirunArgs?: readonly string[]
   /**
-   * Most memory that all processes of the run may use on one host, in bytes or as a text such as `'2GB'`. Rows that do not fit are read from
-   * the disk in passes (default: the free memory).
+   * Maximum memory of the run on each host. Give bytes, or a string such as `'2GB'`. Rows that do not fit are read from the disk in passes.
+   * @default the free memory
    */
   readonly memory?: number | string
-  /** Reads the rows from the disk in passes even if they would fit into memory (default: false). */
+  /** Read the rows from the disk in passes, even if they fit into memory. @default false */
   readonly passes?: boolean
-  /** Same bits for the same ranks, seed and plan (default false): our own collectives in a fixed order. */
+  /** Make repeated runs identical to the last bit. Collectives then add in a fixed order. The workers, seed and backend must be the same. @default false */
   readonly reproducible?: boolean
-  /** Longest wait for another rank (default 60,000). */
-  readonly timeoutMs?: number
-  /** Limits on every link, for experiments. */
+  /** Maximum time to wait for another worker, in ms. @default 60000 */
+  readonly timeoutMs?: Positive
+  /** Simulate a network. Sets the latency and bandwidth of every link. */
   readonly network?: LinkShape
-  /** Faults to inject, for experiments: `[{ rank: 1, kind: 'crash', afterOperations: 100 }]`. */
+  /** Make a worker fail after n communications. For example, `[{ rank: 1, kind: 'crash', afterOperations: 100 }]`. */
   readonly faults?: readonly FaultSpec[]
-  /** Folder for the record; nothing is written when absent. A record that lies there is kept, in `earlier/`. */
+  /** The run folder. Without it, nothing is written. An existing record in the folder is moved to `earlier/`. */
   readonly out?: string
-  /** Remove the record that lies in `out` instead of keeping it (default false). */
+  /** Delete an existing record in `out` instead of keeping it. @default false */
   readonly overwrite?: boolean
-  /** Folder of a run to go on from. */
+  /** Resume the run in this folder. */
   readonly resume?: string
-  /** Default 1. */
-  readonly seed?: number
+  /** Seed of all random numbers. @default 1 */
+  readonly seed?: WholeNumber
 }
 
-/** Listeners and the way to stop. */
+/** Callbacks and cancellation. */
 export interface RunOptions {
-  /** Aborting it stops all workers at the same step, which is saved. The run then resolves with `summary.status` `interrupted`, and warns. */
+  /** Stops all workers at the same step, and saves a checkpoint. The run then prints a warning, and resolves with `summary.status` `interrupted`. */
   readonly signal?: AbortSignal
-  /** Steps, evaluations, checkpoints and losses as they happen. */
+  /** Called for steps, evaluations, checkpoints and lost workers. */
   readonly onEvent?: (event: RunEvent) => void
-  /** Name in records (`lenet-5/mnist`); default model/data. */
+  /** Name of the workload in the record, such as `lenet-5/mnist`. @default model/data */
   readonly workload?: string
 }
 
-/** What to train, on what, how. */
-export interface TrainSpec extends SpreadOptions {
+/** When a run stops. */
+export interface Ending {
+  /** Number of passes over the training rows. */
+  readonly epochs?: Positive
+  /** Number of steps, instead of epochs. */
+  readonly steps?: Count
+  /** Stop when a metric reaches a value. */
+  readonly metric?: number
+}
+
+/** The model, the data and the hyperparameters of a run. */
+export interface TrainSpec extends SpreadOptions, TrainSettings {
   /**
-   * A model, or what makes one for so many columns (those that come out of `prepare`, in all and of each part) and outputs (classes, or values a row). Several inputs
-   * share the columns of a row in their order.
+   * A model, or a function `(columns, outputs, parts) => model`. The function is called after `prepare`, with the number of columns, the number of
+   * classes or target values, and the number of columns of each part. A model with several inputs splits the columns among them, in order.
    */
   readonly model: Model | TrainedModel | ((columns: number, outputs: number, parts: Readonly<Record<string, number>>) => Model)
-  /** A data set, or your own arrays. */
+  /** The dataset. Use `data.fromArrays` for your own arrays. */
   readonly data: Dataset
   /**
-   * What is done with the columns of a table first: learned from the training rows, applied to all others, kept with the model, which then takes raw rows.
-   * `auto`: numbers without gaps and scaled, words one-hot, columns that number the rows left out. Default: the rows as they are, or as a trained model has them.
+   * Preprocessing for the columns of a table. It is fitted on the training rows and saved with the model, so the model accepts raw rows.
+   * `auto` fills missing values, scales numbers, one-hot encodes categories and drops ID columns.
+   * @default none, or that of a trained model
    */
   readonly prepare?: 'auto' | Transformer
-  /** Rows to score on during training: a share of `data` that is held out, or rows of their own. Default: the data set's test rows. */
+  /** Rows to score during training. Give the fraction of `data` to hold out, or a dataset. @default the test rows of the dataset */
   readonly validation?: number | Dataset
-  /** Default `cross-entropy` where the rows have classes, otherwise `mean-squared-error`. */
+  /** The loss function. @default `cross-entropy` for classes, otherwise `mean-squared-error` */
   readonly loss?: LossName
-  /** What to report and watch (default: accuracy, rmse, or the loss itself). */
+  /** The metric for evaluations and stopping rules. @default accuracy, rmse or the loss, depending on the loss */
   readonly metric?: MetricName
-  /** `optim.sgd({ learningRate: 0.1 })`, `optim.adam()`, … */
+  /** The optimiser. For example, `optim.sgd({ learningRate: 0.1 })` or `optim.adam()`. */
   readonly optimizer: OptimizerSpec
-  /** Default constant. */
+  /** Schedule of the learning rate. @default constant */
   readonly schedule?: ScheduleSpec
-  /** Vary training images: `{ flip: true, shift: 4 }` (default: as they are). */
+  /** Random changes to the training images, such as `{ flip: true, shift: 4 }`. @default none */
   readonly augmentation?: AugmentationSpec
-  /** Rows of all ranks in one step (default 64, or all rows if they are fewer). */
-  readonly globalBatchSize?: number
-  /** What becomes of an epoch's last, partial batch (default `drop`). */
-  readonly lastBatch?: 'drop' | 'pad'
-  /** How rows are dealt out (default: one shuffle for all; several processes divide large data into contiguous blocks). */
+  /** Rows that all workers together process in one step. @default 64, or all rows if there are fewer */
+  readonly globalBatchSize?: Count
+  /** How to assign rows to workers. @default shared, or contiguous for large data in several processes */
   readonly partition?: PartitionSpec
-  /** Parts of each rank's batch that are computed one after another (default 1). */
-  readonly microBatches?: number
-  /** When to end; `metric` as soon as the score reaches it. Give epochs or steps. */
-  readonly until: { readonly epochs?: number; readonly steps?: number; readonly metric?: number }
-  /** End when the score did not improve for so many evaluations. */
-  readonly earlyStopping?: { readonly patience: number }
-  /** Steps between two evaluations (default: one epoch). */
-  readonly evaluateEvery?: number
-  /** Longest gradient: a longer one is shortened to this norm. */
-  readonly gradClipNorm?: number | undefined
-  /** Largest entry of the gradient, either way. */
-  readonly gradClipValue?: number
-  /** Seconds between two periodic checkpoints (default 60). */
-  readonly checkpointEverySeconds?: number
-  /** Keep the parameters with the best score too (default false). */
-  readonly keepBest?: boolean
-  /** Discarded passes before the clock starts (default 2). */
-  readonly warmUpSteps?: number
+  /** When to stop. Give `epochs` or `steps`. With `metric`, the run stops earlier if the score reaches that value. */
+  readonly until: Ending
+  /** Stop after `patience` evaluations without improvement. */
+  readonly earlyStopping?: { readonly patience: Count }
+  /** Steps between evaluations. @default one epoch */
+  readonly evaluateEvery?: Count
+  /** Maximum L2 norm of the gradient. A larger gradient is scaled down. */
+  readonly gradClipNorm?: Positive | undefined
+  /** Maximum absolute value of each element of the gradient. */
+  readonly gradClipValue?: Positive
+  /** Time between checkpoints, in seconds. @default 60 */
+  readonly checkpointEverySeconds?: NotNegative
   /**
-   * What runs the graphs (default `auto`: the fastest by a measurement that is made once for each graph and machine). With the same driver, the same ranks give
-   * the same bits.
+   * Backend that executes the model; `auto` is the faster one on this machine. The speed is measured once per model and machine. Results are identical
+   * to the last bit only with the same backend.
+   * @default auto
    */
-  readonly driver?: 'auto' | DriverPlan['driver']
-  /** Threads inside one operator (default 1: parallelism comes from ranks); `auto`: the cores of a machine over its workers. */
-  readonly intraOpThreads?: number | 'auto'
+  readonly driver?: 'auto' | 'onnxruntime' | 'onednn'
+  /** Threads within one operator; `auto` divides the cores among the workers. More workers are usually faster than more threads. @default 1 */
+  readonly intraOpThreads?: Count | 'auto'
 }

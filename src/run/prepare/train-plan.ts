@@ -20,7 +20,7 @@ import { findSystem } from '../../systems/index.ts'
 import type { DeepSystem, Recipe } from '../../systems/define.ts'
 import { resolveOptions } from '../../systems/define.ts'
 import type { AugmentationSpec } from '../../train/rows/augmentation.ts'
-import type { JobRows, PartitionSpec, TrainJob } from '../../train/job/job.ts'
+import type { JobRows, PartitionSpec, TrainJob, TrainSettings } from '../../train/job/job.ts'
 import { buildContext } from '../../train/program/build-context.ts'
 import { rankBatchSize } from '../../train/buffers/buffers.ts'
 import { readManifest } from '../../train/checkpoint/checkpoint.ts'
@@ -37,12 +37,13 @@ import { checkCombination } from '../options/check-combination.ts'
 import { checkRows } from './check-rows.ts'
 import { checkpointSpec } from '../options/checkpoint-spec.ts'
 import { defaultPartition, jobRows } from './job-rows.ts'
+import { trainSettings } from '../options/option-table.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { type Spread, spreadOf } from '../launch/spread.ts'
 import type { ModelTable } from '../../inference/model-rows.ts'
 import { prepareTraining } from './train-preparation.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
-import { shown } from '../../option-checks.ts'
+import { withDefaults } from '../../option-checks.ts'
 import { packageVersion } from '../../records/versions.ts'
 
 /** Floating-point operations a second of a rank on `virtual`: its clock, not a claim. */
@@ -97,7 +98,8 @@ export function planTraining(given: TrainSpec): TrainPlan {
   }
   if (data.rows < spread.workers)
     throw new ConfigError(`train: there are more workers than rows — expected at most ${data.rows}, got ${spread.workers}`)
-  const lastBatch = spec.lastBatch ?? 'drop'
+  const settings = withDefaults<TrainSettings>(trainSettings, spec)
+  const { lastBatch, microBatches } = settings
   if (lastBatch === 'pad' && usesBatchStatistics(model)) {
     throw new ConfigError(
       `train: lastBatch pad fills a batch up with rows that are none, and ${model.name} normalises by statistics of its batches — expected lastBatch drop`,
@@ -116,7 +118,7 @@ export function planTraining(given: TrainSpec): TrainPlan {
   const dealt = partitionSpec.kind === 'shared' ? [data.rows] : own.rows.blocks.map(({ start, end }) => end - start)
   const stepsPerEpoch = Math.max(1, batchesPerEpoch(dealt, globalBatchSize, lastBatch))
   const steps = stepsOf(spec, stepsPerEpoch)
-  const evaluateEvery = wholeNumber('evaluateEvery', spec.evaluateEvery ?? Math.min(stepsPerEpoch, steps), 1)
+  const evaluateEvery = spec.evaluateEvery ?? Math.min(stepsPerEpoch, steps)
   const { checkpoint } = checkpointSpec(spec)
   const context = buildContext(model, loss, globalBatchSize, {
     worldSize: spread.workers,
@@ -143,7 +145,6 @@ export function planTraining(given: TrainSpec): TrainPlan {
       `${system.id}: a parameter server holds parts of parameters, ${optimizer.kind} looks at whole ones — expected another optimiser, or bsp with an all-reduce`,
     )
   }
-  const microBatches = wholeNumber('microBatches', spec.microBatches ?? 1, 1)
   if (program.pieces && microBatches > 1) {
     const own = 'microBatches' in system.options ? ` (it has its own: systemOptions: { microBatches: ${microBatches} })` : ''
     throw new ConfigError(`${system.id}: a model cut into pieces takes microBatches 1 — got ${microBatches}${own}`)
@@ -184,16 +185,13 @@ export function planTraining(given: TrainSpec): TrainPlan {
     ...(spec.gradClipValue === undefined ? {} : { gradClipValue: spec.gradClipValue }),
     ...(spec.augmentation === undefined ? {} : { augmentation: checkedAugmentation(spec.augmentation, model) }),
     globalBatchSize,
-    lastBatch,
+    ...settings,
     partition: partitionSpec,
-    microBatches,
     steps,
     stepsPerEpoch,
     evaluateEvery,
-    warmUpSteps: wholeNumber('warmUpSteps', spec.warmUpSteps ?? 2, 0),
     ...(spec.until.metric === undefined ? {} : { stopAt: { metric: spec.until.metric } }),
-    ...(spec.earlyStopping ? { patience: wholeNumber('earlyStopping.patience', spec.earlyStopping.patience, 1) } : {}),
-    keepBest: spec.keepBest ?? false,
+    ...(spec.earlyStopping ? { patience: spec.earlyStopping.patience } : {}),
     intraOpThreads,
     sumsBeside: !sharesCores(spec, spread) || hasCoresBeside(spread.workers, intraOpThreads),
     sharesReplica: sharesCores(spec, spread) && learnsInStep(spelled, optimizer, spread.workers),
@@ -214,7 +212,7 @@ export function recipeOf(
 ): Recipe {
   const given: Recipe = {
     optimizer: spec.optimizer,
-    globalBatchSize: wholeNumber('globalBatchSize', spec.globalBatchSize ?? Math.min(64, spec.data.rows), 1),
+    globalBatchSize: spec.globalBatchSize ?? Math.min(64, spec.data.rows),
     schedule: () => spec.schedule ?? { kind: 'constant' },
   }
   return { ...given, ...system.recipe?.(given, options as never, workers) }
@@ -222,11 +220,8 @@ export function recipeOf(
 
 function stepsOf({ until }: TrainSpec, stepsPerEpoch: number): number {
   const { epochs, steps } = until
-  if (steps !== undefined) return wholeNumber('until.steps', steps, 1)
-  if (epochs !== undefined) {
-    if (!(epochs > 0)) throw new ConfigError(`train: until.epochs — expected more than 0, got ${shown(epochs)}`)
-    return Math.max(1, Math.round(epochs * stepsPerEpoch))
-  }
+  if (steps !== undefined) return steps
+  if (epochs !== undefined) return Math.max(1, Math.round(epochs * stepsPerEpoch))
   throw new ConfigError('train: when to end is not said — expected until: { epochs } or { steps } (a metric alone might never be reached)')
 }
 
@@ -240,7 +235,7 @@ function threadsOf(threads: TrainSpec['intraOpThreads'] = 1, { workers, hosts }:
       throw new ConfigError(
         `train: intraOpThreads — expected at most ${maxIntraOpThreads}, or 'auto' for the cores over the workers, got ${threads}`,
       )
-    return wholeNumber('intraOpThreads', threads, 1)
+    return threads
   }
   const workersOfHost = Math.ceil(workers / Math.max(1, hosts.length))
   return Math.max(1, Math.floor(availableParallelism() / workersOfHost))
@@ -259,8 +254,7 @@ function checkedDriver(driver: TrainSpec['driver'] = 'auto'): DriverPlan['driver
     if ('problem' in library)
       throw new ConfigError(`driver onednn: ${library.problem} (tutti doctor says how to install it, or take driver auto)`)
   }
-  if (driver === 'onnxruntime' || driver === 'onednn') return driver
-  throw new ConfigError(`train: there is no driver ${JSON.stringify(driver)} — expected auto, onnxruntime or onednn`)
+  return driver
 }
 
 /**
@@ -285,13 +279,5 @@ function checkedAugmentation(spec: AugmentationSpec, model: Model): Augmentation
       `augmentation: only images can be mirrored and moved — expected a model of [channels, height, width], got [${shape.join(', ')}]`,
     )
   }
-  wholeNumber('augmentation.shift', spec.shift ?? 0, 0)
   return spec
-}
-
-/** A whole number not below `least`. @throws {ConfigError} naming the option. */
-export function wholeNumber(name: string, value: number, least: number): number {
-  if (!Number.isInteger(value) || value < least)
-    throw new ConfigError(`${name}: expected a whole number ≥ ${least}, got ${shown(value)}`, { option: name })
-  return value
 }

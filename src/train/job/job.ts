@@ -10,6 +10,7 @@ import type { ScheduleSpec } from '../../nn/schedule.ts'
 import type { LossName } from '../../nn/losses.ts'
 import type { MetricName } from '../../nn/metrics.ts'
 import type { DatasetArrays } from '../../data/dataset-arrays.ts'
+import type { Count, WholeNumber } from '../../option-checks.ts'
 import type { DriverPlan } from '../../runtime/choice/driver-plan.ts'
 import type { AugmentationSpec } from '../rows/augmentation.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
@@ -57,8 +58,23 @@ export type PartitionSpec =
   | { readonly kind: 'dirichlet'; readonly alpha: number }
   | { readonly kind: 'byGroup'; readonly column: number | string }
 
+/** Options of `train` that the workers receive unchanged. Each needs a default. */
+export interface TrainSettings {
+  /** Drop or pad the last batch of an epoch if it is incomplete. @default drop */
+  readonly lastBatch?: 'drop' | 'pad'
+  /**
+   * Number of micro-batches in each worker's batch. Their gradients are summed in order, so `solo` with N micro-batches equals N workers to the last bit.
+   * @default 1
+   */
+  readonly microBatches?: Count
+  /** Also save the parameters with the best score. @default false */
+  readonly keepBest?: boolean
+  /** Number of trial passes before the time is measured. Their results are discarded. @default 2 */
+  readonly warmUpSteps?: WholeNumber
+}
+
 /** A network to train. Short forms of its Program are spelled out. */
-export interface TrainJob extends JobBase {
+export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly kind: 'train'
   /** Fingerprint of what the Program learns (`learningHash`). */
   readonly learns: string
@@ -77,10 +93,7 @@ export interface TrainJob extends JobBase {
   readonly gradClipValue?: number
   readonly augmentation?: AugmentationSpec
   readonly globalBatchSize: number
-  readonly lastBatch: 'drop' | 'pad'
   readonly partition: PartitionSpec
-  /** Micro-batches of each rank's batch, summed in order: `solo` with N equals N ranks bit for bit. */
-  readonly microBatches: number
   readonly steps: number
   readonly stepsPerEpoch: number
   /** Seconds that a virtual rank takes for one row, forward and backward. */
@@ -90,12 +103,9 @@ export interface TrainJob extends JobBase {
   readonly validation?: JobRows
   /** Evaluation rows of the data set: beside `validation` they are scored once, at the end. */
   readonly test?: JobRows
-  readonly warmUpSteps: number
   /** Stop when the metric reaches the value, or did not improve for `patience` evaluations. */
   readonly stopAt?: { readonly metric: number }
   readonly patience?: number
-  /** Keep the parameters with the best score beside the last. */
-  readonly keepBest: boolean
   readonly intraOpThreads: number
   /** A thread beside each rank sums buckets while the rank computes; otherwise the rank sums them itself when it has computed. */
   readonly sumsBeside: boolean

@@ -9,7 +9,7 @@ import type { AnySystem } from '../../../systems/define.ts'
 import { systemNamed } from '../../options/user-system.ts'
 import { showLoading } from '../../files/data-progress.ts'
 import type { Output } from '../../terminal/output.ts'
-import type { CompareSettings } from '../../options/run-options.ts'
+import { type CompareSettings, limitsOf } from '../../options/run-options.ts'
 import { present, trainOverrides, untilOf } from '../../options/workload-options.ts'
 
 /**
@@ -17,31 +17,8 @@ import { present, trainOverrides, untilOf } from '../../options/workload-options
  * MNIST neither here nor to be fetched, generated waveforms instead, said in one line.
  */
 export async function planComparison(settings: CompareSettings, output: Output): Promise<CompareSpec> {
-  const {
-    systems: named,
-    workloads,
-    fabrics,
-    workers,
-    rows,
-    repeat,
-    memoryLimit,
-    hosts,
-    network,
-    reproducible,
-    timeoutMs,
-    mpirunArg,
-    set,
-  } = settings
-  const common = present({
-    repeat,
-    hosts,
-    network,
-    reproducible,
-    timeoutMs,
-    mpirunArgs: mpirunArg,
-    memoryLimitBytes: memoryLimit,
-    systemOptions: set && Object.fromEntries(set),
-  })
+  const { systems: named, workloads, fabrics, workers, rows, repeat, set } = settings
+  const common = { ...limitsOf(settings), ...present({ repeat, systemOptions: set && Object.fromEntries(set) }) }
   const systems = named && (await systemsOf(named))
   if (workloads === undefined && systems === undefined) {
     const lists = present({ fabrics, workers, rows })

@@ -18,7 +18,7 @@ import { showLongWork } from '../../terminal/progress.ts'
 import { requireFreeRunFolder } from '../../files/record-folder.ts'
 import { RunDisplay } from '../run/run-display.ts'
 import { forgetUnbegunRun } from '../../files/run-leftovers.ts'
-import { addOptions, readingOptions, type RunSettings, runOptions, settingsOf } from '../../options/run-options.ts'
+import { addOptions, readingOptions, type RunSettings, runOptions, settingsOf, spreadOf } from '../../options/run-options.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 
 const examples = `
@@ -123,15 +123,8 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   forgetUnbegunRun(dir)
   if (flags.force !== true && flags.resume === undefined) requireFreeRunFolder(dir)
   if (flags.resume !== undefined && !output.json) output.note(`resuming ${dir}: reading the data again`)
-  const howToRun = settingsOf(flags, ofRun) as RunSettings
-  const { workers = 1, fabric, fault, mpirunArg, ...others } = howToRun
-  const spread = {
-    ...others,
-    ...(fault && { faults: fault }),
-    ...(mpirunArg && { mpirunArgs: mpirunArg }),
-    workers,
-    ...(fabric && { fabric }),
-  }
+  const { workers = 1, fabric } = settings
+  const spread = { ...spreadOf(settings), ...(settings.seed !== undefined && { seed: settings.seed }), workers }
   const data = await loadForFit(flags.data, settings, 'nothing' in classes, output, async (sample, factor) => {
     const { estimator, task } = chooseEstimator(id, sample, flags.set, settings.seed)
     const { automaticPreparation } = await import('../../../preprocessing/automatic.ts')
@@ -155,7 +148,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
     title,
     metricName: 'score',
     simulated: fabric === 'virtual',
-    cores: sharedCores(howToRun),
+    cores: sharedCores(settings),
     ...(isSplit && flags.refit && { growth: data.rows / rows.rows }),
   })
   // Ctrl-C must leave no processes behind.
