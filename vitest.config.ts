@@ -1,52 +1,38 @@
-import { defineConfig } from 'vitest/config'
+import { availableParallelism } from 'node:os'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { slowFiles } from './tests/slow.ts'
 
-// Tests that use ONNX Runtime by itself send nothing over the network either.
+// Tests never use the internet: ONNX Runtime sends no telemetry, and tutti does not download missing datasets.
 process.env.ORT_DISABLE_TELEMETRY = '1'
+process.env.TUTTI_OFFLINE = '1'
 
-// Node 20 has no `using` declarations: sources are lowered as the build lowers them.
-const oxc = { target: 'es2023' } as const
+/** Tests that import dist/ and leave their process as they found it. */
+const sharing = ['tests/estimators/*.test.ts', 'tests/golden/*.test.ts', 'tests/released/*.test.ts', 'tests/systems/*.test.ts']
 
+const built = {
+  server: { deps: { external: [/\/dist\//] } },
+  globalSetup: 'tests/build-first.ts',
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
+}
+
+function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
+  const exclude = [...(test.exclude ?? []), ...(process.env.TUTTI_TESTS === 'quick' ? slowFiles : [])]
+  // Node 20 has no `using` declarations, so sources are lowered as in the build.
+  return { oxc: { target: 'es2023' }, test: { pool: 'forks', runner: 'tests/slow-runner.ts', testTimeout: 30_000, ...test, exclude } }
+}
+
+// Vitest starts projects in the order of their names. The short unit tests come last, so that all cores are busy until the end.
+// With `isolate: false`, files share a process and its modules, because loading them takes as long as many tests.
 export default defineConfig({
   test: {
+    // More would not help, because many tests start several workers of their own.
+    maxWorkers: Math.max(2, Math.min(4, availableParallelism())),
     projects: [
-      {
-        // Files share the modules that they import: loading those for each takes as long as the tests.
-        oxc,
-        test: {
-          name: 'unit',
-          include: ['src/**/*.test.ts'],
-          exclude: ['src/**/*.alone.test.ts'],
-          pool: 'forks',
-          isolate: false,
-          testTimeout: 30_000,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        // Each file in a process of its own: what it measures, or changes, is that process.
-        oxc,
-        test: {
-          name: 'alone',
-          include: ['src/**/*.alone.test.ts'],
-          pool: 'forks',
-          testTimeout: 30_000,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        // Threads, processes and sockets against the built dist: each may use every core, but waits much of its time.
-        oxc,
-        test: {
-          name: 'whole',
-          server: { deps: { external: [/\/dist\//] } },
-          include: ['tests/**/*.test.ts'],
-          pool: 'forks',
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          maxWorkers: 2,
-          sequence: { groupOrder: 1 },
-        },
-      },
+      project({ name: 'dist', include: ['tests/**/*.test.ts'], exclude: sharing, ...built }),
+      project({ name: 'dist-shared', include: sharing, isolate: false, ...built }),
+      project({ name: 'src', include: ['src/**/*.alone.test.ts'] }),
+      project({ name: 'src-shared', include: ['src/**/*.test.ts'], exclude: ['src/**/*.alone.test.ts'], isolate: false }),
     ],
   },
 })

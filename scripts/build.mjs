@@ -1,17 +1,21 @@
 #!/usr/bin/env node
 // Builds dist/, doing only what changed: AssemblyScript kernels to Wasm, TypeScript (scripts/bundle.mjs) and its types,
 // the report's client script (scripts/build-report.mjs), and everything else that lies beside the sources.
+import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, rmdirSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleCommonJs } from './bundle-commonjs.mjs'
 import { bundle } from './bundle.mjs'
 import { installOnnxruntime } from './onnxruntime.mjs'
-import { at, commandOf, filesBelow, fingerprint, isFresh, root, runNode as runNodeAloud, writeStamp } from './project.mjs'
+import { at, commandOf, filesBelow, fingerprint, isFresh, root, writeStamp } from './project.mjs'
 import { buildVendor, vendorFolder } from './vendor.mjs'
 
-// Everything is said on standard error: `tutti … --json` may build first, and owns standard output.
-const runNode = (args) => runNodeAloud(args, { stdio: ['ignore', 2, 2] })
+// All output goes to standard error, because `tutti … --json` may build first and needs standard output for its result.
+const succeeds = (args) =>
+  new Promise((resolve) => {
+    spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).on('close', (status) => resolve(status === 0))
+  })
 
 const sources = at('src')
 const assembly = at('src/kernels/assembly')
@@ -43,12 +47,14 @@ export async function buildIfNeeded() {
 /** Builds, reusing what is up to date. Type errors are printed and make the result false, but do not stop the rest. */
 export async function build(print = fingerprint(inputs())) {
   if (!buildPackages()) return false
-  const steps = [buildKernels, buildTypes, buildReport]
-  const built = steps.map((step) => step()).every(Boolean)
-  copyAssets()
+  // These steps run in child processes while this process bundles.
+  const steps = Promise.all([buildKernels(), buildTypes(), buildReport()])
   const bundled = await bundle(at('dist'))
+  const commonJs = bundled && (await bundleCommonJs(at('dist')))
+  const built = (await steps).every(Boolean)
+  copyAssets()
   if (bundled === undefined) return false
-  removeStale([...bundled, ...(await bundleCommonJs(at('dist'))), ...declarations(), ...assets().map(inDist), reportClient])
+  removeStale([...bundled, ...commonJs, ...declarations(), ...assets().map(inDist), reportClient])
   if (built) writeStamp('dist', print)
   return built
 }
@@ -58,12 +64,12 @@ function buildPackages() {
   return installOnnxruntime() && buildVendor()
 }
 
-function buildKernels() {
+async function buildKernels() {
   const files = filesBelow(assembly).filter((file) => file.endsWith('.ts'))
   if (files.length === 0) return true
   const print = fingerprint([...files, ...scriptFiles])
   if (existsSync(wasm) && isFresh('kernels', print)) return true
-  const status = runNode([
+  const built = await succeeds([
     commandOf('assemblyscript', 'asc'),
     'src/kernels/assembly/index.ts',
     '-o',
@@ -83,19 +89,19 @@ function buildKernels() {
     '--enable',
     'threads',
   ])
-  if (status === 0) writeStamp('kernels', print)
-  return status === 0
+  if (built) writeStamp('kernels', print)
+  return built
 }
 
 function buildTypes() {
   const memory = at('.build/dist.tsbuildinfo')
   // The compiler skips what it believes to have written: without dist/ its memory is wrong.
   if (!existsSync(at('dist/index.d.ts'))) rmSync(memory, { force: true })
-  return runNode([commandOf('typescript', 'tsc'), '-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', memory]) === 0
+  return succeeds([commandOf('typescript', 'tsc'), '-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', memory])
 }
 
 function buildReport() {
-  return !existsSync(reportScript) || runNode([reportScript, reportClient]) === 0
+  return !existsSync(reportScript) || succeeds([reportScript, reportClient])
 }
 
 /** Files of src/ that are not TypeScript and belong into the package, such as kernels.wasm and the report's client script. */
@@ -134,4 +140,5 @@ function removeEmptyFolders(folder) {
   if (readdirSync(folder).length === 0 && folder !== root) rmdirSync(folder)
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) process.exitCode = (await build()) ? 0 : 1
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  process.exitCode = (await (process.argv[2] === '--if-needed' ? buildIfNeeded() : build())) ? 0 : 1

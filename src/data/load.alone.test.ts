@@ -263,6 +263,7 @@ describe('search path', () => {
     if (mnist.kind !== 'files') throw new Error('mnist is a set of files')
     const local = { ...mnist.entry, files: mnist.entry.files.map((file) => ({ ...file, urls: [`${base}/${file.name}`] })) }
     vi.stubEnv('TUTTI_DATA', '')
+    vi.stubEnv('TUTTI_OFFLINE', '0')
     vi.spyOn(process, 'cwd').mockReturnValue(join(folder, 'nothing', 'here'))
     try {
       const phases = new Set<string>()

@@ -2,13 +2,14 @@
 import { mkdtempSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { data, nn, optim, train, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance } from './small-run.ts'
 
 // Before threads start, which take the folder from here.
 const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'))
-process.env['TMPDIR'] = folder
+vi.stubEnv('TMPDIR', folder)
+afterAll(() => void vi.unstubAllEnvs())
 
 const ids = 300
 const clicks = await data.load('ctr', { rows: 400, testRows: 50 })
