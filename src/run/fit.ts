@@ -7,18 +7,19 @@ import { ConfigError } from '../errors.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import type { RunRecord } from '../records/record.ts'
 import { packageVersion } from '../records/versions.ts'
-import type { AnySystem, RoleSystem, StatisticSystem } from '../systems/define.ts'
+import type { AnySystem, ClassicalSystem, StatisticBuildContext, StatisticSystem } from '../systems/define.ts'
 import { resolveOptions } from '../systems/define.ts'
 import { findSystem } from '../systems/index.ts'
+import { checkStatisticProgram, programKey } from '../systems/statistic-role.ts'
 import { keepRows, noData } from '../train/rows/data-reference.ts'
-import { fitNeeds } from '../train/statistic/fit-rank.ts'
-import type { FitJob, JobRows, PartitionSpec, RoleJob } from '../train/job/job.ts'
+import type { JobRows, PartitionSpec, RoleJob } from '../train/job/job.ts'
 import { type Program, programHash } from '../train/program/program.ts'
-import { roleNeeds } from '../train/roles/role-rank.ts'
+import { learningHash } from '../train/program/learning-hash.ts'
+import { roleNeeds, shapeOf } from '../train/roles/role-rank.ts'
 import { rolesHash } from '../train/roles/role-saver.ts'
-import { inRowOrder, largestBlock, noRows, type RowsNeeded } from '../train/rows/row-plan.ts'
+import { inRowOrder, largestBlock, noRows } from '../train/rows/row-plan.ts'
 import type { NamedTensor } from '../train/checkpoint/safetensors.ts'
-import { buildProgram } from './prepare/build-program.ts'
+import { built } from './prepare/build-program.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
 import { type Count, type NotNegative, requireOptions, shown } from '../option-checks.ts'
 import { checkPartition } from './options/check-train-spec.ts'
@@ -75,7 +76,7 @@ const labelBytes = 8
 
 /** Everything of a fit that is decided before ranks start. */
 export interface FitPlan {
-  readonly job: FitJob | RoleJob
+  readonly job: RoleJob
   readonly described: Described
 }
 
@@ -94,33 +95,28 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
   const context = { worldSize: spread.workers, maxSteps, reproducible: spec.reproducible ?? false }
   const { rows, width } = plan
   const learnerOptions = { ...systemOptions, ...spec.extra }
-  const shape = { rows, width, worldSize: spread.workers, options: learnerOptions, ownRows: largestBlock(plan) }
-  const base = {
+  const program = 'build' in system ? programOf(system, context, systemOptions) : undefined
+  const steps = program === undefined ? maxSteps : Math.min(maxSteps, lengthOf(program))
+  const { code } = system
+  const planned: RoleJob = {
+    kind: 'roles',
     version: packageVersion(),
     seed: spec.seed ?? 1,
     data,
     rows: plan,
     learner: await learnerReference(system),
-    options: learnerOptions,
-    maxSteps,
+    maxSteps: steps,
     ...checkpointSpec(spec),
+    virtualSecondsPerRow: width / virtualElementsPerSecond,
+    mayLose: code.mayLose === true,
+    reproducible: context.reproducible,
+    ...(program === undefined
+      ? { options: learnerOptions, programHash: rolesHash(system.id, learnerOptions, plan) }
+      : { options: { ...learnerOptions, [programKey]: program }, programHash: programHash(program), learns: learningHash(program) }),
   }
-  const program = system.kind === 'roles' ? undefined : buildProgram(system, context, systemOptions)
-  const steps = program === undefined ? maxSteps : Math.min(maxSteps, lengthOf(program))
-  const planned: FitJob | RoleJob =
-    program === undefined
-      ? {
-          kind: 'roles',
-          ...base,
-          virtualSecondsPerRow: width / virtualElementsPerSecond,
-          programHash: rolesHash(system.id, learnerOptions, plan),
-          mayLose: (system as RoleSystem).code.mayLose === true,
-          reproducible: context.reproducible,
-        }
-      : { kind: 'fit', ...base, maxSteps: steps, program, programHash: programHash(program) }
-  const length = system.kind === 'roles' ? 0 : system.learner.statisticLength(shape)
   const p = spread.workers
-  const { takesPasses } = system.kind === 'roles' ? system.code : system.learner
+  const length = code.statisticLength?.(shapeOf(planned, p)) ?? 0
+  const { takesPasses } = code
   const { job, ...memory } = planMemory({
     job: planned,
     system: system.id,
@@ -131,8 +127,7 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
       takesPasses === 'once'
         ? lazyOf(spec.data?.features) !== undefined
         : takesPasses === 'shuffled' && rowOrderOf(spec.resume).inPasses === true,
-    needsOf: (each, process) =>
-      system.kind === 'roles' ? roleNeeds(each as RoleJob, process, system.code) : fitNeeds(each as FitJob, process, system.learner),
+    needsOf: (each, process) => roleNeeds(each, process, code),
   })
   return {
     job,
@@ -143,7 +138,7 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
       spread,
       rows,
       samplesPerStep: rows,
-      metric: system.kind === 'roles' ? system.code.metric : system.learner.metric,
+      metric: code.metric,
       steps,
       // What a step of roles takes is their affair.
       ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * rows * width, spread, availableParallelism()) }),
@@ -165,33 +160,34 @@ function lengthOf({ body: [main] }: Program): number {
   return main !== undefined && 'loop' in main && main.loop === 'repeat' ? main.times * (main.by ?? 1) : Number.POSITIVE_INFINITY
 }
 
-/** Which rows the ranks of a classical system need. */
-function rowsNeeded(system: StatisticSystem | RoleSystem): RowsNeeded {
-  return system.kind === 'roles' ? (system.code.rows ?? 'own') : (system.learner.rows ?? 'all')
+/** @throws {ConfigError} if `build` throws, or returns a Program that a learner cannot follow. */
+function programOf(system: StatisticSystem, context: StatisticBuildContext, options: Readonly<Record<string, unknown>>): Program {
+  const program = built(system, () => system.build(context, options as never))
+  checkStatisticProgram(system.id, program)
+  return program
 }
 
 /** Checks the rows of a spec and deals them out. */
-function rowsOf(spec: FitSpec, system: StatisticSystem | RoleSystem, spread: Spread): JobRows {
+function rowsOf(spec: FitSpec, system: ClassicalSystem, spread: Spread): JobRows {
   const { workers } = spread
   const { data, sampleWeight } = spec
-  const partition = spec.partition ?? (system.kind === 'roles' ? system.code.partition : undefined)
-  const { id } = system
-  const needs = rowsNeeded(system)
+  const { id, code } = system
+  const { rows: needs = 'own', takesWeights, takesSparse = false } = code
+  const partition = spec.partition ?? code.partition
   if (partition !== undefined) checkPartition('fit', partition)
-  if (system.kind === 'roles' && needs !== 'own' && partition !== undefined && partition.kind !== 'shared')
+  if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')
     throw new ConfigError(`fit: ${id} deals out no rows, every rank has ${needs === 'all' ? 'all' : 'none'} — expected no partition`)
-  const { takesWeights, takesSparse = false } = system.kind === 'roles' ? system.code : system.learner
   if (sampleWeight !== undefined && takesWeights !== true)
     throw new ConfigError(`fit: ${id} counts every row once — expected no sampleWeight (repeat rows instead, with data.take)`)
   if (needs === 'none') return { data: noData, rows: noRows(workers) }
   if (!isDataset(data)) throw new ConfigError(`fit: ${id} learns from rows — expected a data set as data, got ${shown(data)}`)
-  requireFinite(data, { missing: system.kind === 'roles' && system.code.takesMissing === true })
+  requireFinite(data, { missing: code.takesMissing === true })
   if (data.rows < workers)
     throw new ConfigError(`fit: ${data.name} has ${data.rows} rows for ${workers} workers — expected at least one each`)
   if (sampleWeight !== undefined) requireWeights(sampleWeight, data)
   const own = jobRows(data, spread, { partition, sampleWeight, seed: spec.seed ?? 1, takesSparse })
   // A learner that sizes its arrays by rows / workers would write behind their ends.
-  if (needs === 'all' && system.kind === 'statistic' && largestBlock(own.rows) > Math.ceil(data.rows / workers)) {
+  if (needs === 'all' && 'learner' in system && largestBlock(own.rows) > Math.ceil(data.rows / workers)) {
     throw new ConfigError(
       `fit: ${id} takes blocks of equal size — expected partition shared, iid or contiguous, got ${partition?.kind} (its learner may say rows: 'own')`,
     )
@@ -219,7 +215,7 @@ export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitR
   const { job, described } = await planFit(spec, options)
   const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
   // Who learns from rows with gaps are trees.
-  if (spec.data) warnOfCodes(spec.data, system.kind === 'roles' && (system.code.takesMissing || system.code.takesCodes) === true)
+  if (spec.data) warnOfCodes(spec.data, system.kind !== 'deep' && (system.code.takesMissing || system.code.takesCodes) === true)
   const { record, results } = await runJob(job, described, spec, options)
   const { rows } = job
   const names = Object.keys(results[0]?.ofRows ?? {})

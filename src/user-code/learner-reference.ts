@@ -1,6 +1,6 @@
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ConfigError } from '../errors.ts'
-import { isSystem, type RoleSystem, type StatisticSystem } from '../systems/define.ts'
+import { type ClassicalSystem, isSystem } from '../systems/define.ts'
 import { isOwnSystem } from '../systems/index.ts'
 import type { CodeReference } from '../train/job/job.ts'
 import { isRunningScript, rememberedFile } from './system-reference.ts'
@@ -10,7 +10,7 @@ import { prepareUserModule } from './user-module.ts'
  * How workers find the learner of a classical system: by id where it is one of the package, else by file, hash and export. Code is never sent.
  * @throws {ConfigError} when nobody says which file it is, or when that file does not export the system.
  */
-export async function learnerReference(system: StatisticSystem | RoleSystem): Promise<CodeReference> {
+export async function learnerReference(system: ClassicalSystem): Promise<CodeReference> {
   if (isOwnSystem(system)) return { id: system.id, file: ownFile(system) }
   const file = rememberedFile(system) ?? fileOf(system)
   if (isRunningScript(file)) {
@@ -21,7 +21,7 @@ export async function learnerReference(system: StatisticSystem | RoleSystem): Pr
   }
   const { path, sha256 } = await prepareUserModule(file)
   const exported = (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>
-  const name = Object.keys(exported).find((key) => isStatistic(exported[key]) && exported[key].id === system.id)
+  const name = Object.keys(exported).find((key) => isClassical(exported[key]) && exported[key].id === system.id)
   if (name !== undefined) return { path, sha256, export: name }
   const got = Object.values(exported).flatMap((value) => (isSystem(value) ? [value.id] : []))
   throw new ConfigError(
@@ -31,16 +31,16 @@ export async function learnerReference(system: StatisticSystem | RoleSystem): Pr
 }
 
 /** Below `systems/`. A file that does not say where it is costs every worker all of them. */
-function ownFile({ module }: StatisticSystem | RoleSystem): string {
+function ownFile({ module }: ClassicalSystem): string {
   const folder = new URL('../systems/', import.meta.url).href
   return module?.startsWith(folder) === true ? module.slice(folder.length) : 'index.js'
 }
 
-function isStatistic(value: unknown): value is StatisticSystem | RoleSystem {
+function isClassical(value: unknown): value is ClassicalSystem {
   return isSystem(value) && value.kind !== 'deep'
 }
 
-function fileOf({ id, module }: StatisticSystem | RoleSystem): string {
+function fileOf({ id, module }: ClassicalSystem): string {
   if (module === undefined) {
     throw new ConfigError(
       `${id}: workers cannot find its learner — expected module: import.meta.url in defineStatisticSystem({ … }), got none (workers load the file that exports it; code is never sent)`,

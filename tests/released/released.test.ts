@@ -10,6 +10,7 @@ import { describe, expect, it } from 'vitest'
 import { data, fit as learn, optim, readRun, type TrainSpec } from '../../dist/index.js'
 import { createProgram } from '../../dist/cli/program.js'
 import { systems } from '../../dist/systems/index.js'
+import { readManifest, readTensors } from '../../src/train/checkpoint/checkpoint.ts'
 import { distance, run } from '../systems/small-run.ts'
 import growingLocal from './programs/my-system.ts'
 import gradientDescent from './programs/my-statistic.ts'
@@ -97,6 +98,16 @@ describe('records and checkpoints of the release', () => {
     const out = record('km-lloyd')
     const [resumed, whole] = [await learn({ ...spec, out, resume: out }), await learn(spec)]
     for (const [i, value] of resumed.state['centers']!.values.entries()) expect(value).toBeCloseTo(whole.state['centers']!.values[i]!, 5)
+  })
+
+  it('lin-ols resumes with the coefficients of its checkpoint, and takes no further step', async () => {
+    const out = record('lin-ols')
+    const dir = join(out, 'checkpoint')
+    const { coef } = readTensors(dir, readManifest(dir), 0)
+    const rows = await data.load('linear', { rows: 400 })
+    const { state, summary } = await learn({ system: 'lin-ols', data: rows, workers: 2, seed: 3, out, resume: out })
+    expect(state['coef']).toEqual(coef)
+    expect(summary).toMatchObject({ status: 'done', steps: 1 })
   })
 
   it('lin-ols is read, with what it had learned', async () => {

@@ -6,7 +6,14 @@ import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { rankModule } from '../../dist/run/launch/rank-module.js'
 import { compare, data, fit as learn, loadSystem } from '../../dist/index.js'
-import { computeGradients, defineStatisticSystem, defineSystem, type StatisticSystem, trainingProgram } from '../../dist/systems/index.js'
+import {
+  computeGradients,
+  defineStatisticSystem,
+  defineSystem,
+  type StatisticSystem,
+  statisticProgram,
+  trainingProgram,
+} from '../../dist/systems/index.js'
 import gradientDescent from '../../examples/my-statistic.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
@@ -145,7 +152,7 @@ describe('one line says', () => {
       closed: new AbortController().signal,
     }
     const reference = { by: 'reference', hash: rows.hash, source: rows.source! } as const
-    const job = { kind: 'fit', data: reference, learner: { path, sha256: '0'.repeat(64), export: 'default' }, options: {} }
+    const job = { kind: 'roles', data: reference, learner: { path, sha256: '0'.repeat(64), export: 'default' }, options: {} }
     expect(await lineOf(rankModule.prepare!(job as never, process))).toMatch(/the learner’s file on .* is not the driver’s .* \(copy it/)
   })
 
@@ -158,6 +165,13 @@ describe('one line says', () => {
     expect(line).toBe(
       'mine: build returned a wrong Program at body[0].body[0] — expected an instruction, got an array of 2 (spread it: ...part)',
     )
+  })
+
+  it('an instruction that a learner cannot follow', async () => {
+    const build = () => ({ ...statisticProgram('ring', { maxSteps: 2 }), drain: [{ do: 'update' } as const] })
+    const path = system(`export default defineStatisticSystem({ ...${counting('counts')}, build: () => (${JSON.stringify(build())}) })`)
+    const line = await lineOf(learn({ system: await loadSystem(path), data: rows }))
+    expect(line).toMatch(/^counts: build returned a wrong Program — expected the instructions call, .* got update$/)
   })
 
   it('that a build threw', async () => {

@@ -9,6 +9,5 @@ export function metricOf(workload: AnyWorkload, system: AnySystem): string {
 
 /** Name of what a learning step reports: networks a loss, statistics and roles their own score. */
 export function scoreOfStep(system: AnySystem): string {
-  if (system.kind === 'deep') return 'loss'
-  return system.kind === 'roles' ? system.code.metric.name : system.learner.metric.name
+  return system.kind === 'deep' ? 'loss' : system.code.metric.name
 }

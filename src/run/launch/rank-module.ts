@@ -7,26 +7,19 @@ import { fileURLToPath } from 'node:url'
 import { ConfigError } from '../../errors.ts'
 import type { RankModule, RankTask } from '../../fabric/launch.ts'
 import { type AnySystem, isSystem } from '../../systems/define.ts'
-import { prepareFit, runFit } from '../../train/statistic/fit-rank.ts'
-import type { CodeReference, FitJob, Job, RoleJob, TrainJob } from '../../train/job/job.ts'
+import type { CodeReference, Job, RoleJob, TrainJob } from '../../train/job/job.ts'
 import type { RoleCode } from '../../train/roles/role.ts'
 import { prepareRoles, runRoles } from '../../train/roles/role-rank.ts'
 import type { RankResult } from '../../train/job/rank-result.ts'
 import { saveFromMemory } from '../../train/trainer/post-mortem.ts'
-import type { StatisticLearner } from '../../train/statistic/statistic.ts'
 import { prepareTraining, runTraining, serveTraining } from '../../train/trainer/train-rank.ts'
 import { workerFile } from '../../train/job/worker-file.ts'
 
 export const rankModule: RankModule<Job, RankResult> = {
-  prepare: (job, process) => {
-    if (job.kind === 'roles') return prepareRoles(job, process, findRoles)
-    return job.kind === 'train' ? prepareTraining(job, process) : prepareFit(job, process, findLearner)
-  },
+  prepare: (job, process) => (job.kind === 'roles' ? prepareRoles(job, process, findRoles) : prepareTraining(job, process)),
   *run(rank): RankTask<RankResult> {
     if (rank.job.kind === 'roles') return yield* runRoles(rank as typeof rank & { job: RoleJob }, findRoles)
-    return rank.job.kind === 'train'
-      ? yield* runTraining(rank as typeof rank & { job: TrainJob })
-      : yield* runFit(rank as typeof rank & { job: FitJob }, findLearner)
+    return yield* runTraining(rank as typeof rank & { job: TrainJob })
   },
   *serve(rank): RankTask {
     if (rank.job.kind === 'train') yield* serveTraining(rank as typeof rank & { job: TrainJob })
@@ -36,20 +29,8 @@ export const rankModule: RankModule<Job, RankResult> = {
   },
 }
 
-async function findLearner(name: CodeReference): Promise<StatisticLearner> {
-  const system = await findWorkerCode(name)
-  if (system.kind !== 'statistic') throw new ConfigError(`fit: ${system.id} is no system with a learner`)
-  return system.learner
-}
-
-async function findRoles(name: CodeReference): Promise<RoleCode> {
-  const system = await findWorkerCode(name)
-  if (system.kind !== 'roles') throw new ConfigError(`fit: ${system.id} is no system of roles`)
-  return system.code
-}
-
 /** The system that a job names. Only its file is loaded: all systems take longer than a short run. */
-async function findWorkerCode(name: CodeReference): Promise<AnySystem> {
+async function findRoles(name: CodeReference): Promise<RoleCode> {
   const file = 'id' in name ? ownFile(name.file) : workerFile(name, 'fit: the learner’s file')
   const module = (await import(file.href)) as Readonly<Record<string, unknown>>
   const system = 'id' in name ? systemsIn(module).find(({ id }) => id === name.id) : module[name.export]
@@ -57,7 +38,7 @@ async function findWorkerCode(name: CodeReference): Promise<AnySystem> {
     throw new ConfigError(
       `fit: ${fileURLToPath(file)} — expected a system with worker code as its export ${'id' in name ? name.id : name.export}, got ${typeof system}`,
     )
-  return system
+  return system.code
 }
 
 /** A file of this package, below `systems/` and nowhere else. */

@@ -11,7 +11,7 @@ function program(...body: Instruction[]): Program {
 describe('checkProgram', () => {
   it.each(
     Object.values(systems)
-      .filter(isProgramSystem)
+      .filter((system) => system.kind === 'deep')
       .filter(({ id }) => id !== 'solo'),
   )('passes $id with its defaults', (system) => {
     expect(() => checkProgram(buildFor(system), 3)).not.toThrow()

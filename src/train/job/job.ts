@@ -122,18 +122,11 @@ export type CodeReference =
   | { readonly id: string; readonly file: string }
   | { readonly path: string; readonly sha256: string; readonly export: string }
 
-/** A classical learner to fit: a local statistic, merged, then a new state. */
-export interface FitJob extends JobBase {
-  readonly kind: 'fit'
-  /** Which learner. */
-  readonly learner: CodeReference
-  readonly options: Readonly<Record<string, unknown>>
-  readonly maxSteps: number
-}
-
 /** A system of roles. */
 export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly kind: 'roles'
+  /** The fingerprint that a checkpoint must have to be resumed (default: `programHash`). */
+  readonly learns?: string
   /** What roles are given as `secondsPerRow`. */
   readonly virtualSecondsPerRow: number
   /** Rows to judge a network on. */
@@ -148,7 +141,7 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly maxSteps: number
 }
 
-export type Job = TrainJob | FitJob | RoleJob
+export type Job = TrainJob | RoleJob
 
 /** Whether ranks load a file of the user's: a learner, roles, or an environment. What it keeps in its variables must not reach the next run. */
 export function loadsUserFile(job: Job): boolean {

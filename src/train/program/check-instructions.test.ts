@@ -1,17 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { buildFor, context } from '../../../tests/build-for.ts'
-import { isProgramSystem, systems } from '../../systems/index.ts'
+import { systems } from '../../systems/index.ts'
 import { checkInstructions } from './check-instructions.ts'
-import type { ProgramKind } from './instructions/fields.ts'
 import { averageParameters, computeGradients, trainingProgram } from './parts.ts'
 import { every, type Instruction, type Program } from './program.ts'
 
 /** What a user without a compiler may write. */
 const step = (...body: readonly unknown[]): Program => trainingProgram(context, { evaluates: 'replica' }, ...(body as Instruction[]))
 
-function lineOf(program: unknown, kind: ProgramKind = 'deep'): string {
+function lineOf(program: unknown): string {
   try {
-    checkInstructions('mine', kind, program)
+    checkInstructions('mine', program)
   } catch (error) {
     const { message } = error as Error
     expect(message).not.toContain('\n')
@@ -21,8 +20,8 @@ function lineOf(program: unknown, kind: ProgramKind = 'deep'): string {
 }
 
 describe('checkInstructions', () => {
-  it.each(Object.values(systems).filter(isProgramSystem))('accepts what $id builds', (system) => {
-    expect(lineOf(buildFor(system), system.kind)).toBe('accepted')
+  it.each(Object.values(systems).filter((system) => system.kind === 'deep'))('accepts what $id builds', (system) => {
+    expect(lineOf(buildFor(system))).toBe('accepted')
   })
 
   it.each<readonly [string, unknown, string]>([
@@ -75,12 +74,5 @@ describe('checkInstructions', () => {
     expect(lineOf({ ...step(), divisor: 'globl' })).toContain("got 'globl' (did you mean global?)")
     expect(lineOf({ ...step(), store: { shards: 2, admission: { kind: 'ssp' } } })).toContain('at store — expected { shards, admission }')
     expect(lineOf({ ...step(), store: { shards: 2, admission: { kind: 'backup', spare: 1 } } })).toContain('with backup one shard')
-  })
-
-  it('knows the one buffer of a classical system', () => {
-    const sum = (buffer: string) => ({ ...step(), body: [{ do: 'allReduce', buffer, algorithm: 'native' }], drain: [] })
-    expect(lineOf(sum('statistic'), 'statistic')).toBe('accepted')
-    expect(lineOf(sum('statistics'), 'statistic')).toContain("expected statistic, got 'statistics' (did you mean statistic?)")
-    expect(lineOf(sum('statistic'), 'deep')).toContain('expected gradients | parameters')
   })
 })

@@ -15,7 +15,6 @@ import {
   like,
   optional,
   plain,
-  type ProgramKind,
   ranks,
   word,
 } from './instructions/fields.ts'
@@ -53,14 +52,12 @@ const frame: Fields = {
  * @param system - id for the message
  * @throws {ConfigError} with one line: system, position, expected, got
  */
-export function checkInstructions(system: string, kind: ProgramKind, program: unknown): asserts program is Program {
+export function checkInstructions(system: string, program: unknown): asserts program is Program {
   if (!isPlain(program) || 'do' in program || 'loop' in program)
     return refuse('', 'what trainingProgram(context, { … }, …step) gives', shortly(program), mendOf(program))
-  const known = Object.fromEntries(
-    Object.entries(instructions).flatMap(([name, { of = kind, fields }]) => (of === kind ? [[name, fields as Fields]] : [])),
-  )
+  const known = Object.fromEntries(Object.entries(instructions).map(([name, { fields }]) => [name, fields as Fields]))
   checkFields(program, frame, '', nothingDeclared)
-  const declared = declaredBy(kind, program as unknown as Program)
+  const declared = declaredBy(program as unknown as Program)
   for (const part of ['setup', 'body', 'drain'] as const) checkList(program[part] as readonly unknown[], part)
 
   function checkList(body: readonly unknown[], path: string): void {
@@ -75,7 +72,7 @@ export function checkInstructions(system: string, kind: ProgramKind, program: un
     const name = isLoop ? value['loop'] : value['do']
     const fields = typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined
     if (fields === undefined) {
-      const what = isLoop ? 'a loop' : kind === 'deep' ? 'an instruction of a network' : 'an instruction of a classical system'
+      const what = isLoop ? 'a loop' : 'an instruction of a network'
       return refuse(at, `${what}: ${Object.keys(table).join(', ')}`, shortly(name), guess(name, Object.keys(table)))
     }
     checkFields(value, { [isLoop ? 'loop' : 'do']: word(String(name)), ...fields }, at, declared)
@@ -101,12 +98,11 @@ export function checkInstructions(system: string, kind: ProgramKind, program: un
   }
 }
 
-function declaredBy(kind: ProgramKind, { pieces = {}, arrays = {}, groups = {}, buckets }: Program): Declared {
+function declaredBy({ pieces = {}, arrays = {}, groups = {}, buckets }: Program): Declared {
   const own = Object.keys(arrays)
   return {
-    kind,
     own,
-    arrays: kind === 'deep' ? ['gradients', 'parameters', ...own] : ['statistic'],
+    arrays: ['gradients', 'parameters', ...own],
     edges: new Set(Object.values(pieces).flatMap(({ inputs, outputs }) => [...inputs, ...outputs].map(({ name }) => name))),
     pieces: Object.keys(pieces),
     groups: Object.keys(groups),
@@ -115,7 +111,7 @@ function declaredBy(kind: ProgramKind, { pieces = {}, arrays = {}, groups = {}, 
 }
 
 /** For the fields of the Program itself, which name nothing. */
-const nothingDeclared: Declared = { kind: 'deep', own: [], arrays: [], edges: new Set(), pieces: [], groups: [], buckets: 1 }
+const nothingDeclared: Declared = { own: [], arrays: [], edges: new Set(), pieces: [], groups: [], buckets: 1 }
 
 function guess(typed: unknown, names: readonly string[]): string {
   const nearest = typeof typed === 'string' ? nearestName(typed, names) : undefined

@@ -1,6 +1,6 @@
 /**
  * Runs a Program on one rank. It knows loops and the clock; what an instruction does is a row of a table (train/program/instructions), and a rank may be one that
- * computes (train/trainer/trainer.ts, train/statistic/statistic-machine.ts), that is only checked (train/dry-run/idle-rank.ts) or simulated (train/dry-run/simulated-rank.ts). Nothing here
+ * computes (train/trainer/trainer.ts), that is only checked (train/dry-run/idle-rank.ts) or simulated (train/dry-run/simulated-rank.ts). Nothing here
  * blocks: what must be waited for is yielded, so the same executor runs on rank threads, which block, and on `virtual`, which interleaves.
  * @packageDocumentation
  */

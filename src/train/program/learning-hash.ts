@@ -22,7 +22,7 @@ function learning(body: readonly Instruction[]): unknown[] {
       if (inner.length === 0) return []
       return [instruction.loop === 'every' ? { period: instruction.period, inner } : { loop: instruction.loop, inner }]
     }
-    const { learned } = ruleOf(instruction)
+    const learned = instruction.do === 'call' ? undefined : ruleOf(instruction).learned
     const said = learned === undefined ? instruction : learned(instruction)
     return said === undefined ? [] : [said]
   })

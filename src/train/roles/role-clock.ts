@@ -104,6 +104,15 @@ export class RoleClock extends StepClock {
     this.#since = this.now()
   }
 
+  /** Runs a task, such as a checkpoint, whose time is not on the train clock. */
+  *offClock(name: string, task: Task): Task {
+    const from = this.now()
+    this.book('compute', 'role', this.#since)
+    yield* task
+    this.book('other', name, from)
+    this.#since = this.now()
+  }
+
   /** Ends a step; what it has computed since the last exchange is booked. */
   override endStep(step: number): void {
     this.book('compute', 'role', this.#since)

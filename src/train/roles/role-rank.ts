@@ -38,7 +38,7 @@ export async function prepareRoles(job: RoleJob, process: ProcessInfo, findRoles
 export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): ProcessNeeds {
   const shape = shapeOf(job, process.worldSize)
   const layOutBytes = countBytes((allocate) => code.layOut?.(shape, allocate))
-  const bytesPerRank = countBytes((allocate) => layOutTalk(code, allocate))
+  const bytesPerRank = countBytes((allocate) => layOutTalk(code, shape, allocate))
   const sharedBytes = countBytes((allocate) => code.layOutShared?.(shape, allocate))
   const { judged } = job
   const sets = { own: code.rows === 'all' ? job : { ...job, ranks: process.ranks }, ...(judged && { judged }) }
@@ -56,11 +56,11 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const shape = shapeOf(job, worldSize)
   const { byteOffset, length } = info.staging[rank.rank] as Handle
   const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
-  const { outbox, staging, wishes } = layOutTalk(code, (...of) => rank.allocate(...of))
+  const { outbox, staging, wishes, summed } = layOutTalk(code, shape, (...of) => rank.allocate(...of))
   const clock = new RoleClock(rank, job.maxSteps)
   const saver = new RoleSaver(job, rank, clock)
   const post = comm.openPost(outbox)
-  const { reached, end, ...progress } = siteProgress(rank, code, data.rows, wishes, clock, saver)
+  const { reached, end, ...progress } = siteProgress(rank, code, data.rows, wishes, summed, clock, saver)
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
@@ -96,11 +96,12 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
 }
 
 /** What a rank talks through, in the segment of the communicator. */
-function layOutTalk(code: RoleCode, allocate: Allocate) {
+function layOutTalk(code: RoleCode, shape: RoleShape, allocate: Allocate) {
   return {
     outbox: allocate('uint8', code.outboxBytes ?? 2 ** 20, 'outbox'),
     staging: allocate('uint8', stagingBytes, 'staging of sums'),
     wishes: allocate('int32', 3, 'wishes'),
+    summed: allocate('float64', (code.statisticLength?.(shape) ?? 0) + 2, 'statistic'),
   }
 }
 

@@ -156,7 +156,8 @@ export class RoleSaver {
 
   /** @param state - of one rank for all; undefined when every rank has written its own */
   #publish(step: number, standing: Standing, state?: State): void {
-    const { checkpoint, seed, programHash } = this.#job
+    const { checkpoint, seed } = this.#job
+    const programHash = this.#job.learns ?? this.#job.programHash
     if (checkpoint === undefined) return
     const { dir } = checkpoint
     const { worldSize } = this.#rank
@@ -180,10 +181,11 @@ export class RoleSaver {
 
 function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
-  if (saved.programHash !== job.programHash)
+  const hash = job.learns ?? job.programHash
+  if (saved.programHash !== hash)
     throw new CheckpointError(
-      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${job.programHash.slice(0, 12)}… (use those that wrote it)`,
-      { expected: saved.programHash, got: job.programHash },
+      `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it)`,
+      { expected: saved.programHash, got: hash },
     )
   if (saved.state.seed !== job.seed) throw refuse('seed', saved.state.seed, job.seed, 'use the same, so that draws go on')
   if (saved.perRank && saved.worldSize !== worldSize)

@@ -19,10 +19,10 @@
  * @packageDocumentation
  */
 import type { FeatureDType } from '../../data/dataset.ts'
-import type { Letter, Tags } from '../../fabric/communicator.ts'
+import type { AllReduceAlgorithm, Letter, Tags } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
-import type { NumericArray, U8 } from '../../memory/dtype.ts'
+import type { F64, NumericArray, U8 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { Allocate } from '../buffers/buffers.ts'
@@ -128,7 +128,19 @@ export interface Progress {
    * all that it can: gone on with, it is given no more steps.
    * @param judged - Rank 0's loss and metric on rows that are not learned from, where there are some: `until.metric` ends the run by them
    */
-  step(score: number, state?: State | (() => State), judged?: Judged): Task<boolean>
+  step(score: number, state?: State | (() => State), judged?: Judged | 'later'): Task<boolean>
+  /** Reports a score for the last step, if `step` was called with `'later'` or the model has changed since. Only rank 0's score counts. */
+  evaluate(score: number): void
+  /** Waits for all workers and restarts the train clock. Call it before the first step, so that the setup does not count as training. */
+  startClock(): Task
+  /** An array of {@link RoleCode.statisticLength} elements for `sumStatistic`. */
+  readonly statistic: F64
+  /**
+   * Sums `statistic` over all workers, in place and without a copy. The same all-reduce decides whether to stop or to save, so the next `step` needs
+   * no all-reduce of its own. On `mpi` it blocks, so no messages may be in flight.
+   * @returns false if the user asked for a stop
+   */
+  sumStatistic(algorithm: AllReduceAlgorithm): Task<boolean>
   /**
    * For ranks that do not keep pace: reports a step, of all those that the run has taken so far.
    * @param judged - Loss and metric on rows that are not learned from, where there are some; `later` for a step that is not judged
@@ -187,6 +199,10 @@ export interface RoleCode<Memory = unknown, O extends Options = Options> {
   layOut?(shape: RoleShape<O>, allocate: Allocate): Memory
   /** Arrays that all ranks see, where they share memory; each rank may have parts of its own in it. */
   layOutShared?(shape: RoleShape<O>, allocate: Allocate): unknown
+  /** Length of {@link Progress.statistic} (default: 0). */
+  statisticLength?(shape: RoleShape<O>): number
+  /** A role that ended before `maxSteps` gets more steps if its run is resumed (default: false). */
+  readonly resumesAfterEnd?: boolean
   /** How often a step visits each row, on average (default 1). @param rows - Of all ranks */
   epochsPerStep?(options: O, rows: number): number
   /** All ranks give `step` the same state: it is written once, and any number of workers goes on from it (default: as many as wrote it). */

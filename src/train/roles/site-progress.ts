@@ -1,6 +1,6 @@
 import { ProtocolError } from '../../errors.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
-import type { I32 } from '../../memory/dtype.ts'
+import type { F64, I32 } from '../../memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { RoleSaver, Standing } from './role-saver.ts'
@@ -27,12 +27,14 @@ interface RankProgress extends Progress {
  * @param rows - of all ranks
  * @param wishes - three numbers in the segment of the communicator: to stop (1 for a score that is good enough, 2 for somebody who asks), to save, and how
  * long this rank has computed (only on `virtual`, in µs)
+ * @param summed - `site.statistic`, followed by two flags: to stop and to save
  */
 export function siteProgress(
   rank: RankEnvironment<RoleJob>,
   code: RoleCode,
   rows: number,
   wishes: I32,
+  summed: F64,
   clock: RoleClock,
   saver: RoleSaver,
 ): RankProgress {
@@ -49,14 +51,21 @@ export function siteProgress(
   /** Saves what the last step gave, where the run was to go on from there. */
   let saveLast: ((ended: boolean) => Task) | undefined
 
+  const flags = summed.subarray(summed.length - 2)
+  /** `flags` were summed since the last step. */
+  let hasAgreed = false
+  const momentOf = (step: number) => {
+    // Without rows a step is a sample, and there is nothing to pass over.
+    const epoch = rows === 0 ? 0 : step * epochsPerStep
+    return { step, epoch, samples: rows === 0 ? step : epoch * rows, time: clock.trainSeconds }
+  }
+
   const report: Progress['report'] = (step, score, judged) => {
     steps = step
     clock.endStep(step)
     const isJudged = judged !== undefined && judged !== 'later'
     if (isJudged) metric = judged.metric
-    // Without rows a step is a sample, and there is nothing to pass over.
-    const epoch = rows === 0 ? 0 : step * epochsPerStep
-    const moment = { step, epoch, samples: rows === 0 ? step : epoch * rows, time: clock.trainSeconds }
+    const moment = momentOf(step)
     rank.emit({ type: 'step', ...moment, steps: maxSteps, loss: score })
     if (judged !== 'later') rank.emit({ type: 'evaluation', ...moment, ...(judged ?? { split: 'train', metric: score }) })
   }
@@ -72,20 +81,44 @@ export function siteProgress(
     journal: saver.journal,
     report,
     stopRequested,
+    statistic: summed.subarray(0, summed.length - 2),
+    *sumStatistic(algorithm): Task<boolean> {
+      flags[0] = rank.stopRequested() ? 1 : 0
+      flags[1] = saver.isDue ? 1 : 0
+      const how = { waitsAtOnce: true, phase: 'statistic' }
+      yield* clock.exchange('allReduce', () => rank.comm.start({ kind: 'allReduce', data: summed, op: 'sum', algorithm }, how))
+      // With `stopAt`, the step must still tell the others whether rank 0's metric is good enough.
+      hasAgreed = stopAt === undefined
+      interrupted ||= flags[0] !== 0
+      return flags[0] === 0
+    },
+    *startClock(): Task {
+      yield* clock.pause(() => rank.comm.start({ kind: 'barrier' }, { phase: 'start' }))
+      clock.start()
+    },
+    evaluate(score) {
+      if (rank.rank === 0) rank.emit({ type: 'evaluation', split: 'train', ...momentOf(steps), metric: score })
+    },
     *step(score, state, judged): Task<boolean> {
       const microseconds = clock.addMeasured()
       if (rank.rank === 0) report(steps + 1, score, judged)
       else clock.endStep(++steps)
-      wishes[0] = rank.stopRequested() ? 2 : isThere() ? 1 : 0
-      wishes[1] = saver.isDue ? 1 : 0
-      wishes[2] = microseconds
-      yield* clock.exchange('agree', () => rank.comm.start({ kind: 'allReduce', data: wishes, op: 'max' }, { phase: 'agree' }))
-      clock.addWait((wishes[2] as number) - microseconds)
+      if (hasAgreed) {
+        wishes[0] = flags[0] === 0 ? 0 : 2
+        wishes[1] = flags[1] === 0 ? 0 : 1
+        hasAgreed = false
+      } else {
+        wishes[0] = rank.stopRequested() ? 2 : isThere() ? 1 : 0
+        wishes[1] = saver.isDue ? 1 : 0
+        wishes[2] = microseconds
+        yield* clock.exchange('agree', () => rank.comm.start({ kind: 'allReduce', data: wishes, op: 'max' }, { phase: 'agree' }))
+        clock.addWait((wishes[2] as number) - microseconds)
+      }
       interrupted = wishes[0] === 2
       const goesOn = wishes[0] === 0 && steps < maxSteps
       if (state === undefined) return goesOn
       const save = (ended: boolean): Task => saver.saveTogether(steps, stateOf(state), code.replicated === true, standing(ended))
-      if (!goesOn || wishes[1] > 0) yield* save(false)
+      if (!goesOn || wishes[1] > 0) yield* clock.offClock('checkpoint', save(false))
       saveLast = goesOn ? save : undefined
       return goesOn
     },
@@ -107,7 +140,7 @@ export function siteProgress(
       return goesOn
     },
     *end(): Task {
-      if (saveLast) yield* saveLast(!rank.stopRequested())
+      if (saveLast) yield* saveLast(!rank.stopRequested() && code.resumesAfterEnd !== true)
       saver.end(steps)
     },
     reached: () => ({ steps, interrupted }),

@@ -39,7 +39,7 @@ const copies = new WeakMap<DataReference, readonly ScratchFile[]>()
 
 /** Frees the disk space of the copies that were made for a job. */
 export function closeCopies(job: Job): void {
-  const scored = job.kind === 'train' ? [job.validation, job.test] : job.kind === 'roles' ? [job.judged] : []
+  const scored = job.kind === 'train' ? [job.validation, job.test] : [job.judged]
   for (const set of [job, ...scored]) for (const file of (set && copies.get(set.data)) ?? []) file.close()
 }
 

@@ -28,7 +28,6 @@ export interface Combine {
 }
 
 export const combine: InstructionRule<Combine, Trainer> = {
-  of: 'deep',
   fields: {
     into: array,
     terms: {
@@ -101,7 +100,6 @@ export interface Weigh {
 }
 
 export const weigh: ShortForm<Weigh> = {
-  of: 'deep',
   fields: { buffer: array },
   activity: 'compute',
   standsFor: ({ buffer }) => [{ do: 'combine', into: buffer, terms: [[{ share: 1 }, buffer]] }],
@@ -113,7 +111,6 @@ export interface Clip {
 }
 
 export const clip: InstructionRule<Clip, Trainer> = {
-  of: 'deep',
   fields: {},
   activity: 'compute',
   perform(_, rank) {
@@ -131,7 +128,6 @@ export interface Update {
 }
 
 export const update: InstructionRule<Update, Trainer> = {
-  of: 'deep',
   fields: {},
   activity: 'compute',
   perform(_, rank) {

@@ -20,7 +20,6 @@ export interface Batch {
 }
 
 export const batch: InstructionRule<Batch, Trainer> = {
-  of: 'deep',
   fields: { part: optional(atLeast(0)), of: optional(atLeast(1)), ahead: optional(atLeast(0)), replays: optional(replaysField) },
   activity: 'compute',
   *perform(instruction, rank) {
@@ -62,7 +61,6 @@ export interface Run {
 }
 
 export const run: InstructionRule<Run, Trainer> = {
-  of: 'deep',
   fields: {
     piece: wordOf(({ pieces }) => pieces),
     ago: optional(atLeast(0)),
@@ -86,7 +84,6 @@ export interface Gradients {
 }
 
 export const gradients: ShortForm<Gradients> = {
-  of: 'deep',
   fields: { segment: optional(bucket), adds: optional(flag) },
   activity: 'compute',
   learned: ({ segment = 0 }) => (segment === 0 ? 'gradients' : undefined),

@@ -1,6 +1,4 @@
-/** What ranks do between their steps: they count them, agree to stop or to save, score and save. Networks and classical learners do it alike. */
-import type { Stage } from '../../statistic/statistic.ts'
-import type { StatisticMachine } from '../../statistic/statistic-machine.ts'
+/** What ranks do between their steps: they count them, agree to stop or to save, score and save. */
 import { flag, optional, word, wordOf } from './fields.ts'
 import { type InstructionRule, nothing, type WorkingRank } from './rule.ts'
 
@@ -24,7 +22,7 @@ export interface Agree {
 }
 
 export const agree: InstructionRule<Agree, WorkingRank> = {
-  fields: { by: wordOf(({ kind }) => (kind === 'deep' ? ['tail', 'exchange', 'alone'] : ['tail'])) },
+  fields: { by: word('tail', 'exchange', 'alone') },
   activity: 'exchange',
   learned: nothing,
   perform: ({ by }, rank) => rank.agree(by),
@@ -45,11 +43,11 @@ export interface Evaluate {
 }
 
 export const evaluate: InstructionRule<Evaluate, WorkingRank> = {
-  fields: { of: wordOf(({ kind, own }) => (kind === 'deep' ? ['replica', 'average', 'snapshot', 'snapshots', ...own] : ['learner'])) },
+  fields: { of: wordOf(({ own }) => ['replica', 'average', 'snapshot', 'snapshots', ...own]) },
   activity: 'other',
   learned: nothing,
   perform: ({ of }, rank) => rank.evaluate(of),
-  checked: ({ of }, rank) => (of === 'snapshot' || of === 'learner' ? undefined : rank.meet(`evaluate ${of}`)),
+  checked: ({ of }, rank) => (of === 'snapshot' ? undefined : rank.meet(`evaluate ${of}`)),
 }
 
 /** Saves, if `agree` said so or `always`. What is saved follows from the Program: one replica, every rank's, or the store. */
@@ -64,18 +62,4 @@ export const checkpoint: InstructionRule<Checkpoint, WorkingRank> = {
   learned: nothing,
   perform: ({ always }, rank) => rank.checkpoint(always === true),
   checked: (_, rank) => (rank.savesTogether ? rank.meet('checkpoint') : undefined),
-}
-
-/** A method of the learner that the job names: classical systems. */
-export interface Call {
-  readonly do: 'call'
-  readonly method: 'localStat' | 'nextState'
-  readonly stage: Stage
-}
-
-export const call: InstructionRule<Call, StatisticMachine> = {
-  of: 'statistic',
-  fields: { method: word('localStat', 'nextState'), stage: word('setup', 'body', 'drain') },
-  activity: 'compute',
-  perform: ({ method, stage }, rank) => rank.call(method, stage),
 }

@@ -12,7 +12,6 @@ export interface Deal {
 }
 
 export const deal: InstructionRule<Deal, Trainer> = {
-  of: 'deep',
   fields: { portions: atLeast(1) },
   activity: 'exchange',
   learned: nothing,

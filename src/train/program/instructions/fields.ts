@@ -3,13 +3,9 @@
  * @packageDocumentation
  */
 
-/** What ranks run: the trainer of a network, or a classical learner. */
-export type ProgramKind = 'deep' | 'statistic'
-
 /** What a Program names itself. */
 export interface Declared {
-  readonly kind: ProgramKind
-  /** Flat arrays: `gradients`, `parameters` and those of the Program; or `statistic`. */
+  /** Flat arrays: `gradients`, `parameters` and those of the Program. */
   readonly arrays: readonly string[]
   /** Those of the Program alone. */
   readonly own: readonly string[]
@@ -62,8 +58,7 @@ export const ranks = like('an array of ranks', (value) => Array.isArray(value) &
 /** An array by its name: flat, a state of the optimiser, or a value between pieces. */
 export const array: Field = {
   ...wordOf(({ arrays }) => arrays),
-  accepts: (value, { kind, arrays, edges }) =>
-    arrays.includes(value as string) || edges.has(value as string) || (kind === 'deep' && value === 'slot 0'),
+  accepts: (value, { arrays, edges }) => arrays.includes(value as string) || edges.has(value as string) || value === 'slot 0',
 }
 
 /** A number of the Program's buckets. */

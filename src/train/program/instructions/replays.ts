@@ -18,7 +18,6 @@ export interface Write {
 }
 
 export const write: InstructionRule<Write, Trainer> = {
-  of: 'deep',
   fields: { values: names, to: atLeast(0) },
   activity: 'exchange',
   *perform({ values, to }, rank) {

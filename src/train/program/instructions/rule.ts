@@ -14,7 +14,7 @@ import type { ParameterRange } from '../../parameters/layout.ts'
 import type { Spelling } from '../short-forms.ts'
 import type { SimulatedRank } from '../../dry-run/simulated-rank.ts'
 import type { Activity } from '../step-clock.ts'
-import type { FieldsOf, ProgramKind } from './fields.ts'
+import type { FieldsOf } from './fields.ts'
 import type { BasicInstruction } from './table.ts'
 
 /** What an instruction has begun: it is waited for. */
@@ -46,7 +46,7 @@ export interface CodedSums {
   sum(comm: Exchanges['comm'], spec: CodecSpec, data: F32, algorithm: AllReduceAlgorithm): RankTask
 }
 
-/** A rank at work, for a network or a classical learner: what it does between its steps. */
+/** A rank at work: what it does between its steps. */
 export interface WorkingRank extends AnyRank {
   agree(by: 'tail' | 'exchange' | 'alone'): Work
   report(): void
@@ -56,8 +56,6 @@ export interface WorkingRank extends AnyRank {
 
 /** What the rule of any instruction says. */
 interface AnyRule<I extends { readonly do: string }> {
-  /** Whose it is (default: of networks and classical learners). */
-  readonly of?: ProgramKind
   readonly fields: FieldsOf<I>
   readonly activity: Activity
   /** What the fingerprint of what is learned says of it: default the instruction as it stands; undefined: nothing. */

@@ -14,7 +14,6 @@ export interface Push {
 }
 
 export const push: InstructionRule<Push, Trainer> = {
-  of: 'deep',
   fields: { buffer: optional(array) },
   activity: 'exchange',
   *perform({ buffer = 'gradients' }, rank) {
@@ -43,7 +42,6 @@ export interface Pull {
 }
 
 export const pull: InstructionRule<Pull, Trainer> = {
-  of: 'deep',
   fields: {},
   activity: 'exchange',
   *perform(_, rank) {
@@ -75,7 +73,6 @@ export interface Retire {
 }
 
 export const retire: InstructionRule<Retire, Trainer> = {
-  of: 'deep',
   fields: {},
   activity: 'exchange',
   perform: (_, { store }) => store?.retire(),

@@ -15,7 +15,6 @@ export interface FetchRows {
 }
 
 export const fetchRows: InstructionRule<FetchRows, Trainer> = {
-  of: 'deep',
   fields: { table: text, rows: array, into: array },
   activity: 'exchange',
   perform: ({ table, rows, into }, rank) =>
@@ -32,7 +31,6 @@ export interface GiveRows {
 }
 
 export const giveRows: InstructionRule<GiveRows> = {
-  of: 'deep',
   fields: { table: text, from: array },
   activity: 'exchange',
   perform: ({ table, from }, rank) => rank.exchanges.tableOf(table, rank).giveBack(rank.array(from) as F32, rank.array('gradients') as F32),
@@ -48,7 +46,6 @@ export interface NoteRows {
 }
 
 export const noteRows: InstructionRule<NoteRows> = {
-  of: 'deep',
   fields: { table: text, rows: array },
   activity: 'exchange',
   perform: ({ table, rows }, rank) => rank.exchanges.tableOf(table, rank).note(rank.array(rows) as Int32Array),
@@ -63,7 +60,6 @@ export interface ArrangeRows {
 }
 
 export const arrangeRows: InstructionRule<ArrangeRows, Trainer> = {
-  of: 'deep',
   fields: { table: text, by: word('together', 'hash') },
   activity: 'other',
   perform: ({ table, by }, rank) => rank.diskOf(table)?.arrange(by),

@@ -1,0 +1,99 @@
+/**
+ * The adapter behind `defineStatisticSystem`. It turns a learner and its Program into a system with one role.
+ * @packageDocumentation
+ */
+import { CheckpointError, ConfigError } from '../errors.ts'
+import { type Instruction, instructionsOf, type Program } from '../train/program/program.ts'
+import type { Outcome, RoleCode, Site, State, Task } from '../train/roles/role.ts'
+import type { Learner, StatisticLearner } from '../train/statistic/statistic.ts'
+
+/** The key under which the driver adds the Program to the options. It is no identifier, so no option of a user has this name. */
+export const programKey = 'statistic program'
+
+/** The instructions that the role executes. */
+const instructions: readonly string[] = ['call', 'allReduce', 'agree', 'report', 'evaluate', 'checkpoint', 'barrier']
+
+/** Worker code in which every worker runs the learner on its own rows. */
+export function statisticRole(learner: StatisticLearner): RoleCode {
+  const { metric, rows = 'all', takesWeights = false, takesSparse = false, takesPasses } = learner
+  return {
+    metric,
+    rows,
+    takesWeights,
+    takesSparse,
+    ...(takesPasses && { takesPasses }),
+    replicated: true,
+    resumesAfterEnd: true,
+    outboxBytes: 1024,
+    statisticLength: (shape) => learner.statisticLength(shape),
+    layOut: (shape, allocate) => learner.layOut?.(shape, allocate),
+    roles: { site: (site) => learn(learner, site) },
+  }
+}
+
+/** @throws {ConfigError} if `build` of the system `id` returned something that the role cannot execute. */
+export function checkStatisticProgram(id: string, program: unknown): asserts program is Program {
+  const refuse = (expected: string, got: unknown) =>
+    new ConfigError(`${id}: build returned a wrong Program — expected ${expected}, got ${got}`, { system: id })
+  const { setup, body, drain } = (program ?? {}) as Partial<Program>
+  if (![setup, body, drain].every(Array.isArray)) throw refuse('the result of statisticProgram(…)', typeof program)
+  for (const instruction of instructionsOf(program as Program)) {
+    if (!instructions.includes(instruction.do)) throw refuse(`the instructions ${instructions.join(', ')}`, instruction.do)
+    if (instruction.do === 'allReduce' && instruction.buffer !== 'statistic') throw refuse('the buffer statistic', instruction.buffer)
+  }
+}
+
+function* learn(code: StatisticLearner, site: Site): Task<Outcome> {
+  const program = site.options[programKey] as Program
+  const learner = openWarm(code, site)
+  if (site.resumed) restore(learner, site.resumed)
+  const state = () => learner.state
+  let stops = false
+  let isInterrupted = false
+  yield* run(program.setup, 0)
+  yield* site.startClock()
+  yield* run(program.body, 0)
+  yield* run(program.drain, 0)
+  return { state: learner.state, ...(learner.ofRows && { ofRows: learner.ofRows }) }
+
+  /** `site.step` also saves the checkpoints, so `agree`, `checkpoint` and `barrier` have nothing left to do. */
+  function* run(body: readonly Instruction[], pass: number): Task {
+    for (const each of body) {
+      if ('loop' in each) {
+        if (each.loop === 'repeat')
+          for (let n = body === program.body ? site.firstStep : 0; n < each.times && !stops; n += each.by ?? 1) yield* run(each.body, n + 1)
+        else if (each.loop === 'every' ? pass % each.period === 0 : each.loop === 'on' ? each.ranks.includes(site.rank) : !isInterrupted)
+          yield* run(each.body, pass)
+      } else if (each.do === 'call') {
+        const from = performance.now()
+        if (each.method === 'localStat') learner.localStat(each.stage)
+        else if (learner.nextState(each.stage) && each.stage === 'body') stops = true
+        site.advance((performance.now() - from) / 1000)
+      } else if (each.do === 'allReduce') {
+        if (!(yield* site.sumStatistic(each.algorithm))) stops = isInterrupted = true
+      } else if (each.do === 'report') yield* site.step(learner.score, state, 'later')
+      else if (each.do === 'evaluate') site.evaluate(learner.score)
+    }
+  }
+}
+
+/** Opens the learner after a discarded run on one per cent of the rows, so that its kernels are compiled before the clock starts. */
+function openWarm(code: StatisticLearner, site: Site): Learner {
+  const { start, end } = site.range
+  code.open({ ...site, range: { start, end: start + Math.ceil((end - start) / 100) } }).localStat('body')
+  // On `virtual`, the first cost that a role states includes its start-up, which must not count as training time.
+  site.advance(0)
+  return code.open(site)
+}
+
+/** @throws {CheckpointError} if another learner wrote the checkpoint, or this learner with other columns. */
+function restore(learner: Learner, saved: State): void {
+  for (const [name, { shape }] of Object.entries(learner.state)) {
+    const got = saved[name]?.shape.join('×') ?? 'nothing'
+    if (got !== shape.join('×'))
+      throw new CheckpointError(
+        `resume: ${name} is ${got} in the checkpoint — expected ${shape.join('×')} (use the system, the options and the columns that wrote it)`,
+      )
+  }
+  learner.restore(saved)
+}
