@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { readCsv } from '../data/index.ts'
 import { bsp } from '../systems/data-parallel/bsp.ts'
-import type { Claim } from '../systems/claim.ts'
+import type { Claim } from './claim.ts'
 import type { AnySystem } from '../systems/define.ts'
 import { measureClaims } from './claims.ts'
 

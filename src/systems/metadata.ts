@@ -1,6 +1,6 @@
+import type { Claim } from '../claims/claim.ts'
 import { ConfigError } from '../errors.ts'
 import { type FabricName, fabricNames } from '../fabric/launch.ts'
-import type { Claim } from './claim.ts'
 
 /** A run, as formulas of systems see it. */
 export interface RunShape {

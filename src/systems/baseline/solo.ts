@@ -21,7 +21,6 @@ export const solo = defineSystem({
   formulas: { bytesPerStep: () => 0, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [],
   deviations: [],
   tuning: 'Nothing to tune beside the optimiser.',
   options: {},

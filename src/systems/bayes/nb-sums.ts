@@ -10,7 +10,6 @@ import {
 import { layOutMoments, momentsOfAll } from '../../learners/moments/class-moments.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Site } from '../../train/roles/role.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
@@ -41,21 +40,6 @@ export const nbSums = defineRoleSystem({
   bytesPerStep: 'c(d + p(d+1))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['bayes/mnist', 'bayes/waveform'],
-  claims: [
-    {
-      text: 'what is learned is that of one worker, to 1e-10',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-10',
-          holds: distance <= 1e-10,
-        }
-      },
-    },
-  ],
   deviations: ['Variances are taken about the means of each rank, and put together afterwards.'],
   tuning: 'Nothing to tune: one exchange. Smoothing matters where a class has few rows, or a column is constant in it.',
   replicated: true,

@@ -1,9 +1,4 @@
-import type { Dataset } from '../../data/dataset.ts'
-import { highestClass } from '../../learners/highest-class.ts'
-import { committeeFrom, committeeShares } from '../../learners/trees/committee.ts'
 import { openRounds, layOutRounds } from '../../learners/trees/adaboost-site.ts'
-import type { State } from '../../train/roles/role.ts'
-import type { Tried } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -35,22 +30,6 @@ export const boostAdaboost = defineRoleSystem({
   bytesPerStep: '48·(p−1)/p for three sums of two numbers',
   faultOutcome: 2,
   workloads: ['boosting/waveform', 'boosting/covtype'],
-  claims: [
-    {
-      text: 'many weak trees that vote are better than one',
-      source: 'abstract',
-      async measure({ run }) {
-        const on = { fabric: 'virtual', workers: 1 } as const
-        const [one, many] = [await rightShare(await run({ ...on, steps: 1 })), await rightShare(await run(on))]
-        return {
-          baseline: 'the first tree',
-          measured: `test accuracy ${many.toFixed(3)} of all trees, ${one.toFixed(3)} of the first`,
-          expected: 'at least 0.100 higher',
-          holds: many >= one + 0.1,
-        }
-      },
-    },
-  ],
   deviations: ['A column with more than 4,095 different values has as many codes: values that share one are not told apart.'],
   tuning: 'Raise depth while the error stays near that of guessing; lower learningRate when it rises fast from tree to tree.',
   replicated: true,
@@ -75,12 +54,3 @@ export const boostAdaboost = defineRoleSystem({
     },
   },
 })
-
-/** Share of the test rows of the home workload that a run answers right. */
-async function rightShare({ learned }: Tried): Promise<number> {
-  const { load } = await import('../../data/load.ts')
-  const { test } = await load('waveform-21', { rows: 1, testRows: 5000 })
-  const { features, target, rows } = test as Required<Dataset>
-  const answers = highestClass(committeeShares(committeeFrom(learned as State), features.values, 21), 3)
-  return answers.filter((answer, row) => answer === target.values[row]).length / rows
-}

@@ -2,7 +2,6 @@ import { addFuzzily } from '../../kernels/fuzzy.ts'
 import { startingCentres } from '../../learners/clustering/drawn-rows.ts'
 import { nearRows } from '../../learners/near-rows.ts'
 import type { State } from '../../train/roles/role.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /** Rows that are read at a time. */
@@ -34,21 +33,6 @@ export const fcmDist = defineRoleSystem({
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
-  claims: [
-    {
-      text: 'the centres are those of one worker, to 1e-9',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 }))
-        return {
-          baseline: 'one worker from the same start',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
-  ],
   deviations: ['The number of clusters is given, not found by a validity index.'],
   tuning: 'Raise fuzziness where clusters overlap; with many columns lower it, or all centres fall together.',
   replicated: true,

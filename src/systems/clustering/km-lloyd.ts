@@ -1,4 +1,3 @@
-import { learnedDistance } from '../claim.ts'
 import type { StatisticLearner } from '../../train/statistic/statistic.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/all-reduce-option.ts'
 import { defineStatisticSystem, option } from '../define.ts'
@@ -33,25 +32,6 @@ export const kmLloyd = defineStatisticSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs'],
-  claims: [
-    {
-      text: 'the same start gives the same assignments, and centres equal to 1e-9, for any number of ranks',
-      source: 'derived: sums are exact to float64',
-      async measure({ run }) {
-        const [many, one] = [await run({ fabric: 'virtual', workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 })]
-        const distance = learnedDistance(many, one)
-        const moved = Object.entries(one.ofRows).flatMap(([name, labels]) =>
-          [...labels].filter((label, row) => many.ofRows[name]?.[row] !== label),
-        )
-        return {
-          baseline: 'one rank from the same start',
-          measured: `${moved.length} rows labelled otherwise, centres at a relative distance of ${distance.toExponential(1)}`,
-          expected: 'no row, at most 1e-9',
-          holds: moved.length === 0 && distance <= 1e-9,
-        }
-      },
-    },
-  ],
   deviations: [
     'k-means++ draws one candidate per centre (scikit-learn tries 2 + ln k and keeps the best).',
     'A row is looked at again only when the centres have moved by more than its margin (Hamerly 2010); it has the same centre.',

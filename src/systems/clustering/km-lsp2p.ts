@@ -2,7 +2,6 @@ import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/
 import { overlay } from '../../train/program/overlay.ts'
 import type { Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { agreementWithCentral } from './agreement.ts'
 
 const tags = { start: 0, poll: 1, answer: 2, finished: 3, end: 4 } as const
 
@@ -36,22 +35,6 @@ export const kmLsp2p = defineRoleSystem({
   bytesPerStep: 'deg·(4 + 8(k(d+1)+1))',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
-  claims: [
-    {
-      text: 'good accuracy against the centralised result, at a cost for each peer that does not grow with the network',
-      source: 'abstract',
-      async measure(bench) {
-        const { off, bytes } = await agreementWithCentral(bench, 100)
-        const small = await agreementWithCentral(bench, 25)
-        return {
-          baseline: 'km-lloyd from the same start',
-          measured: `100 peers label ${(100 * off).toFixed(2)} % of the rows otherwise; bytes a peer and step ${(bytes / small.bytes).toFixed(2)} × those of 25 peers`,
-          expected: 'at most 4 %; at most 1.3 ×',
-          holds: off <= 0.04 && bytes <= 1.3 * small.bytes,
-        }
-      },
-    },
-  ],
   deviations: ['Rank 0 counts who has finished, so that a run can end; peers of the paper go on answering for ever.'],
   tuning: 'Raise links where peers end with different centres: neighbourhoods then overlap more, and every step sends more.',
   options: {

@@ -4,7 +4,6 @@ import { drawing, startingCentres, startingSparseCentres } from '../../learners/
 import { layOutBatch, moveCentres, openBatches } from '../../learners/clustering/mini-batch.ts'
 import type { State } from '../../train/roles/role.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
-import { finalScore } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -29,22 +28,6 @@ export const kmMinibatch = defineRoleSystem({
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
-  claims: [
-    {
-      text: 'a few batches come near the inertia of k-means on all rows',
-      source: 'Sculley 2010, section 3',
-      async measure({ run }) {
-        const [some, all] = [await run({ steps: 100 }), await run({ system: 'km-lloyd', steps: 50 })]
-        const ratio = (some.learned['inertia']?.values[0] ?? Number.NaN) / finalScore(all)
-        return {
-          baseline: 'km-lloyd on the same rows',
-          measured: `${ratio.toFixed(3)} times its inertia after 100 batches`,
-          expected: 'at most 1.1 times',
-          holds: ratio <= 1.1,
-        }
-      },
-    },
-  ],
   deviations: ['Clusters that hardly get rows stay where they are.'],
   tuning:
     'Larger batches where the score jumps from step to step; more steps, or km-lloyd, where the last per cent of the inertia matters.',

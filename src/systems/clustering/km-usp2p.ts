@@ -1,7 +1,6 @@
 import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/clustering/peer-means.ts'
 import { overlay } from '../../train/program/overlay.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { agreementWithCentral } from './agreement.ts'
 
 const tags = { walk: 0, here: 1, centres: 2, sums: 3, end: 4 } as const
 
@@ -34,21 +33,6 @@ export const kmUsp2p = defineRoleSystem({
   bytesPerStep: 's·(8L + 4kd + 8(k(d+1)+1)) / p',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
-  claims: [
-    {
-      text: 'good accuracy against the centralised result while only a sample of the peers is asked',
-      source: 'abstract',
-      async measure(bench) {
-        const { off } = await agreementWithCentral(bench, 200, { sample: 50 })
-        return {
-          baseline: 'km-lloyd from the same start',
-          measured: `50 of 200 peers asked: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
-          expected: 'at most 2 %',
-          holds: off <= 0.02,
-        }
-      },
-    },
-  ],
   deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
   tuning: 'Raise sample where the inertia jumps from step to step; bytes grow with it.',
   options: {

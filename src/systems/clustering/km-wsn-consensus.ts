@@ -3,7 +3,6 @@ import { Consensus } from '../../train/roles/consensus.ts'
 import { overlay } from '../../train/program/overlay.ts'
 import type { Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { agreementWithCentral } from './agreement.ts'
 
 /**
  * K-means of sensors that hear their neighbours only: every sum of the central algorithm is an average on which all agree.
@@ -35,21 +34,6 @@ export const kmWsnConsensus = defineRoleSystem({
   bytesPerStep: 'q·deg·8(k(d+1)+1), and twice that to find out that all agree; q rounds of averaging',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
-  claims: [
-    {
-      text: 'almost the same result as the centralised algorithm',
-      source: 'abstract',
-      async measure(bench) {
-        const { off } = await agreementWithCentral(bench, 30)
-        return {
-          baseline: 'km-lloyd from the same start',
-          measured: `30 sensors: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
-          expected: 'at most 0.5 %',
-          holds: off <= 0.005,
-        }
-      },
-    },
-  ],
   deviations: ['Links are mutual; the paper also treats directed networks.'],
   tuning: 'A higher epsilon saves rounds of averaging; with it sensors may label rows between two clusters differently.',
   options: {

@@ -25,28 +25,6 @@ export const asp = defineSystem({
   formulas: { bytesPerStep: ({ n }) => 2 * n },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'no rank waits for another between two updates',
-      source: 'by construction',
-      async measure({ run }) {
-        const trial = {
-          workload: 'mlp/waveform',
-          workers: 3,
-          steps: 300,
-          faults: [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }],
-        } as const
-        const { ranks } = await run(trial)
-        const lead = Math.max(...ranks.flatMap(({ staleness = {} }) => Object.keys(staleness).map(Number)))
-        return {
-          baseline: 'bsp, where nobody gets ahead of a slow rank',
-          measured: `the others were up to ${lead} of ${trial.steps} steps ahead of the slow rank`,
-          expected: 'at least a quarter of the run',
-          holds: lead >= trial.steps / 4,
-        }
-      },
-    },
-  ],
   deviations: ['Shards are locked while they are updated or read, so a read is never torn inside a shard; it may be across shards.'],
   tuning: 'Lower the learning rate or the momentum when the loss oscillates: asynchrony adds momentum of its own.',
   options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per rank' }) },

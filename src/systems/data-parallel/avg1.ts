@@ -24,18 +24,6 @@ export const avg1 = defineSystem({
   formulas: { bytesPerStep: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'learning communicates once',
-      source: 'Algorithm 3',
-      async measure({ run }) {
-        const workers = 4
-        const { traffic } = await run({ fabric: 'virtual', workers, steps: 100 })
-        const sums = (traffic.phases['parameters']?.operations ?? 0) / workers
-        return { baseline: 'bsp sums in each of 100 steps', measured: `${sums} sum of parameters`, expected: 'one', holds: sums === 1 }
-      },
-    },
-  ],
   deviations: [
     'Curves are of the average at the time, computed beside the run; those exchanges are counted under “evaluate”.',
     'The paper treats convex problems; a network only works because all ranks start from the same parameters.',

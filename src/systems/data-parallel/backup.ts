@@ -1,5 +1,4 @@
 import { computeGradients, pushAndPull, trainingProgram } from '../../train/program/parts.ts'
-import { finalScore, type Trial } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -30,27 +29,6 @@ export const backup = defineSystem({
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'a slow worker no longer holds up the others, and the model is as accurate',
-      source: 'abstract: backup workers mitigate the worst stragglers without the noise of asynchrony',
-      async measure({ run }) {
-        const trial: Trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 4, steps: 200 }
-        const faults = [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }] as const
-        const slowed = async (system: string) => {
-          const [even, uneven] = [await run({ ...trial, system }), await run({ ...trial, system, faults })]
-          return { longer: uneven.summary.trainSeconds / even.summary.trainSeconds, score: finalScore(uneven) }
-        }
-        const [own, bsp] = [await slowed('backup'), await slowed('bsp')]
-        return {
-          baseline: 'bsp; one of 4 ranks takes 5 times as long',
-          measured: `${own.longer.toFixed(2)} times as long as without the slow rank, bsp ${bsp.longer.toFixed(2)}; accuracy ${own.score.toFixed(3)} against ${bsp.score.toFixed(3)}`,
-          expected: 'at most 1.1 times as long where bsp takes at least 2, accuracy at most .01 lower',
-          holds: own.longer <= 1.1 && bsp.longer >= 2 && own.score >= bsp.score - 0.01,
-        }
-      },
-    },
-  ],
   deviations: [
     'One server holds all parameters, so that a step is of the same ranks for all of them; the paper’s servers each take their own first N.',
     'The global batch is shared out over all N + b ranks: a step learns from the rows of N of them, and the others are not seen again in that epoch.',

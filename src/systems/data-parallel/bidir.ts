@@ -1,6 +1,5 @@
 import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * DoubleSqueeze: gradients are compressed on their way to rank 0 and the sum on its way back, each with a memory of what was lost.
@@ -34,22 +33,6 @@ export const bidir = defineSystem({
   },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'as accurate as without compression, whatever the compression, biased or not',
-      source: 'abstract; section 4',
-      async measure(bench) {
-        const tried = []
-        for (const codec of ['top-k', 'signs', 'levels']) tried.push(await besideBsp(bench, { steps: 400, systemOptions: { codec } }))
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `accuracy ${tried.map(({ own }) => own.toFixed(3)).join(', ')} with top-k, signs, levels, against ${tried[0].full.toFixed(3)}`,
-          expected: 'at most .01 lower each',
-          holds: tried.every(({ own, full }) => own >= full - 0.01),
-        }
-      },
-    },
-  ],
   deviations: ['Biases, scales of norms and running statistics travel as they are.', 'Rank 0 is the server, beside its own work.'],
   tuning: 'signs send least; top-k with a larger share, or levels, where accuracy at the same number of epochs falls.',
   options: {

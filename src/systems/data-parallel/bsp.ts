@@ -1,4 +1,3 @@
-import { learnedDistance } from '../claim.ts'
 import { applyUpdate, computeGradients, pushAndPull, sumGradients, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
@@ -25,23 +24,6 @@ export const bsp = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'the parameters after 100 steps equal those of one worker with the same global batch to 1e-5',
-      source: 'derived: the sum of partial sums is the sum',
-      async measure({ run }) {
-        const steps = 100
-        const [many, one] = [await run({ fabric: 'virtual', workers: 4, steps }), await run({ system: 'solo', workers: 1, steps })]
-        const distance = learnedDistance(many, one)
-        return {
-          baseline: 'one worker, same global batch',
-          measured: `relative distance ${distance.toExponential(1)} after ${steps} steps`,
-          expected: 'at most 1e-5',
-          holds: distance <= 1e-5,
-        }
-      },
-    },
-  ],
   deviations: [],
   tuning:
     'Raise globalBatchSize (and the learning rate with it) when “communicate” takes more than a fifth of a step; choose `tree` for small models on many hosts, `ring` for large ones.',

@@ -1,6 +1,5 @@
 import { applyUpdate, sumGradients, trainingProgram } from '../../train/program/parts.ts'
 import { every, type Instruction } from '../../train/program/program.ts'
-import { finalScore, type Trial } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
@@ -31,28 +30,6 @@ export const dbs = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'an epoch takes 12 % less time on 4 workers, 10 % on 8, and the model is as accurate',
-      source: 'experiments: ResNet-101 on CIFAR-10, against synchronous SGD with even shares',
-      async measure({ run }) {
-        const faults = [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 2 }] as const
-        const compare = async (workers: number) => {
-          const trial: Trial = { workload: 'mlp/mnist', fabric: 'virtual', workers, steps: 120, faults }
-          const [own, even] = [await run(trial), await run({ ...trial, system: 'bsp' })]
-          return { time: own.summary.trainSeconds / even.summary.trainSeconds, lost: finalScore(even) - finalScore(own) }
-        }
-        const [four, eight] = [await compare(4), await compare(8)]
-        const lost = Math.max(four.lost, eight.lost)
-        return {
-          baseline: 'bsp; one rank takes twice as long',
-          measured: `${four.time.toFixed(2)} of the time on 4 ranks, ${eight.time.toFixed(2)} on 8; accuracy at most ${Math.max(0, lost).toFixed(3)} lower`,
-          expected: 'at most 0.88 and 0.90 of the time, accuracy at most .005 lower',
-          holds: four.time <= 0.88 && eight.time <= 0.9 && lost <= 0.005,
-        }
-      },
-    },
-  ],
   deviations: [
     'Shares are whole portions of the global batch, one after another and added up, because compiled graphs have a fixed number of rows; the paper changes the batch size itself.',
     'Speeds are told every few steps instead of after every epoch: that costs 8 bytes a rank.',

@@ -1,6 +1,5 @@
 import { applyUpdate, combine, computeGradients, trainingProgram } from '../../train/program/parts.ts'
 import { every } from '../../train/program/program.ts'
-import { bytesSent, finalScore } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
@@ -31,23 +30,6 @@ export const diloco = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['innerSteps'] as number) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: '8 workers learn as well as synchronous training, with 500 times fewer exchanges',
-      source: 'abstract; C4 with a transformer of 150 million parameters',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 8, steps: 800 } as const
-        const [own, full] = [await run(trial), await run({ ...trial, system: 'bsp' })]
-        const share = bytesSent(own) / bytesSent(full)
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `accuracy ${finalScore(own).toFixed(3)} against ${finalScore(full).toFixed(3)}, ${share.toFixed(3)} of the bytes`,
-          expected: 'at most .005 lower; with an exchange every 50 steps at most a twentieth of the bytes',
-          holds: finalScore(own) >= finalScore(full) - 0.005 && share <= 0.05,
-        }
-      },
-    },
-  ],
   deviations: [],
   tuning:
     'Raise innerSteps while accuracy at the same number of epochs holds. With outerRate 1 and outerMomentum 0 it is local: take less momentum where the score swings.',

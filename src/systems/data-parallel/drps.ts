@@ -1,13 +1,7 @@
 import { dealTables, denseBucket } from '../../train/sharding/deal-tables.ts'
 import { onDisk } from '../../train/sharding/tables-on-disk.ts'
 import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../train/program/parts.ts'
-import { learnedDistance, type Tried } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
-
-/** Blocks that a rank read from its disk in a step. */
-function blocksPerStep({ ranks }: Tried): number {
-  return ranks.reduce((sum, { blockReads = 0, steps }) => sum + blockReads / steps, 0) / ranks.length
-}
 
 /**
  * DRPS: the rows of embedding tables lie in blocks on the disks of their owners, with the state of the optimiser. An owner keeps a cache of
@@ -37,38 +31,6 @@ export const drps = defineSystem({
   bytesPerStep: '2n(p−1)/p of the dense part, and the rows of the batch there and back',
   faultOutcome: 2,
   workloads: ['mf-sgd/movielens', 'ctr-dnn/ctr', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'an index and a partition of the parameters that keep the cost of disk I/O low',
-      source: 'abstract; its figures are not known here',
-      async measure({ run }) {
-        // Most of these epochs shuffle the rows otherwise than the layout has seen.
-        const trial = { fabric: 'virtual', workers: 2, epochs: 4 } as const
-        const together = blocksPerStep(await run(trial))
-        const hash = blocksPerStep(await run({ ...trial, systemOptions: { layout: 'hash' } }))
-        return {
-          baseline: 'rows laid out by a hash, the same cache of a quarter of the blocks',
-          measured: `${together.toFixed(1)} blocks read in a step against ${hash.toFixed(1)}`,
-          expected: 'at most half as many',
-          holds: together <= hash / 2,
-        }
-      },
-    },
-    {
-      text: 'what is learned is what tables in memory learn',
-      source: 'derived: steps are synchronous, and a row makes up for the decay that it has missed',
-      async measure({ run }) {
-        const trial = { fabric: 'virtual', workers: 2, steps: 200 } as const
-        const distance = learnedDistance(await run(trial), await run({ ...trial, system: 'plx' }))
-        return {
-          baseline: 'plx',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-5',
-          holds: distance <= 1e-5,
-        }
-      },
-    },
-  ],
   deviations: [
     'Only the synchronous form: no bounded staleness, and no server that chooses which waiting worker comes next (WSP).',
     'Who owns a row follows from its number, so the layout has one aim, few blocks for a batch; the paper’s also weighs messages and load.',

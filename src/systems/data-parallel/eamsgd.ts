@@ -1,5 +1,4 @@
 import { ConfigError } from '../../errors.ts'
-import { finalScore } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 import { easgdAsync } from './easgd-async.ts'
 
@@ -23,23 +22,6 @@ export const eamsgd = defineSystem({
   formulas: easgdAsync.formulas!,
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'learns faster than DOWNPOUR, with as rare exchanges',
-      source: 'abstract; section 5.2: τ = 64 on CIFAR, where DOWNPOUR gets nowhere',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 4, steps: 256 } as const
-        const own = finalScore(await run({ ...trial, systemOptions: { period: 64 } }))
-        const other = finalScore(await run({ ...trial, system: 'downpour', systemOptions: { fetchEvery: 64, pushEvery: 64 } }))
-        return {
-          baseline: 'downpour that pushes and fetches every 64 steps',
-          measured: `accuracy ${own.toFixed(3)} against ${other.toFixed(3)}`,
-          expected: 'higher',
-          holds: own > other,
-        }
-      },
-    },
-  ],
   deviations: ['Ranks exchange xᵢ + δ·vᵢ, where the next gradient is taken, in place of xᵢ.', ...easgdAsync.deviations],
   tuning:
     'Lower the learning rate with more momentum: a step is as long as 1/(1 − δ) of them. Raise period while accuracy at the same number of epochs holds.',

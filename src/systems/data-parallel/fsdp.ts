@@ -1,6 +1,5 @@
 import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../train/program/parts.ts'
 import { shardParameters, wholeBucket } from '../../train/sharding/shard-parameters.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineSystem } from '../define.ts'
 
 /**
@@ -31,24 +30,6 @@ export const fsdp = defineSystem({
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
-  claims: [
-    {
-      text: 'the parameters are those of bsp, at one and a half times its bytes',
-      source: 'section 3.2; derived: a sum is gathered once, in halves',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 3, steps: 60 } as const
-        const [own, bsp] = [await run(trial), await run({ ...trial, system: 'bsp' })]
-        const distance = learnedDistance(own, bsp)
-        const share = own.config.preflight.bytesPerStep / bsp.config.preflight.bytesPerStep
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}; ${share.toFixed(2)} times the bytes`,
-          expected: 'at most 1e-5; at most 1.6',
-          holds: distance <= 1e-5 && share <= 1.6,
-        }
-      },
-    },
-  ],
   deviations: [
     'A unit is gathered when it is its turn, not while the one before it computes.',
     'Parameters of less than 256 elements, or with fewer rows than there are ranks, are whole on every rank.',

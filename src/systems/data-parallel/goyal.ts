@@ -1,6 +1,4 @@
-import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { meanScore } from '../claim.ts'
 import { defineSystem } from '../define.ts'
 import { allReduceOption } from './all-reduce-option.ts'
 import { bsp } from './bsp.ts'
@@ -33,25 +31,6 @@ export const goyal = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'as accurate with 8192 rows in a step as with 256, where the rate grows with the batch and starts gradually',
-      source: 'abstract; table 1: 23.74 % against 23.60 % errors',
-      async measure(bench) {
-        const trial = { workload: 'lenet-5/mnist', fabric: 'virtual', workers: 8, rows: 20_000, epochs: 4 } as const
-        const options = { optimizer: optim.sgd({ learningRate: 0.02, momentum: 0.9 }), globalBatchSize: 32 }
-        const own = await meanScore(bench, { ...trial, options })
-        const base = await meanScore(bench, { ...trial, workers: 1, options })
-        const slow = await meanScore(bench, { ...trial, system: 'bsp', options: { ...options, globalBatchSize: 256 } })
-        return {
-          baseline: 'one rank; the large batch with the rate of the small one',
-          measured: `accuracy ${own.toFixed(4)} with 8 times the batch against ${base.toFixed(4)}; without scaling ${slow.toFixed(4)}; means of three seeds`,
-          expected: 'at most .005 lower than one rank, above the large batch without scaling',
-          holds: own >= base - 0.005 && own > slow,
-        }
-      },
-    },
-  ],
   deviations: [],
   tuning:
     'Raise warmUp where the loss jumps in the first epochs. Where it still does, the batch is too large for this network: take lars, or fewer ranks.',

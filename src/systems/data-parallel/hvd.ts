@@ -1,4 +1,3 @@
-import { learnedDistance } from '../claim.ts'
 import { bucketParameters } from '../../train/parameters/layout.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './all-reduce-option.ts'
@@ -31,46 +30,6 @@ export const hvd = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: '90 % scaling efficiency for Inception V3 and ResNet-101, 68 % for VGG-16, on 128 servers with 4 GPUs each',
-      source: 'project page',
-      async measure({ simulate }) {
-        const rows = 32
-        const efficiency = async (system: string, workload: string): Promise<number> => {
-          const seconds = async (workers: number): Promise<number> =>
-            (await simulate({ system, workload, workers, steps: 4, options: { globalBatchSize: rows * workers } })).seconds
-          return (await seconds(1)) / (await seconds(16))
-        }
-        const [light, heavy, plain] = [
-          await efficiency('hvd', 'resnet-20/cifar10'),
-          await efficiency('hvd', 'vgg-a-n/cifar10'),
-          await efficiency('bsp', 'resnet-20/cifar10'),
-        ]
-        const percent = (share: number): string => `${(100 * share).toFixed(0)} %`
-        return {
-          baseline: 'one rank with the same rows a rank; bsp without overlap',
-          measured: `16 ranks: ResNet-20 ${percent(light)}, VGG ${percent(heavy)}; bsp with ResNet-20 ${percent(plain)}`,
-          expected: 'at least 90 % for the residual net',
-          holds: light >= 0.9,
-        }
-      },
-    },
-    {
-      text: 'the parameters equal those of BSP: only the time of the exchange changes',
-      source: 'derived',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/waveform', steps: 100 }
-        const distance = learnedDistance(await run(trial), await run({ ...trial, system: 'bsp' }))
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `relative distance ${distance.toExponential(1)} after ${trial.steps} steps`,
-          expected: 'at most 1e-6',
-          holds: distance <= 1e-6,
-        }
-      },
-    },
-  ],
   deviations: [
     'The order of the buckets is static; the paper’s ranks negotiate which tensors are ready.',
     'Buckets default to 1 MiB: the models here are small.',

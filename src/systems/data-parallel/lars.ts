@@ -1,6 +1,5 @@
 import { optim } from '../../nn/optim.ts'
 import { schedule } from '../../nn/schedule.ts'
-import { finalScore } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './all-reduce-option.ts'
 import { bsp } from './bsp.ts'
@@ -33,26 +32,6 @@ export const lars = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'no accuracy is lost with very large batches, where training may diverge with a rate that grows with the batch and starts gradually',
-      source: 'abstract; ResNet-50 with 32768 rows in a step',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, epochs: 8, options: { globalBatchSize: 16 } } as const
-        const [base, scaled, own] = [
-          await run({ ...trial, system: 'solo', workers: 1 }),
-          await run({ ...trial, system: 'goyal', workers: 32 }),
-          await run({ ...trial, workers: 32 }),
-        ].map(finalScore) as [number, number, number]
-        return {
-          baseline: 'one rank; goyal, whose rate grows with the batch, on as many ranks',
-          measured: `accuracy ${own.toFixed(4)} with 32 times the batch against ${base.toFixed(4)} with one; goyal ${scaled.toFixed(4)}`,
-          expected: 'at most .02 lower than one rank, where goyal has lost more',
-          holds: own >= base - 0.02 && scaled < base - 0.02,
-        }
-      },
-    },
-  ],
   deviations: [
     'What has no weight decay (biases, scales of norms) keeps the learning rate of the workload: its length says nothing about how far it has to go.',
     'The rate is given by what it does, the share by which an update changes a layer, and grows with the square root of the ranks: one number then fits batches of any size.',

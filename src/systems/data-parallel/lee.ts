@@ -28,34 +28,6 @@ export const lee = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'VGG-A on 128 nodes is 62.97 times as fast as on one with 256 images a step, and 77.97 times with 512',
-      source: 'abstract',
-      async measure({ simulate }) {
-        // A chosen link, not that of the paper: sums take about twice as long as computing.
-        const network = { latencyMs: 0.001, bandwidthBytesPerS: 1.5e9 }
-        const trial = { workload: 'vgg-a-n/cifar10', steps: 4, network } as const
-        const spread = { ...trial, workers: 128, systemOptions: { allReduce: 'halving-doubling' } } as const
-        const speedUps: number[] = []
-        const besideBsp: number[] = []
-        for (const globalBatchSize of [256, 512]) {
-          const options = { globalBatchSize, evaluateEvery: 4 }
-          const own = await simulate({ ...spread, options })
-          speedUps.push((await simulate({ ...trial, system: 'solo', workers: 1, options })).seconds / own.seconds)
-          besideBsp.push((await simulate({ ...spread, system: 'bsp', options })).seconds / own.seconds)
-        }
-        const [fewer, more] = speedUps as [number, number]
-        const text = (numbers: readonly number[], digits: number): string => numbers.map((each) => each.toFixed(digits)).join(' and ')
-        return {
-          baseline: 'one rank with as many images a step; bsp, which sums when backward has ended',
-          measured: `${text(speedUps, 1)} times as fast as one rank, ${text(besideBsp, 2)} times as bsp`,
-          expected: 'faster with 512 images than with 256, and both faster than bsp',
-          holds: more > fewer && Math.min(...besideBsp) > 1,
-        }
-      },
-    },
-  ],
   deviations: [
     'The next step begins when all layers are there: sums end in the order in which they began, the first layer last, so that waiting for one layer after another would gain nothing.',
     'The link of the claim is chosen, not that of the paper, so its speed-ups do not confirm the paper’s figures.',

@@ -1,12 +1,10 @@
 import { Batches } from '../../data/batches.ts'
-import { optim } from '../../nn/optim.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import { GridAverage } from '../../train/roles/grid-average.ts'
 import { goOn, learned } from '../../train/roles/learned.ts'
 import { learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../train/roles/local-training.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { runSeconds } from '../../train/job/virtual-costs.ts'
-import { learnedDistance, type Tried } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -47,55 +45,6 @@ export const mosh = defineRoleSystem({
       doc: 'd, axes of the grid: groups have the d-th root of the workers; 1 puts all into one group',
     }),
   },
-  claims: [
-    {
-      text: 'without losses peers that have averaged along every axis have the exact mean; with losses the others go on, where an all-reduce ends the run',
-      source: 'derived: every axis averages once; abstract',
-      async measure({ run }) {
-        const trial = { fabric: 'virtual', workers: 9 } as const
-        // One step on all rows from common parameters: the mean of the peers is the step of one rank.
-        const options = { globalBatchSize: 900, optimizer: optim.sgd({ learningRate: 0.1 }), schedule: { kind: 'constant' } }
-        const whole = { ...trial, rows: 900, steps: 1, options }
-        const off = learnedDistance(await run(whole), await run({ ...whole, system: 'solo', workers: 1 }))
-        const lossy = { ...trial, steps: 200, faults: [{ rank: 4, kind: 'crash', afterOperations: 50 }] } as const
-        const { summary } = await run(lossy)
-        const other = await run({ ...lossy, system: 'bsp' }).then(
-          () => 'ended well',
-          ({ code }: { readonly code?: string }) => code,
-        )
-        return {
-          baseline: 'a step of one rank; bsp that loses a rank',
-          measured: `relative distance ${off.toExponential(1)}; without rank 4: ${summary.status}, bsp ${other}`,
-          expected: 'at most 1e-6; done, bsp PEER_LOST',
-          holds: off <= 1e-6 && summary.status === 'done' && other === 'PEER_LOST',
-        }
-      },
-    },
-    {
-      text: 'learns 1.3 times as fast as gossip, by the clock',
-      source: 'abstract, of ResNet-50 on ImageNet',
-      async measure({ run }) {
-        const target = 0.4
-        const trial = {
-          fabric: 'virtual',
-          workers: 16,
-          rows: 3200,
-          epochs: 20,
-          network: { latencyMs: 5, bandwidthBytesPerS: 12.5e6 },
-        } as const
-        // An exchange after every step, as gossip has; then as mosh has it.
-        const own = secondsTo(target, await run({ ...trial, systemOptions: { localSteps: 1 } }))
-        const rare = secondsTo(target, await run(trial))
-        const other = secondsTo(target, await run({ ...trial, system: 'detsgrad' }))
-        return {
-          baseline: 'detsgrad, whose ranks tell their neighbours on a ring when they have moved',
-          measured: `${own.toFixed(2)} s to a test loss of ${target}, ${rare.toFixed(2)} s with τ = 8, against ${other.toFixed(2)} s`,
-          expected: 'at most 1/1.3 of the time, with τ = 1',
-          holds: own <= other / 1.3,
-        }
-      },
-    },
-  ],
   deviations: [
     'Places in the grid are those of the ranks, not drawn anew through a distributed hash table: the place of a lost peer stays empty, and nobody joins.',
     'Parts of the parameters are equal for all members of a group, whatever their links carry.',
@@ -162,9 +111,4 @@ function localSteps(site: Site<LearningMemory>) {
       return yield* training.learn(rows.subarray(0, count), { epochs: 1, learningRate, rng: site.rng(0, step) })
     },
   }
-}
-
-/** Seconds until the model was first as good as this on rows that it did not learn from. */
-function secondsTo(loss: number, { metrics }: Tried): number {
-  return metrics.find((row) => row.kind === 'evaluation' && (row.loss ?? Number.NaN) <= loss)?.time ?? Number.POSITIVE_INFINITY
 }

@@ -1,6 +1,5 @@
 import { applyUpdate, computeGradients, ownAllReduce, sumCodes, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * PowerSGD: the gradient of a layer is a matrix, and travels as the product of two thin ones. They are found by one step of power iteration, which begins where the
@@ -29,21 +28,6 @@ export const pwr = defineSystem({
   bytesPerStep: '4r·Σ(rows + columns)·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'trains in less time than plain sums, to the same accuracy',
-      source: 'abstract; section 5',
-      async measure(bench) {
-        const { time, own, full, measured } = await besideBsp(bench, { steps: 400 })
-        return {
-          baseline: 'bsp on the same rows',
-          measured,
-          expected: 'at most 0.75 of the time, accuracy at most .01 lower',
-          holds: time <= 0.75 && own >= full - 0.01,
-        }
-      },
-    },
-  ],
   deviations: ['A rank remembers what its own factors leave out, not how far it is from the mean of all.'],
   tuning: 'Raise rank where accuracy at the same number of epochs is lower than that of bsp; 2 to 4 are enough for most models.',
   options: {

@@ -1,6 +1,5 @@
 import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * QSGD: BSP whose gradients travel in a few bits. Each is rounded by chance to one of its two neighbouring levels of the length of its block, without bias, so
@@ -30,21 +29,6 @@ export const qsgd = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => (Number(options['bits']) * n * (p - 1)) / 32 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'ResNet-152 trained to full accuracy 1.8 times as fast as with full precision, on 16 GPUs',
-      source: 'abstract',
-      async measure(bench) {
-        const { time, own, full, measured } = await besideBsp(bench)
-        return {
-          baseline: 'bsp on the same rows',
-          measured,
-          expected: 'at most 1/1.8 of the time, accuracy at most .005 lower',
-          holds: time <= 1 / 1.8 && own >= full - 0.005,
-        }
-      },
-    },
-  ],
   deviations: [
     'Biases, scales of norms and running statistics travel as they are.',
     'Levels take the same number of bits each, in place of Elias codes.',

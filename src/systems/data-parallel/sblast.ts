@@ -46,48 +46,6 @@ export const sblast = defineRoleSystem({
   options: {
     portions: option.integer({ default: 64, min: 1, doc: 'of the batch: many more than ranks' }),
   },
-  claims: [
-    {
-      text: 'faster replicas do more work than slower ones, and the end of a batch does not wait for a slow one',
-      source: 'section 4.2',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, steps: 5 } as const
-        const alone = await run({ ...trial, workers: 2 })
-        const even = await run({ ...trial, workers: 5 })
-        const slowed = await run({ ...trial, workers: 5, faults: [{ rank: 4, kind: 'slow', afterOperations: 0, factor: 4 }] })
-        // Rank 0 computes no portions.
-        const idealSeconds = alone.summary.trainSeconds / (3 + 1 / 4)
-        const off = slowed.summary.trainSeconds / idealSeconds
-        return {
-          baseline:
-            'the work of one replica over the speeds of four, one of them a quarter as fast, on virtual clocks; equal shares take 3.25 times that',
-          measured: `${off.toFixed(2)} times that; ${(even.summary.trainSeconds / (alone.summary.trainSeconds / 4)).toFixed(2)} times where all are as fast`,
-          expected: 'at most 1.15 times',
-          holds: off <= 1.15,
-        }
-      },
-    },
-    {
-      text: 'it is L-BFGS on the whole batch, whoever does which portion',
-      source: 'by construction',
-      async measure({ run }) {
-        const rows = 6000
-        // Later their ways part by rounding: after 50 evaluations one rank that adds up its rows in five parts is .3 % off as well.
-        const trial = { workload: 'mlp/waveform', fabric: 'virtual', rows, steps: 20 } as const
-        const options = { optimizer: optim.lbfgs(), globalBatchSize: rows }
-        const own = await run({ ...trial, workers: 4, options })
-        const central = await run({ ...trial, workers: 1, system: 'solo', options })
-        const [loss = Number.NaN, expected = Number.NaN] = [own.summary.finalLoss, central.summary.finalLoss]
-        const off = Math.abs(loss / expected - 1)
-        return {
-          baseline: 'L-BFGS on one rank',
-          measured: `after ${trial.steps} evaluations a loss of ${loss.toFixed(6)} against ${expected.toFixed(6)}`,
-          expected: 'within 0.0001 of it, relatively',
-          holds: off <= 1e-4,
-        }
-      },
-    },
-  ],
   deviations: [
     'Parameters, history and vector algebra lie with the coordinator, one server instead of several: a lost rank takes nothing with it that is needed.',
     'The coordinator scores each accepted point on the test rows while the replicas wait.',

@@ -1,7 +1,5 @@
 import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../train/program/parts.ts'
-import { optim } from '../../nn/optim.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * SignSGD by majority vote: every rank says the sign of each gradient, rank 0 answers with that of their sum, one bit both ways. With feedback, what a sign leaves
@@ -31,25 +29,6 @@ export const sign = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / 32 / p },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'signs with memory generalise as SGD does, at the rate of SGD; without memory they need not get there',
-      source: 'abstract of Karimireddy et al.; section 6',
-      async measure(bench) {
-        const options = { optimizer: optim.sgd({ learningRate: 0.1 }) }
-        const [feedback, without] = [
-          await besideBsp(bench, { options, systemOptions: { feedback: true } }),
-          await besideBsp(bench, { options, systemOptions: { feedback: false } }),
-        ]
-        return {
-          baseline: 'bsp on the same rows; signs without memory; all without momentum',
-          measured: `${feedback.measured}; without memory ${without.own.toFixed(3)}`,
-          expected: 'at most .01 lower than bsp, above signs without memory',
-          holds: feedback.own >= feedback.full - 0.01 && feedback.own > without.own,
-        }
-      },
-    },
-  ],
   deviations: [
     'Biases, scales of norms and running statistics travel as they are.',
     'A vote is worth the mean magnitude of its layer, so that the learning rate of other systems fits.',

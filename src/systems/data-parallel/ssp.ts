@@ -1,4 +1,3 @@
-import type { Tried } from '../claim.ts'
 import { computeGradients, pushAndPull, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
 
@@ -28,29 +27,6 @@ export const ssp = defineSystem({
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: ({ options }) => options['staleness'] as number },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'no rank is ever more than s clocks ahead of the slowest when it reads',
-      source: 'section 3, the SSP condition',
-      async measure({ run }) {
-        const staleness = 3
-        const trial = {
-          workload: 'mlp/waveform',
-          workers: 3,
-          steps: 300,
-          faults: [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }],
-        } as const
-        const lead = ({ ranks }: Tried): number => Math.max(...ranks.flatMap(({ staleness: seen = {} }) => Object.keys(seen).map(Number)))
-        const [bounded, free] = [lead(await run({ ...trial, systemOptions: { staleness } })), lead(await run({ ...trial, system: 'asp' }))]
-        return {
-          baseline: 'asp beside the same slow rank',
-          measured: `at most ${bounded} clocks ahead with s = ${staleness}; without a bound ${free}`,
-          expected: `at most ${staleness}`,
-          holds: bounded <= staleness,
-        }
-      },
-    },
-  ],
   deviations: [
     'Every pull reads the whole model; the paper’s worker cache would save pulls while a cached row is fresh enough.',
     'With s = 0 a read must not see newer updates either, so pushes wait for their clock to complete: the same as BSP.',

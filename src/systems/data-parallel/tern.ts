@@ -1,6 +1,5 @@
 import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * TernGrad: BSP whose gradients travel as −1, 0 and 1, two bits of 32, by chance and without bias. What lies far out is cut off first, so that few large numbers do
@@ -31,21 +30,6 @@ export const tern = defineSystem({
   formulas: { bytesPerStep: ({ n, p }) => (n * (p - 1)) / 16 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'AlexNet loses no accuracy, GoogLeNet less than 2 points on average',
-      source: 'abstract',
-      async measure(bench) {
-        const { share, own, full, measured } = await besideBsp(bench)
-        return {
-          baseline: 'bsp on the same rows',
-          measured,
-          expected: 'less than .02 lower, with at most a tenth of the bytes',
-          holds: own > full - 0.02 && share <= 0.1,
-        }
-      },
-    },
-  ],
   deviations: [
     'Biases, scales of norms and running statistics travel as they are.',
     'The largest number is that of 512, and each rank’s own; in the paper that of a layer on all ranks.',

@@ -1,6 +1,5 @@
 import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
-import { besideBsp } from './beside-bsp.ts'
 
 /**
  * Sparsified SGD with memory: of every layer the largest gradients are sent, with their places. The others are remembered, and sent once they have grown.
@@ -29,23 +28,6 @@ export const topk = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => 2 * (options['share'] as number) * n * (p - 1) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  claims: [
-    {
-      text: 'with memory a few of the gradients are enough: as accurate, with far fewer bytes',
-      source: 'abstracts of both; Lin et al. send 270 to 600 times fewer bytes',
-      async measure(bench) {
-        const few = { steps: 400 }
-        const own = await besideBsp(bench, few)
-        const without = await besideBsp(bench, { ...few, systemOptions: { feedback: false } })
-        return {
-          baseline: 'bsp on the same rows; the same without memory',
-          measured: `${own.measured}; without memory ${without.own.toFixed(3)}`,
-          expected: 'at most .01 lower than bsp with at most 0.05 of the bytes; without memory lower',
-          holds: own.own >= own.full - 0.01 && own.share <= 0.05 && without.own < own.own,
-        }
-      },
-    },
-  ],
   deviations: [
     'The share is that of each layer; biases and norms go whole.',
     'Momentum is that of the summed gradient; Lin et al. correct it on each rank.',

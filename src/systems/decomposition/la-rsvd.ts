@@ -1,6 +1,5 @@
 import { keptShare, stateOfComponents } from '../../learners/decomposition/components.ts'
 import { layOutSubspace, openSubspace } from '../../learners/decomposition/subspace.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -31,35 +30,6 @@ export const laRsvd = defineRoleSystem({
   bytesPerStep: 'd·l·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
-  claims: [
-    {
-      text: 'a few rounds keep almost the variance that the exact components keep',
-      source: 'Halko, Martinsson, Tropp 2011, section 1.6',
-      async measure({ run }) {
-        const [some, exact] = [await run({ steps: 3 }), await run({ system: 'pca-dist', systemOptions: { components: 30 } })]
-        const share = (some.summary.finalMetric ?? 0) / (exact.summary.finalMetric ?? 1)
-        return {
-          baseline: 'pca-dist with 30 components of the same rows',
-          measured: `${(100 * share).toFixed(2)} % of its variance after 3 rounds`,
-          expected: 'at least 99 %',
-          holds: share >= 0.99,
-        }
-      },
-    },
-    {
-      text: 'the components are those of one worker, to 1e-9',
-      source: 'derived: the same start everywhere, and exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3, steps: 4 }), await run({ workers: 1, steps: 4 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
-  ],
   deviations: ['Orthonormal by Gram and Schmidt, twice, at every rank, in place of a distributed QR.'],
   tuning: 'More steps where singular values fall slowly, and the explained variance still rises; more oversamples cost less than a step.',
   replicated: true,

@@ -2,7 +2,6 @@ import { asComponents, findDirections, keptShare, stateOfComponents } from '../.
 import { findFromZero } from '../../learners/decomposition/far-mean.ts'
 import { layOutEigen } from '../../learners/decomposition/symmetric-eigen.ts'
 import { layOutScatter, scatterOfAll } from '../../learners/moments/scatter.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -31,21 +30,6 @@ export const pcaDist = defineRoleSystem({
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
-  claims: [
-    {
-      text: 'the components are those of one worker, to 1e-9',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
-  ],
   deviations: [
     'A singular value below 1e-8 of the largest is lost in the products: their digits are those of its square.',
     'Where a number of components is asked for of many float32 rows, ONNX Runtime multiplies blocks of them in float32: one below 1e-4 of the largest is lost, and any number of workers learns the same to eight digits of the products.',

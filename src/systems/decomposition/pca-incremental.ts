@@ -2,7 +2,6 @@ import { asComponents, componentsFrom, findDirections, keptShare, stateOfCompone
 import { layOutEigen } from '../../learners/decomposition/symmetric-eigen.ts'
 import { layOutScatter, scatterOfAll } from '../../learners/moments/scatter.ts'
 import type { State } from '../../train/roles/role.ts'
-import { finalScore } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -32,21 +31,6 @@ export const pcaIncremental = defineRoleSystem({
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
-  claims: [
-    {
-      text: 'the components keep almost what those of all rows at once keep',
-      source: 'Ross, Lim, Lin, Yang 2008, section 3.1',
-      async measure({ run }) {
-        const [some, all] = [finalScore(await run({ steps: 1000 })), finalScore(await run({ system: 'pca-dist' }))]
-        return {
-          baseline: 'pca-dist on the same rows',
-          measured: `${((100 * some) / all).toFixed(2)} % of its variance`,
-          expected: 'at least 99 %',
-          holds: some / all >= 0.99,
-        }
-      },
-    },
-  ],
   deviations: ['S is held, where the paper decomposes a matrix of the rows of a batch: columns may be some thousands.'],
   tuning: 'Larger batches are nearer to the exact components, and take less time a row.',
   replicated: true,

@@ -25,24 +25,6 @@ export const adIforest = defineRoleSystem({
   bytesPerStep: '(12 + 16(L−1) + 4L + 8d)·(p−1)/p for trees of L leaves, d columns',
   faultOutcome: 2,
   workloads: ['forest/waveform', 'kmeans/blobs'],
-  claims: [
-    {
-      text: 'the forest is the same for any number of ranks',
-      source: 'derived: a tree depends on its number alone',
-      async measure({ run }) {
-        const trees = await Promise.all(
-          [1, 2, 3].map(async (workers) => (await run({ fabric: 'virtual', workers, steps: 6 })).learned['trees']?.values as Uint8Array),
-        )
-        const same = trees.filter((bytes) => Buffer.compare(bytes, trees[0]) === 0).length
-        return {
-          baseline: 'one rank',
-          measured: `${same} of 3 runs, with 1, 2 and 3 ranks, learned the same bytes`,
-          expected: '3 of 3',
-          holds: same === 3,
-        }
-      },
-    },
-  ],
   deviations: ['Rows of weight 0 are not drawn; other weights change nothing.'],
   tuning: 'Take more steps while scores still change from one seed to another; raise samples where odd rows lie close to others.',
   replicated: true,

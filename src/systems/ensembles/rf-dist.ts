@@ -25,24 +25,6 @@ export const rfDist = defineRoleSystem({
   bytesPerStep: '(12 + 16(L−1) + 4KL + 8d)·(p−1)/p for trees of L leaves, K classes, d columns',
   faultOutcome: 2,
   workloads: ['forest/waveform', 'boosting/covtype'],
-  claims: [
-    {
-      text: 'the forest is the same for any number of ranks',
-      source: 'derived: a tree depends on its number alone',
-      async measure({ run }) {
-        const trees = await Promise.all(
-          [1, 2, 3].map(async (workers) => (await run({ fabric: 'virtual', workers, steps: 6 })).learned['trees']?.values as Uint8Array),
-        )
-        const same = trees.filter((bytes) => Buffer.compare(bytes, trees[0]) === 0).length
-        return {
-          baseline: 'one rank',
-          measured: `${same} of 3 runs, with 1, 2 and 3 ranks, learned the same bytes`,
-          expected: '3 of 3',
-          holds: same === 3,
-        }
-      },
-    },
-  ],
   deviations: [
     'A column with more than 4,095 different values has as many codes, each with as many rows as can be: values that share one are not told apart.',
     'Rows are drawn by what they weigh.',

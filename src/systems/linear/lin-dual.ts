@@ -4,7 +4,6 @@ import { countedRows, dualObjective, joinMachines, layOutDual, openMachines, sav
 import { Segment } from '../../memory/segment.ts'
 import { word } from '../../rng.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { sameWeights } from './same-weights.ts'
 
 /** Most visits of a step, for each row: one that is left out goes to the others. */
 const visitsPerStep = 20
@@ -47,7 +46,6 @@ export const linDual = defineRoleSystem({
   bytesPerStep: '32(p−1)/p; once 8·(d+1)·K·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  claims: [sameWeights('a machine is learned by one rank alone', 0)],
   deviations: [
     'Multipliers go up to 1.6 times as far as to where the dual is least (Mangasarian, Musicant 1999), and small slopes wait until the large ones are gone.',
     'Two classes are one machine, which one rank learns; the others wait.',

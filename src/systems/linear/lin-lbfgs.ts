@@ -7,7 +7,6 @@ import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../train/parameter
 import type { RoleShape, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions } from './objective-options.ts'
-import { sameWeights } from './same-weights.ts'
 
 const rule = { kind: 'lbfgs', learningRate: 1, history: 10, sufficientDecrease: 1e-4, curvature: 0.9, weightDecay: 0 } as const
 
@@ -52,7 +51,6 @@ export const linLbfgs = defineRoleSystem({
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p for each evaluation, mostly one a step; once (d+1)²·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  claims: [sameWeights('gradients are sums over rows')],
   deviations: [
     'The search begins at 0, with the curvature of the loss there, instead of an average of online learners.',
     'Of many rows for each column that curvature is taken from some; of more than 1,024 columns from their squares alone.',

@@ -13,7 +13,6 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
-import { sameWeights } from './same-weights.ts'
 
 interface Memory extends ObjectiveMemory {
   /** Curvature of the loss of every own row, `[own rows, lanes]`. */
@@ -64,7 +63,6 @@ export const linNewtonCg = defineRoleSystem({
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p for each evaluation and each product, of which a step takes five to twenty',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  claims: [sameWeights('gradients and products are sums over rows')],
   deviations: [
     'A step is shortened by halves where the objective would rise, instead of being kept within a region of trust.',
     'Of softmax the curvature of each class is taken by itself, and somewhat higher.',

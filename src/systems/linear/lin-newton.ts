@@ -13,7 +13,6 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
-import { sameWeights } from './same-weights.ts'
 
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
@@ -54,7 +53,6 @@ export const linNewton = defineRoleSystem({
   bytesPerStep: '((d+1)² + d + 2)·K·8·2(p−1)/p; of at most 1,024 columns the square',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  claims: [sameWeights('all that is solved is made of sums over rows')],
   deviations: [
     'All classes take their step at once; half of it, and half of that, where the objective would rise.',
     'Of more than 1,024 columns a step moves those that have a weight or break the conditions of the minimum most.',

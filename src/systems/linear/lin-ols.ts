@@ -1,5 +1,4 @@
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
-import { learnedDistance } from '../claim.ts'
 import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
 import type { Learner, StatisticLearner } from '../../train/statistic/statistic.ts'
 import { DataError } from '../../errors.ts'
@@ -142,22 +141,6 @@ export const linOls = defineStatisticSystem({
   bytesPerStep: '((d+1)(d+2)/2 + p(d+2))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['ols/linear', 'ols/linear-small'],
-  claims: [
-    {
-      text: 'the coefficients are those of one worker, to 1e-10',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const trial = { rows: 200_000 }
-        const distance = learnedDistance(await run({ ...trial, workers: 3 }), await run({ ...trial, workers: 1 }))
-        return {
-          baseline: 'one worker on the same 200,000 rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-10',
-          holds: distance <= 1e-10,
-        }
-      },
-    },
-  ],
   deviations: ['The condition of XᵀX is the square of that of X: ill-conditioned data needs a QR form, which this system is not.'],
   tuning: 'Nothing to tune: one exchange. Use alpha > 0 (ridge) when a column is nearly a combination of others.',
   options: {

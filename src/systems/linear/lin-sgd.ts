@@ -18,7 +18,6 @@ import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { sameWeights } from './same-weights.ts'
 
 interface Memory {
   readonly settings: F64
@@ -61,7 +60,6 @@ export const linSgd = defineRoleSystem({
   bytesPerStep: '(3d + 16)·K·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  claims: [sameWeights('rows are visited one after the other', 0)],
   deviations: ['Values and two classes are one model, which one rank learns; the others wait.'],
   tuning:
     'Scale the columns first. Lower eta0 when the loss jumps; raise alpha when rows that were held out are answered worse than the others.',

@@ -1,5 +1,4 @@
 import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem } from '../define.ts'
 
 /**
@@ -31,29 +30,6 @@ export const alex2 = defineSystem({
   faultOutcome: 2,
   workloads: ['alexnet-n/cifar10', 'vgg-a-n/cifar10', 'lenet-5/mnist', 'mlp/waveform'],
   networks: 'networks with dense layers or convolutions in a row',
-  claims: [
-    {
-      text: 'where ranks meet at some layers only, communication is an acceptable part of the work',
-      source: 'Section 3.2',
-      async measure({ simulate }) {
-        const trial = { workers: 2, steps: 4, options: { evaluateEvery: 4 } } as const
-        const alone = await simulate({ ...trial, system: 'solo', workers: 1 })
-        const faster = async (other: object) => alone.seconds / (await simulate({ ...trial, ...other })).seconds
-        const [own, data, sums] = [await faster({}), await faster({ system: 'bsp' }), await faster({ system: 'tp' })]
-        return {
-          baseline: 'one rank; bsp, which sends gradients, and tp, which sums behind every second layer',
-          measured: `${own.toFixed(2)} times as fast as one rank; bsp ${data.toFixed(2)}, tp ${sums.toFixed(2)}`,
-          expected: 'at least 1.5 times, and faster than both',
-          holds: own >= 1.5 && own > Math.max(data, sums),
-        }
-      },
-    },
-    asOne('groups of channels do not depend on each other', { steps: 5, atMost: 1e-5 }),
-    {
-      text: 'errors fall by 1.7 (top-1) and 1.2 (top-5) points against half as many channels on one GPU',
-      source: 'Section 3.2',
-    },
-  ],
   deviations: [
     'Which layers are in groups is up to the model (alexnet-n is as published): the system only places them.',
     'The last layer is dealt out by its inputs: ranks sum scores instead of exchanging what it reads.',

@@ -1,7 +1,6 @@
 import { applyUpdate, trainingProgram } from '../../train/program/parts.ts'
 import { on } from '../../train/program/program.ts'
 import { stagesOf } from '../../train/sharding/stages.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem } from '../define.ts'
 
 /**
@@ -31,24 +30,6 @@ export const mpl = defineSystem({
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
-  claims: [
-    asOne('the same operations in the same order'),
-    {
-      text: 'by itself it is no faster than one rank: K ranks are busy a K-th of the time',
-      source: 'derived: a layer waits for the one before it; what pipelines mend',
-      async measure({ simulate }) {
-        const trial = { workload: 'transformer-lm/shakespeare', steps: 20, options: { evaluateEvery: 20 } }
-        const [own, alone] = [await simulate({ ...trial, workers: 4 }), await simulate({ ...trial, system: 'solo', workers: 1 })]
-        const [times, busy] = [alone.seconds / own.seconds, own.busy.reduce((sum, share) => sum + share, 0) / 4]
-        return {
-          baseline: 'solo',
-          measured: `${times.toFixed(2)} times as fast on 4 ranks, each busy ${busy.toFixed(2)} of the time`,
-          expected: 'not faster; a quarter of the time, at most',
-          holds: times <= 1 && busy <= 0.26,
-        }
-      },
-    },
-  ],
   deviations: ['Stages are balanced by counted operations and bytes, not by measured time.'],
   tuning: 'For models that no rank can hold. Take gpipe or pdream as soon as time counts.',
   build(context) {

@@ -5,7 +5,6 @@ import { applyUpdate, type BuildContext, ownAllReduce, trainingProgram } from '.
 import { on } from '../../train/program/program.ts'
 import { passingOn } from '../../train/sharding/stages.ts'
 import { upTo } from '../../up-to.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -39,40 +38,6 @@ export const ono = defineSystem({
   faultOutcome: 2,
   workloads: ['seq2seq/multi30k'],
   networks: 'networks with recurrent layers',
-  claims: [
-    {
-      text: 'faster than data parallelism alone, and than layers on several GPUs alone',
-      source: 'table 3',
-      async measure({ simulate }) {
-        const trial = { workload: 'seq2seq/multi30k', workers: 4, steps: 4, options: { evaluateEvery: 4 } } as const
-        const own = await simulate(trial)
-        const times = async (system: string) => (await simulate({ ...trial, system })).seconds / own.seconds
-        const [rows, layers] = [await times('bsp'), await times('mpl')]
-        return {
-          baseline: 'bsp and mpl on as many ranks',
-          measured: `${rows.toFixed(2)} and ${layers.toFixed(2)} times as fast`,
-          expected: 'faster than both',
-          holds: rows > 1 && layers > 1,
-        }
-      },
-    },
-    {
-      text: '4.13 to 4.20 times as fast on 4 GPUs as on one, which has no room for batches as large',
-      source: 'abstract; table 3',
-      async measure({ simulate }) {
-        const trial = { workload: 'seq2seq/multi30k', steps: 4, options: { evaluateEvery: 4 } } as const
-        const alone = await simulate({ ...trial, system: 'solo', workers: 1 })
-        const times = alone.seconds / (await simulate({ ...trial, workers: 4 })).seconds
-        return {
-          baseline: 'one rank, which has the same batches',
-          measured: `${times.toFixed(2)} times as fast`,
-          expected: 'at least 4 times',
-          holds: times >= 4,
-        }
-      },
-    },
-    asOne('section 3: without input feeding the model is the same', { atMost: 1e-5 }),
-  ],
   deviations: [
     'Parts of a batch follow each other through the layers; in the paper steps of time do.',
     'Layers are dealt out one after the other; in the paper a rank has a layer of the encoder and the same one of the decoder.',

@@ -1,5 +1,4 @@
 import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem } from '../define.ts'
 
 /**
@@ -35,30 +34,6 @@ export const owt = defineSystem({
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'cnn-3d/density', 'mlp/waveform'],
   networks: 'networks with dense layers in a row',
-  claims: [
-    {
-      text: 'scales significantly better than all alternatives on convolutional networks',
-      source: 'abstract',
-      async measure({ simulate }) {
-        const trial = { workload: 'vgg-a-n/cifar10', workers: 4, steps: 4, options: { evaluateEvery: 4 } } as const
-        const [own, rows, units] = [
-          await simulate(trial),
-          await simulate({ ...trial, system: 'bsp' }),
-          await simulate({ ...trial, system: 'tp' }),
-        ]
-        const times = [rows, units].map(({ seconds }) => seconds / own.seconds)
-        const shares = [rows, units].map(({ bytes }) => own.bytes / bytes)
-        const text = (numbers: readonly number[]): string => numbers.map((number) => number.toFixed(2)).join(' and ')
-        return {
-          baseline: 'bsp, which shares rows alone, and tp, which shares layers alone',
-          measured: `${text(times)} times as fast with ${text(shares)} of their bytes`,
-          expected: 'faster than both, with at most half of the bytes of either',
-          holds: Math.min(...times) > 1 && Math.max(...shares) <= 0.5,
-        }
-      },
-    },
-    asOne('section 4, scheme (a): all rows at once', { atMost: 1e-5 }),
-  ],
   deviations: [
     'Dense layers are shared in pairs, as in tp: one by its units, the next by its inputs, so that a pair takes one exchange and not two.',
     'What follows the last pair, such as the classes, is computed by every rank.',

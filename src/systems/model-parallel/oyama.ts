@@ -3,7 +3,6 @@ import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../
 import { on } from '../../train/program/program.ts'
 import { splitImages } from '../../train/sharding/spatial-parallel.ts'
 import { upTo } from '../../up-to.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -35,35 +34,6 @@ export const oyama = defineSystem({
   faultOutcome: 2,
   workloads: ['cnn-3d/density', 'lenet-5/mnist'],
   networks: 'networks with convolutions',
-  claims: [
-    {
-      text: 'strong scaling beyond the mini-batch dimension',
-      source: 'abstract',
-      async measure({ simulate }) {
-        const network = { latencyMs: 0.02, bandwidthBytesPerS: 1.25e9 }
-        const trial = { steps: 4, network, options: { evaluateEvery: 4, globalBatchSize: 4 } } as const
-        const [alone, rows] = [
-          await simulate({ ...trial, system: 'solo', workers: 1 }),
-          await simulate({ ...trial, system: 'bsp', workers: 4 }),
-        ]
-        const faster = async (workers: number) =>
-          alone.seconds / (await simulate({ ...trial, workers, systemOptions: { ranksPerSample: workers / 4 } })).seconds
-        const [two, four] = [await faster(8), await faster(16)]
-        const most = alone.seconds / rows.seconds
-        return {
-          baseline: 'bsp, which has no more ranks than rows: 4 of each',
-          measured: `${two.toFixed(1)} times as fast as one rank with 2 ranks a row, ${four.toFixed(1)} with 4; bsp ${most.toFixed(1)}`,
-          expected: 'faster than bsp with 2 ranks a row, and faster still with 4',
-          holds: two > most && four > two,
-        }
-      },
-    },
-    {
-      text: 'CosmoFlow learns from much larger samples than before, with errors an order of magnitude smaller',
-      source: 'abstract',
-    },
-    asOne('the same sums in another order', { fabric: 'virtual', workers: 4, steps: 10, rows: 64, atMost: 1e-5 }),
-  ],
   deviations: [
     'Images are cut along their first spatial dim alone; the paper also cuts them along the others.',
     'Halos are waited for before a layer begins; the paper computes the inside of a slab meanwhile.',

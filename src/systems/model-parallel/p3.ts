@@ -1,6 +1,4 @@
 import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
-import { asOne } from '../as-one.ts'
-import { bytesSent } from '../claim.ts'
 import { defineSystem } from '../define.ts'
 
 /**
@@ -33,31 +31,6 @@ export const p3 = defineSystem({
   faultOutcome: 2,
   workloads: ['sampled-gcn/cora-drawn'],
   networks: 'networks with embeddings',
-  claims: [
-    {
-      text: 'up to 7 times as fast as systems in which ranks fetch what is known of the nodes that they read',
-      source: 'abstract; section 5.2, beside DGL',
-      async measure({ run }) {
-        const trial = {
-          fabric: 'virtual',
-          workers: 4,
-          steps: 40,
-          options: { evaluateEvery: 40 },
-          network: { latencyMs: 0.2, bandwidthBytesPerS: 125e6 },
-        } as const
-        const [own, fetched] = [await run(trial), await run({ ...trial, system: 'plx' })]
-        const times = fetched.summary.trainSeconds / own.summary.trainSeconds
-        const share = bytesSent(own) / bytesSent(fetched)
-        return {
-          baseline: 'plx, which fetches rows of the table',
-          measured: `${times.toFixed(1)} times as fast with ${share.toFixed(2)} of its bytes`,
-          expected: 'at least twice as fast with fewer bytes',
-          holds: times >= 2 && share < 1,
-        }
-      },
-    },
-    asOne('section 3.2: partial activations are added up before what is not linear', { atMost: 1e-5 }),
-  ],
   deviations: [
     'Neighbours are drawn once, ten times for each paper, not anew for each batch; every rank reads them for all rows, where the paper sends them.',
     'Batches do not overlap, and nothing is cached.',

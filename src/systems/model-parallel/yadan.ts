@@ -3,7 +3,6 @@ import { applyUpdate, ownAllReduce, trainingProgram } from '../../train/program/
 import { on } from '../../train/program/program.ts'
 import { splitLayers } from '../../train/sharding/tensor-parallel.ts'
 import { upTo } from '../../up-to.ts'
-import { asOne } from '../as-one.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -35,28 +34,6 @@ export const yadan = defineSystem({
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
   networks: 'networks with dense layers or convolutions in a row',
-  claims: [
-    {
-      text: 'four GPUs are fastest as two models of two: 2.2 times as fast as one',
-      source: 'the experiments on four GPUs',
-      async measure({ simulate }) {
-        // Weights, activations and work stand to each other, and to the links, about as on four GPUs of that time.
-        const network = { latencyMs: 0.02, bandwidthBytesPerS: 500e6 }
-        const options = { evaluateEvery: 4, globalBatchSize: 32 }
-        const trial = { workload: 'vgg-a-n/cifar10', workers: 4, steps: 4, network, options } as const
-        const alone = await simulate({ ...trial, system: 'solo', workers: 1 })
-        const faster = async (other: object) => alone.seconds / (await simulate({ ...trial, ...other })).seconds
-        const [data, both, model] = [await faster({ system: 'bsp' }), await faster({}), await faster({ system: 'tp' })]
-        return {
-          baseline: 'bsp, with a model on each rank, and tp, with one for all',
-          measured: `${both.toFixed(2)} times as fast as one rank; bsp ${data.toFixed(2)}, tp ${model.toFixed(2)}`,
-          expected: 'at least 2 times, and faster than both',
-          holds: both >= 2 && both > Math.max(data, model),
-        }
-      },
-    },
-    asOne('the same sums in another order', { fabric: 'virtual', workers: 4, atMost: 1e-5 }),
-  ],
   deviations: [
     'Layers are shared in pairs, as in tp: one by its outputs, the next by its inputs. The paper copies activations before every layer.',
   ],

@@ -8,7 +8,6 @@ import type { U8 } from '../../memory/dtype.ts'
 import { accuracyScore } from '../../metrics/classification.ts'
 import { r2Score } from '../../metrics/regression.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
-import { largestDifference } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 interface Options extends Readonly<Record<string, unknown>> {
@@ -51,16 +50,6 @@ export const knnSearch = defineRoleSystem({
   bytesPerStep: 'q·k·12·(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['knn/mnist', 'knn/waveform'],
-  claims: [
-    {
-      text: 'the neighbours are those that one worker finds',
-      source: 'derived: every question is answered by one rank alone',
-      async measure({ run }) {
-        const difference = largestDifference(await run({ workers: 3, rows: 3000 }), await run({ workers: 1, rows: 3000 }))
-        return { baseline: 'one worker', measured: `largest difference ${difference}`, expected: '0', holds: difference === 0 }
-      },
-    },
-  ],
   deviations: ['All rows are compared; the pairs that cannot be near are told by 16-bit products, so that distances are taken of few.'],
   tuning: 'Nothing to tune. Time grows with rows × questions × columns; columns that are mostly 0 cost little.',
   rows: 'all',

@@ -1,7 +1,6 @@
 import { combine, streamingProgram } from '../../train/program/parts.ts'
 import { stagesOf } from '../../train/sharding/stages.ts'
 import { oneForwardOneBackward } from '../../train/sharding/stream.ts'
-import { besideSolo } from '../as-one.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -30,22 +29,6 @@ export const ddg = defineSystem({
   bytesPerStep: 'activations forward and errors back at the boundaries of the module',
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
-  claims: [
-    {
-      text: 'computation takes 30 to 50 % less time with two to four modules, at the accuracy of backpropagation',
-      source: 'abstract; section 6 on CIFAR with residual networks',
-      async measure(bench) {
-        const { times, lost, accuracy } = await besideSolo(bench, [2, 4])
-        const shares = times.map((each) => 1 / each)
-        return {
-          baseline: 'solo',
-          measured: `${shares.map((share) => share.toFixed(2)).join(' and ')} of the time on 2 and 4 ranks; ${accuracy}`,
-          expected: 'at most 0.7 and 0.5; accuracy at most .01 lower',
-          holds: shares[0] <= 0.7 && shares[1] <= 0.5 && lost <= 0.01,
-        }
-      },
-    },
-  ],
   deviations: [
     'A module goes forward with the next batch as soon as it can; in the paper all modules pass one batch on before they go back.',
     'The pipeline is emptied for every evaluation.',

@@ -1,8 +1,6 @@
 import { greedyStagesOf } from '../../train/sharding/greedy-stages.ts'
 import { streamingProgram } from '../../train/program/parts.ts'
 import { oneForwardOneBackward, withReplays } from '../../train/sharding/stream.ts'
-import { besideSolo } from '../as-one.ts'
-import { finalScore } from '../claim.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
@@ -34,57 +32,6 @@ export const dgl = defineSystem({
   bytesPerStep: 'activations forward at the boundaries of the module',
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
-  claims: [
-    {
-      text: 'modules train in parallel, potentially with linear speed-up, and learn as well as by backpropagation',
-      source: 'abstract',
-      async measure(bench) {
-        const { times, lost, accuracy } = await besideSolo(bench, [2, 3, 4])
-        return {
-          baseline: 'solo',
-          measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 ranks; ${accuracy}`,
-          expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most .02 lower',
-          holds: [1.6, 2.2, 2.5].every((least, i) => times[i] >= least) && lost <= 0.02,
-        }
-      },
-    },
-    {
-      text: 'with a replay buffer modules learn asynchronously, with possibly large delays between them',
-      source: 'abstract; Algorithm 2',
-      async measure({ run }) {
-        const faults = [{ rank: 1, kind: 'slow', afterOperations: 0, factor: 3 }] as const
-        const slowed = { workload: 'lenet-5/mnist', rows: 8000, workers: 3, fabric: 'virtual', faults } as const
-        const waiting = await run({ ...slowed, epochs: 2 })
-        const replaying = await run({ ...slowed, epochs: 8, systemOptions: { buffer: 30, uses: 4 } })
-        const [time, accuracy] = [replaying.summary.trainSeconds / waiting.summary.trainSeconds, finalScore(replaying)]
-        return {
-          baseline: 'modules that wait, of which one takes three times as long',
-          measured: `accuracy ${accuracy.toFixed(3)} after ${time.toFixed(2)} of the time in which they reach ${finalScore(waiting).toFixed(3)}`,
-          expected: 'at least as accurate, in less time',
-          holds: time < 1 && accuracy >= finalScore(waiting),
-        }
-      },
-    },
-    {
-      text: 'delayed gradients learn better than greedy modules: 5.90 against 6.77 % errors of ResNet-56 on CIFAR-10 with two modules',
-      source: 'Zhuang et al. 2021, tables of CIFAR-10',
-      async measure({ run }) {
-        const learned = { workload: 'lenet-5/mnist', rows: 8000, epochs: 2 }
-        const scores = async (system: string) => [
-          finalScore(await run({ ...learned, system, workers: 2 })),
-          finalScore(await run({ ...learned, system, workers: 3 })),
-        ]
-        const [greedy, delayed] = [await scores('dgl'), await scores('fdg')]
-        const shown = (each: readonly number[]) => each.map((score) => score.toFixed(3)).join(' and ')
-        return {
-          baseline: 'fdg',
-          measured: `test accuracy ${shown(greedy)} against ${shown(delayed)} on 2 and 3 ranks`,
-          expected: 'that of fdg is at least as high',
-          holds: delayed.every((score, i) => score >= greedy[i]),
-        }
-      },
-    },
-  ],
   deviations: [
     'Modules are balanced without their auxiliary classifiers.',
     'An auxiliary classifier reads means over the quarters of an image and has one hidden layer, without batch norm.',

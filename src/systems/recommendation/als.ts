@@ -2,7 +2,6 @@ import { type AlternateOptions, openAlternation, shareOf } from '../../learners/
 import { countRatings, type Grouped, groupRatings, startsOf, sumOfPairs } from '../../learners/factors/ratings.ts'
 import { rng } from '../../rng.ts'
 import type { State } from '../../train/roles/role.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
@@ -31,16 +30,6 @@ export const als = defineRoleSystem({
   bytesPerStep: '4(f+1)(U+I)·2(p−1)/p for f factors, U users and I items',
   faultOutcome: 2,
   workloads: ['mf/movielens'],
-  claims: [
-    {
-      text: 'the factors are those of one worker',
-      source: 'derived: every regression is solved by one rank alone',
-      async measure({ run }) {
-        const difference = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return { baseline: 'one worker', measured: `relative distance ${difference}`, expected: '0', holds: difference === 0 }
-      },
-    },
-  ],
   deviations: [
     'Ratings have a mean and biases beside the factors. Every rank holds all ratings, so that factors alone travel.',
     'Implicit factors take three steps of conjugate gradients towards their regression in each pass (Takács, Pilászy, Tikk 2011).',

@@ -1,7 +1,6 @@
 import { heldRows, kernelNames, originOf } from '../../learners/svm/kernel.ts'
 import type { KernelRows } from '../../learners/svm/kernel-rows.ts'
 import { goOn, joinMachines, kernelOf, machinesOf, savedOf } from '../../learners/svm/machines.ts'
-import { learnedDistance } from '../claim.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /** Working sets that a rank solves for between two reports. */
@@ -34,16 +33,6 @@ export const svmSmo = defineRoleSystem({
   bytesPerStep: '4·n·(p−1)/p for each row of K of a machine of n rows that all ranks solve for; once 8·n·(classes − 1)',
   faultOutcome: 2,
   workloads: ['svm/ringnorm', 'svm/a9a'],
-  claims: [
-    {
-      text: 'the machine is that of one worker',
-      source: 'derived: an element of K is made by one rank alone, and all take the same steps',
-      async measure({ run }) {
-        const difference = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return { baseline: 'one worker', measured: `relative distance ${difference}`, expected: '0', holds: difference === 0 }
-      },
-    },
-  ],
   deviations: [
     'Pairs of multipliers are chosen within working sets of at most 256 rows, and K is made for some rows at a time, as ThunderSVM does it.',
     'Where pairs alone are slow, as with columns of very different scale, all multipliers between their bounds are also moved together, by Newton’s method.',

@@ -1,0 +1,129 @@
+import { bytesSent, type Claim, type ClaimBench, finalScore, largestDifference, learnedDistance } from '../claim.ts'
+
+/** How many rows a peer-to-peer k-means labels otherwise than the central one from the same start, and what a peer sends in a step. */
+async function agreementWithCentral(
+  { run }: ClaimBench,
+  peers: number,
+  systemOptions: Readonly<Record<string, unknown>> = {},
+): Promise<{ readonly off: number; readonly bytes: number }> {
+  const central = { system: 'km-lloyd', workers: 1 } as const
+  const seeded = await run({ ...central, steps: 1, systemOptions: { untilMaxSteps: true } })
+  const initialCenters = Array.from(seeded.learned['centers']?.values ?? [])
+  const options = { extra: { initialCenters } }
+  const all = await run({ ...central, steps: 50, systemOptions: { init: 'given' }, options })
+  const many = await run({ fabric: 'virtual', workers: peers, steps: 50, systemOptions, options })
+  const [labels, theirs] = [all.ofRows['labels'], many.ofRows['labels']]
+  return {
+    off: labels.filter((label, row) => label !== theirs[row]).length / labels.length,
+    bytes: bytesSent(many) / peers / many.summary.steps,
+  }
+}
+
+export const clustering: Readonly<Record<string, readonly Claim[]>> = {
+  'fcm-dist': [
+    {
+      text: 'the centres are those of one worker, to 1e-9',
+      source: 'derived: exact sums',
+      async measure({ run }) {
+        const distance = learnedDistance(await run({ workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 }))
+        return {
+          baseline: 'one worker from the same start',
+          measured: `relative distance ${distance.toExponential(1)}`,
+          expected: 'at most 1e-9',
+          holds: distance <= 1e-9,
+        }
+      },
+    },
+  ],
+  'km-lloyd': [
+    {
+      text: 'the same start gives the same assignments, and centres equal to 1e-9, for any number of ranks',
+      source: 'derived: sums are exact to float64',
+      async measure({ run }) {
+        const [many, one] = [await run({ fabric: 'virtual', workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 })]
+        const distance = learnedDistance(many, one)
+        const moved = Object.entries(one.ofRows).flatMap(([name, labels]) =>
+          [...labels].filter((label, row) => many.ofRows[name]?.[row] !== label),
+        )
+        return {
+          baseline: 'one rank from the same start',
+          measured: `${moved.length} rows labelled otherwise, centres at a relative distance of ${distance.toExponential(1)}`,
+          expected: 'no row, at most 1e-9',
+          holds: moved.length === 0 && distance <= 1e-9,
+        }
+      },
+    },
+  ],
+  'km-lsp2p': [
+    {
+      text: 'good accuracy against the centralised result, at a cost for each peer that does not grow with the network',
+      source: 'abstract',
+      async measure(bench) {
+        const { off, bytes } = await agreementWithCentral(bench, 100)
+        const small = await agreementWithCentral(bench, 25)
+        return {
+          baseline: 'km-lloyd from the same start',
+          measured: `100 peers label ${(100 * off).toFixed(2)} % of the rows otherwise; bytes a peer and step ${(bytes / small.bytes).toFixed(2)} × those of 25 peers`,
+          expected: 'at most 4 %; at most 1.3 ×',
+          holds: off <= 0.04 && bytes <= 1.3 * small.bytes,
+        }
+      },
+    },
+  ],
+  'km-minibatch': [
+    {
+      text: 'a few batches come near the inertia of k-means on all rows',
+      source: 'Sculley 2010, section 3',
+      async measure({ run }) {
+        const [some, all] = [await run({ steps: 100 }), await run({ system: 'km-lloyd', steps: 50 })]
+        const ratio = (some.learned['inertia']?.values[0] ?? Number.NaN) / finalScore(all)
+        return {
+          baseline: 'km-lloyd on the same rows',
+          measured: `${ratio.toFixed(3)} times its inertia after 100 batches`,
+          expected: 'at most 1.1 times',
+          holds: ratio <= 1.1,
+        }
+      },
+    },
+  ],
+  'km-usp2p': [
+    {
+      text: 'good accuracy against the centralised result while only a sample of the peers is asked',
+      source: 'abstract',
+      async measure(bench) {
+        const { off } = await agreementWithCentral(bench, 200, { sample: 50 })
+        return {
+          baseline: 'km-lloyd from the same start',
+          measured: `50 of 200 peers asked: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
+          expected: 'at most 2 %',
+          holds: off <= 0.02,
+        }
+      },
+    },
+  ],
+  'km-wsn-consensus': [
+    {
+      text: 'almost the same result as the centralised algorithm',
+      source: 'abstract',
+      async measure(bench) {
+        const { off } = await agreementWithCentral(bench, 30)
+        return {
+          baseline: 'km-lloyd from the same start',
+          measured: `30 sensors: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
+          expected: 'at most 0.5 %',
+          holds: off <= 0.005,
+        }
+      },
+    },
+  ],
+  'knn-search': [
+    {
+      text: 'the neighbours are those that one worker finds',
+      source: 'derived: every question is answered by one rank alone',
+      async measure({ run }) {
+        const difference = largestDifference(await run({ workers: 3, rows: 3000 }), await run({ workers: 1, rows: 3000 }))
+        return { baseline: 'one worker', measured: `largest difference ${difference}`, expected: '0', holds: difference === 0 }
+      },
+    },
+  ],
+}

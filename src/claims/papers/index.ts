@@ -1,0 +1,29 @@
+import type { Claim } from '../claim.ts'
+import { automl } from './automl.ts'
+import { clustering } from './clustering.ts'
+import { compression } from './compression.ts'
+import { dataParallel } from './data-parallel.ts'
+import { decomposition } from './decomposition.ts'
+import { linear } from './linear.ts'
+import { localSgd } from './local-sgd.ts'
+import { modelParallel } from './model-parallel.ts'
+import { parameterServer } from './parameter-server.ts'
+import { pipeline } from './pipeline.ts'
+import { reinforcement } from './reinforcement.ts'
+import { trees } from './trees.ts'
+
+/** The claims of the built-in systems, by system id. They are kept apart from the algorithms, so that workers do not load them. */
+export const builtInClaims: Readonly<Record<string, readonly Claim[]>> = {
+  ...automl,
+  ...clustering,
+  ...compression,
+  ...dataParallel,
+  ...decomposition,
+  ...linear,
+  ...localSgd,
+  ...modelParallel,
+  ...parameterServer,
+  ...pipeline,
+  ...reinforcement,
+  ...trees,
+}

@@ -1,0 +1,233 @@
+import { optim } from '../../nn/optim.ts'
+import { type Claim, finalScore, learnedDistance, type Tried } from '../claim.ts'
+
+/** Blocks that a rank read from its disk in a step. */
+function blocksPerStep({ ranks }: Tried): number {
+  return ranks.reduce((sum, { blockReads = 0, steps }) => sum + blockReads / steps, 0) / ranks.length
+}
+
+export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
+  asp: [
+    {
+      text: 'no rank waits for another between two updates',
+      source: 'by construction',
+      async measure({ run }) {
+        const trial = {
+          workload: 'mlp/waveform',
+          workers: 3,
+          steps: 300,
+          faults: [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }],
+        } as const
+        const { ranks } = await run(trial)
+        const lead = Math.max(...ranks.flatMap(({ staleness = {} }) => Object.keys(staleness).map(Number)))
+        return {
+          baseline: 'bsp, where nobody gets ahead of a slow rank',
+          measured: `the others were up to ${lead} of ${trial.steps} steps ahead of the slow rank`,
+          expected: 'at least a quarter of the run',
+          holds: lead >= trial.steps / 4,
+        }
+      },
+    },
+  ],
+  downpour: [
+    {
+      text: 'Adagrad on the server keeps many asynchronous replicas stable, where one rate for all does not',
+      source: 'section 4.1',
+      async measure({ run }) {
+        // The worst score on the way: at the end the schedule has taken the rate of both to zero.
+        const worst = async (system: string): Promise<number> => {
+          const { metrics } = await run({
+            system,
+            workload: 'mlp/waveform',
+            fabric: 'virtual',
+            workers: 16,
+            options: { evaluateEvery: 94 },
+          })
+          return Math.min(...metrics.flatMap((row) => (row.kind === 'evaluation' ? [row.metric] : [])))
+        }
+        const [own, plain] = [await worst('downpour'), await worst('asp')]
+        return {
+          baseline: 'asp, whose server has the rate of the run',
+          measured: `16 replicas, lowest accuracy after an epoch or later: ${own.toFixed(3)} against ${plain.toFixed(3)}`,
+          expected: 'at least .1 higher',
+          holds: own >= plain + 0.1,
+        }
+      },
+    },
+    {
+      text: 'a network 30 times larger than any before, best on ImageNet with 16 million images and 21,000 categories',
+      source: 'abstract',
+    },
+  ],
+  drps: [
+    {
+      text: 'an index and a partition of the parameters that keep the cost of disk I/O low',
+      source: 'abstract; its figures are not known here',
+      async measure({ run }) {
+        // Most of these epochs shuffle the rows otherwise than the layout has seen.
+        const trial = { fabric: 'virtual', workers: 2, epochs: 4 } as const
+        const together = blocksPerStep(await run(trial))
+        const hash = blocksPerStep(await run({ ...trial, systemOptions: { layout: 'hash' } }))
+        return {
+          baseline: 'rows laid out by a hash, the same cache of a quarter of the blocks',
+          measured: `${together.toFixed(1)} blocks read in a step against ${hash.toFixed(1)}`,
+          expected: 'at most half as many',
+          holds: together <= hash / 2,
+        }
+      },
+    },
+    {
+      text: 'what is learned is what tables in memory learn',
+      source: 'derived: steps are synchronous, and a row makes up for the decay that it has missed',
+      async measure({ run }) {
+        const trial = { fabric: 'virtual', workers: 2, steps: 200 } as const
+        const distance = learnedDistance(await run(trial), await run({ ...trial, system: 'plx' }))
+        return {
+          baseline: 'plx',
+          measured: `relative distance ${distance.toExponential(1)}`,
+          expected: 'at most 1e-5',
+          holds: distance <= 1e-5,
+        }
+      },
+    },
+  ],
+  eamsgd: [
+    {
+      text: 'learns faster than DOWNPOUR, with as rare exchanges',
+      source: 'abstract; section 5.2: τ = 64 on CIFAR, where DOWNPOUR gets nowhere',
+      async measure({ run }) {
+        const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 4, steps: 256 } as const
+        const own = finalScore(await run({ ...trial, systemOptions: { period: 64 } }))
+        const other = finalScore(await run({ ...trial, system: 'downpour', systemOptions: { fetchEvery: 64, pushEvery: 64 } }))
+        return {
+          baseline: 'downpour that pushes and fetches every 64 steps',
+          measured: `accuracy ${own.toFixed(3)} against ${other.toFixed(3)}`,
+          expected: 'higher',
+          holds: own > other,
+        }
+      },
+    },
+  ],
+  'easgd-async': [
+    {
+      text: 'nobody waits for a slow rank, and the centre learns all the same',
+      source: 'section 3.1, algorithm 1',
+      async measure({ run }) {
+        const faults = [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }] as const
+        const trial = { workload: 'mlp/waveform', workers: 3, steps: 300 } as const
+        const [slowed, even] = [await run({ ...trial, faults }), await run(trial)]
+        const lead = Math.max(...slowed.ranks.flatMap(({ staleness = {} }) => Object.keys(staleness).map(Number)))
+        return {
+          baseline: 'three ranks of the same speed',
+          measured: `up to ${lead} of ${trial.steps} steps ahead of it; accuracy ${finalScore(slowed).toFixed(3)} against ${finalScore(even).toFixed(3)}`,
+          expected: 'at least a quarter of the run ahead, at most .03 less accurate',
+          holds: lead >= trial.steps / 4 && finalScore(slowed) >= finalScore(even) - 0.03,
+        }
+      },
+    },
+  ],
+  plx: [
+    {
+      text: 'up to 6.02 times as fast as Horovod on models with embeddings',
+      source: 'abstract: 48 GPUs, One Billion Word and WMT English–German',
+      async measure({ run }) {
+        const trial = {
+          fabric: 'virtual',
+          workers: 4,
+          rows: 8000,
+          steps: 25,
+          network: { latencyMs: 0.2, bandwidthBytesPerS: 125e6 },
+        } as const
+        const [own, full] = [await run(trial), await run({ ...trial, system: 'bsp' })]
+        const times = full.summary.trainSeconds / own.summary.trainSeconds
+        const distance = learnedDistance(own, full)
+        return {
+          baseline: 'bsp, which sums whole tables',
+          measured: `${times.toFixed(1)} times as fast; relative distance of what was learned ${distance.toExponential(1)}`,
+          expected: 'at least twice as fast, the same to 1e-5',
+          holds: times >= 2 && distance <= 1e-5,
+        }
+      },
+    },
+    {
+      text: 'as fast as Horovod on models without embeddings',
+      source: 'abstract: ResNet-50 and Inception-v3',
+      async measure({ run }) {
+        const trial = { workload: 'mlp/waveform', fabric: 'virtual', workers: 4, steps: 94 } as const
+        const [own, full] = [await run(trial), await run({ ...trial, system: 'bsp' })]
+        const times = full.summary.trainSeconds / own.summary.trainSeconds
+        return {
+          baseline: 'bsp on the same rows',
+          measured: `${times.toFixed(2)} times as fast`,
+          expected: 'within .05 of 1',
+          holds: Math.abs(times - 1) <= 0.05,
+        }
+      },
+    },
+  ],
+  sblast: [
+    {
+      text: 'faster replicas do more work than slower ones, and the end of a batch does not wait for a slow one',
+      source: 'section 4.2',
+      async measure({ run }) {
+        const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, steps: 5 } as const
+        const alone = await run({ ...trial, workers: 2 })
+        const even = await run({ ...trial, workers: 5 })
+        const slowed = await run({ ...trial, workers: 5, faults: [{ rank: 4, kind: 'slow', afterOperations: 0, factor: 4 }] })
+        // Rank 0 computes no portions.
+        const idealSeconds = alone.summary.trainSeconds / (3 + 1 / 4)
+        const off = slowed.summary.trainSeconds / idealSeconds
+        return {
+          baseline:
+            'the work of one replica over the speeds of four, one of them a quarter as fast, on virtual clocks; equal shares take 3.25 times that',
+          measured: `${off.toFixed(2)} times that; ${(even.summary.trainSeconds / (alone.summary.trainSeconds / 4)).toFixed(2)} times where all are as fast`,
+          expected: 'at most 1.15 times',
+          holds: off <= 1.15,
+        }
+      },
+    },
+    {
+      text: 'it is L-BFGS on the whole batch, whoever does which portion',
+      source: 'by construction',
+      async measure({ run }) {
+        const rows = 6000
+        // Later their ways part by rounding: after 50 evaluations one rank that adds up its rows in five parts is .3 % off as well.
+        const trial = { workload: 'mlp/waveform', fabric: 'virtual', rows, steps: 20 } as const
+        const options = { optimizer: optim.lbfgs(), globalBatchSize: rows }
+        const own = await run({ ...trial, workers: 4, options })
+        const central = await run({ ...trial, workers: 1, system: 'solo', options })
+        const [loss = Number.NaN, expected = Number.NaN] = [own.summary.finalLoss, central.summary.finalLoss]
+        const off = Math.abs(loss / expected - 1)
+        return {
+          baseline: 'L-BFGS on one rank',
+          measured: `after ${trial.steps} evaluations a loss of ${loss.toFixed(6)} against ${expected.toFixed(6)}`,
+          expected: 'within 0.0001 of it, relatively',
+          holds: off <= 1e-4,
+        }
+      },
+    },
+  ],
+  ssp: [
+    {
+      text: 'no rank is ever more than s clocks ahead of the slowest when it reads',
+      source: 'section 3, the SSP condition',
+      async measure({ run }) {
+        const staleness = 3
+        const trial = {
+          workload: 'mlp/waveform',
+          workers: 3,
+          steps: 300,
+          faults: [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }],
+        } as const
+        const lead = ({ ranks }: Tried): number => Math.max(...ranks.flatMap(({ staleness: seen = {} }) => Object.keys(seen).map(Number)))
+        const [bounded, free] = [lead(await run({ ...trial, systemOptions: { staleness } })), lead(await run({ ...trial, system: 'asp' }))]
+        return {
+          baseline: 'asp beside the same slow rank',
+          measured: `at most ${bounded} clocks ahead with s = ${staleness}; without a bound ${free}`,
+          expected: `at most ${staleness}`,
+          holds: bounded <= staleness,
+        }
+      },
+    },
+  ],
+}

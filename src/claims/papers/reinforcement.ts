@@ -1,0 +1,97 @@
+import { median } from '../../quantile.ts'
+import { type Claim, type ClaimBench, finalScore, type Finding, type Trial } from '../claim.ts'
+
+/** Steps of the environment until CartPole is solved, against those of another trial. */
+async function compareSteps({ run }: ClaimBench, other: Trial, baseline: string, own: Trial = {}): Promise<Finding> {
+  const stepsOf = async (trial: Trial): Promise<number> => {
+    const steps: number[] = []
+    for (const seed of [1, 2, 3]) steps.push((await run({ fabric: 'virtual', workers: 3, seed, ...trial })).summary.steps)
+    return median(steps)
+  }
+  const [mine, others] = [await stepsOf(own), await stepsOf(other)]
+  return {
+    baseline,
+    measured: `CartPole solved after ${mine} steps against ${others}, median of three seeds`,
+    expected: 'fewer steps',
+    holds: mine < others,
+  }
+}
+
+export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
+  'rl-a3c': [
+    {
+      text: 'more workers reach a score in less time: 16 threads are 12.5 times as fast as one',
+      source: 'section 5.3; table 2',
+      async measure({ run }) {
+        const seconds: number[] = []
+        for (const workers of [1, 4]) {
+          const times: number[] = []
+          for (const seed of [1, 2, 3]) {
+            times.push((await run({ fabric: 'virtual', workers, seed, systemOptions: { stepMs: 1 } })).summary.trainSeconds)
+          }
+          seconds.push(median(times))
+        }
+        const [alone, four] = seconds as [number, number]
+        return {
+          baseline: 'one worker, whose environments take 1 ms for a step',
+          measured: `four workers reach a return of 475 ${(alone / four).toFixed(1)} times as fast: median of three seeds, by simulated clocks`,
+          expected: 'at least twice as fast',
+          holds: alone >= 2 * four,
+        }
+      },
+    },
+  ],
+  'rl-apex': [
+    {
+      text: 'experience drawn by priority teaches faster than experience drawn alike',
+      source: 'section 1; figure 4',
+      measure: (bench) => compareSteps(bench, { systemOptions: { priority: 0 } }, 'the same replay, all transitions alike'),
+    },
+    {
+      text: 'more actors, which try more or less, explore better',
+      source: 'section 4.1; figure 4',
+      measure: (bench) => compareSteps(bench, { workers: 2 }, 'one actor and as many steps in all', { workers: 5 }),
+    },
+  ],
+  'rl-impala': [
+    {
+      text: 'throughput grows with actors',
+      source: 'abstract; table 1',
+      async measure({ run }) {
+        const rates: number[] = []
+        for (const actors of [1, 4]) {
+          const trial = { fabric: 'virtual', workers: 1 + actors, steps: 20_000, systemOptions: { stepMs: 1 } } as const
+          rates.push((await run(trial)).summary.samplesPerSecond)
+        }
+        const [one, four] = rates as [number, number]
+        return {
+          baseline: 'one actor, whose environments take 1 ms for a step',
+          measured: `${(four / one).toFixed(1)} times the steps a second with four actors, by simulated clocks`,
+          expected: 'at least 3 times',
+          holds: four >= 3 * one,
+        }
+      },
+    },
+    {
+      text: 'V-trace keeps learning right when actors lag behind the learner',
+      source: 'section 5.2.2; table 2',
+      async measure({ run }) {
+        const scores: Record<string, number> = {}
+        for (const correction of ['v-trace', 'none']) {
+          const systemOptions = { correction, ahead: 1000, unroll: 8, batch: 4, learningRate: 2e-3 }
+          const trial = { workload: 'rl/cliff-walk', fabric: 'virtual', workers: 9, steps: 8000, systemOptions } as const
+          const returns: number[] = []
+          for (const seed of [1, 2, 3]) returns.push(finalScore(await run({ ...trial, seed })))
+          scores[correction] = median(returns)
+        }
+        const [corrected, plain] = [scores['v-trace'], scores['none']]
+        return {
+          baseline: 'the same unrolls without correction, eight actors that never wait for the learner',
+          measured: `median return ${corrected.toFixed(2)} against ${plain.toFixed(2)}, three seeds`,
+          expected: 'at least 0.5 more, of 1',
+          holds: corrected >= plain + 0.5,
+        }
+      },
+    },
+  ],
+}
