@@ -1,12 +1,12 @@
-// A classifier for a table of your own: numbers with gaps and words as they are in the file.
+// Trains a classifier on a table with missing values and text columns.
 import { data, loadModel, nn, optim, train } from 'tutti'
 
 const customers = await data.readCsv('examples/customers.csv', { label: 'stays' })
-const [known] = data.split(customers, { test: 0.25, stratify: true, seed: 1 }) // known.test has the other rows
+const [known] = data.split(customers, { test: 0.25, stratify: true, seed: 1 }) // the other rows are in known.test
 
 const run = await train({
   data: known,
-  prepare: 'auto', // gaps filled, numbers scaled, words one-hot, ids left out: learned from `known`, kept with the model
+  prepare: 'auto', // fill missing values, scale numbers, encode categories, drop ids; saved with the model
   model: (columns, outputs) => nn.mlp([columns, 32, outputs]),
   optimizer: optim.adam({ learningRate: 0.01 }),
   until: { epochs: 20 },
@@ -15,7 +15,7 @@ const run = await train({
 })
 console.log(`accuracy on new rows ${(100 * (run.final.testAccuracy ?? 0)).toFixed(1)} %`)
 
-// Anywhere, later: the file holds all that the model needs.
+// Later, on any machine: the file contains the model and its preprocessing.
 const model = loadModel('runs/own-table/model.onnx')
 const { labels } = await model.predict([
   { age: 67, region: 'north', plan: 'family', monthly: 41, calls: 0 },
