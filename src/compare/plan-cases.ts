@@ -10,7 +10,7 @@ import { findSystem } from '../systems/index.ts'
 import type { CompareCase, CompareSpec } from './compare.ts'
 import { planWorkload, workloadData, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
-import { ownTraining } from '../workloads/own-training.ts'
+import { ownTraining } from '../workloads/accepted-options.ts'
 import type { Workload } from '../workloads/workload.ts'
 
 /** A case that has been checked: it can run, or a reason says why it is left out. */

@@ -32,7 +32,7 @@ import { TrainedModel } from '../inference/trained-model.ts'
 /** Options of `train` that only Programs have. */
 const ofPrograms = [
   ...(['microBatches', 'lastBatch', 'augmentation', 'earlyStopping', 'keepBest'] as const),
-  ...(['evaluateEvery', 'warmUpSteps', 'driver', 'intraOpThreads'] as const),
+  ...(['evaluateEvery', 'warmUpSteps', 'driver', 'backend', 'intraOpThreads'] as const),
 ] as const
 
 /** The system of a training whose ranks play roles; undefined where it is a Program. */

@@ -16,7 +16,6 @@ import { formatBytes } from '../memory/machine.ts'
 import { maximumSegmentBytes } from '../memory/segment.ts'
 import { trainingNeeds } from '../train/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
-import { checkTrainSpec } from './options/check-train-spec.ts'
 import { type FinalScore, finalScore } from './launch/final-score.ts'
 import { planMemory } from './launch/plan-memory.ts'
 import { automatic } from './plan/automatic.ts'
@@ -26,7 +25,8 @@ import { rowOrderOf } from './launch/same-rows.ts'
 import type { RunOptions, TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
-import { planTraining, type TrainPlan, withChosenDriver } from './prepare/train-plan.ts'
+import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
+import { withFastestBackend } from './prepare/backend.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
 import type { F32 } from '../memory/dtype.ts'
 
@@ -41,14 +41,38 @@ export interface TrainRun extends RunRecord {
   readonly dir?: string
 }
 
-/** {@link ./public.ts} describes it. */
+/** Trains a network: plans the job, runs it and collects the model. `train` in `public.ts` has the documentation for users. */
 export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
-export async function train(spec: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
-  if (isAgentSpec(spec)) return await trainAgent(spec, options)
-  const settled = spec.system === automatic ? await withChosenSystem(spec, options) : spec
-  const roles = roleSystemOf(settled)
-  return roles ? await trainByRoles(roles, settled, options) : await trainModel(settled, options)
+export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+  if (isAgentSpec(given)) return await trainAgent(given, options)
+  const spec = given.system === automatic ? await withChosenSystem(given, options) : given
+  const roles = roleSystemOf(spec)
+  if (roles) return await trainByRoles(roles, spec, options)
+
+  const { plan, described: planned } = await describeTraining(spec, options)
+  const job = await withFastestBackend(spec, plan.job, plan.spread.workers)
+  const described = { ...planned, options: { ...planned.options, driver: job.driverPlan.driver } }
+  using _ = keepRows(plan.rows)
+  const models: Models = {}
+  const modelsOf: ModelsOf = (results, hasFailed) => {
+    if (!hasFailed) models.model = assembleModel(plan, results, ({ parameters }) => parameters)
+    const best = bestModel(plan, results)
+    if (best) models.best = best
+    return { 'model.onnx': models.model, 'best.onnx': models.best?.model }
+  }
+  const { record } = await runJob(job, described, spec, options, modelsOf).catch((error: unknown) => {
+    // If all disks are full, these are the only copies of the models.
+    if (error instanceof TuttiError) Object.assign(error, models)
+    throw error
+  })
+  return {
+    ...record,
+    final: finalScore(record),
+    samplesPerSecond: record.summary.samplesPerSecond,
+    ...(models as Pick<TrainRun, 'model' | 'best'>),
+    ...(spec.out === undefined ? {} : { dir: spec.out }),
+  }
 }
 
 async function withChosenSystem(spec: TrainSpec, { signal, onEvent }: RunOptions): Promise<TrainSpec> {
@@ -57,52 +81,36 @@ async function withChosenSystem(spec: TrainSpec, { signal, onEvent }: RunOptions
   return { ...spec, system }
 }
 
-async function trainModel(spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
-  const { plan, described: planned } = await describeTraining(spec, options)
-  const { model, spread, table } = plan
-  const job = await withChosenDriver(spec, plan.job, spread.workers)
-  const described = { ...planned, options: { ...planned.options, driver: job.driverPlan.driver } }
-  using _ = keepRows(plan.rows)
-  const ofModel = new Set(model.parameters.map(({ name }) => name))
-  const ranges = job.layout.ranges.filter(({ name }) => ofModel.has(name))
-  const withValues = (results: readonly (RankResult | undefined)[], own: (result: RankResult) => F32 | undefined): TrainedModel => {
-    const parts = results.map((result) => result && own(result))
-    const flat = putTogether(job, parts)
-    const values = ranges.map(({ name, offset, length }) => [name, flat.slice(offset, offset + length)])
-    return new TrainedModel(model, Object.fromEntries(values), table)
-  }
-  let trained: TrainedModel | undefined
-  let best: TrainRun['best']
-  const modelsOf: ModelsOf = (results, hasFailed) => {
-    if (!hasFailed) trained = withValues(results, ({ parameters }) => parameters)
-    // Of a model that is spread, every worker has a part.
-    const own = results.includes(undefined) ? undefined : results[0]?.best
-    const onDisk = keptOnDisk(job)
-    // After a resume, the best score may be one that the first part of the run had after its last checkpoint.
-    if (onDisk && (own === undefined || isBetter(job.metric, onDisk.metric, own.metric))) {
-      const values = ranges.map(({ name }) => [name, onDisk.tensors[name]?.values as Float32Array])
-      best = { step: onDisk.step, metric: onDisk.metric, model: new TrainedModel(model, Object.fromEntries(values), table) }
-    } else if (own) best = { step: own.step, metric: own.metric, model: withValues(results, (result) => result.best?.parameters) }
-    return { 'model.onnx': trained, 'best.onnx': best?.model }
-  }
-  const { record } = await runJob(job, described, spec, options, modelsOf).catch((error: unknown) => {
-    // Without room on any disk, these are the only copies.
-    if (error instanceof TuttiError) Object.assign(error, best && { best }, trained && { model: trained })
-    throw error
-  })
-  return {
-    ...record,
-    final: finalScore(record),
-    samplesPerSecond: record.summary.samplesPerSecond,
-    model: trained as TrainedModel,
-    ...(best ? { best } : {}),
-    ...(spec.out === undefined ? {} : { dir: spec.out }),
-  }
+type Models = { model?: TrainedModel; best?: NonNullable<TrainRun['best']> }
+
+/** One result per worker. A lost worker has none. */
+type Results = readonly (RankResult | undefined)[]
+
+/** Joins the parameters that the workers returned. If the model is sharded, each worker has a part. */
+function assembleModel(plan: TrainPlan, results: Results, parametersOf: (result: RankResult) => F32 | undefined): TrainedModel {
+  const parts = results.map((result) => result && parametersOf(result))
+  const flat = putTogether(plan.job, parts)
+  return modelWith(plan, ({ offset, length }) => flat.slice(offset, offset + length))
 }
 
-/** The best parameters that a run of this job has written. */
-function keptOnDisk({ keepBest, checkpoint }: TrainJob): ReturnType<typeof readBest> {
-  return keepBest && checkpoint ? readBest(checkpoint.dir) : undefined
+/** The layout may also contain parameters of the system, which do not belong to the model. */
+function modelWith(
+  { job, model, table }: TrainPlan,
+  valuesOf: (range: TrainJob['layout']['ranges'][number]) => Float32Array,
+): TrainedModel {
+  const names = new Set(model.parameters.map(({ name }) => name))
+  const values = job.layout.ranges.filter(({ name }) => names.has(name)).map((range) => [range.name, valuesOf(range)])
+  return new TrainedModel(model, Object.fromEntries(values), table)
+}
+
+/** For `keepBest`. After a resume, the file may be better than the workers' result, if it was written after the last checkpoint. */
+function bestModel(plan: TrainPlan, results: Results): TrainRun['best'] {
+  const { keepBest, checkpoint, metric } = plan.job
+  const inMemory = results.includes(undefined) ? undefined : results[0]?.best
+  const onDisk = keepBest && checkpoint ? readBest(checkpoint.dir) : undefined
+  if (onDisk && (inMemory === undefined || isBetter(metric, onDisk.metric, inMemory.metric)))
+    return { step: onDisk.step, metric: onDisk.metric, model: modelWith(plan, ({ name }) => onDisk.tensors[name]?.values as Float32Array) }
+  return inMemory && { step: inMemory.step, metric: inMemory.metric, model: assembleModel(plan, results, ({ best }) => best?.parameters) }
 }
 
 /** Checks a spec, plans the job and says what it is, without starting anything. @throws as {@link train} before anything starts. */
@@ -110,7 +118,6 @@ export async function describeTraining(
   spec: TrainSpec,
   options: RunOptions = {},
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
-  checkTrainSpec(spec)
   const plan = planTraining(spec)
   const { model, spread, data } = plan
   // Before the simulation, which takes memory of the size of the model.

@@ -6,9 +6,13 @@ import type { Dataset } from '../data/dataset.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { linearCoefficients } from '../data/generators/linear.ts'
 import { load, type LoadArguments } from '../data/load.ts'
-import { widthOf } from '../data/sparse.ts'
+import { fewRows } from '../data/row-id.ts'
+import { isSparse, widthOf } from '../data/sparse.ts'
+import { split } from '../data/split.ts'
 import { ConfigError } from '../errors.ts'
 import type { Model } from '../nn/model.ts'
+import { optim } from '../nn/optim.ts'
+import { schedule } from '../nn/schedule.ts'
 import type { RunConfig, RunRecord } from '../records/record.ts'
 import { RunFolder } from '../records/run-folder.ts'
 import { installedVersions } from '../records/versions.ts'
@@ -26,8 +30,10 @@ import { TrainedModel } from '../inference/trained-model.ts'
 import { type AgentSpec, planAgent, trainAgent } from '../run/train-agent.ts'
 import { describeTrainingByRoles, roleSystemOf } from '../run/train-by-roles.ts'
 import { findWorkload } from './index.ts'
-import { requireTaken } from './own-training.ts'
+import { requireTaken } from './accepted-options.ts'
+import { ownDefaults } from './own-defaults.ts'
 import type { AgentWorkload, AnyWorkload, DeepWorkload, OwnWorkload, StatisticWorkload, Workload } from './workload.ts'
+import { defaultSystems } from './workload.ts'
 
 /** Options of {@link runWorkload} beside how work is spread. */
 export interface WorkloadOptions extends SpreadOptions {
@@ -47,6 +53,45 @@ export async function workloadData(workload: Workload, rows: number | undefined,
   if (workload.kind === 'agent') return noRows
   const options = { ...workload.dataOptions, ...(rows === undefined ? {} : { rows }) }
   return load(workload.data, { ...options, ...loading })
+}
+
+/**
+ * Makes a workload from the user's dataset. Holds out test rows unless the dataset has some, and gives tables the automatic preprocessing.
+ * @param id - The name in the record, such as `mlp-64-32/adult`
+ * @param seed - Selects the test rows
+ */
+export function tableWorkload(
+  rows: Dataset,
+  { id, model, seed }: { readonly id: string; readonly model: TrainSpec['model']; readonly seed: number },
+): { readonly workload: OwnWorkload; readonly data: Dataset } {
+  if (rows.target === undefined) throw new ConfigError(`run: ${rows.name} has no target — expected a column to learn (--target names it)`)
+  const isClassification = rows.classes !== undefined
+  if (isClassification && rows.rows >= fewRows && rows.classes.length > rows.rows / 2)
+    throw new ConfigError(
+      `run: the target of ${rows.name} tells the rows apart — expected classes that come again, got ${rows.classes.length} in ${rows.rows} rows (--target names another column)`,
+    )
+  const { testShare, learningRate, batches, batchRows, steps, epochs } = ownDefaults
+  const stratify = isClassification && rows.target.shape.length === 1
+  const [data] = rows.test || rows.rows < 5 ? [rows] : split(rows, { test: testShare, stratify, seed })
+  const globalBatchSize = Math.min(batchRows.most, data.rows, Math.max(batchRows.least, Math.round(data.rows / batches)))
+  const { features } = data
+  const isTable = features.shape.length === 2 && features.dtype !== 'int32' && !isSparse(features)
+  const workload: OwnWorkload = {
+    kind: 'deep',
+    id,
+    title: `${rows.name}, a table of one's own`,
+    defaultSystems,
+    model: () => model,
+    recipe: {
+      optimizer: optim.adam({ learningRate }),
+      loss: isClassification ? 'cross-entropy' : 'mean-squared-error',
+      schedule: schedule.cosine(),
+      globalBatchSize,
+      ...(isTable ? { prepare: 'auto' } : {}),
+    },
+    epochs: Math.min(epochs.most, Math.max(epochs.least, Math.ceil((steps * globalBatchSize) / data.rows))),
+  }
+  return { workload, data }
 }
 
 /** A finished run of a workload, and what was learned, by name. */

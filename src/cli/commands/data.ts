@@ -8,7 +8,7 @@ import type { AddCommand, CommandContext } from '../terminal/context.ts'
 import { showLoading } from '../files/data-progress.ts'
 import { listDatasets } from '../files/dataset-list.ts'
 import { formatCount } from '../terminal/format.ts'
-import { readOwn } from '../files/own-table.ts'
+import { readUserFile } from '../files/read-table.ts'
 import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../options/run-options.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
 
@@ -84,7 +84,7 @@ async function show(text: string, flags: ShowFlags, context: CommandContext): Pr
 async function showFile(path: string, flags: ShowFlags, { output }: CommandContext): Promise<void> {
   const { widthOf } = await dataLayer()
   const { assumptions, columnFacts, formatColumns, leftOut } = await columnLayer()
-  const dataset = await readOwn(path, flags, output)
+  const dataset = await readUserFile(path, flags, output)
   const { rows, features } = dataset
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && dataset.vocabulary === undefined
   // The text of a table does not show the hash, which is slow for sparse rows.

@@ -201,6 +201,7 @@ const training = ofTrain({
   checkpointEverySeconds: { value: 's' },
   intraOpThreads: {},
   driver: {},
+  backend: {},
 })
 
 type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
@@ -251,7 +252,7 @@ export const runOptions: readonly RunOption[] = [
 /** What `tutti plan` was told. */
 export type PlanSettings = Pick<
   RunSettings,
-  'workload' | 'rows' | 'workers' | 'fabric' | 'network' | 'globalBatchSize' | 'microBatches' | 'intraOpThreads' | 'driver'
+  'workload' | 'rows' | 'workers' | 'fabric' | 'network' | 'globalBatchSize' | 'microBatches' | 'intraOpThreads' | 'driver' | 'backend'
 >
 
 /** Options of `tutti plan`. */
@@ -276,6 +277,7 @@ export const planOptions: readonly RunOption[] = [
     microBatches: training.microBatches,
     intraOpThreads: training.intraOpThreads,
     driver: training.driver,
+    backend: training.backend,
   }),
 ]
 

@@ -1,5 +1,5 @@
 import type { WorkloadOptions } from '../../workloads/run.ts'
-import { takes } from '../../workloads/own-training.ts'
+import { takes } from '../../workloads/accepted-options.ts'
 import { type AnyWorkload, metricOfWorkload } from '../../workloads/workload.ts'
 import { ConfigError } from '../../errors.ts'
 import { requireReachable } from '../../nn/metrics.ts'

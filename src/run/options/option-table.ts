@@ -78,6 +78,7 @@ export const trainSpec = {
     default: 'auto',
     words: ['auto', 'onnxruntime', 'onednn'],
   },
+  backend: { doc: 'Another name for `driver`', words: ['auto', 'onnxruntime', 'onednn'] },
   intraOpThreads: {
     doc: 'Threads within one operator; `auto` divides the cores among the workers',
     default: 1,

@@ -128,6 +128,8 @@ export interface TrainSpec extends SpreadOptions, TrainSettings {
    * @default auto
    */
   readonly driver?: 'auto' | 'onnxruntime' | 'onednn'
+  /** Another name for `driver`. */
+  readonly backend?: 'auto' | 'onnxruntime' | 'onednn'
   /** Threads within one operator; `auto` divides the cores among the workers. More workers are usually faster than more threads. @default 1 */
   readonly intraOpThreads?: Count | 'auto'
 }

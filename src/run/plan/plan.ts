@@ -10,10 +10,10 @@ import { type AnySystem, findSystem, systems } from '../../systems/index.ts'
 import { learnsInStep } from '../../train/sharding/one-replica.ts'
 import { simulate } from '../../train/dry-run/simulate.ts'
 import { takeTurn } from '../../runtime/turn.ts'
-import { checkTrainSpec } from '../options/check-train-spec.ts'
 import type { RunOptions, SpreadOptions, TrainSpec } from '../options/spec.ts'
 import { workersOf } from '../launch/spread.ts'
-import { planTraining, type TrainPlan, withChosenDriver } from '../prepare/train-plan.ts'
+import { planTraining, type TrainPlan } from '../prepare/train-plan.ts'
+import { withFastestBackend } from '../prepare/backend.ts'
 import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
 import { fullestRankBytes } from './rank-bytes.ts'
 
@@ -90,7 +90,7 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
     await takeTurn(options.signal)
   }
   const { job, data } = plans.at(-1) as TrainPlan
-  const { driverPlan } = await withChosenDriver(training as TrainSpec, job, workers)
+  const { driverPlan } = await withFastestBackend(training, job, workers)
   const jobs = plans.map((each): SpreadJob => ({ job: { ...each.job, driverPlan }, workers: each.spread.workers }))
   const costs = await measureCosts(jobs, widthOf(data), { ...options, workers, network: spec.network })
   const rated: (Way & { readonly isSame: boolean })[] = []
@@ -134,7 +134,6 @@ export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, work
     evaluateEvery: simulatedSteps,
     ...(workers > 1 && systemOptions ? { systemOptions } : {}),
   }
-  checkTrainSpec(own)
   if (system.kind === 'roles') throw new ConfigError(`${system.id}: its ranks play roles, which are not simulated`)
   // Whether the fabric is there shows when it starts; whether the system runs on it is known.
   if (fabric !== undefined && workers > 1 && !system.fabrics.includes(fabric))

@@ -6,11 +6,12 @@ import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
 import type { Model } from '../../nn/model.ts'
 import { referenceForWorkers } from '../../train/rows/data-reference.ts'
 import type { JobRows, PartitionSpec } from '../../train/job/job.ts'
-import { instructionsOf, isAsynchronous, type Program } from '../../train/program/program.ts'
+import { isAsynchronous, type Program } from '../../train/program/program.ts'
 import { planRows, type RowPlanOptions } from '../../train/rows/row-plan.ts'
 import { rowOrderOf } from '../launch/same-rows.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import type { Spread } from '../launch/spread.ts'
+import { sharesBatches } from './check-combination.ts'
 
 /** Assigns the rows of a dataset to the workers, and decides how they get them. @throws {ConfigError} if the partition does not fit */
 export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanOptions, 'workers' | 'isReadAgain'>): JobRows {
@@ -41,6 +42,5 @@ export function defaultPartition(
   if (earlier) return earlier
   if (processes === 1 || reproducible || data.order || usesBatchStatistics(model)) return { kind: 'shared' }
   const program = programOf()
-  const sharesBatches = [...instructionsOf(program)].some((each) => each.do === 'batch' && each.of !== undefined)
-  return { kind: sharesBatches || program.replicasDiffer || isAsynchronous(program) ? 'shared' : 'contiguous' }
+  return { kind: sharesBatches(program) || program.replicasDiffer || isAsynchronous(program) ? 'shared' : 'contiguous' }
 }

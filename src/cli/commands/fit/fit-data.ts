@@ -5,7 +5,7 @@ import { ConfigError } from '../../../errors.ts'
 import { showLoading } from '../../files/data-progress.ts'
 import { checkEarly, type RoomCheck } from '../../files/early-check.ts'
 import type { Output } from '../../terminal/output.ts'
-import { readOwn } from '../../files/own-table.ts'
+import { noteAssumptions, readUserFile } from '../../files/read-table.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 
 /** Loads the rows of `tutti fit`. @param needsNoTarget - Without `--target`, all columns of a file are learned. */
@@ -30,13 +30,8 @@ export async function loadForFit(
     requireSettled(listed, settings)
     return listed
   }
-  const { assumptions, leftOut, numbersAsClasses } = await import('../../files/column-facts.ts')
-  const { idColumns } = await import('../../../preprocessing/automatic.ts')
-  const { tableOf } = await import('../../../preprocessing/table.ts')
-  const data = await readOwn(from, needsNoTarget ? { target: 'none', ...settings } : settings, output, check)
-  for (const text of [...assumptions(data), ...numbersAsClasses(data, settings.task)]) output.note(text)
-  const omitted = isTable(data) ? leftOut(idColumns(tableOf(data)), data) : undefined
-  if (omitted !== undefined) output.note(omitted)
+  const data = await readUserFile(from, needsNoTarget ? { target: 'none', ...settings } : settings, output, check)
+  await noteAssumptions(data, settings.task, output, isTable(data) ? data : undefined)
   if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   return data
 }

@@ -16,10 +16,11 @@ import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
 import { loadConfigFile } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { showLoading } from '../../files/data-progress.ts'
-import { checkEarly, type RoomCheck } from '../../files/early-check.ts'
+import { checkEarly } from '../../files/early-check.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
-import { loadOwn, nameOfOwn } from '../../files/own-table.ts'
+import { noteAssumptions, readUserFile } from '../../files/read-table.ts'
+import { modelOf, workloadName } from './model-flag.ts'
 import { requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
 import { withWhatIsSaved } from './run-failure.ts'
@@ -93,32 +94,20 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const system = settings.system === undefined || isAutomatic ? undefined : await systemNamed(settings.system)
   const listed = settings.data === undefined ? api.findWorkload(settings.workload ?? homeOf(system)) : undefined
   const listedOptions = listed && workloadOptions(settings, listed)
-  const { id, defaultSystems } = listed ?? { id: nameOfOwn(settings), defaultSystems: api.defaultSystems }
+  const { id, defaultSystems } = listed ?? { id: workloadName(settings), defaultSystems: api.defaultSystems }
   if (isAutomatic) requirePlannable(listed)
   const systemId = system?.id ?? defaultSystems[(settings.workers ?? 1) > 1 ? 1 : 0]
   const dir = flags.out ?? flags.resume ?? api.defaultRunFolder(`${isAutomatic ? automatic : systemId}-${id}`, new Date())
   const goesOn = flags.resume !== undefined && resolve(flags.resume) === resolve(dir)
   forgetUnbegunRun(dir)
   if (flags.force !== true && !goesOn) requireFreeRunFolder(dir)
-  const checkOf =
-    (planned: AnyWorkload): RoomCheck =>
-    async (sample, factor) => {
-      const { described } = await api.describeWorkload(
-        planned,
-        { ...workloadOptions(settings, planned), system: system ?? systemId },
-        sample,
-      )
-      described.requireRoom?.(factor)
-    }
-  if (listed)
-    await checkEarly(
-      () => settings.rows,
-      (rows) => api.workloadData(listed, rows, { offline: true }),
-      checkOf(listed),
-    )
+  const checkRoom: WorkloadCheck = async (planned, sample, factor) => {
+    const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
+    described.requireRoom?.(factor)
+  }
   const { workload, data } = listed
-    ? { workload: listed, data: await loadListed(api, listed, settings, output) }
-    : await loadOwn(settings, output, checkOf)
+    ? await loadListed(api, listed, settings, output, checkRoom)
+    : await loadTable(api, settings, output, checkRoom)
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(join(flags.resume, 'checkpoint'))
@@ -157,11 +146,9 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     overwrite: flags.force === true,
     ...(flags.resume === undefined ? {} : { resume: flags.resume }),
   }
-  const record = await api
-    .runWorkload(workload, { ...options, ...spread }, { signal: stop.signal, onEvent }, data)
-    .catch((error: unknown) => {
-      throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
-    })
+  const record = await api.runWhole(workload, { ...options, ...spread }, { signal: stop.signal, onEvent }, data).catch((error: unknown) => {
+    throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
+  })
   display.close()
   const row = summarizeRun(record)
   output.result({ dir: resolve(dir), ...row }, () => formatRun(row, dir, record.config.preflight.steps, record.best))
@@ -181,13 +168,30 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   }
 }
 
-function loadListed(
-  { workloadData }: Awaited<ReturnType<typeof apiLayer>>,
-  workload: Workload,
-  { rows }: RunSettings,
-  output: Output,
-): Promise<Dataset> {
-  return showLoading(output, workload.data, (onProgress) => workloadData(workload, rows, { onProgress }))
+type Api = Awaited<ReturnType<typeof apiLayer>>
+type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset }
+
+/** Checks whether a workload fits into memory with `factor` times the rows of `sample`. @throws {MemoryError} if not */
+type WorkloadCheck = (workload: AnyWorkload, sample: Dataset, factor: number) => Promise<void>
+
+/** Loads the dataset of `--workload`. */
+async function loadListed(api: Api, workload: Workload, { rows }: RunSettings, output: Output, check: WorkloadCheck): Promise<Loaded> {
+  const readFirst = (first: number) => api.workloadData(workload, first, { offline: true })
+  await checkEarly(() => rows, readFirst, check.bind(undefined, workload))
+  return { workload, data: await showLoading(output, workload.data, (onProgress) => api.workloadData(workload, rows, { onProgress })) }
+}
+
+/** Reads the file of `--data`, and makes a workload from it and `--model`. */
+async function loadTable(api: Api, settings: RunSettings, output: Output, check: WorkloadCheck): Promise<Loaded> {
+  const { data: path = '', seed = 1 } = settings
+  const options = { id: workloadName(settings), model: await modelOf(settings.model), seed }
+  const read = await readUserFile(path, settings, output, (sample, factor) => {
+    const { workload, data } = api.tableWorkload(sample, options)
+    return check(workload, data, factor)
+  })
+  const { workload, data } = api.tableWorkload(read, options)
+  await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
+  return { workload, data }
 }
 
 /** Flags over the configuration file over what the resumed run was started with. */
@@ -250,11 +254,11 @@ function homeOf(system: AnySystem | undefined): string {
 
 /** Imported when it is needed. */
 async function apiLayer() {
-  const { describeWorkload, runWorkload, workloadData } = await import('../../../workloads/run.ts')
+  const running = await import('../../../workloads/run.ts')
   const { findWorkload } = await import('../../../workloads/index.ts')
   const { defaultSystems } = await import('../../../workloads/workload.ts')
   const { defaultRunFolder } = await import('../../../run/launch/run-job.ts')
   const { findSystem } = await import('../../../systems/index.ts')
   const { metricOf, scoreOfStep } = await import('../../options/metric-of.ts')
-  return { defaultSystems, describeWorkload, findWorkload, runWorkload, workloadData, defaultRunFolder, findSystem, metricOf, scoreOfStep }
+  return { ...running, defaultSystems, findWorkload, defaultRunFolder, findSystem, metricOf, scoreOfStep }
 }

@@ -5,7 +5,7 @@ import { standardise } from '../../data/standardise.ts'
 import * as nn from '../../nn/index.ts'
 import { StandardScaler } from '../../preprocessing/standard-scaler.ts'
 import type { TrainSpec } from '../options/spec.ts'
-import { prepareTraining } from './train-preparation.ts'
+import { preprocess } from './preprocess.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
 
 const featureNames = ['size', 'price']
@@ -26,10 +26,7 @@ test.each<[string, Omit<TrainSpec, 'optimizer' | 'until' | 'model'>]>([
   ['a preparation', { data: rows, prepare: new StandardScaler() }],
 ])('rows to score on are as the training rows: %s', (_, spec) => {
   const withTest = { ...spec, data: changeDataset(spec.data, { test: other }) }
-  const scored = [
-    prepareTraining({ ...rest, ...spec, validation: other }).spec.validation,
-    prepareTraining({ ...rest, ...withTest }).spec.data.test,
-  ]
+  const scored = [preprocess({ ...rest, ...spec, validation: other }).spec.validation, preprocess({ ...rest, ...withTest }).spec.data.test]
   for (const set of scored) {
     expect(set).toMatchObject({ featureNames, classes: ['no', 'yes'] })
     expect([...(set as typeof rows).features.values]).toEqual([1, 1])
@@ -47,6 +44,6 @@ test('a model that goes on with scaled rows knows by what each column was scaled
     featureNames: featureNames.toReversed(),
     target: ['no', 'yes'],
   })
-  const { table } = prepareTraining({ ...rest, model: new TrainedModel(rest.model, {}, { columns }), data: standardise(turned) })
+  const { table } = preprocess({ ...rest, model: new TrainedModel(rest.model, {}, { columns }), data: standardise(turned) })
   expect(table).toMatchObject({ columns, scaled: { mean: [1.5, 200], std: [0.5, 100] } })
 })

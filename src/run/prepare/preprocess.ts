@@ -31,7 +31,7 @@ export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'val
  * Learns the preparation from the training rows alone, applies it to all rows, and makes the model for the columns that come out.
  * @returns the spec that is left to be trained, and what the model is to know of raw rows
  */
-export function prepareTraining({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
+export function preprocess({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
   readonly table: ModelTable
 } {

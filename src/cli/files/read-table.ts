@@ -1,0 +1,56 @@
+import { basename } from 'node:path'
+import type { Dataset } from '../../data/dataset.ts'
+import { sourceName } from '../../data/files/part-files.ts'
+import { showLoading } from './data-progress.ts'
+import { checkEarly, type RoomCheck } from './early-check.ts'
+import type { Output } from '../terminal/output.ts'
+import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
+import { withTableFlagsIn } from '../options/table-flags.ts'
+
+/** The name of a file without its endings. For a pattern such as `sales/*.csv`, the name of its folder. */
+export function nameOfData(path: string): string {
+  return sourceName(path).replace(/(\.[a-z]+)+$/i, '')
+}
+
+/** Smaller files are read so quickly that no early check is needed. */
+const quickBytes = 2 ** 23
+
+/** Reads the user's file. Drops rows without a target; {@link noteAssumptions} reports how many. */
+export async function readUserFile(
+  path: string,
+  settings: Pick<RunSettings, 'target' | 'rows'> & ReadingSettings & { readonly task?: 'classes' | 'values' | undefined },
+  output: Output,
+  check?: RoomCheck,
+): Promise<Dataset> {
+  const { findReader, readFile } = await import('../../data/readers/read-file.ts')
+  const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates } = settings
+  const options = {
+    ...(target === undefined ? {} : { label: target }),
+    ...(rows === undefined ? {} : { rows }),
+    ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
+    ...(ignore && { ignore: ignore.flat() }),
+    ...(numeric && { numeric: numeric.flat() }),
+    ...(categorical && { categorical: categorical.flat() }),
+    ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
+    ...(decimal && { decimal }),
+    ...(dtype && { dtype }),
+    ...(dates && { dates }),
+    ...('unlabelled' in (await findReader(path)).options ? { unlabelled: 'drop' as const } : {}),
+  }
+  const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
+  const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
+  if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
+  return showLoading(output, basename(path), (onProgress) => readFile(path, options, { onProgress })).catch((error: unknown) => {
+    throw withTableFlagsIn(error)
+  })
+}
+
+/** Prints what the reader assumed about the file. @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns */
+export async function noteAssumptions(read: Dataset, task: RunSettings['task'], output: Output, preprocessed?: Dataset): Promise<void> {
+  const { assumptions, leftOut, numbersAsClasses } = await import('./column-facts.ts')
+  const { idColumns } = await import('../../preprocessing/automatic.ts')
+  const { tableOf } = await import('../../preprocessing/table.ts')
+  for (const text of [...assumptions(read), ...numbersAsClasses(read, task)]) output.note(text)
+  const omitted = leftOut(preprocessed ? idColumns(tableOf(preprocessed)) : [], read)
+  if (omitted !== undefined) output.note(omitted)
+}

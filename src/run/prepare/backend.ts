@@ -1,0 +1,61 @@
+/**
+ * Chooses the backend that executes the model, and its number of threads.
+ * @packageDocumentation
+ */
+import { availableParallelism } from 'node:os'
+import { ConfigError } from '../../errors.ts'
+import { sparseRows } from '../../graph/transforms/sparse-rows.ts'
+import { modelFromJSON } from '../../nn/model.ts'
+import { trainingGraph } from '../../nn/training-graph.ts'
+import { choosePlan } from '../../runtime/choice/choose-plan.ts'
+import { type DriverPlan, isDriverPlan } from '../../runtime/choice/driver-plan.ts'
+import { findLibrary, hasLibrary } from '../../runtime/onednn/library.ts'
+import { rankBatchSize } from '../../train/buffers/buffers.ts'
+import { readManifest } from '../../train/checkpoint/checkpoint.ts'
+import type { TrainJob } from '../../train/job/job.ts'
+import type { Spread } from '../launch/spread.ts'
+import type { TrainSpec } from '../options/spec.ts'
+
+type BackendOptions = Pick<TrainSpec, 'driver' | 'backend'>
+
+/** The backend starts all its threads, even idle ones. No machine has more cores than this. */
+const maxIntraOpThreads = 1024
+
+/** The threads within one operator. `auto` assumes that all hosts have as many cores as this one. */
+export function intraOpThreadsOf(threads: TrainSpec['intraOpThreads'] = 1, { workers, hosts }: Spread): number {
+  if (threads === 'auto') {
+    const workersOfHost = Math.ceil(workers / Math.max(1, hosts.length))
+    return Math.max(1, Math.floor(availableParallelism() / workersOfHost))
+  }
+  if (threads <= maxIntraOpThreads) return threads
+  throw new ConfigError(`train: intraOpThreads is too large — expected at most ${maxIntraOpThreads}, or 'auto', got ${threads}`)
+}
+
+function requestedBackend({ driver, backend = driver ?? 'auto' }: BackendOptions): NonNullable<TrainSpec['driver']> {
+  if (driver === undefined || driver === backend) return backend
+  throw new ConfigError(`train: backend and driver are the same option — expected one of them, got ${backend} and ${driver}`)
+}
+
+/** The backend that the user requested. `auto` is ONNX Runtime until {@link withFastestBackend} replaces it. */
+export function initialBackend(options: BackendOptions): DriverPlan {
+  const driver = requestedBackend(options)
+  if (driver !== 'onednn') return { driver: 'onnxruntime' }
+  const library = findLibrary()
+  if ('problem' in library)
+    throw new ConfigError(`driver onednn: ${library.problem} (see tutti doctor for how to install it, or use driver auto)`)
+  return { driver }
+}
+
+/**
+ * For `auto`, measures which backend is faster for the job, once for all workers. A resumed run keeps its backend, because another one would round
+ * differently.
+ */
+export async function withFastestBackend(options: BackendOptions, job: TrainJob, workers: number): Promise<TrainJob> {
+  if (requestedBackend(options) !== 'auto') return job
+  const resume = job.checkpoint?.resume
+  const kept = resume === undefined ? undefined : readManifest(resume).state.driverPlan
+  if (isDriverPlan(kept) && (kept.driver !== 'onednn' || hasLibrary())) return { ...job, driverPlan: kept }
+  const batchSize = Math.max(1, Math.floor(rankBatchSize(job.globalBatchSize, workers, 0) / job.microBatches))
+  const { graph } = sparseRows(trainingGraph(modelFromJSON(job.model), job.loss), batchSize)
+  return { ...job, driverPlan: await choosePlan(graph, { batchSize, intraOpThreads: job.intraOpThreads }) }
+}
