@@ -1,7 +1,4 @@
-/**
- * Two ways of one's own to exchange less, beside the sum of all gradients: four ranks on virtual clocks. Run it with
- * `npx tsx examples/compare-my-exchanges.ts`.
- */
+/** Compares two custom systems with `bsp`, on four virtual workers. Run it with `npx tsx examples/compare-my-exchanges.ts`. */
 import { data, nn, optim, schedule, train } from 'tutti'
 import ringGossip from './my-gossip.ts'
 import topK from './my-top-k.ts'
@@ -19,7 +16,7 @@ for (const system of ['bsp', ringGossip, topK]) {
     workers: 4,
     fabric: 'virtual',
   })
-  // What a rank sends in a step, without what scoring sends.
+  // The bytes of training, without those of evaluation.
   const bytes = traffic.links.reduce((sum, link) => sum + (link.phase === 'evaluate' ? 0 : link.bytes), 0)
   table[config.system] = { accuracy: Number(final['testAccuracy']!.toFixed(3)), bytes: Math.round(bytes / 4 / final.step) }
 }

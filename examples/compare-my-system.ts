@@ -1,7 +1,4 @@
-/**
- * Compares systems of one's own with those of the package: same rows, seeds and budget, two workers. Run it with
- * `npx tsx examples/compare-my-system.ts`.
- */
+/** Compares custom systems with built-in ones, on the same rows, seeds and budget. Run it with `npx tsx examples/compare-my-system.ts`. */
 import { compare, type Comparison } from 'tutti'
 import gradientDescent from './my-statistic.ts'
 import growingLocal from './my-system.ts'
@@ -22,7 +19,7 @@ const holds = own!.bytes < local!.bytes && own!.score > bsp!.score - 0.015
 console.log(`${holds ? 'the claim holds' : 'the claim is missed'}: fewer bytes than local, as accurate as bsp (within 0.015)`)
 if (!holds) process.exitCode = 1
 
-/** Prints and returns the means over the seeds; bytes are those that one worker sends in a step, without what scoring sends. */
+/** Prints and returns the means over the seeds. Bytes are per worker and step, without evaluation. */
 function meansOf({ rows }: Comparison): Record<string, { runs: number; steps: number; score: number; bytes: number }> {
   const means = Object.fromEntries(
     [...new Set(rows.map(({ system }) => system))].map((system) => {

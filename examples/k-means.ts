@@ -1,7 +1,7 @@
 /**
  * k-means on MNIST: ten clusters of handwritten digits, with one worker and with two. Run it with `npx tsx examples/k-means.ts`.
  *
- * How the work is spread is an option of `fit`, not of the model: both fits give the same clusters.
+ * The number of workers is an option of `fit`, not of the model. Both fits find the same clusters.
  */
 import { data, KMeans } from 'tutti'
 
@@ -19,7 +19,7 @@ console.log(`2 workers  inertia ${model.inertia_.toFixed(1)}, ${model.nIter_} it
 const moved = model.labels_.reduce((count, label, row) => count + Number(label !== alone.labels[row]), 0)
 console.log(`${moved} of ${mnist.rows} rows are in another cluster than with one worker`)
 
-// Digits of one kind should meet in one cluster: name each cluster after its most frequent digit and count who agrees.
+// Purity: name each cluster after its most frequent digit, and count the rows that have this digit.
 const digits = mnist.target!.values
 const counts = Array.from({ length: 10 }, () => new Array<number>(10).fill(0))
 model.labels_.forEach((cluster, row) => {

@@ -1,6 +1,6 @@
 /**
- * A system of your own in one file: decentralised parallel SGD (Lian et al. 2017) on a ring. There is no server and no sum over all ranks: each rank
- * averages its parameters with those of its two neighbours, and news travels round the ring.
+ * A custom system in one file: decentralised parallel SGD (Lian et al. 2017) on a ring. It needs no server and no all-reduce. Each worker
+ * averages its parameters with those of its two neighbours.
  *
  *   every step:   wᵢ ← Σⱼ Wᵢⱼ wⱼ − η gᵢ(wᵢ)        Wᵢⱼ = 1/3 for i itself and its neighbours, 0 for all others
  *
@@ -22,7 +22,7 @@ export default defineSystem({
       ...talk,
       combine('parameters', [share, 'parameters'], ...heard.map((name) => [share, name] as const)),
       ...applyUpdate(),
-      // Neighbours know nothing of the others: now and then all ask whether to stop.
+      // A worker hears only its neighbours, so all workers regularly agree on whether to stop.
       every(context.evaluateEvery, { do: 'agree', by: 'exchange' }),
     )
   },

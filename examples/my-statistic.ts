@@ -1,13 +1,13 @@
 /**
- * A classical system of your own in one file: least squares by gradient descent. Each step sums a short gradient over the ranks, where the
- * package's lin-ols sums one long Gram matrix, once.
+ * A custom system in one file: least squares by gradient descent. Each step sums a short gradient over the workers. The built-in `lin-ols`
+ * instead sums one large Gram matrix, once.
  *
- *   localStat   g_j = Σ_{x, y of this rank} (x·w − y)·x,   s_j = Σ (x·w − y)²
- *   merge       g = Σ_j g_j,  s = Σ_j s_j                   one all-reduce of d + 1 numbers
- *   nextState   w ← w − (η/n)·g                             every rank alike
+ *   localStat   g_j = Σ_{x, y of worker j} (x·w − y)·x,   s_j = Σ (x·w − y)²
+ *   merge       g = Σ_j g_j,  s = Σ_j s_j                  one all-reduce of d + 1 numbers
+ *   nextState   w ← w − (η/n)·g                            the same on every worker
  *
- * Run it with `tutti run --system ./examples/my-statistic.ts --workload ols/linear-small --steps 20 --workers 2`. Workers load this file: it only
- * defines the system, and the script that fits or compares it is another.
+ * Run it with `tutti run --system ./examples/my-statistic.ts --workload ols/linear-small --steps 20 --workers 2`.
+ * Every worker loads this file, so it must only define the system and not start a run.
  */
 import { defineStatisticSystem, option } from 'tutti/systems'
 

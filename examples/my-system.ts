@@ -1,6 +1,6 @@
 /**
- * A system of your own in one file: local SGD whose period grows. Early steps, in which replicas drift apart quickly, are averaged often;
- * late ones, in which they hardly move, rarely.
+ * A custom system in one file: local SGD with a growing period. Replicas drift apart quickly in early steps, so they are averaged often.
+ * Later, they are averaged rarely.
  *
  *   phase k = 0, 1, …:  repeat:  w_i ← τ·2ᵏ optimiser steps from w;   w ← Σ_i (b_i/B)·w_i
  *
@@ -17,7 +17,7 @@ export default defineSystem({
   },
   build(context, { period, phases }) {
     const average = averageParameters('native')
-    // Phase k lasts until that share of the run; inside it all steps are alike.
+    // Phase k ends at this fraction of the run.
     const phase = (k: number) => ({
       until: (k + 1) / phases,
       step: [...computeGradients(), ...applyUpdate(), every(period * 2 ** k, ...average)],

@@ -1,6 +1,6 @@
 /**
- * A system of your own in one file: sparse gradients with a memory (Aji and Heafield 2017; Stich et al. 2018). Every rank sends the largest of its
- * gradients only; what it leaves out it remembers and adds to the next ones, so nothing is lost, only late.
+ * A custom system in one file: sparse gradients with error feedback (Aji and Heafield 2017; Stich et al. 2018). Each worker sends only its
+ * largest gradients, and adds the others to its next gradient.
  *
  *   aᵢ = gᵢ + eᵢ;   sᵢ = the largest k of aᵢ;   eᵢ ← aᵢ − sᵢ;   w ← w − η Σᵢ sᵢ
  *
@@ -11,11 +11,11 @@ import { applyUpdate, computeGradients, defineSystem, option, sumCodes, training
 export default defineSystem({
   id: 'top-k',
   title: 'Top-k gradients with error feedback (after Stich et al. 2018)',
-  options: { share: option.number({ default: 0.05, min: 0.0001, max: 1, doc: 'k/n, share of the gradients that is sent' }) },
+  options: { share: option.number({ default: 0.05, min: 0.0001, max: 1, doc: 'k/n, fraction of the gradients to send' }) },
   build: (context, { share }) =>
     trainingProgram(
       context,
-      // The error is an array of the Program: a checkpoint holds that of every rank.
+      // `error` is an array of the Program, so checkpoints store it for every worker.
       { evaluates: 'replica', arrays: { error: {} } },
       ...computeGradients(),
       ...sumCodes({ kind: 'top-k', share, error: 'error' }),

@@ -1,13 +1,13 @@
 /**
- * Your own data: rows in typed arrays, and later rows that a stream brings. A share of the rows is held out; training stops when it scores no
- * better on them. Run it with `npx tsx examples/own-arrays.ts`.
+ * Trains on rows in typed arrays, with early stopping, and then continues on rows from a stream.
+ * Run it with `npx tsx examples/own-arrays.ts`.
  */
 import { data, loadModel, nn, optim, type RunEvent, schedule, train } from 'tutti'
 
 const samples = 32
 const kinds = ['sine', 'square', 'saw'] as const
 
-/** A period and a half of a wave with unknown phase, under noise: a stand-in for what you have measured. */
+/** Returns 1.5 periods of a noisy wave with unknown phase. Replace it with your own measurements. */
 function measure(row: number): { wave: Float32Array; kind: number } {
   const kind = row % 3
   const phase = (row * 0.754877) % 1
@@ -55,7 +55,7 @@ console.log(
   `stopped after ${first.summary.epochs.toFixed(0)} of 40 epochs; the best score was in epoch ${first.metrics.find(({ step }) => step === first.best?.step)?.epoch}`,
 )
 
-// Rows that come one by one, from a socket, a database or a large file: any async iterable. Training goes on from the best model.
+// Any async iterable can provide rows, such as a socket or a database. Training continues from the best model.
 async function* stream() {
   for (let row = rows; row < rows + 3000; row++) {
     const { wave, kind } = measure(row)

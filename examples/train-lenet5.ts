@@ -1,7 +1,7 @@
 /**
  * LeNet-5 on MNIST with two workers. Run it with `npx tsx examples/train-lenet5.ts`.
  *
- * The same script trains on a cluster: change `fabric` to 'mpi' and name the hosts (docs/how-to/cluster.md). Nothing else changes.
+ * To train on a cluster, set `fabric` to 'mpi' and list the hosts (docs/how-to/cluster.md).
  */
 import { data, nn, optim, schedule, train } from 'tutti'
 
@@ -27,7 +27,7 @@ const run = await train(
     optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }),
     schedule: schedule.cosine(),
     system: 'bsp',
-    fabric: 'threads', // 'mpi' with hosts: ['a:8', 'b:8'] spreads it over two machines
+    fabric: 'threads', // for two machines: 'mpi' with hosts: ['a:8', 'b:8']
     workers: 2,
     globalBatchSize: 128,
     until: { epochs: 2 },

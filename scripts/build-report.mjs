@@ -24,15 +24,15 @@ export async function buildReport(outfile = join(root, 'dist/compare/report/clie
     logLevel: 'warning',
   })
   const text = `/*\n${licences(Object.keys(result.metafile.inputs))}\n*/\n${result.outputFiles[0].text}`
-  // The bundle stands inside a <script> element: these sequences would change how the page is parsed.
+  // The bundle goes into a <script> element, where these sequences would change how the page is parsed.
   const forbidden = /<!--|<\/?script/i.exec(text)
-  if (forbidden) throw new Error(`build-report: the bundle contains ${forbidden[0]}, which cannot stand inside a script element`)
+  if (forbidden) throw new Error(`build-report: the bundle contains ${forbidden[0]}, which is not allowed inside a script element`)
   mkdirSync(dirname(outfile), { recursive: true })
   writeFileSync(outfile, text)
   return Buffer.byteLength(text)
 }
 
-/** Licence texts of the bundled packages, each text once under the names that share it. */
+/** The licence texts of the bundled packages. Packages with the same text share one entry. */
 function licences(inputs) {
   const packages = new Set(inputs.flatMap((file) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? []))
   const byText = new Map()

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `npm run docs`: writes docs/cli.md from the help texts of the command line, so that both always say the same.
+// Writes docs/cli.md from the help texts of the command line.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { at } from './project.mjs'
@@ -15,7 +15,7 @@ const text = renderProgram(createProgram)
 if (process.argv.includes('--check')) {
   const current = readFileSync(target, 'utf8')
   if (current !== text) {
-    process.stderr.write('docs/cli.md is not what the command line says: run npm run docs\n')
+    process.stderr.write('docs/cli.md is out of date (run npm run docs)\n')
     process.exitCode = 1
   }
 } else {
@@ -23,7 +23,7 @@ if (process.argv.includes('--check')) {
   writeFileSync(target, text)
 }
 
-/** Each command's help as commander prints it, under a heading of its own. */
+/** The help of each command as commander prints it, with a heading. */
 function renderProgram(create) {
   let printed = ''
   const sink = {
@@ -45,7 +45,7 @@ function renderProgram(create) {
   const sections = program.commands.flatMap((command) => section(command, `tutti ${command.name()}`))
   return [
     '# Command line',
-    'Written by `npm run docs` from the help texts; do not edit. In a clone, `npm run -s tutti -- ARGS` stands for `tutti ARGS`.',
+    'Written by `npm run docs` from the help texts; do not edit. In a clone, type `npm run -s tutti -- ARGS` instead of `tutti ARGS`.',
     helpOf(program),
     ...sections,
     '',

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Writes docs/layers.md and docs/models.md from the signatures, option types and doc comments in src/nn/layers and src/nn/models.
-// `--check` writes nothing and ends with 1 when a page is not what it should be.
+// `--check` writes nothing, and exits with 1 if a page is out of date.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import ts from 'typescript-6'
@@ -12,8 +12,8 @@ const pages = {
   layers: {
     title: 'Layers',
     introduction:
-      "Every layer is a function: tensors in, a tensor out, shapes checked at once. The last argument of each may name it, `{ name: 'c1' }` (default: its kind and a number): " +
-      'the name stands in errors, in `model.summary()`, and before its parameters. Shapes begin with `batch`, which stays open. [How models are made of them](networks.md).',
+      "A layer is a function that takes tensors, checks their shapes and returns a tensor. Its last argument may give it a name, such as `{ name: 'c1' }` (default: its kind and a number). " +
+      'The name appears in errors, in `model.summary()` and in the names of its parameters. Every shape starts with `batch`. [Networks](networks.md) explains how to build a model.',
     chapters: {
       'Dense, embeddings': ['dense', 'embedding', 'share'],
       'Images and volumes': ['conv', 'conv-transpose', 'pool'],
@@ -26,21 +26,21 @@ const pages = {
     },
   },
   models: {
-    title: 'Ready-made models',
+    title: 'Built-in models',
     introduction:
-      'Each is a function that gives a model, ready for `train`. Numbers of parameters are tested; those of the full-size models are of the publication or of a well-known implementation. `tutti workloads` lists which of them come with data and a recipe. [More about networks](networks.md).',
+      'Each function returns a model for `train`. Tests check the numbers of parameters; for full-size models, they equal those of the paper or of a well-known implementation. `tutti workloads` lists the models that come with a dataset and hyperparameters. See also [Networks](networks.md).',
     chapters: {
       Perceptrons: ['mlp'],
       Images: ['lenet5', 'alexnet', 'vgg', 'resnet', 'resnet-cifar', 'wide-resnet', 'mobilenet', 'inception', 'unet'],
       Volumes: ['cnn3d', 'res-att-net'],
       Texts: ['recurrent-lm', 'seq2seq', 'transformer', 'albert'],
       'Graphs, ratings, clicks': ['gcn', 'graph-sage', 'sampled-gcn', 'matrix-factorisation', 'ctr-network'],
-      'States of agents': ['dqn', 'actor-critic'],
+      'Reinforcement learning': ['dqn', 'actor-critic'],
     },
   },
 }
 
-/** A page. @param texts - source by file name, without the ending; `index` exports what is public */
+/** Renders a page. @param texts - The source of each file, by its name without extension. `index` lists the public names. */
 function pageOf({ title, introduction, chapters }, texts) {
   const files = new Map(
     Object.entries(texts).map(([name, text]) => [name, ts.createSourceFile(`${name}.ts`, text, ts.ScriptTarget.Latest, true)]),
@@ -53,7 +53,7 @@ function pageOf({ title, introduction, chapters }, texts) {
     [...files.values()].flatMap((file) => file.statements.filter(ts.isTypeAliasDeclaration)).map((each) => [each.name.text, each.type]),
   )
 
-  /** Of an alias: `A`, `A & B`, `Omit<A, 'x' | 'y'>`. */
+  /** The fields of a type alias such as `A`, `A & B` or `Omit<A, 'x' | 'y'>`. */
   const fieldsOfNode = (node) => {
     if (node === undefined) return []
     if (ts.isIntersectionTypeNode(node)) return node.types.flatMap(fieldsOfNode)
@@ -87,7 +87,7 @@ function pageOf({ title, introduction, chapters }, texts) {
     const result = parts.length === 0 ? '' : `${parts.map((part) => fieldText({ ...part, isRequired: false })).join('; ')}. `
     for (const { name, argument, words } of tags) {
       if (name === 'param') lines.push(`- \`${argument}\`: ${lowered(words)}`)
-      if (name === 'returns') lines.push(`- gives ${result === '' ? lowered(words) : result + words}`)
+      if (name === 'returns') lines.push(`- returns ${result === '' ? lowered(words) : result + words}`)
     }
     const fields = fieldsOf(options?.type.getText()).filter(({ name }) => name !== 'name')
     if (fields.length > 0) lines.push(`- options: ${fields.map(fieldText).join('; ')}`)
@@ -125,7 +125,7 @@ for (const [name, page] of Object.entries(pages)) {
   const target = at(`docs/${name}.md`)
   if (!process.argv.includes('--check')) writeFileSync(target, text)
   else if (!existsSync(target) || readFileSync(target, 'utf8') !== text) {
-    process.stderr.write(`docs/${name}.md is not what it should be: run node scripts/docs-layers.mjs\n`)
+    process.stderr.write(`docs/${name}.md is out of date (run npm run docs)\n`)
     process.exitCode = 1
   }
 }

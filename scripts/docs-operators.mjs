@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Writes docs/operators.md from the table of operators (dist/), their test cases and the doc comments of their rules (src/).
-// `--check` writes nothing and ends with 1 when the page is not what it should be. Needs a built dist/ (npm run build).
+// `--check` writes nothing, and exits with 1 if the page is out of date. Run `npm run build` first.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -9,7 +9,6 @@ import { at, filesBelow } from './project.mjs'
 
 const target = at('docs/operators.md')
 
-/** The page. */
 export function operatorsPage(ops, primitives, cases) {
   const sources = filesBelow(at('src/graph/ops')).filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
   const rules = sources.filter((file) => !file.includes('/cases/')).map((file) => ({ file, text: readFileSync(file, 'utf8') }))
@@ -42,9 +41,9 @@ export function operatorsPage(ops, primitives, cases) {
     [
       '# Operators',
       'Written by `node scripts/docs-operators.mjs` from the rules in `src/graph/ops`; do not edit.',
-      'A graph is made of these. Each has a shape rule, a lowering to ONNX and an evaluation in float64, the reference, in one place. *gradient*: it can be ' +
-        'differentiated; operators without are gradients themselves, counts, or constants. *oneDNN*: where the library is found, the operator can run on it ' +
-        '(in the shapes that it takes). *cases*: how many uses are run on every driver against the reference, and, where there is a gradient, against central differences.',
+      'Graphs consist of these operators. Each has a shape rule, a translation to ONNX and a float64 reference implementation. ' +
+        'The column *gradient* marks those that can be differentiated, and *oneDNN* those that can run on that library for some shapes. ' +
+        '*cases* counts the tests that compare each backend with the reference, and each gradient with central differences.',
       `${found.length} operators, ${found.reduce((sum, each) => sum + each.cases, 0)} cases.`,
       ...sections,
       '',
@@ -54,7 +53,7 @@ export function operatorsPage(ops, primitives, cases) {
   )
 }
 
-/** Where an operator is declared: by its own name, or with its gradient as a pair. */
+/** Matches the declaration of an operator, alone or as a pair with its gradient. */
 function declaration(name) {
   return new RegExp(`^export const (?:\\[[^\\]]*)?\\b${name}\\b`, 'm')
 }
@@ -93,7 +92,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const page = operatorsPage(ops, Object.keys(dnnRules), cases)
   if (!process.argv.includes('--check')) writeFileSync(target, page)
   else if (readFileSync(target, 'utf8') !== page) {
-    process.stderr.write('docs/operators.md is not what it should be: run node scripts/docs-operators.mjs\n')
+    process.stderr.write('docs/operators.md is out of date (run npm run docs)\n')
     process.exitCode = 1
   }
 }

@@ -1,4 +1,4 @@
-// npm's packages and the system's: what is missing, and how it gets there.
+// Finds and installs missing npm packages and system packages.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { at, isFresh, runNpm, writeStamp } from './project.mjs'
@@ -12,7 +12,7 @@ export function nodeModulesAreComplete() {
   return Object.entries(locked).every(([path, { version, optional, peer }]) => {
     // Packages that are optional for users are needed in a clone.
     if (path === '') return Object.keys(locked[path].optionalDependencies).every((name) => `node_modules/${name}` in installed)
-    // Binaries for other platforms are optional and rightly absent.
+    // Binaries for other platforms are optional, so they may be absent.
     return installed[path] === undefined ? optional === true || peer === true : installed[path].version === version
   })
 }
@@ -26,7 +26,7 @@ export function installNodeModules() {
   return status === 0
 }
 
-/** What we use of the system: how to see that it is there, and the Debian packages that may bring it, newest first; `.*` stands for a minor version. */
+/** The system packages that tutti uses: a test for each, and its possible Debian names, newest first. `.*` means any minor version. */
 const systemParts = [
   {
     what: 'Open MPI',
@@ -40,10 +40,10 @@ const systemParts = [
 ]
 
 /**
- * Installs what is missing of the system, on Debian and Ubuntu as root; elsewhere, and when that fails, says in one line what is
- * missing and how to get it. Never fails: everything else works without these parts.
- * @param forTests - also what only the tests need
- * @param again - try once more although an earlier attempt failed
+ * Installs missing system packages, as root on Debian and Ubuntu. Otherwise, prints what is missing and how to install it. It never throws,
+ * because these packages are optional.
+ * @param forTests - also install the packages that only the tests need
+ * @param again - retry even if an earlier attempt failed
  */
 export function installSystemPackages({ forTests, again }) {
   if (process.platform !== 'linux') return

@@ -1,4 +1,4 @@
-// Where things are, and the few operations that every script needs.
+// Paths and helpers for all scripts.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ export function commandOf(packageName, binName = packageName.split('/').at(-1)) 
   return join(home, typeof bin === 'string' ? bin : bin[binName])
 }
 
-/** Runs a program to its end. Its exit status, or 1 when it could not start or was killed. */
+/** Runs a program and returns its exit code, or 1 if it could not start or was killed. */
 export function run(command, args, options = {}) {
   const result = spawnSync(command, args, { cwd: root, stdio: 'inherit', ...options })
   if (result.error !== undefined) process.stderr.write(`${command}: ${result.error.message}\n`)
@@ -68,7 +68,7 @@ export function isFresh(name, print) {
   return existsSync(stampOf(name)) && readFileSync(stampOf(name), 'utf8') === print
 }
 
-/** Remembers what `name` was built from. */
+/** Records the fingerprint of the files from which `name` was built. */
 export function writeStamp(name, print) {
   mkdirSync(at('.build'), { recursive: true })
   writeFileSync(stampOf(name), print)

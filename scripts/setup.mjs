@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `npm run setup`: npm's packages, the system's (Debian and Ubuntu, as root), dist/. Does only what is missing; run it as often as you like.
+// `npm run setup`: installs missing npm packages and system packages (as root on Debian and Ubuntu), and builds dist/ if needed.
 import { fileURLToPath } from 'node:url'
 import { installNodeModules, installSystemPackages } from './packages.mjs'
 

@@ -6,8 +6,8 @@ import { at } from './project.mjs'
 import { setUp } from './setup.mjs'
 
 /**
- * Runs the built command line in the same terminal and gives its exit code. Signals that reach only this process are passed on;
- * Ctrl-C reaches both by itself, and the command decides what it means.
+ * Runs the built command line in the same terminal and returns its exit code. Forwards SIGTERM and SIGHUP. The terminal sends Ctrl-C to
+ * both processes, so this one ignores it.
  */
 export function runCli(main, args) {
   return new Promise((resolve) => {

@@ -15,7 +15,7 @@ let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
 export const threads = '2: bsp on two workers (one for batch norm and graphs); PyTorch with two threads'
 
-/** Every deep workload with a target, by its recipe at size M: final score of each seed, beside the same training in PyTorch on the same arrays. */
+/** Trains every network workload that has a target, and compares its final scores with PyTorch's on the same arrays. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const targets = JSON.parse(readFileSync(join(context.dir, 'targets.json'), 'utf8')) as Record<string, Target>
   for (const [id, target] of Object.entries(targets)) {
@@ -26,11 +26,11 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
 
 async function measure(id: string, { target, better }: Target, context: BenchContext): Promise<BenchRow> {
   const workload = workloads[id]
-  if (workload?.kind !== 'deep') throw new Error(`accuracy: ${id} is no workload of a network`)
+  if (workload?.kind !== 'deep') throw new Error(`accuracy: ${id} is not a network workload`)
   const epochs = context.quick ? 1 : workload.epochs
   const seeds = context.quick ? [1] : [1, 2, 3]
   const rows = await data.load(workload.data, workload.dataOptions)
-  // Statistics of half a batch are others than those of the whole: networks with batch norm run on one worker, as in PyTorch.
+  // Batch norm gives other results on half a batch, so such networks run on one worker, as in PyTorch.
   const normalises = workload.model(rows).graph.nodes.some(({ op }) => op === 'batchNorm')
   const workers = workload.recipe.globalBatchSize > 1 && !normalises ? 2 : 1
   const ours: number[] = []

@@ -1,6 +1,7 @@
 /**
- * Whether ours and PyTorch compute the same: the language model of words from the same first values, 60 steps of Adam with clipping over running
- * text, then the perplexity of all test rows. `npx tsx benchmarks/accuracy/same-start.ts` (pip install torch==2.13.0 numpy)
+ * Checks that tutti and PyTorch compute the same. Both train the LSTM language model for 60 steps from the same initial parameters, and
+ * then compute the test perplexity.
+ * Run it with `npx tsx benchmarks/accuracy/same-start.ts` (pip install torch==2.13.0 numpy).
  * @packageDocumentation
  */
 import { spawnSync } from 'node:child_process'

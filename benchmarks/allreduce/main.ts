@@ -19,7 +19,7 @@ const sizes = [
 
 export const threads = 'one per rank'
 
-/** All-reduce over two threads beside copies of the same bytes, over two MPI processes beside the same call from C. */
+/** Compares all-reduce on two threads with a plain copy, and on two MPI processes with the same call from C. */
 export async function run(context: BenchContext): Promise<BenchRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-allreduce-'))
   try {
@@ -36,7 +36,7 @@ async function onThreads(context: BenchContext, module: URL): Promise<BenchRow[]
   return sizes.flatMap(({ name }, index) => {
     const { allReduce, copy, copyBetweenBarriers } = times[index] as AllReduceTimes
     const rows = [row(`${name}, 2 threads`, allReduce, copy, 'each rank copies its bytes')]
-    // Two threads that exchange anything have to meet; at 4 KiB that is most of the time.
+    // Two threads must synchronise to exchange anything. At 4 KiB, that takes most of the time.
     if (index === 0) rows.push(row(`${name}, 2 threads`, allReduce, copyBetweenBarriers, 'the same copy between two bare barriers'))
     return rows
   })
@@ -70,7 +70,7 @@ async function onMpi(context: BenchContext, module: URL, folder: string): Promis
   const rows = sizes.map(({ name }, index) =>
     row(`${name}, 2 MPI processes`, ours[index] as number[], theirs[index] as number[], 'MPI_Allreduce from C', missing),
   )
-  // What it costs that several threads of a process may call MPI, which a service thread needs.
+  // Shows the cost of MPI's thread support, which the communication thread needs.
   if (plain.length > 0)
     rows.push(row(`${sizes[0].name}, 2 MPI processes`, ours[0] as number[], plain, 'the same from C without thread support'))
   return rows

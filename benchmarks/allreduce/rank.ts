@@ -1,4 +1,4 @@
-/** One rank of the measurement: batches of all-reduces, and on threads batches of copies of the same bytes between them. */
+/** The job of one worker: it times batches of all-reduces, and on threads also batches of plain copies. */
 import type { RankEnvironment, RankModule, RankTask } from 'tutti/fabric'
 
 export interface AllReduceJob {
@@ -65,7 +65,7 @@ export const rankModule: RankModule<AllReduceJob, AllReduceTimes[]> = {
   },
 }
 
-/** The least that two threads can do to meet: one counter, no checks, no sleep. */
+/** The cheapest possible barrier for two threads: one counter, without checks or sleeping. */
 function bareBarrier(rank: RankEnvironment): () => void {
   const word = rank.shared('int32', 1, 'barrier')
   const words = rank.segment.shared(rank.segment.handleOf(word))

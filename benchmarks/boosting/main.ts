@@ -15,7 +15,7 @@ const peers = [
   ['scikit-learn', 'scikit-learn HistGradientBoosting'],
 ] as const
 
-/** Processor seconds of one tree of 31 leaves on a million rows of 28 columns: what a fit of 1 + n trees takes more than one of a single tree, over n. */
+/** Measures the processor time of one tree with 31 leaves: the time of 1 + n trees minus that of one tree, divided by n. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const trees = context.quick ? 3 : 30
   const rounds = context.rounds ?? 5

@@ -1,4 +1,4 @@
-// Another program that wants all cores: so many threads that never rest, until whoever started it ends it or is gone.
+// Keeps the given number of threads busy until the parent process kills this one or exits.
 import { isMainThread, Worker } from 'node:worker_threads'
 
 if (!isMainThread) for (;;);

@@ -13,7 +13,7 @@ const loadPerCore = 10
 const places = ['another terminal', 'the same terminal'] as const
 type Place = (typeof places)[number]
 
-/** Milliseconds of a small step on two threads, beside two MPI processes and beside one worker, while another program keeps all cores busy. */
+/** Compares a small step on two threads with two MPI processes and with one worker, while another program keeps all cores busy. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const { mpiProblem } = await fabricRequirements()
   const spec = {

@@ -1,6 +1,6 @@
 import type { RowsName } from './rows.ts'
 
-/** One comparison: our estimator and its peers learn from the same rows. */
+/** One comparison: tutti's estimator and the baselines are fitted on the same rows. */
 export interface Case {
   /** `logistic regression, a9a` */
   readonly title: string
@@ -8,18 +8,18 @@ export interface Case {
   /** Class of `tutti/estimators`, and its options. */
   readonly estimator: string
   readonly options?: object
-  /** What is timed (default `fit`): `predict` answers for the test rows after an untimed fit. */
+  /** The method to time (default: `fit`). `predict` runs on the test rows after an untimed fit. */
   readonly timed?: 'fit' | 'predict'
-  /** Makers in `peers/FAMILY.py` by the name of their library, with their options. */
+  /** For each baseline library, its factory function in `peers/FAMILY.py` and the options. */
   readonly peers: Readonly<Record<string, { readonly make: string; readonly options?: object }>>
   /** Threads on both sides (default 1 and 2). */
   readonly threads?: readonly number[]
 }
 
-/** Comparisons whose peers are made by `peers/FAMILY.py`. */
+/** Comparisons whose baselines are in `peers/FAMILY.py`. */
 export interface Family {
   readonly name: string
-  /** Command that installs the peers. */
+  /** The command that installs the baselines. */
   readonly install: string
   readonly cases: readonly Case[]
 }

@@ -1,4 +1,4 @@
-// Ours, in a process of its own as the peers are: fit.mjs FOLDER { estimator, options, timed, threads }, then `run TIMES` on standard input.
+// Runs tutti in its own process, like the baselines: fit.mjs FOLDER { estimator, options, timed, threads }, then `run TIMES` on stdin.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'

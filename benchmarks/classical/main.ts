@@ -15,14 +15,14 @@ import { writeRows } from './rows.ts'
 
 const families: readonly Family[] = [linear, svm, trees, decomposition, bayes, neighbours, clustering, factors]
 
-/** Parts of titles. */
+/** Selects the cases whose titles contain one of these texts. */
 const only = process.env['TUTTI_BENCH_CASES']?.split(';')
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
 export const threads = 'as each row says, on both sides'
 
-/** Time of a whole `fit` (or `predict`) beside the libraries that people use, on the same rows; quality and peak memory stand in the note. */
+/** Compares the time of `fit` or `predict` with other libraries on the same rows. The note has the score and the peak memory. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   for (const family of families) {
     for (const each of family.cases) {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Dataset, data } from 'tutti'
 
-/** Whether values are above their mean, as classes. */
+/** Turns a regression target into two classes: above and below its mean. */
 function aboveMean(rows: Dataset): Dataset {
   const { features, target } = rows
   const classes = Int32Array.from(target!.values, (value) => (value > 14.4 ? 1 : 0))
@@ -10,7 +10,7 @@ function aboveMean(rows: Dataset): Dataset {
   return rows.test ? { ...own, test: aboveMean(rows.test) } : own
 }
 
-/** Pairs of a user and an item that was taken: 1, whatever it was rated. */
+/** Turns ratings into implicit feedback: every rating becomes 1. */
 function asTaken({ features, test }: Dataset): Dataset {
   const taken = data.fromArrays({
     features: features.values,
@@ -21,14 +21,14 @@ function asTaken({ features, test }: Dataset): Dataset {
   return test ? { ...taken, test: asTaken(test) } : taken
 }
 
-/** Of 100,000 users 100 items each, half of them out of the 200 that their kind likes, of 20,000. */
+/** Generates 100 of 20,000 items for each of 100,000 users. Half of them come from the 200 items that the user's group likes. */
 function generatedPairs(): Dataset {
   const [users, each] = [100_000, 100]
   const pairs = new Int32Array(2 * users * each)
   for (let i = 0, row = 0; i < pairs.length; i += 2, row++) {
     const user = Math.floor(row / each)
     const draw = Math.imul(row ^ (row >>> 15), 0x2c1b3c6d) >>> 8
-    // Places have strips of their own: nobody takes one of a kind twice.
+    // Each position draws from its own range of items, which avoids duplicates.
     const place = row % each
     const ofKind = 200 * (user % 100) + ((4 * place + (draw % 4)) % 200)
     pairs.set([user, place < 50 ? ofKind : 400 * (place - 50) + (draw % 400)], i)
@@ -56,7 +56,7 @@ const sources = {
 
 export type RowsName = keyof typeof sources
 
-/** Writes rows as files that both sides read: bare float32 and int32 arrays, and `rows.json`, which says what they are. */
+/** Writes the rows as raw float32 and int32 arrays that both sides read, and describes them in `rows.json`. */
 export async function writeRows(name: RowsName, folder: string): Promise<void> {
   const rows = await sources[name]()
   const sets = Object.entries({ fit: rows, test: rows.test }).flatMap(([set, some]) => (some ? [[set, some] as const] : []))

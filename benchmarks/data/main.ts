@@ -13,7 +13,7 @@ export const threads = 'as the readers choose; processor time counts all of them
 const columns = 20
 const words = ['red', 'green', 'blue', 'yellow', 'black']
 
-/** Reading a table as CSV and as Parquet, beside pandas: rows a second, processor time and peak memory. */
+/** Compares reading CSV and Parquet with pandas: rows per second, processor time and peak memory. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const rows = context.quick ? 50_000 : 500_000
   const rounds = context.rounds ?? 7
@@ -66,7 +66,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
         'higher',
       )
       yield { case: title, unit: 'rows/s', ...measured, peerName: 'pandas', ...note }
-      // The same rounds once more, by the other clock.
+      // Reuses the same rounds to report their processor time.
       const take = (values: number[]) => () => values.shift() ?? Number.NaN
       const byProcessor = await interleave(take(cpu.ours), missing === undefined ? take(cpu.theirs) : undefined, rounds)
       yield { case: title, unit: 'ms of the processor', ...byProcessor, peerName: 'pandas', ...note }
@@ -84,7 +84,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   }
 }
 
-/** Numbers with up to four decimals; the last `numWords` columns are words. */
+/** Writes numbers with up to four decimals. The last `numWords` columns contain text. */
 async function writeTable(path: string, rows: number, numWords: number): Promise<void> {
   const file = createWriteStream(path)
   file.write(`${Array.from({ length: columns }, (_, c) => `c${c}`).join(',')}\n`)

@@ -1,4 +1,4 @@
-// Ours in a process of its own, as the peer has one: read.mjs FILE, then `run TIMES` on standard input.
+// Runs tutti in its own process, like the baseline: read.mjs FILE, then `run TIMES` on stdin.
 import { createInterface } from 'node:readline'
 import { data } from 'tutti'
 import { peakBytes } from 'tutti/bench'

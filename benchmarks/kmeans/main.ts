@@ -42,7 +42,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
               systemOptions: { untilMaxSteps: true },
             })
             inertia = model.inertia_
-            // One pass more at the end, for labels and inertia of the last centres, as the peer makes it.
+            // Both sides make one more pass at the end, to compute the labels and the inertia.
             return (model.run_.summary.trainSeconds / (iterations + 1)) * 1000
           }
           const other = async () => {
@@ -76,7 +76,7 @@ function asFloats(images: Dataset): Dataset {
   return data.fromArrays({ features: floats, shape: [images.rows, values.length / images.rows], name: 'mnist-float32' })
 }
 
-/** Centres from rows that are far apart in the file: a rule that both sides can follow. */
+/** Picks evenly spaced rows as initial centres, so that both sides start from the same ones. */
 function everyNth({ rows, features }: Dataset, k: number): Float32Array {
   const width = features.values.length / rows
   const step = Math.floor(rows / k)

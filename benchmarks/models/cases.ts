@@ -27,14 +27,14 @@ export interface ModelCase {
   readonly loss: LossName
   readonly optimizer: OptimizerSpec
   readonly batchSize: number
-  /** Steps in one round: a tenth of a second to a second. */
+  /** Steps per round, chosen so that a round takes 0.1 to 1 s. */
   readonly iterations: number
-  /** Ids of int32 inputs are below this. */
+  /** The exclusive upper limit of int32 inputs. */
   readonly ids?: number
   readonly classes: number
-  /** Layers that the stages of the model cut in eight begin with, but for the first; without them it is not cut. */
+  /** The first layers of stages 2 to 8. Without them, the model is not measured in stages. */
   readonly boundaries?: readonly string[]
-  /** Measured in few rounds and after all others; its number of parameters is compared with the peer's. */
+  /** A full-size model is measured last, with few rounds. Its number of parameters must equal the baseline's. */
   readonly isFullSize?: boolean
 }
 
@@ -42,14 +42,13 @@ const sgd = optim.sgd({ learningRate: 0.01, momentum: 0.9 })
 const adam = optim.adam({ learningRate: 1e-3 })
 const adagrad = optim.adagrad({ learningRate: 0.1, initialAccumulator: 0.1 })
 
-/** 5,278 edges between 2,708 nodes by chance: as many as Cora has. */
+/** Returns 5,278 random edges between 2,708 nodes, the size of Cora. */
 function edges(): number[] {
   return Array.from({ length: 5278 }, (_, i) => [Math.floor(2708 * u(1, 1, i, 0)), Math.floor(2708 * u(1, 1, i, 1))]).flat()
 }
 
 const classes = (loss: ModelCase['loss'] = 'cross-entropy'): { loss: LossName } => ({ loss })
 
-/** Every case. */
 export const cases: readonly ModelCase[] = [
   {
     name: 'mlp-784-512-256-10',

@@ -6,7 +6,7 @@ import { title } from './drivers.ts'
 import { arenaKinds, arenas } from './memory-rows.ts'
 import { prepareStep } from './training-step.ts'
 
-/** What cutting a model in eight costs: steps of the segments, one after the other, against those of the whole, on one thread. */
+/** Measures the cost of cutting a model into eight stages, by running them in sequence on one thread. */
 export async function cutRows(each: ModelCase, context: BenchContext): Promise<BenchRow[]> {
   const { boundaries } = each
   if (boundaries === undefined) return []

@@ -1,15 +1,15 @@
 import type { DriverName } from '../../src/runtime/compile.ts'
 import { hasLibrary } from '../../src/runtime/onednn/library.ts'
 
-/** What rows are measured with: the faster of both drivers where oneDNN is installed, and ONNX Runtime alone. */
+/** The backends to measure: the automatic choice if oneDNN is installed, and ONNX Runtime alone. */
 export const drivers: readonly DriverName[] = hasLibrary() ? ['auto', 'onnxruntime'] : ['onnxruntime']
 
-/** The driver as rows name it. */
+/** The name of a backend in the results. */
 export function title(driver: DriverName): string {
   return driver === 'onnxruntime' ? 'without' : 'with oneDNN'
 }
 
-/** How the case of a row ends that measures steps. */
+/** The end of the title of a step measurement. */
 export function suffix(threadCount: number, driver: DriverName): string {
   return `${threadCount} thr, ${title(driver)}`
 }

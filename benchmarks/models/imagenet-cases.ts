@@ -16,7 +16,6 @@ function fullSize(name: string, model: () => Model, batchSize: number, classes =
   return { name, model, loss: 'cross-entropy', optimizer, batchSize, iterations: 1, classes, isFullSize: true }
 }
 
-/** Every full-size case. */
 export const imagenetCases: readonly ModelCase[] = [
   fullSize('alexnet', () => alexnet(), 4),
   fullSize('mobilenet-v2', () => mobileNetV2(), 4),

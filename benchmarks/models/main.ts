@@ -18,19 +18,19 @@ import { type Peer, startTfjs, startTorch } from './peers.ts'
 import { prepareStep, type TrainingStep } from './training-step.ts'
 
 const only = process.env['TUTTI_BENCH_MODELS']?.split(',')
-/** Full-size models of a first look. */
+/** The full-size models that `--quick` measures. */
 const quickFullSize: readonly string[] = ['mobilenet-v2']
 let peerVersions: Readonly<Record<string, string>> = {}
 
 /** Threads that each side uses. */
 export const threads = 'as each row says, the same on both sides'
 
-/** Versions of the peers, after a run. */
+/** The versions of the baselines, available after a run. */
 export function versions(): Readonly<Record<string, string>> {
   return peerVersions
 }
 
-/** Measures all cases: steps of the usual sizes, their memory, what cutting costs, and at last the full sizes. */
+/** Measures the steps, their memory, the cost of stages, and finally the full-size models. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const isChosen = ({ name }: ModelCase): boolean => only === undefined || only.includes(name)
   const chosen = cases.filter(isChosen)
@@ -81,7 +81,7 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: number, c
       const base = { case: `${each.name}, ${suffix(threadCount, driver)}`, unit: 'ms/step' }
       rows.push({ ...base, peerName: 'PyTorch', ...result, note })
       if (!isFirst || tfjs === undefined || 'missing' in tfjs) continue
-      // Its steps take a tenth of a second to many seconds.
+      // A step of tfjs takes from 0.1 s to many seconds.
       const second = await compareWith(tfjs, ours, { ours: count, peer: 1, rounds: Math.min(rounds, 3) })
       rows.push({ ...base, peerName: 'tfjs Wasm', ...second })
     }
@@ -104,14 +104,14 @@ function compareWith(peer: Peer, ours: TrainingStep, counts: { readonly ours: nu
   )
 }
 
-/** @throws {Error} when the peer's model is another one than ours */
+/** @throws {Error} if the baseline's model has another number of parameters */
 async function compareParameters(name: string, ours: number, peer: Exclude<Peer, { readonly missing: string }>): Promise<void> {
   const { parameters } = await peer.round(1)
   if (parameters !== ours)
-    throw new Error(`models: ${name} is not the peer's model — expected ${ours} parameters, got ${String(parameters)}`)
+    throw new Error(`models: the baseline's ${name} is another model — expected ${ours} parameters, got ${String(parameters)}`)
 }
 
-/** GFLOP/s of a product of two matrices of 1024 × 1024 on the faster driver. */
+/** GFLOP/s of a 1024 × 1024 matrix product on the faster backend. */
 async function fastestProduct(intraOpThreads: number): Promise<number> {
   const n = 1024
   const builder = new GraphBuilder()

@@ -13,7 +13,7 @@ import { prepareStep } from './training-step.ts'
 
 const [name, driver, steps, arena] = process.argv.slice(2) as [string, DriverName, string, ArenaKind | undefined]
 const each = [...cases, ...imagenetCases].find((candidate) => candidate.name === name)
-if (each === undefined) throw new Error(`memory: there is no case ${name}`)
+if (each === undefined) throw new Error(`memory: unknown case '${name}'`)
 const cutting = arena === undefined || each.boundaries === undefined ? {} : { boundaries: each.boundaries, arena }
 forgetPeak()
 const base = peakBytes()

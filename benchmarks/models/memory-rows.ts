@@ -8,18 +8,17 @@ import type { ModelCase } from './cases.ts'
 import { title } from './drivers.ts'
 import { startTorch } from './peers.ts'
 
-/** Where intermediate values of a cut model may lie, the best first, and how rows name it. */
+/** The arenas for the intermediate values of stages, best first, with their names in the results. */
 export const arenas: Readonly<Record<ArenaKind, string>> = { shared: 'shared arena', own: 'own arenas', none: 'no arena' }
-/** The same as a list. */
 export const arenaKinds = Object.keys(arenas) as readonly ArenaKind[]
 
-/** Peak memory of a case, whole and, where it has boundaries, cut; all against PyTorch's for the whole model, on one thread. */
+/** Compares the peak memory of a case, whole and in stages, with PyTorch's for the whole model. */
 export async function memoryRows(each: ModelCase, context: BenchContext): Promise<BenchRow[]> {
   const steps = each.isFullSize ? 3 : 6
   context.log(`models: ${each.name}, memory`)
   const started = await startTorch(each.name, context)
   const missing = 'missing' in started
-  // It ran one step when it was started.
+  // The baseline ran one step when it started.
   const theirs = missing ? null : (await started.round(steps - 1)).peak_bytes
   if (!missing) await started.close()
   const peer = typeof theirs === 'number' ? theirs / 2 ** 20 : null
@@ -52,6 +51,6 @@ async function peakOf(args: readonly string[], { dir, signal }: BenchContext): P
 }
 
 function unknown(name: string): BenchRow {
-  const note = 'this system does not tell the most memory that a process held (Linux does)'
+  const note = 'peak memory can only be measured on Linux'
   return { case: `${name}, peak memory`, unit: 'MiB', ours: 0, peer: null, peerName: 'PyTorch', ratio: null, spread: 0, note }
 }

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 
-/** High-water mark of resident memory in bytes, or undefined where the system does not tell. */
+/** The peak resident memory in bytes, or undefined if the operating system does not report it. */
 export function peakBytes(): number | undefined {
   try {
     const line = /^VmHWM:\s+(\d+) kB/m.exec(readFileSync('/proc/self/status', 'utf8'))
@@ -14,11 +14,11 @@ export function peakBytes(): number | undefined {
   }
 }
 
-/** Forgets what the process held earlier: the mark becomes what is resident now. Where the system does not let it, the mark stays. */
+/** Resets the peak to the current resident memory, if the operating system allows it. */
 export function forgetPeak(): void {
   try {
     writeFileSync('/proc/self/clear_refs', '5')
   } catch {
-    // What follows is then measured against the most that the imports needed.
+    // The measurement is then relative to the peak of the imports.
   }
 }

@@ -1,6 +1,5 @@
 /**
- * The peers of the benchmark: PyTorch, and TensorFlow.js on its Wasm backend, which is installed into a folder of its own when it is first
- * needed.
+ * Starts the baselines: PyTorch, and TensorFlow.js with its Wasm backend, which is installed into its own folder on first use.
  * @packageDocumentation
  */
 import { execFile } from 'node:child_process'
@@ -10,7 +9,7 @@ import { promisify } from 'node:util'
 import type { BenchContext } from '../../src/bench/bench.ts'
 import { PythonPeer } from '../../src/bench/python-peer.ts'
 
-/** A running peer, or how to install it. */
+/** A running baseline, or how to install it. */
 export type Peer = PythonPeer | { readonly missing: string }
 
 /** PyTorch with one case. */

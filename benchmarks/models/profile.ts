@@ -1,6 +1,6 @@
 /**
- * Where the steps of models go on ONNX Runtime alone, by operator: `npx tsx benchmarks/models/profile.ts resnet-20,unet` (default: all).
- * One thread; forward and backward, without the update.
+ * Profiles the forward and backward pass on ONNX Runtime with one thread, by operator.
+ * Run it with `npx tsx benchmarks/models/profile.ts resnet-20,unet` (default: all models).
  * @packageDocumentation
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

@@ -19,7 +19,7 @@ import { sparseRows } from '../../src/graph/transforms/sparse-rows.ts'
 import { touchedRows, withRowSums } from '../../src/train/buffers/row-gradients.ts'
 import type { ModelCase } from './cases.ts'
 
-/** A training step that can be repeated: forward, backward, update over one segment, as a rank runs it. */
+/** A repeatable training step as a worker runs it: forward pass, backward pass and update. */
 export interface TrainingStep extends AsyncDisposable {
   run(): Promise<void>
   /** Loss of the last step. */
@@ -30,7 +30,7 @@ export interface TrainingStep extends AsyncDisposable {
 export interface StepOptions {
   readonly driver: DriverName
   readonly intraOpThreads: number
-  /** Layers that a stage of the cut model begins with; without them it is not cut. */
+  /** The first layers of the later stages. Without them, the model is not cut. */
   readonly boundaries?: readonly string[]
   /** Default `own`. */
   readonly arena?: ArenaKind

@@ -1,7 +1,7 @@
 import { data, plan, runWorkload, type TrainSpec, workloads } from 'tutti'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 
-/** Of the small one every system that can be planned is run; of the other, whose steps take long, one of each kind. */
+/** The systems to run: all for the small network, and one of each kind for the slow one. */
 const planned: Readonly<Record<string, readonly string[] | 'all'>> = {
   'lenet-5/mnist': 'all',
   'transformer-lm/shakespeare': ['bsp', 'hvd', 'gpipe', 'pdream', 'tp', 'mpl'],
@@ -13,12 +13,12 @@ interface Found {
   readonly taken: number[]
 }
 
-/** Seconds of a step on two threads: what `plan` expects, and what runs take. Each round measures both anew. */
+/** Compares the step time that `plan` predicts for two threads with real runs. Each round repeats both. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const rounds = context.rounds ?? 5
   for (const [id, systems] of Object.entries(planned)) {
     const workload = workloads[id]
-    if (workload?.kind !== 'deep') throw new Error(`${id} is no network`)
+    if (workload?.kind !== 'deep') throw new Error(`${id} is not a network workload`)
     const rows = await data.load(workload.data, workload.dataOptions)
     const spec: Omit<TrainSpec, 'until'> = { ...workload.recipe, model: workload.model(rows), data: rows, workers }
     const found = new Map<string, Found>()
@@ -58,7 +58,7 @@ function rowOf(title: string, { expected, taken }: Found, peerName: string): Ben
   }
 }
 
-/** The median step of a run that takes about two seconds: the first ones are slow, and some are held up by other programs. */
+/** The median step of a two-second run. The median ignores the slow first steps and delays by other programs. */
 async function medianStep(workload: string, system: string, expectedMs: number, { quick, signal }: BenchContext): Promise<number> {
   const steps = Math.max(10, Math.round((quick ? 500 : 2000) / expectedMs))
   const record = await runWorkload(workload, { system, workers, until: { steps }, train: { evaluateEvery: steps } }, { signal })

@@ -8,7 +8,7 @@ import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/
 
 const batchPerWorker = 64
 
-/** LeNet-5 samples a second with one and two workers, batch per worker constant; beside it, two independent solo processes at once. */
+/** Measures LeNet-5 samples per second with one worker, two workers and two independent processes. The batch per worker is constant. */
 export async function run(context: BenchContext): Promise<BenchRow[]> {
   const mnist = await data.load('mnist', { testRows: 200 })
   const steps = context.quick ? 40 : 1000
@@ -55,7 +55,7 @@ export async function run(context: BenchContext): Promise<BenchRow[]> {
   })
 }
 
-/** Sum of the rates of two processes that know nothing of each other: what this machine can give two workers. */
+/** The summed rate of two independent processes, which is the most that two workers could reach on this machine. */
 async function twoSolos(dir: string, steps: number): Promise<number> {
   const main = join(dir, '../../dist/cli/main.js')
   const args = [

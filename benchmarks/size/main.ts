@@ -42,7 +42,7 @@ interface Case {
   readonly peerName: string
   readonly units: readonly (keyof typeof units)[]
   readonly ours: () => Promise<Result>
-  /** Or why it cannot run. */
+  /** The baseline, or the reason why it cannot run. */
   readonly peer: (() => Promise<Result>) | string
   /** The same command on a tiny file, and the size of the real rows. */
   readonly idle?: { readonly run: () => Promise<Result>; readonly rowMiB: number }

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import * as ours from 'tutti'
 import { type BenchContext, type BenchRow, interleave } from 'tutti/bench'
 
-// The release does not say so itself.
+// The release does not turn off telemetry itself.
 process.env.ORT_DISABLE_TELEMETRY = '1'
 
 /** The first release. */
@@ -21,7 +21,7 @@ const cases = [
   ['local', 2, { localSteps: 8 }],
 ] as const
 
-/** Milliseconds of a step by this tree and by the release, in turn, for a network whose steps take microseconds and for one that computes. */
+/** Compares the step time of this tree and the release, for a tiny network and for LeNet-5. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const root = join(context.dir, '../..')
   const peer = await buildRelease(root, context)
@@ -53,7 +53,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   }
 }
 
-/** A model and rows of its shape; what is in them does not change the time. */
+/** A model and matching rows. Their values do not affect the time. */
 async function work({ data, nn }: Library, model: 'perceptron' | 'lenet-5') {
   if (model === 'perceptron') return { model: nn.mlp([21, 64, 3]), data: await data.load('waveform-21', { rows: 6400, testRows: 64 }) }
   const features = Float32Array.from({ length: 640 * 784 }, (_, i) => ((i * 7919) % 255) / 255)
@@ -62,7 +62,7 @@ async function work({ data, nn }: Library, model: 'perceptron' | 'lenet-5') {
   return { model: nn.lenet5(), data: data.fromArrays({ name: 'noise', features, shape: [640, 1, 28, 28], target, classes }) }
 }
 
-/** The release, built once from the history of this clone; undefined where that does not reach back to it. */
+/** Builds the release once from the Git history. Returns undefined if the history does not contain it. */
 async function buildRelease(root: string, { log, signal }: BenchContext): Promise<Library | undefined> {
   const folder = join(root, '.build', `release-${released}`)
   const entry = join(folder, 'dist/index.js')

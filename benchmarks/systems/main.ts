@@ -6,7 +6,7 @@ import { systems } from 'tutti/systems'
 const install = 'pip install torch==2.13.0 numpy'
 const fabrics = { '2 threads': 'threads', '2 MPI processes': 'mpi' } as const
 
-/** What PyTorch has of the same kind: its name there, and in peers/step.py. */
+/** The equivalent strategy of PyTorch: its name there, and in peers/step.py. */
 const strategies: Readonly<Record<string, readonly [peerName: string, strategy?: string]>> = {
   solo: ['PyTorch', 'alone'],
   bsp: ['DistributedDataParallel', 'data parallel'],
@@ -18,27 +18,27 @@ const strategies: Readonly<Record<string, readonly [peerName: string, strategy?:
 }
 
 /**
- * A step of the first takes about 10 ms on one thread, of the second thirty times as long: what ranks gain depends on what they have to do. The second has
- * layers enough to be cut into nearly equal halves.
+ * A step of `small` takes about 10 ms on one thread, and one of `deep` thirty times as long. `deep` has enough layers to be cut into nearly
+ * equal halves.
  */
 const networks = {
   small: { units: [512, 512], globalBatchSize: 128, steps: 200 },
   deep: { units: Array<number>(12).fill(768), globalBatchSize: 512, steps: 20 },
 } as const
 
-/** Systems that spread the deep one, too. */
+/** Systems that are also measured with the deep network. */
 const alsoDeep = ['bsp', 'hvd', 'fsdp', 'gpipe', 'pdream']
-/** As many parts as its paper asks for: four times the stages. */
+/** The paper recommends four micro-batches per stage. */
 const deepOptions: Readonly<Record<string, Readonly<Record<string, number>>>> = { gpipe: { microBatches: 8 } }
 
-/** Parts of cases, such as `gpipe`. */
+/** Selects the cases whose titles contain one of these texts. */
 const only = process.env['TUTTI_BENCH_CASES']?.split(';')
 
 let seen: Readonly<Record<string, string>> = {}
 export const versions = () => seen
 export const threads = '1 for each of two ranks'
 
-/** Milliseconds of a step of every system that trains a perceptron, beside one rank with the whole batch, and beside PyTorch where it has the same strategy. */
+/** Compares the step time of every system that trains an MLP with one worker, and with PyTorch if it has the same strategy. */
 export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   const rounds = context.rounds ?? (context.quick ? 3 : 7)
   const rows = noise()
@@ -105,7 +105,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   }
 }
 
-/** Rows of the size of small images; what is in them does not change the time. */
+/** Rows of the size of MNIST images. Their values do not affect the time. */
 function noise() {
   const features = Float32Array.from({ length: 1280 * 784 }, (_, i) => ((i * 7919) % 255) / 255)
   const target = Int32Array.from({ length: 1280 }, (_, row) => row % 10)

@@ -1,13 +1,13 @@
 /**
- * Every TypeScript example of the manual runs as it stands. Names that an example takes from the text around it are those of reader.ts. What else it needs is in a
- * hidden note before the block:
+ * Runs every TypeScript example of the manual. reader.ts defines the names that examples take from the surrounding text. A hidden note
+ * before the block provides anything else:
  *
  *   <!-- given
- *   const rows = …                       // code that comes first; the example replaces a line `// example`, or follows
+ *   const rows = …                       // runs first; the example replaces a line `// example`, or follows
  *   //! { epochs: 2 } -> { steps: 2 }    // less work for the test
  *   -->
  *
- * `…` in an example stands for what the reader fills in: the properties of `given`, or nothing.
+ * The test replaces `…` in an example with the properties of `given`, or removes it.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -68,7 +68,7 @@ describe('the call on the page of each system', () => {
     const [, name, options] = /^In code: `(train|fit)\((.*)\)`/m.exec(text) ?? []
     const file = join(folder, `call-${id}.ts`)
     const what = options?.replace('…', '...given').replace(', data,', ', data: digits,')
-    // Stopped as soon as all has been checked.
+    // The signal aborts the call as soon as its options have been checked.
     writeFileSync(
       file,
       `const stop = new AbortController()\nqueueMicrotask(() => stop.abort())\nawait ${name}(${what}, { signal: stop.signal })\n`,
@@ -77,7 +77,7 @@ describe('the call on the page of each system', () => {
       () => 'stopped',
       (error: Error) => error.message,
     )
-    // Some systems refuse these rows or this network, which is not what the page is about.
+    // Some systems reject these rows or this network, which does not make the call on the page wrong.
     expect(ended).not.toMatch(/not defined|is not a function|expected train\(|expected a classical system|no option/)
   })
 })

@@ -1,4 +1,4 @@
-/** What the documentation says exists: links, commands and their options, scripts, error codes, a page for every system. */
+/** Checks that the links, commands, flags, scripts and error codes in the manual exist, and that generated pages are up to date. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -66,7 +66,7 @@ function commandFaults(text: string, line: string): string[] {
   return rest.filter((word, i) => word.startsWith('-') && !isValue(i) && !known.has(word)).map((flag) => `${line}: no option ${flag}`)
 }
 
-describe('pages that follow from the code', () => {
+describe('generated pages', () => {
   it('every system has an up-to-date page', () => {
     const { status, stderr } = spawnSync(process.execPath, [join(root, 'scripts/docs-systems.mjs'), '--check'], { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })

@@ -1,4 +1,4 @@
-/** Every error that the manual quotes is what a reader gets: the hidden note before the quote has the code or the command that leads to it. */
+/** Reproduces every error that the manual quotes. The hidden note before the quote has the code or the command that causes it. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 const quoted = pages.flatMap((page) => quotedErrorsOf(page).map((error, i) => ({ ...error, name: `${page.path}, error ${i + 1}` })))
 
-/** Figures depend on the run; `…` stands for the rest of the line. */
+/** Numbers may differ between runs, and `…` matches any text. */
 const patternOf = (text: string): RegExp =>
   new RegExp(
     `^${text

@@ -1,4 +1,4 @@
-/** The pages of the manual and what stands in them: code blocks with the hidden notes before them, and command lines. */
+/** Parses the pages of the manual: code blocks with their hidden notes, command lines and quoted errors. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,4 +1,4 @@
-/** What the reader of an example already has, by the names that the manual uses: small models and rows. */
+/** Small models and datasets under the names that the examples of the manual use. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as estimators from '../../dist/estimators/index.js'
@@ -7,7 +7,7 @@ import * as systems from '../../dist/systems/index.js'
 
 const { data, HistGradientBoostingClassifier, nn, optim, Pipeline } = tutti
 
-/** Puts them, and all that the package exports, where an example without imports finds them. */
+/** Makes these names and all exports of the package global, for examples without imports. */
 export async function giveNames(): Promise<void> {
   const adult = await data.readCsv('adult.csv', { label: 'income' })
   const [train, test] = data.split(adult, { test: 0.2, seed: 1 })

@@ -7,7 +7,7 @@ import { HistGradientBoostingClassifier, Pipeline } from '../../dist/estimators/
 import { data, nn, TrainedModel } from '../../dist/index.js'
 import { root } from './pages.ts'
 
-/** Makes the folder anew and enters it. It lies in the package, so that code in it can import `tutti`. */
+/** Recreates the folder and enters it. It is inside the package, so that its code can import `tutti`. */
 export async function enterSandbox(name: string): Promise<string> {
   const folder = join(root, '.build', name)
   rmSync(folder, { recursive: true, force: true })

@@ -1,6 +1,6 @@
 import type { Family } from '../case.ts'
 
-/** As many iterations on both sides, each from a start of its own by k-means++. */
+/** Both sides run the same number of iterations, each from its own k-means++ start. */
 const kMeans = (k: number, iterations: number) => ({
   estimator: 'KMeans',
   options: { k, maxIterations: iterations, tol: 0 },

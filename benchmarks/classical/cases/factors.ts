@@ -1,6 +1,6 @@
 import type { Family } from '../case.ts'
 
-/** As many passes on both sides, over what was taken and what was not. The peer counts what is there by itself, ours what it counts beside 1. */
+/** Both sides run the same number of passes on implicit feedback. The baseline's `alpha` equals 1 + tutti's `confidence`. */
 const als = (passes: number) => ({
   estimator: 'ALS',
   options: { factors: 32, regularization: 0.1, implicit: true, confidence: 40, maxIter: passes },
@@ -12,7 +12,7 @@ export const factors: Family = {
   install: 'pip install implicit==0.7.3',
   cases: [
     { title: 'alternating least squares, films of MovieLens', rows: 'movielens, taken or not', ...als(15) },
-    // A pass of so many takes some seconds.
+    // One pass over this many ratings takes several seconds.
     { title: 'three passes of alternating least squares, 10 M ratings', rows: 'taken or not, 10 M', ...als(3) },
   ],
 }

@@ -1,6 +1,6 @@
 import type { Family } from '../case.ts'
 
-/** LIBSVM is what scikit-learn runs. */
+/** scikit-learn uses LIBSVM. */
 export const svm: Family = {
   name: 'svm',
   install: 'pip install scikit-learn==1.9.1',

@@ -1,6 +1,6 @@
 import type { Case, Family } from '../case.ts'
 
-/** Boosting as LightGBM and XGBoost have it: the same rounds, leaves and steps, no early end. */
+/** All libraries use the same rounds, leaves and learning rate, without early stopping. */
 const rounds = { maxIter: 100, earlyStopping: false }
 const boosted = {
   estimator: 'HistGradientBoostingClassifier',
@@ -25,7 +25,7 @@ export const trees: Family = {
   cases: [
     { title: 'forest of 100 trees, covtype', rows: 'covtype', ...forest(100) },
     { title: 'forest of 100 trees, adult', rows: 'adult', ...forest(100) },
-    // A tree of so many rows takes half a minute.
+    // One tree on this many rows takes half a minute.
     { title: 'forest of 4 trees, 1 M × 50', rows: 'classes, 1 M × 50', ...forest(4) },
     ...sets.map(([name, rows]): Case => ({ title: `100 rounds of boosting, ${name}`, rows, ...boosted })),
     {

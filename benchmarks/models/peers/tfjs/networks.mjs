@@ -185,7 +185,7 @@ const ctr = (batch = 256, fields = 20, rows = 100_000) => {
   return { optimizer: adagrad(), loss: () => loss(net()) }
 }
 
-/** What each case makes: an optimiser and the loss that it lowers. */
+/** Each case returns an optimiser and its loss function. */
 export const cases = {
   'mlp-784-512-256-10': () => mlp(128, 784, 512, 256, 10),
   'mlp-4-64-64-2': () => mlp(32, 4, 64, 64, 2),
