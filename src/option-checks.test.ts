@@ -4,7 +4,7 @@ import { kinds, oneOf, requireOptions, shown } from './option-checks.ts'
 const known = { learningRate: kinds.positive, weightDecay: true, mode: oneOf('a', 'b') } as const
 
 describe('requireOptions', () => {
-  test('takes known options, and undefined for one that is left out', () => {
+  test('accepts known options, and treats undefined as absent', () => {
     expect(() => requireOptions('o', { learningRate: 1, weightDecay: 'any', mode: undefined }, known)).not.toThrow()
   })
 
@@ -17,7 +17,7 @@ describe('requireOptions', () => {
     [{ mode: 'c' }, 'o: mode cannot be used — expected one of "a", "b", got "c"'],
     [[1], 'o: the options cannot be read — expected { learningRate, weightDecay, mode }, got [1]'],
     [undefined, 'o: the options cannot be read — expected { learningRate, weightDecay, mode }, got nothing'],
-  ])('refuses %j', (given, message) => {
+  ])('rejects %j', (given, message) => {
     expect(() => requireOptions('o', given, known)).toThrow(new Error(message).message)
   })
 })
@@ -30,7 +30,9 @@ test.each<[string, readonly string[], string]>([
   ['label', ['features', 'target'], 'target'],
   ['test_size', ['test', 'seed'], 'test'],
   ['n_clusters', ['k', 'init'], 'k'],
-])('%s among %j is %s', (wrong, names, meant) => {
+  ['strategy', ['seed', 'system'], 'system'],
+  ['preprocessing', ['data', 'prepare'], 'prepare'],
+])('for %s among %j, requireOptions suggests %s', (wrong, names, meant) => {
   const options = Object.fromEntries(names.map((name) => [name, true as const]))
   expect(() => requireOptions('o', { [wrong]: 1 }, options)).toThrow(`(did you mean ${meant}?)`)
 })

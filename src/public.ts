@@ -1,6 +1,6 @@
 /**
- * `train`, `fit` and `runWorkload` as programs call them. An interrupted run resolves, because programs use its model, so this file warns that the model is
- * unfinished.
+ * The exported `train`, `fit` and `runWorkload`. An interrupted run resolves, so that a script can use its model. These wrappers warn that
+ * the model is unfinished.
  * @packageDocumentation
  */
 import { AbortError } from './errors.ts'
@@ -37,25 +37,32 @@ export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
  */
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export function train(spec: TrainSpec | AgentSpec, options?: RunOptions): Promise<TrainRun | AgentRun> {
-  return noticeably('train', options, () => startTraining(spec as TrainSpec, options))
+  return warnIfInterrupted('train', options, () => startTraining(spec as TrainSpec, options))
 }
 
 /** Runs a classical system. An aborted `signal` has the same effect as for {@link train}. @throws as `train` */
-export const fit: typeof startFit = (spec, options) => noticeably('fit', options, () => startFit(spec, options))
+export const fit: typeof startFit = (spec, options) => warnIfInterrupted('fit', options, () => startFit(spec, options))
 
-/** Runs a workload with a system on a fabric, by its recipe unless options say otherwise. `data` saves loading it again. @throws as `train` */
+/**
+ * Runs a workload with a system on a fabric. `options` override the workload's hyperparameters. Pass `data` if the dataset is already
+ * loaded. @throws as `train`
+ */
 export const runWorkload: typeof startWorkload = (id, options, run, data) =>
-  noticeably('runWorkload', run, () => startWorkload(id, options, run, data))
+  warnIfInterrupted('runWorkload', run, () => startWorkload(id, options, run, data))
 
-async function noticeably<Run extends RunRecord>(name: string, options: RunOptions | undefined, start: () => Promise<Run>): Promise<Run> {
+async function warnIfInterrupted<Run extends RunRecord>(
+  name: string,
+  options: RunOptions | undefined,
+  start: () => Promise<Run>,
+): Promise<Run> {
   if (options?.signal?.aborted) throw new AbortError(`${name}: aborted before the start, so nothing was learned`)
   const run = await start()
   const { status, steps, checkpoint } = run.summary
   if (status === 'interrupted') {
     const most = run.config.preflight.steps
-    const goOn = checkpoint === undefined ? 'with out, the next run can be resumed' : 'resume continues it'
+    const advice = checkpoint === undefined ? 'set out to make the next run resumable' : 'resume continues it'
     process.emitWarning(
-      `${name}: interrupted at step ${steps} of ${most}, so the model has not finished learning (summary.status is interrupted; ${goOn})`,
+      `${name}: interrupted at step ${steps} of ${most}, so the model has not finished learning (summary.status is interrupted; ${advice})`,
       'TuttiWarning',
     )
   }

@@ -1,5 +1,6 @@
 /**
- * `compare`: workloads × systems × fabrics × workers × repeats, one record each, and the report over them.
+ * `compare` runs every combination of workloads, systems, fabrics, workers and repeats. It returns one record per run, and writes the
+ * report.
  * @packageDocumentation
  */
 import { existsSync, readdirSync, rmdirSync } from 'node:fs'
@@ -28,7 +29,7 @@ export { defaultCases } from './default-cases.ts'
 /** One run of a comparison. */
 export interface CompareCase {
   readonly workload: string
-  /** By id, or a system of your own. */
+  /** The id of a system, or a custom system. */
   readonly system: string | AnySystem
   readonly fabric: FabricName
   readonly workers: number
@@ -36,7 +37,7 @@ export interface CompareCase {
   readonly rows?: number
   readonly until?: WorkloadOptions['until']
   readonly seed?: number
-  /** Faults to inject: such a run says what a lost worker means, and is not compared for cost. */
+  /** Faults to inject. Such a run shows what happens when a worker is lost, so its cost is not compared. */
   readonly faults?: readonly FaultSpec[]
 }
 
@@ -70,7 +71,10 @@ export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | '
   readonly out?: string
 }
 
-/** What happens during a comparison: a run's own events, and which run it is; `pid` is its process, absent where that is this one. */
+/**
+ * An event of a comparison, and the run that it belongs to. `pid` is the process of the run; it is absent if the run uses the calling
+ * process.
+ */
 export interface CompareProgress {
   readonly run: number
   readonly runs: number
@@ -82,7 +86,7 @@ export interface CompareProgress {
     | { readonly type: 'skipped'; readonly reason: string }
 }
 
-/** Records, and the report over them. */
+/** The records of a comparison, and a method that writes the report. */
 export interface Comparison {
   readonly records: readonly RunRecord[]
   readonly rows: readonly RunRow[]
@@ -93,7 +97,7 @@ export interface Comparison {
 
 const isSolo = (system: string | AnySystem): boolean => (typeof system === 'string' ? system : system.id) === 'solo'
 
-/** The product of the lists of a spec, every case once. */
+/** Lists every combination of the lists in a spec once. */
 export function casesOf(spec: CompareSpec): CompareCase[] {
   const repeats = Array.from({ length: spec.repeat ?? 1 }, (_, n) => n + 1)
   if (spec.cases) return spec.cases.flatMap((one) => repeats.map((seed) => ({ seed, ...one })))
@@ -106,10 +110,10 @@ export function casesOf(spec: CompareSpec): CompareCase[] {
         const counts = spec.workers ?? [1, 2]
         for (const workers of spec.systems?.some(isSolo) ? [...new Set([1, ...counts])] : counts) {
           for (const system of systems) {
-            // Who names solo wants it once, as what the others are measured against.
+            // `solo` is the baseline, so it runs once with one worker, even if `workers` does not contain 1.
             if (isSolo(system) ? workers > 1 : !counts.includes(workers)) continue
             for (const fabric of spec.fabrics ?? ['threads']) {
-              // One worker is the same run on every fabric: solo.
+              // With one worker the fabric makes no difference, so one run is enough.
               if (workers === 1 && fabric !== (spec.fabrics?.[0] ?? 'threads')) continue
               cases.push({
                 workload,
@@ -131,22 +135,22 @@ export function casesOf(spec: CompareSpec): CompareCase[] {
 }
 
 /**
- * Runs every case, one after another, and collects the records. A case that fails is a record with its error, and so is one whose process
- * dies; one that cannot run is left out with the reason. All cases are checked before the first one starts.
+ * Runs all cases one after another, and collects the records. All cases are checked before the first one starts. If a case fails or its
+ * process dies, its record contains the error. A case that cannot run is skipped, with the reason.
  *
- * Every case runs in a process of its own, so that its memory is that of the case alone. Systems are loaded there by id, or from the file
- * that `loadSystem` read or that `module` of `defineStatisticSystem` names. A system that is only a value of the running script runs in the
- * calling process, whose peak memory is that of everything it has done; so do `mpi` and `hybrid` where mpirun started the script.
+ * Each case runs in its own process, so that its memory is measured separately. That process loads a system by its id, or from its file
+ * (see `loadSystem`, and `module` of `defineStatisticSystem`). Two kinds of cases run in the calling process, so their peak memory includes
+ * all earlier work: systems without a file, and `mpi` or `hybrid` if mpirun started the script.
  *
- * @throws {ConfigError} for a case that cannot be, before any has run, and where another comparison writes to `out`
- * @throws {AbortError} when `signal` stops it: the run at work stops at an agreed step; {@link comparisonSoFar} has the runs before it
+ * @throws {ConfigError} before the first run if a case is invalid, or if another comparison is writing to `out`
+ * @throws {AbortError} if `signal` is aborted. The current run stops at a common step, and {@link comparisonSoFar} returns the earlier runs
  */
 export async function compare(
   spec: CompareSpec,
   options: { readonly signal?: AbortSignal; readonly onProgress?: (progress: CompareProgress) => void } = {},
 ): Promise<Comparison> {
   if (process.env[caseVariable] !== undefined)
-    throw new ConfigError('compare: the file of a system compares while it is loaded — expected a file that only defines things')
+    throw new ConfigError('compare: the file of a system calls compare while it is loaded — expected a file that only defines things')
   requireOptions('compare', spec, compareOptions)
   requireOptions('compare', options, { signal: kinds.object, onProgress: true })
   const { signal, onProgress } = options
@@ -178,7 +182,7 @@ export async function compare(
     const thrown =
       signal?.aborted === true
         ? new AbortError(
-            `compare: stopped after ${records.length} of ${cases.length} runs (a comparison cannot be resumed, only begun anew)`,
+            `compare: stopped after ${records.length} of ${cases.length} runs (start it again; a comparison cannot be resumed)`,
           )
         : error
     if (records.length === 0) throw thrown
@@ -188,7 +192,7 @@ export async function compare(
   return comparisonOf(records, skipped)
 }
 
-/** The runs that had ended when {@link compare} threw; undefined where there were none. */
+/** The runs that had finished when {@link compare} threw. Undefined if there were none. */
 export function comparisonSoFar(thrown: unknown): Comparison | undefined {
   return (thrown as { comparison?: Comparison } | undefined)?.comparison
 }
@@ -205,7 +209,7 @@ function comparisonOf(records: readonly RunRecord[], skipped: readonly Skipped[]
   }
 }
 
-/** Keeps others out of a folder until it is disposed of. One that was made for it and stayed empty goes. */
+/** Locks a folder until the result is disposed of. Then removes the folder if it is new and still empty. */
 function holdFolder(dir: string): Disposable {
   const isNew = !existsSync(dir)
   const lock = lockFolder(new RunFolder(dir).dir)
@@ -217,7 +221,7 @@ function holdFolder(dir: string): Disposable {
   }
 }
 
-/** Cases without a run, as the report says it; what `virtual` stands for is never missing. */
+/** Describes cases that did not run, once per workload and paradigm, for the report. */
 function leftOut(cases: readonly CompareCase[], reason: string): Skipped[] {
   const missing = new Map<string, Skipped>()
   for (const { workload, fabric, workers } of cases) {

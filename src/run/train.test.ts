@@ -4,7 +4,7 @@ import { mlp } from '../nn/models/mlp.ts'
 import { optim } from '../nn/optim.ts'
 import { describeTraining } from './train.ts'
 
-it('a model that no worker can hold is refused before anything of its size is allocated', async () => {
+it('describeTraining rejects a model that is too large for a worker, before it allocates anything', async () => {
   const data = fromArrays({ features: new Float32Array(80), shape: [10, 8], target: new Int32Array(10), classes: ['a', 'b', 'c'] })
   const spec = {
     model: mlp([8, 100_000, 100_000, 3]),

@@ -35,9 +35,9 @@ export interface TrainRun extends RunRecord {
   readonly final: FinalScore
   readonly samplesPerSecond: number
   readonly model: TrainedModel
-  /** The model with the best score of the run, where `keepBest` asked for it. */
+  /** The model with the best score of the run, if `keepBest` was set. */
   readonly best?: { readonly step: number; readonly metric: number; readonly model: TrainedModel }
-  /** Folder of the record, where one was asked for. */
+  /** The run folder, if `out` was set. */
   readonly dir?: string
 }
 
@@ -113,14 +113,14 @@ function bestModel(plan: TrainPlan, results: Results): TrainRun['best'] {
   return inMemory && { step: inMemory.step, metric: inMemory.metric, model: assembleModel(plan, results, ({ best }) => best?.parameters) }
 }
 
-/** Checks a spec, plans the job and says what it is, without starting anything. @throws as {@link train} before anything starts. */
+/** Plans the job and its memory, and describes it for the record. Starts no workers. @throws as {@link train} */
 export async function describeTraining(
   spec: TrainSpec,
   options: RunOptions = {},
 ): Promise<{ readonly plan: TrainPlan; readonly described: Described }> {
   const plan = planTraining(spec)
   const { model, spread, data } = plan
-  // Before the simulation, which takes memory of the size of the model.
+  // This check comes first, because `expectedBytesPerStep` allocates memory of the size of the model.
   requireModelFits(plan)
   const { job, ...memory } = planMemory({
     job: plan.job,
@@ -156,7 +156,7 @@ function orderBytes({ rows: plan, partition }: TrainJob): number {
   return plan.windowRows === undefined ? 16 * (partition.kind === 'shared' ? plan.rows : largestBlock(plan)) : 0
 }
 
-/** @throws {MemoryError} when the buffers of a process's ranks are more than one segment holds */
+/** @throws {MemoryError} if the buffers of the workers in one process do not fit into one segment */
 function requireModelFits({ job, spread, model }: TrainPlan): void {
   const own = Array.from({ length: spread.workers }, (_, rank) =>
     countBytes((allocate) => {
@@ -167,15 +167,15 @@ function requireModelFits({ job, spread, model }: TrainPlan): void {
   const shared = countBytes((allocate) => layOutShared(job, spread.workers, false, allocate))
   const perProcess = shared + Math.max(...own) * spread.threadsPerProcess
   if (perProcess > maximumSegmentBytes) {
-    const ranks = spread.threadsPerProcess === 1 ? 'a rank' : `${spread.threadsPerProcess} ranks in one process`
+    const ranks = spread.threadsPerProcess === 1 ? 'one worker' : `${spread.threadsPerProcess} workers in one process`
     throw new MemoryError(
-      `memory: ${ranks} of ${model.name} cannot be trained — expected at most ${formatBytes(maximumSegmentBytes)} of parameters, gradients and slots, got ${formatBytes(perProcess)} (use a smaller model${spread.threadsPerProcess === 1 ? '' : ', or fewer ranks in a process'})`,
+      `memory: ${model.name} is too large for ${ranks} — expected at most ${formatBytes(maximumSegmentBytes)} of parameters, gradients and optimiser state, got ${formatBytes(perProcess)} (use a smaller model${spread.threadsPerProcess === 1 ? '' : ', or fewer workers per process'})`,
       { askedBytes: perProcess, freeBytes: maximumSegmentBytes },
     )
   }
 }
 
-/** What a record keeps beside the system's own options: what was asked for, with the defaults that took its place. */
+/** The options of the run that the record keeps, with their defaults filled in. */
 function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown> {
   const { until, reproducible, network, faults, gradClipNorm, gradClipValue } = spec
   const { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery } = job

@@ -1,5 +1,5 @@
 /**
- * Classical learners.
+ * Workloads for classical systems.
  * @packageDocumentation
  */
 import type { StatisticWorkload } from './workload.ts'
@@ -74,7 +74,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
   {
     kind: 'statistic',
     id: 'linear/a9a',
-    title: 'linear model, income by census answers, 32,561 rows × 123',
+    title: 'linear model, income from census data, 32,561 rows × 123',
     data: 'a9a',
     dataOptions: { testRows: 0 },
     defaultSystems: ['lin-lbfgs', 'lin-lbfgs'],
@@ -173,7 +173,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
   {
     kind: 'statistic',
     id: 'boosting/ringnorm',
-    title: 'boosted trees, one ball within another, 200,000 generated rows × 20',
+    title: 'boosted trees, two nested Gaussians, 200,000 generated rows × 20',
     data: 'ringnorm',
     dataOptions: { rows: 200_000, testRows: 0 },
     defaultSystems: ['gbt-hist', 'gbt-hist'],
@@ -195,7 +195,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
   {
     kind: 'statistic',
     id: 'svm/ringnorm',
-    title: 'kernel machine, one ball within another, 2,000 generated rows × 20',
+    title: 'kernel SVM, two nested Gaussians, 2,000 generated rows × 20',
     data: 'ringnorm',
     dataOptions: { rows: 2000, testRows: 0 },
     defaultSystems: ['svm-dpsvm', 'svm-dpsvm'],
@@ -206,7 +206,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
   {
     kind: 'statistic',
     id: 'svm/a9a',
-    title: 'kernel machine, income by census answers, 3,256 rows × 123',
+    title: 'kernel SVM, income from census data, 3,256 rows × 123',
     data: 'a9a',
     dataOptions: { rows: 3256, testRows: 0 },
     defaultSystems: ['svm-dpsvm', 'svm-dpsvm'],

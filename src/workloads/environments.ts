@@ -1,5 +1,5 @@
 /**
- * Agents that learn by acting.
+ * Workloads for reinforcement learning.
  * @packageDocumentation
  */
 import type { AgentWorkload } from './workload.ts'
@@ -20,7 +20,7 @@ export const agentWorkloads: readonly AgentWorkload[] = [
   {
     kind: 'agent',
     id: 'rl/cliff-walk',
-    title: 'three right steps along a cliff, where leaving early is safe and worth a quarter',
+    title: 'three correct steps along a cliff; leaving early is safe, but earns only a quarter',
     data: 'cliff-walk',
     dataOptions: {},
     defaultSystems: ['rl-a3c', 'rl-impala'],

@@ -21,17 +21,17 @@ const sgd = (learningRate: number, weightDecay = 0) => optim.sgd({ learningRate,
 const adam = (learningRate: number) => optim.adam({ learningRate })
 const cosine = schedule.cosine()
 
-const mirroredAndMoved = { flip: true, shift: 4 } as const
+const flipAndShift = { flip: true, shift: 4 } as const
 
 const residual = (depth: number, rate: ScheduleSpec = cosine): DeepWorkload => ({
   kind: 'deep',
   id: `resnet-${depth}/cifar10`,
-  title: `ResNet-${depth} on small photographs, mirrored and moved`,
+  title: `ResNet-${depth} on small photographs, with random flips and shifts`,
   data: 'cifar10',
   dataOptions: {},
   defaultSystems,
   model: () => resnetCifar(depth),
-  recipe: { optimizer: sgd(0.1, 1e-4), schedule: rate, globalBatchSize: 64, augmentation: mirroredAndMoved },
+  recipe: { optimizer: sgd(0.1, 1e-4), schedule: rate, globalBatchSize: 64, augmentation: flipAndShift },
   epochs: 30,
   source: 'He, Zhang, Ren, Sun 2016',
 })
@@ -63,12 +63,12 @@ export const imageWorkloads: readonly DeepWorkload[] = [
   },
   residual(20),
   residual(32),
-  // The deepest does not begin to learn at the full rate (section 4.2 of the paper).
+  // ResNet-110 needs a warm-up before it learns at the full rate (section 4.2 of the paper).
   residual(110, schedule.warmup(400, cosine)),
   {
     kind: 'deep',
     id: 'wrn-28-10/cifar10',
-    title: 'a wide residual network on small photographs, mirrored and moved',
+    title: 'a wide residual network on small photographs, with random flips and shifts',
     data: 'cifar10',
     dataOptions: {},
     defaultSystems,
@@ -77,7 +77,7 @@ export const imageWorkloads: readonly DeepWorkload[] = [
       optimizer: optim.sgd({ learningRate: 0.1, momentum: 0.9, nesterov: true, weightDecay: 5e-4 }),
       schedule: cosine,
       globalBatchSize: 64,
-      augmentation: mirroredAndMoved,
+      augmentation: flipAndShift,
     },
     epochs: 10,
     source: 'Zagoruyko, Komodakis 2016',
@@ -133,7 +133,7 @@ export const imageWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'cnn-3d/density',
-    title: 'a 3-D network that reads the slope of a spectrum off generated density fields',
+    title: 'a 3-D network that predicts the spectral slope of generated density fields',
     data: 'density',
     dataOptions: {},
     defaultSystems,
@@ -145,7 +145,7 @@ export const imageWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'res-att-net-3d/density',
-    title: 'a 3-D residual attention network that reads the slope of a spectrum off generated density fields',
+    title: 'a 3-D residual attention network that predicts the spectral slope of generated density fields',
     data: 'density',
     dataOptions: {},
     defaultSystems,

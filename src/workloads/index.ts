@@ -19,10 +19,10 @@ export const workloads: Readonly<Record<string, Workload>> = Object.fromEntries(
   ]),
 )
 
-/** A workload by id. @throws {ConfigError} with the nearest name. */
+/** Finds a workload by id. @throws {ConfigError} that suggests the nearest id */
 export function findWorkload(id: string): Workload {
   const workload = workloads[id]
   if (workload !== undefined) return workload
   const ids = Object.keys(workloads)
-  throw new ConfigError(`workload: no workload ${id}${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`, { id })
+  throw new ConfigError(`workload: unknown workload '${id}'${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`, { id })
 }

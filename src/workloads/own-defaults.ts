@@ -1,15 +1,15 @@
-/** How a table of one's own is learned where nothing else is said; `tutti run --help` says it, too. */
+/** The defaults of `tutti run --data`. Its help prints them. */
 export const ownDefaults = {
-  /** Hidden units of the perceptron. */
+  /** The sizes of the hidden layers. */
   units: '64,32',
-  /** Share of the rows that is held out and scored. */
+  /** The fraction of the rows that is held out and scored. */
   testShare: 0.2,
-  /** Of adam; it falls as a cosine. */
+  /** The initial rate of Adam, with a cosine schedule. */
   learningRate: 0.001,
-  /** Batches that the rows make, as far as these are neither too small nor too large. */
+  /** Batches per epoch, as long as their size stays within `batchRows`. */
   batches: 20,
   batchRows: { least: 16, most: 200 },
-  /** What a small network needs, as far as it sees each row often enough, and not too often. */
+  /** Steps per run, as long as the number of epochs stays within `epochs`. */
   steps: 3000,
   epochs: { least: 10, most: 400 },
 } as const

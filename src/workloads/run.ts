@@ -1,5 +1,5 @@
 /**
- * Runs of workloads: `runWorkload` is what the command line and `compare` call.
+ * Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`.
  * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
@@ -35,20 +35,20 @@ import { ownDefaults } from './own-defaults.ts'
 import type { AgentWorkload, AnyWorkload, DeepWorkload, OwnWorkload, StatisticWorkload, Workload } from './workload.ts'
 import { defaultSystems } from './workload.ts'
 
-/** Options of {@link runWorkload} beside how work is spread. */
+/** Options of {@link runWorkload}. */
 export interface WorkloadOptions extends SpreadOptions {
-  /** Only the first so many rows. */
+  /** Use only the first n training rows. */
   readonly rows?: number
-  /** Instead of the recipe's budget. */
+  /** When to stop (default: set by the workload). */
   readonly until?: Partial<TrainSpec['until']>
-  /** Any option of `train`, over the recipe's; classical learners and agents take few. */
+  /** Options of `train` that override those of the workload. Classical workloads and agents accept only a few. */
   readonly train?: Partial<Omit<TrainSpec, keyof SpreadOptions | 'model' | 'data' | 'until'>>
 }
 
-/** Stands where rows would, for agents. */
+/** A placeholder dataset for agents, which use no rows. */
 const noRows = fromArrays({ features: new Float32Array(1), shape: [1, 1], name: 'none' })
 
-/** The rows of a workload; none for agents. @throws {DataError} when they are nowhere to be had. */
+/** Loads the dataset of a workload. @throws {DataError} if it can be neither found nor downloaded */
 export async function workloadData(workload: Workload, rows: number | undefined, loading: LoadArguments = {}): Promise<Dataset> {
   if (workload.kind === 'agent') return noRows
   const options = { ...workload.dataOptions, ...(rows === undefined ? {} : { rows }) }
@@ -64,11 +64,12 @@ export function tableWorkload(
   rows: Dataset,
   { id, model, seed }: { readonly id: string; readonly model: TrainSpec['model']; readonly seed: number },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
-  if (rows.target === undefined) throw new ConfigError(`run: ${rows.name} has no target — expected a column to learn (--target names it)`)
+  if (rows.target === undefined)
+    throw new ConfigError(`run: ${rows.name} has no target — expected a column to predict (choose one with --target)`)
   const isClassification = rows.classes !== undefined
   if (isClassification && rows.rows >= fewRows && rows.classes.length > rows.rows / 2)
     throw new ConfigError(
-      `run: the target of ${rows.name} tells the rows apart — expected classes that come again, got ${rows.classes.length} in ${rows.rows} rows (--target names another column)`,
+      `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target)`,
     )
   const { testShare, learningRate, batches, batchRows, steps, epochs } = ownDefaults
   const stratify = isClassification && rows.target.shape.length === 1
@@ -79,7 +80,7 @@ export function tableWorkload(
   const workload: OwnWorkload = {
     kind: 'deep',
     id,
-    title: `${rows.name}, a table of one's own`,
+    title: `${rows.name}, the user's dataset`,
     defaultSystems,
     model: () => model,
     recipe: {
@@ -94,16 +95,16 @@ export function tableWorkload(
   return { workload, data }
 }
 
-/** A finished run of a workload, and what was learned, by name. */
+/** The record of a run, with the learned arrays by name. */
 export type WholeRun = RunRecord & {
   readonly learned: Readonly<Record<string, NamedTensor>>
-  /** One value a row, in the order of the rows (labels). */
+  /** Arrays with one value per row, such as cluster labels, in the order of the rows. */
   readonly ofRows: Readonly<Record<string, Int32Array>>
-  /** Of networks, where `keepBest` asked for it. */
+  /** The best network, if `keepBest` was set. */
   readonly best?: TrainRun['best']
 }
 
-/** Runs a workload with a system on a fabric, by the recipe unless options say otherwise. `data` saves loading it again. */
+/** Like {@link runWhole}, but returns only the record. */
 export async function runWorkload(
   id: string | AnyWorkload,
   options: WorkloadOptions = {},
@@ -114,7 +115,7 @@ export async function runWorkload(
   return record
 }
 
-/** {@link runWorkload}, with what was learned. */
+/** Runs a workload, and returns the record and the learned arrays. Pass `data` if the dataset is already loaded. */
 export async function runWhole(
   id: string | AnyWorkload,
   options: WorkloadOptions = {},
@@ -143,16 +144,16 @@ export async function runWhole(
 }
 
 /**
- * Checks everything of {@link runWorkload} that can be refused before ranks start.
- * @returns the configuration that the record of such a run begins with
- * @throws {ConfigError} with one line for what cannot be
+ * Checks the options of {@link runWorkload} without starting any workers.
+ * @returns the `config` that the record of such a run would have
+ * @throws {ConfigError} if the options are invalid
  */
 export async function planWorkload(id: string, options: WorkloadOptions, data: Dataset): Promise<RunConfig> {
   const { job, described } = await describeWorkload(findWorkload(id), options, data)
   return runConfig(job, described, new Date(), installedVersions())
 }
 
-/** The job of a workload and its description, without starting anything. */
+/** Plans and describes the job of a workload, without starting any workers. */
 export async function describeWorkload(
   workload: AnyWorkload,
   options: WorkloadOptions,
@@ -168,12 +169,12 @@ export async function describeWorkload(
   return { job: plan.job, described }
 }
 
-/** System that a workload is run with when none is named. */
+/** The system of the options, or else the workload's default. */
 export function systemOf(workload: Pick<Workload, 'defaultSystems'>, { system, workers }: WorkloadOptions): string | AnySystem {
   return system ?? workload.defaultSystems[(workers ?? 1) > 1 ? 1 : 0]
 }
 
-/** Rows of a step: some systems make more of what is asked for. */
+/** The global batch size, after the system has scaled it. */
 function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Dataset): number {
   const { system: named, systemOptions = {}, workers = 1, globalBatchSize = 1 } = spec
   const system = typeof named === 'string' && named !== automatic ? findSystem(named) : named
@@ -181,7 +182,7 @@ function batchOf(spec: Omit<TrainSpec, 'model' | 'data' | 'until'>, data: Datase
   return recipeOf(system, { ...spec, data }, resolveOptions(system, systemOptions), workers).globalBatchSize
 }
 
-/** What `train` is given for a workload. */
+/** Converts a workload and its options into the options of `train`. */
 export function trainSpec(workload: DeepWorkload | OwnWorkload, options: WorkloadOptions, data: Dataset): TrainSpec {
   const { rows: _, until, train: overrides, ...spread } = options
   const { model, recipe, epochs } = workload
@@ -190,8 +191,8 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
   const batch = batchOf({ ...spread, ...recipe, ...overrides, system: systemOf(workload, options) }, data)
   const stepsPerEpoch = Math.max(1, Math.floor(data.rows / batch))
   const steps = budget?.steps ?? (budget?.epochs ?? epochs) * stepsPerEpoch
-  // Snapshots enough for a curve: forty of a full budget, ten of a short one. What takes less than an epoch by steps is scored at its end,
-  // because an evaluation may take longer than all of it; but for what ends, or keeps, by its scores.
+  // A learning curve needs 10 to 40 evaluations. If `steps` is less than an epoch, one evaluation may take longer than the training, so the
+  // run is scored only at its end, unless a stopping rule or `keepBest` needs the scores.
   const needsScores = budget?.metric !== undefined || overrides?.earlyStopping !== undefined || overrides?.keepBest === true
   const isShort = until?.steps !== undefined && steps < stepsPerEpoch && !needsScores
   const scores = isShort ? 1 : Math.min(40, Math.max(10, (4 * steps) / stepsPerEpoch))
@@ -205,7 +206,7 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
     data,
     until: budget,
   }
-  // What a step is, and so when it is scored, is the affair of a system of roles.
+  // A system with roles decides itself when to evaluate.
   return roleSystemOf(spec) ? spec : { ...spec, evaluateEvery: spec.evaluateEvery ?? evaluateEvery }
 }
 
@@ -217,11 +218,12 @@ function fitSpec(workload: StatisticWorkload, options: WorkloadOptions, data: Da
   return { ...spread, ...train, system, systemOptions, data, maxSteps: until?.steps ?? workload.maxSteps }
 }
 
-/** Steps alone are a budget that is used up; otherwise the run ends when the agent is good enough. */
+/** With only `steps`, the agent trains for all of them. Otherwise it stops when it reaches the target return. */
 function agentSpec(workload: AgentWorkload, options: WorkloadOptions): AgentSpec {
   requireTaken(workload, options)
   const { rows, until, train, ...spread } = options
-  if (rows !== undefined) throw new ConfigError(`${workload.id}: is learned by acting — expected no rows, got ${rows} (steps say how long)`)
+  if (rows !== undefined)
+    throw new ConfigError(`${workload.id}: an agent uses no dataset — expected no rows, got ${rows} (limit the run with steps)`)
   const system = systemOf(workload, spread)
   const enough = until?.metric ?? (until?.steps === undefined ? workload.until : undefined)
   return {
@@ -234,13 +236,13 @@ function agentSpec(workload: AgentWorkload, options: WorkloadOptions): AgentSpec
   }
 }
 
-/** What the recipe sets of the options that the system has: a system of another author has others. */
+/** The workload's system options, without those that the system does not have. */
 function recipeOptions({ systemOptions }: StatisticWorkload | AgentWorkload, system: string | AnySystem): Record<string, unknown> {
   const { options } = typeof system === 'string' ? findSystem(system) : system
   return Object.fromEntries(Object.entries(systemOptions).filter(([name]) => name in options))
 }
 
-/** Generated least squares knows its true coefficients: ‖w − b‖ / ‖b‖ beside the residual. */
+/** Adds the relative error ‖w − b‖ / ‖b‖ to the record. The true coefficients b are known, because the dataset is generated. */
 function withRelativeError(record: RunRecord, coefficients: Float64Array): RunRecord {
   const truth = linearCoefficients(1, coefficients.length)
   let off = 0

@@ -37,7 +37,7 @@ export const tableWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'gcn/cora',
-    title: 'a graph convolutional network on papers that cite each other',
+    title: 'a graph convolutional network on a citation graph',
     data: 'cora',
     dataOptions: {},
     defaultSystems: ['solo', 'solo'],
@@ -49,7 +49,7 @@ export const tableWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'graphsage/cora',
-    title: 'GraphSAGE with the mean of neighbours on papers that cite each other',
+    title: 'GraphSAGE with mean aggregation on a citation graph',
     data: 'cora',
     dataOptions: {},
     defaultSystems: ['solo', 'solo'],
@@ -61,7 +61,7 @@ export const tableWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'sampled-gcn/cora-drawn',
-    title: 'a graph convolutional network that sees some of the papers that cite each other at a time',
+    title: 'a graph convolutional network on sampled neighbourhoods of a citation graph',
     data: 'cora-drawn',
     dataOptions: {},
     defaultSystems,

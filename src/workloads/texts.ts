@@ -14,7 +14,7 @@ import { classesOf, type DeepWorkload, defaultSystems, type Recipe } from './wor
 const adam = (learningRate: number) => optim.adam({ learningRate })
 const cosine = schedule.cosine()
 
-/** How many ids the features of a data set have. */
+/** The size of the vocabulary. */
 const words = ({ vocabulary = [] }: Dataset): number => vocabulary.length
 
 const ofRunningText: Recipe = {
@@ -117,7 +117,7 @@ export const textWorkloads: readonly DeepWorkload[] = [
   {
     kind: 'deep',
     id: 'albert/imdb',
-    title: 'a transformer of four uses of one block on film reviews',
+    title: 'a transformer with four layers that share their weights, on film reviews',
     data: 'imdb',
     dataOptions: {},
     defaultSystems,

@@ -1,5 +1,5 @@
 /**
- * What a workload is: model × data × recipe, under the suite's ids.
+ * A workload is a model, a dataset and hyperparameters under one id.
  * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
@@ -17,7 +17,7 @@ interface WorkloadBase {
   readonly title: string
   readonly data: DatasetId
   readonly dataOptions: LoadArguments
-  /** Id of the system that it is run with when none is named: with one worker, and with more. */
+  /** The ids of the default systems: for one worker, and for several. */
   readonly defaultSystems: readonly [string, string]
   readonly source: string
 }
@@ -25,21 +25,21 @@ interface WorkloadBase {
 /** A network to train. */
 export interface DeepWorkload extends WorkloadBase {
   readonly kind: 'deep'
-  /** The model for a data set of its own: vocabularies and edges are the data's. */
+  /** Builds the model. It receives the dataset, because vocabularies and edges come from there. */
   readonly model: (data: Dataset) => Model
-  /** Values of parameters that are the data's own. */
+  /** Initial parameter values that come from the dataset, such as node features. */
   readonly known?: (data: Dataset) => TrainedModel['values']
-  /** How it is trained: options of `train`. */
+  /** The hyperparameters, as options of `train`. */
   readonly recipe: Recipe
   readonly epochs: number
 }
 
-/** A network for rows of one's own, whatever columns are left of them. */
+/** A network for the user's dataset. Its model may be a function of the columns that remain after preprocessing. */
 export interface OwnWorkload extends Omit<DeepWorkload, 'model' | 'data' | 'dataOptions' | 'source'> {
   readonly model: (data: Dataset) => TrainSpec['model']
 }
 
-/** The part of a training's options that a workload fixes. */
+/** The options of `train` that a workload sets. */
 export type Recipe = Pick<TrainSpec, 'optimizer' | 'loss' | 'metric' | 'gradClipNorm' | 'augmentation' | 'prepare'> & {
   readonly schedule: ScheduleSpec
   readonly globalBatchSize: number
@@ -52,30 +52,30 @@ export interface StatisticWorkload extends WorkloadBase {
   readonly systemOptions: Readonly<Record<string, unknown>>
 }
 
-/** An agent that learns by acting: its environment stands where data do. */
+/** A reinforcement learning task. Its environment replaces the dataset. */
 export interface AgentWorkload extends Omit<WorkloadBase, 'data'> {
   readonly kind: 'agent'
   /** Id of the environment. */
   readonly data: string
-  /** Most steps of the environment. */
+  /** The maximum number of environment steps. */
   readonly maxSteps: number
-  /** Mean return that is enough. */
+  /** The mean return at which the run stops. */
   readonly until: number
   readonly systemOptions: Readonly<Record<string, unknown>>
 }
 
 export type Workload = DeepWorkload | StatisticWorkload | AgentWorkload
 
-/** What can be run. */
+/** A listed workload, or one that was made from the user's dataset. */
 export type AnyWorkload = Workload | OwnWorkload
 
-/** One worker alone, and more of them with an all-reduce. */
+/** The default systems of most networks. */
 export const defaultSystems = ['solo', 'bsp'] as const
 
-/** How many classes the targets of a data set are of. */
+/** The number of classes in a dataset. */
 export const classesOf = ({ classes = [] }: Dataset): number => classes.length
 
-/** What the evaluations of a network's workload report. */
+/** The metric that the evaluations of a network report. */
 export function metricOfWorkload({ recipe: { metric, loss = 'cross-entropy' } }: Pick<DeepWorkload, 'recipe'>): MetricName {
   return metric ?? defaultMetric(loss)
 }

@@ -28,7 +28,7 @@ describe('checkTrainSpec', () => {
       schedule: each,
     })),
     { schedule: schedule.inverseSqrt(10), seed: undefined as never },
-  ])('takes %j', (more) => {
+  ])('accepts %j', (more) => {
     expect(() => checkTrainSpec({ ...spec, ...more })).not.toThrow()
   })
 
@@ -40,7 +40,7 @@ describe('checkTrainSpec', () => {
     [{ lastBatch: 'keep' }, 'lastBatch cannot be used — expected one of "drop", "pad", got "keep"'],
     [{ keepBest: 'yes' }, 'keepBest cannot be used — expected true or false, got "yes"'],
     [{ checkpointEverySeconds: -1 }, 'checkpointEverySeconds cannot be used — expected a number from 0 on, got -1'],
-    [{ validation: 2 }, 'validation cannot be used — expected a share of the rows between 0 and 1, or a data set, got 2'],
+    [{ validation: 2 }, 'validation cannot be used — expected a fraction of the rows between 0 and 1, or a dataset, got 2'],
     [
       { model: undefined },
       'model cannot be used — expected a model (nn.model, nn.mlp, …, a trained one, or a function from columns and outputs to one), got nothing',
@@ -70,11 +70,11 @@ describe('checkTrainSpec', () => {
       { model: nn.freeze(nn.mlp([3, 2]), '*') },
       'there is nothing to train — expected a parameter of mlp-3-2 that may change, got 2 that are frozen',
     ],
-  ])('refuses %j', (more, message) => {
+  ])('rejects %j', (more, message) => {
     expect(() => checkTrainSpec({ ...spec, ...more } as TrainSpec)).toThrow(message)
   })
 
-  test('refuses a missing spec', () => {
+  test('rejects a missing spec', () => {
     expect(() => checkTrainSpec(undefined as never)).toThrow(/^train: the options cannot be read — expected \{ .* \}, got nothing$/)
   })
 })

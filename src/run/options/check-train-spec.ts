@@ -10,12 +10,12 @@ import type { TrainSpec } from './spec.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
 
 const modelKind: Kind = {
-  expected: 'a model (nn.model, nn.mlp, …, a trained one, or a function from columns and outputs to one)',
+  expected: 'a model (nn.model, nn.mlp, …, a trained model, or a function (columns, outputs) => model)',
   fits: (value) => value instanceof Model || value instanceof TrainedModel || typeof value === 'function',
 }
-const dataKind: Kind = { expected: 'a data set (data.load, data.readFile, data.fromArrays, …)', fits: isDataset }
+const dataKind: Kind = { expected: 'a dataset (data.load, data.readFile, data.fromArrays, …)', fits: isDataset }
 const validationKind: Kind = {
-  expected: 'a share of the rows between 0 and 1, or a data set',
+  expected: 'a fraction of the rows between 0 and 1, or a dataset',
   fits: (value) => isDataset(value) || (typeof value === 'number' && value > 0 && value < 1),
 }
 const prepareKind: Kind = {
@@ -27,7 +27,7 @@ const untilKind: Kind = {
   fits: (value) => kinds.object.fits(value),
 }
 
-/** Options of each way to deal out rows. */
+/** The fields of each kind of partition. */
 const partitions = {
   shared: { kind: true },
   iid: { kind: true },
@@ -37,7 +37,7 @@ const partitions = {
   byGroup: { kind: true, column: true },
 } as const
 
-/** Checks what does not depend on the rest of a spec: names of options, kinds of values, specs that were made by hand. @throws {ConfigError} */
+/** Checks each option on its own. `check-combination.ts` checks them against each other. @throws {ConfigError} */
 export function checkTrainSpec(spec: TrainSpec): void {
   requireOptions('train', spec, trainOptions)
   requireKind('train', 'model', modelKind, spec.model)
@@ -54,14 +54,19 @@ export function checkTrainSpec(spec: TrainSpec): void {
   if (typeof spec.model !== 'function') requireTrainable(spec.model instanceof TrainedModel ? spec.model.model : spec.model)
 }
 
-/** @throws {ConfigError} for a model without parameters that may change */
+/** @throws {ConfigError} if the model has no trainable parameters */
 export function requireTrainable({ parameters, name }: Model): void {
   if (parameters.some(({ update = 'optimizer' }) => update === 'optimizer')) return
   const got = parameters.length === 0 ? 'none' : `${parameters.length} that are frozen`
-  throw new ConfigError(`train: there is nothing to train — expected a parameter of ${name} that may change, got ${got} (freeze fewer)`)
+  throw new ConfigError(
+    `train: there is nothing to train — expected a trainable parameter in ${name}, got ${got} (freeze fewer parameters)`,
+  )
 }
 
-/** @throws {ConfigError} for a partition that is none. @param area - `train` or `fit` */
+/**
+ * @param area - `train` or `fit`
+ * @throws {ConfigError} if the partition is invalid
+ */
 export function checkPartition(area: string, given: NonNullable<TrainSpec['partition']>): void {
   const names = Object.keys(partitions)
   const kind: Kind = {

@@ -1,10 +1,11 @@
 import { resolve } from 'node:path'
 import type { CheckpointSpec } from '../../train/job/job.ts'
+import { trainSpec } from './option-table.ts'
 
-/** Default of `checkpointEverySeconds`. */
-const everySeconds = 60
-
-/** Where a run saves and what it goes on from: below `out`, or where it was resumed from; nowhere when neither is given. Absolute, for other processes. */
+/**
+ * Where a run saves its checkpoints: in `out`, or else in `resume`, or else nowhere. The paths are absolute, because other processes use
+ * them.
+ */
 export function checkpointSpec(spec: { readonly out?: string; readonly resume?: string; readonly checkpointEverySeconds?: number }): {
   readonly checkpoint?: CheckpointSpec
 } {
@@ -13,7 +14,7 @@ export function checkpointSpec(spec: { readonly out?: string; readonly resume?: 
   return {
     checkpoint: {
       dir: resolve(folder, 'checkpoint'),
-      everySeconds: spec.checkpointEverySeconds ?? everySeconds,
+      everySeconds: spec.checkpointEverySeconds ?? trainSpec.checkpointEverySeconds.default,
       ...(spec.resume === undefined ? {} : { resume: resolve(spec.resume, 'checkpoint') }),
     },
   }

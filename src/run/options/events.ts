@@ -3,9 +3,9 @@ import { formatBytes } from '../../memory/machine.ts'
 import type { Preflight } from '../../records/record.ts'
 import type { UnsavedEvent } from '../../train/checkpoint/checkpoint-writes.ts'
 
-/** What happens during a run, as `onEvent` gets it. Progress bars, the record writer and dashboards are listeners and nothing more. */
+/** The events that `onEvent` receives during a run. Progress bars and the writer of the record listen to the same events. */
 export type RunEvent =
-  /** What `system: 'auto'` took, and why, in one line. */
+  /** The system that `system: 'auto'` chose, with a one-line reason. */
   | { readonly type: 'chosen'; readonly system: string; readonly reason: string }
   | { readonly type: 'preflight'; readonly preflight: Preflight }
   | {
@@ -14,7 +14,7 @@ export type RunEvent =
       readonly steps: number
       readonly epoch: number
       readonly samples: number
-      /** Seconds on the train clock. */
+      /** Training time so far, in seconds. */
       readonly time: number
       readonly loss: number
       readonly learningRate?: number
@@ -30,16 +30,16 @@ export type RunEvent =
       readonly metric: number
     }
   | { readonly type: 'checkpoint'; readonly step: number; readonly dir: string }
-  /** A checkpoint could not be written, for example because the disk is full, and the run continues; or the record at its end. */
+  /** A checkpoint or the final record could not be written, for example because the disk is full. The run continues. */
   | UnsavedEvent
   | { readonly type: 'lost'; readonly error: ErrorJSON }
 
-/** An {@link UnsavedEvent} in one line. */
+/** Formats an {@link UnsavedEvent} as one line. */
 export function unsavedText({ what, step, error }: UnsavedEvent): string {
   return `the ${what}${what === 'checkpoint' ? ` of step ${step}` : ''} was not saved: ${error.message}`
 }
 
-/** Says if a run trains in passes because its rows do not fit, and if it cannot keep its memory limit. */
+/** Notes for the user if a run trains in passes because its rows do not fit, or if it exceeds its memory limit. */
 export function memoryNotes({ memoryBytes, inMemoryBytes, limitBytes = Infinity }: Preflight): string[] {
   const notes = [
     inMemoryBytes !== undefined &&

@@ -1,2 +1,2 @@
-/** In place of a system: the first of the plan. */
+/** The value of `system` that lets `plan` choose the system. */
 export const automatic = 'auto'

@@ -3,13 +3,16 @@ import { systems } from '../../systems/index.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { learnsAsOne, plan, type PlanOptions, trainsNetworks, type Way } from './plan.ts'
 
-/** A system, and why it was taken, in one line. */
+/** A system, and a one-line reason for choosing it. */
 export interface ChosenSystem {
   readonly system: string
   readonly reason: string
 }
 
-/** The fastest system that learns what one worker learns and that the fabric can run. @throws {ConfigError} when none can train this */
+/**
+ * Finds the fastest system that runs on the fabric and learns the same as one worker. @throws {ConfigError} if no system can train the
+ * model
+ */
 export async function chooseSystem(spec: TrainSpec, options: PlanOptions = {}): Promise<ChosenSystem> {
   const { system: _, ...rest } = spec
   if ((spec.workers ?? 1) === 1) return { system: 'solo', reason: 'auto: solo, for one worker' }
@@ -18,7 +21,7 @@ export async function chooseSystem(spec: TrainSpec, options: PlanOptions = {}): 
   const [first, ...others] = ways
   if (first === undefined)
     throw new ConfigError(
-      `auto: no system can train this — ${leftOut[0]?.system}: ${leftOut[0]?.reason} (tutti plan --all says it of each)`,
+      `auto: no system can train this — ${leftOut[0]?.system}: ${leftOut[0]?.reason} (tutti plan --all lists the reason for each system)`,
     )
   const times = ({ system, speedup }: Way): string => `${system} ${speedup.toPrecision(2)}`
   const beside = others.length === 0 ? '' : ` (${others.slice(0, 3).map(times).join(', ')})`

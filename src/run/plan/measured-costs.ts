@@ -1,6 +1,6 @@
 /**
- * What training costs on this machine, for the simulator: everything that the Programs of some systems do is timed once, on as many threads as there are ranks
- * and cores for them, and remembered.
+ * Measures the costs that the simulator needs. Each operation of the given Programs is timed once, with one thread per worker but at most
+ * one per core. The timings are cached on the disk.
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -25,25 +25,25 @@ import { hasCoresBeside } from '../../train/exchange/overlap.ts'
 import type { SimulatedCosts } from '../../train/dry-run/simulated-rank.ts'
 import type { TimedTask, Timing, TimingJob } from './timing-rank.ts'
 
-/** How costs are found out. */
+/** Options of {@link measureCosts}. */
 export interface MeasureOptions {
   readonly workers: number
-  /** Links between machines that have a rank each (default: ranks are threads of this machine). */
+  /** The links between machines, with one worker per machine (default: workers are threads on this machine). */
   readonly network?: LinkShape | undefined
   readonly signal?: AbortSignal | undefined
-  /** How many parts of steps have been timed; not called where all are known. */
+  /** Reports how many operations have been timed. Not called if all timings are cached. */
   readonly onProgress?: ((event: { readonly done: number; readonly total: number }) => void) | undefined
-  /** Whether earlier timings are believed, and these kept (default: unless the machine is busy with other work). */
+  /** Whether to read and write the cache of timings (default: true, unless the machine is busy with other work). */
   readonly remember?: boolean | undefined
 }
 
-/** A job, and on how many ranks. */
+/** A job and its number of workers. */
 export interface SpreadJob {
   readonly job: TrainJob
   readonly workers: number
 }
 
-/** Costs of one job, while so many of its ranks compute at once. */
+/** Returns the costs of a job while `together` of its workers compute at the same time. */
 export type CostsOf = (job: TrainJob, together: number) => SimulatedCosts
 
 const timings: Measured<Timing> = {
@@ -53,7 +53,7 @@ const timings: Measured<Timing> = {
   isValue: (value): value is Timing => ['together', 'alone'].every((name) => Number.isFinite((value as Record<string, unknown>)?.[name])),
 }
 
-/** Times what jobs do that differ in nothing but their system. */
+/** Times the operations of the jobs. The jobs must differ only in their systems. */
 export async function measureCosts(jobs: readonly SpreadJob[], width: number, options: MeasureOptions): Promise<CostsOf> {
   const { workers, network } = options
   const cores = availableParallelism()
@@ -118,7 +118,7 @@ export async function measureCosts(jobs: readonly SpreadJob[], width: number, op
       },
       update(parameters) {
         const whole = (seconds(update) * parameters) / layout.length
-        // Each updates a slice, and meets the others.
+        // With a shared replica, each worker updates one slice and then synchronises with the others.
         return job.sharesReplica ? whole / workers + collectives.least : whole
       },
       add: (elements) => (seconds(sum) * elements) / layout.length,
@@ -137,13 +137,13 @@ interface Exchange {
   readonly perByte: number
 }
 
-/** In a collective each rank receives as much as it sends, and does so in turns (`VirtualPorts`). */
+/** In a collective, a worker receives as much as it sends, and not at the same time (see `VirtualPorts`). So each byte costs twice. */
 function linkOf(network: LinkShape) {
   const { latencySeconds, secondsPerByte } = linkCosts(network)
   return { latencySeconds, secondsPerByte, collectives: { latencySeconds, secondsPerByte: 2 * secondsPerByte } }
 }
 
-/** Formulas of collectives count 2(p − 1) rounds and 2n(p − 1)/p bytes a rank. */
+/** Converts timings of threads to link costs. The simulator assumes 2(p − 1) rounds and 2n(p − 1)/p bytes per worker for a collective. */
 function threadsAs(messages: Exchange, collectives: Exchange, threads: number) {
   const rounds = Math.max(1, 2 * (threads - 1))
   return {
@@ -153,7 +153,10 @@ function threadsAs(messages: Exchange, collectives: Exchange, threads: number) {
   }
 }
 
-/** The pieces that ranks run, each on the most rows that any of them has; as one that adds to what is there, if they run it so. */
+/**
+ * The subgraphs that the workers run, each with its largest number of rows. Prefers the variant that accumulates its outputs, if a worker
+ * uses it.
+ */
 function piecesOf({ job, workers }: SpreadJob): ReadonlyMap<string, PieceRows> {
   const found = new Map<string, PieceRows & { readonly adds: boolean }>()
   for (let rank = 0; rank < workers; rank++) {

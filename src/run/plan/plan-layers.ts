@@ -4,18 +4,19 @@ import { requireFit } from '../../planners/table.ts'
 import { findSystem } from '../../systems/index.ts'
 import { plan, planned, type PlanOptions, type PlanSpec, severalWorkers } from './plan.ts'
 
-/** What is to be trained, and the planner that chooses how its layers are spread. */
+/** The options of `plan`, and the planner that assigns the layers to workers. */
 export interface LayersSpec extends Omit<PlanSpec, 'systems'> {
   readonly planner: PlannerName
 }
 
 /**
- * Spreads the layers of a network by the costs and the search of a published planner. How fast machines compute is what one worker takes for a step on
- * this one, measured and remembered.
- * @throws {ConfigError} for what cannot be shared among so many workers
+ * Assigns the layers of a network to workers, with the cost model and the search of a published planner. The speed of the machines is taken
+ * from the time of a step on this machine, which is measured once and cached.
+ * @throws {ConfigError} if the network cannot be divided among the workers
  * @example
  * ```ts
- * const { layers, cost, system } = await planLayers({ planner: 'hypar', model, data: mnist, optimizer: optim.sgd({ learningRate: 0.05 }), workers: 4 })
+ * const { layers, cost, system } = await planLayers({ planner: 'hypar', model, data: mnist, optimizer: optim.sgd({ learningRate: 0.05 }),
+ * workers: 4 })
  * ```
  */
 export async function planLayers({ planner, ...spec }: LayersSpec, options: PlanOptions = {}): Promise<PlannedLayers> {
@@ -31,7 +32,7 @@ export async function planLayers({ planner, ...spec }: LayersSpec, options: Plan
   return { ...found, system, ...(systemOptions && { systemOptions }) }
 }
 
-/** Whether a system takes all that the training asks for, such as a clipped norm. */
+/** Whether a system supports all options of the spec, such as `gradClipNorm`. */
 function canTrain(system: string, spec: Omit<PlanSpec, 'systems'>, workers: number): boolean {
   try {
     planned(spec, findSystem(system), workers)

@@ -1,6 +1,5 @@
 /**
- * Which way of spreading a training is best here, before anything is trained: the Program of every system runs on virtual clocks, with what
- * its parts take on this machine.
+ * Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine.
  * @packageDocumentation
  */
 import { widthOf } from '../../data/sparse.ts'
@@ -17,56 +16,56 @@ import { withFastestBackend } from '../prepare/backend.ts'
 import { type CostsOf, measureCosts, type MeasureOptions, type SpreadJob } from './measured-costs.ts'
 import { fullestRankBytes } from './rank-bytes.ts'
 
-/** What is to be trained, as `train` takes it, but for the system; when it is to end need not be said. */
+/** The options of `train` without `system`. `until` is optional. */
 export interface PlanSpec extends Omit<TrainSpec, 'system' | 'until'> {
   readonly until?: TrainSpec['until']
-  /** Systems by id, or of your own (default: all for networks). */
+  /** The systems to consider: ids or custom systems (default: all systems for networks). */
   readonly systems?: readonly (string | AnySystem)[]
   /**
-   * Links between machines like this one, each with one worker: `{ latencyMs: 0.2, bandwidthBytesPerS: 125e6 }`. Default: workers are
-   * threads of this machine.
+   * Plans for one worker per machine, with these links between machines like this one: `{ latencyMs: 0.2, bandwidthBytesPerS: 125e6 }`
+   * (default: workers are threads on this machine).
    */
   readonly network?: LinkShape
 }
 
-/** One way to spread a training, and what it is expected to cost. */
+/** The predicted cost of training with one system. */
 export interface Way {
   /** Id of the system. */
   readonly system: string
   readonly secondsPerStep: number
   readonly rowsPerSecond: number
-  /** Rows a second, as a multiple of those of one worker. */
+  /** `rowsPerSecond` divided by that of a single worker. */
   readonly speedup: number
-  /** Share of the time in which a worker computes, on average. */
+  /** The average fraction of the time in which a worker computes. */
   readonly busy: number
-  /** Of the fullest worker, without the rows of the data set. */
+  /** Peak memory of the largest worker, without the dataset. */
   readonly memoryBytes: number
-  /** What a worker sends, on average. */
+  /** The average number of bytes that a worker sends per step. */
   readonly bytesPerStep: number
 }
 
-/** What {@link plan} found. */
+/** The result of {@link plan}. */
 export interface Plan {
   readonly workers: number
   /** One worker, with `solo`. */
   readonly alone: Way
-  /** Systems that learn what one worker learns, the fastest first. */
+  /** Systems that learn the same as one worker, the fastest first. */
   readonly ways: readonly Way[]
-  /** Systems that come to a score on a path of their own: a step of theirs may be worth less. */
+  /** Systems whose results differ from those of one worker. They may need more steps for the same score. */
   readonly others: readonly Way[]
-  /** Systems that cannot train this, and why. */
+  /** Systems that cannot train this model, with the reasons. */
   readonly leftOut: readonly { readonly system: string; readonly reason: string }[]
 }
 
-/** Listeners of {@link plan}, and the way to stop. */
+/** Callbacks, caching and cancellation for {@link plan}. */
 export type PlanOptions = Pick<RunOptions, 'signal'> & Pick<MeasureOptions, 'onProgress' | 'remember'>
 
-/** Steps of a simulated run: pipelines fill, and what is rare happens. */
+/** Enough steps to fill pipelines and to include periodic work. */
 const simulatedSteps = 100
 
 /**
- * Predicts for every system what a step takes, sends and needs. What its parts take is measured on this machine and remembered.
- * @throws {ConfigError} for what no system can train
+ * Predicts the time, traffic and memory of a step for every system. The costs of the operations are measured on this machine and cached.
+ * @throws {ConfigError} if the options are invalid for every system
  * @example
  * ```ts
  * const { ways } = await plan({ model, data: mnist, optimizer: optim.sgd({ learningRate: 0.05 }), workers: 4 })
@@ -84,7 +83,7 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
       plans.push(planned(training, system, workers))
     } catch (error) {
       if (!(error instanceof TuttiError)) throw error
-      // How to mend it, in brackets at the end, is advice for a run of this system.
+      // The advice in brackets at the end of the message applies only to a real run, so it is removed.
       leftOut.push({ system: system.id, reason: error.message.replace(`${system.id}: `, '').replace(/ \([^()]*\)$/, '') })
     }
     await takeTurn(options.signal)
@@ -105,24 +104,24 @@ export async function plan(spec: PlanSpec, options: PlanOptions = {}): Promise<P
   return { workers, alone, ways: those(true), others: those(false), leftOut }
 }
 
-/** @throws {ConfigError} when there are not several */
+/** The number of workers. @throws {ConfigError} if there is only one */
 export function severalWorkers(spec: SpreadOptions): number {
   const workers = workersOf(spec)
   if (workers > 1) return workers
-  throw new ConfigError('plan: one worker has nothing to share — expected at least 2 workers, got 1', { option: 'workers' })
+  throw new ConfigError('plan: too few workers — expected at least 2 workers, got 1', { option: 'workers' })
 }
 
-/** Whether ranks learn what one of them would, but for rounding. */
+/** Whether several workers learn the same as one, except for rounding. */
 export function learnsAsOne({ rung }: AnySystem): boolean {
   return rung === 'bit' || rung === '1e-9' || rung === '1e-5'
 }
 
-/** Whether a system spreads networks. */
+/** Whether a system trains networks with several workers. */
 export function trainsNetworks({ id, kind, learns }: AnySystem): boolean {
   return id !== 'solo' && (kind === 'deep' || learns === 'network')
 }
 
-/** The job of a system, as far as it is simulated. @throws {ConfigError} when it cannot train this */
+/** Plans the short job that is simulated for a system. @throws {ConfigError} if the system cannot train the model */
 export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, workers: number): TrainPlan {
   const { fabric, hosts, threadsPerProcess, mpirunArgs, network, faults, out, overwrite, resume, systemOptions, ...learned } = spec
   const until = { ...(spec.until?.metric === undefined ? {} : { metric: spec.until.metric }), steps: simulatedSteps }
@@ -134,19 +133,19 @@ export function planned(spec: Omit<PlanSpec, 'systems'>, system: AnySystem, work
     evaluateEvery: simulatedSteps,
     ...(workers > 1 && systemOptions ? { systemOptions } : {}),
   }
-  if (system.kind === 'roles') throw new ConfigError(`${system.id}: its ranks play roles, which are not simulated`)
-  // Whether the fabric is there shows when it starts; whether the system runs on it is known.
+  if (system.kind === 'roles') throw new ConfigError(`${system.id}: its workers have roles, which are not simulated`)
+  // The job is planned on `virtual`, so the requested fabric is checked here. It need not be installed.
   if (fabric !== undefined && workers > 1 && !system.fabrics.includes(fabric))
     throw new ConfigError(`${system.id}: does not run on ${fabric} — expected ${system.fabrics.join(', ')}`)
   const training = planTraining({ ...own, fabric: 'virtual' })
   if (Object.values(training.job.program.splits ?? {}).some(({ disk }) => disk))
-    throw new ConfigError(`${system.id}: keeps tables on disk, whose time is not simulated`)
+    throw new ConfigError(`${system.id}: keeps tables on the disk, and disk access is not simulated`)
   const { job } = training
   return { ...training, job: { ...job, sharesReplica: network === undefined && learnsInStep(job.program, job.optimizer, workers) } }
 }
 
 async function wayOf(system: string, { job, workers }: SpreadJob, costs: CostsOf, signal?: AbortSignal): Promise<Omit<Way, 'speedup'>> {
-  // How many ranks compute at once says how much they are in each other's way, and the reverse.
+  // The costs depend on how many workers compute at the same time. A first simulation estimates this number for the second.
   const first = await simulate(job, workers, costs(job, workers), signal)
   const { seconds, busy, traffic } = await simulate(job, workers, costs(job, first.together), signal)
   const bytes = traffic.flatMap(({ links }) => links).reduce((sum, link) => sum + link.bytes, 0)

@@ -6,7 +6,7 @@ import { valueSizes } from '../../train/program/frames.ts'
 import { planTraining } from '../prepare/train-plan.ts'
 import { fullestRankBytes } from './rank-bytes.ts'
 
-it('S ranks that share images keep 1/S of the activations each, and halos', () => {
+it('fullestRankBytes counts 1/S of the activations plus halos if S workers split each image', () => {
   const rows = 8
   const data = fromArrays({ features: new Float32Array(rows * 32 ** 3), rowShape: [1, 32, 32, 32], target: new Float32Array(rows) })
   const spec = { model: cnn3d(), data, optimizer: optim.sgd({ learningRate: 0.1 }), globalBatchSize: rows, until: { steps: 1 } } as const

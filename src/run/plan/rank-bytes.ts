@@ -4,7 +4,10 @@ import { runsOf } from '../../train/program/frames.ts'
 import type { TrainJob } from '../../train/job/job.ts'
 import { layOutRank, layOutShared, layOutStaging } from '../../train/trainer/rank-memory.ts'
 
-/** Bytes of the fullest rank: its batches, its flat arrays, its part of what ranks share, and what the largest of its pieces computes. */
+/**
+ * Peak memory of the largest worker: its batches, its flat arrays, its part of the shared memory, and the working memory of its largest
+ * subgraph.
+ */
 export function fullestRankBytes(job: TrainJob, workers: number): number {
   const shared = countBytes((allocate) => layOutShared(job, workers, true, allocate)) / workers
   const bytes = Array.from({ length: workers }, (_, rank) => {

@@ -1,6 +1,6 @@
 /**
- * Times what training is made of, on the threads that train: once on all ranks at the same time, once on rank 0 while the others wait. What cores share
- * (caches, memory, power) is in the difference.
+ * Worker code that times the operations of training. Each runs once on all workers together, and once on rank 0 while the others wait. The
+ * difference shows the cost of sharing caches, memory and power.
  * @packageDocumentation
  */
 import type { Communicator, Request } from '../../fabric/communicator.ts'
@@ -21,29 +21,29 @@ import type { TrainJob } from '../../train/job/job.ts'
 import { OverlapQueue, overlapWords, serveOverlap } from '../../train/exchange/overlap.ts'
 import { applyRule, makeSlots } from '../../train/parameters/update-rule.ts'
 
-/** Something that ranks do. Arrays are as long as the parameters, unless they have a length. */
+/** An operation to time. Its arrays are as long as the parameters, unless it has a `length`. */
 export type TimedTask =
-  /** A graph on so many rows. */
+  /** Runs a graph on a batch of `rows` rows. */
   | { readonly do: 'run'; readonly graph: Graph; readonly rows: number }
-  /** An update by the optimiser; one array added to another; gathering a batch. */
+  /** An optimiser update, the sum of two arrays, or gathering a batch. */
   | { readonly do: 'update' | 'add' | 'gather' }
-  /** A sum through codes: of all ranks together, and of one with itself. */
+  /** A sum of compressed gradients: over all workers, and on one worker alone. */
   | { readonly do: 'code'; readonly codec: CodecSpec }
-  /** An all-reduce of all ranks, and a message from rank 0 to rank 1. */
+  /** An all-reduce over all workers, or a message from rank 0 to rank 1. */
   | { readonly do: 'sum' | 'send'; readonly length: number }
-  /** The same all-reduce by the threads beside the ranks, which wait for it. */
+  /** An all-reduce by the communication threads, while the workers wait for it. */
   | { readonly do: 'sum beside' }
 
-/** What is to be timed. */
+/** The operations to time, and the sizes of their arrays. */
 export interface TimingJob extends Pick<TrainJob, 'layout' | 'optimizer' | 'seed' | 'driverPlan' | 'intraOpThreads' | 'sumsBeside'> {
-  /** Some are done in turn, as the pieces of a step are: each finds in the caches what others left there. */
+  /** The tasks of one inner list run in turn, like the subgraphs of a step, so that they compete for the caches in the same way. */
   readonly tasks: readonly (readonly TimedTask[])[]
-  /** Rows of a batch, and elements of each. */
+  /** The rows of a batch. Each has `width` elements. */
   readonly rows: number
   readonly width: number
 }
 
-/** Seconds that something takes while every rank does it, and on one rank alone (exchanges: 0). */
+/** Seconds per operation when all workers execute it, and when only one does. For communication, `alone` is 0. */
 export interface Timing {
   readonly together: number
   readonly alone: number
@@ -53,7 +53,7 @@ type Work = () => Request | RankTask | Promise<void> | void
 
 const repeats = { least: 3, most: 40, forMs: 150 } as const
 
-/** Quantile of the repeats that counts: who waits for a rank that another program holds up is held up, too. */
+/** The quantile of the repeats that is reported. It is low, because another program that delays one worker delays all of them. */
 const undisturbed = 0.25
 
 export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> = {
@@ -104,13 +104,13 @@ export const rankModule: RankModule<TimingJob, readonly (readonly Timing[])[]> =
 
 const exchanges: ReadonlySet<TimedTask['do']> = new Set(['sum', 'send', 'sum beside'])
 
-/** What a piece adds to lies where it writes, as in training. */
+/** Makes a subgraph accumulate in place, as it does in training. */
 function inPlace(buffers: Buffers): Buffers {
   const summed = Object.keys(buffers).filter((name) => name.startsWith(summedPrefix))
   return Object.fromEntries(summed.map((name) => [name, buffers[name.slice(summedPrefix.length)] as NumericArray]))
 }
 
-/** As a rank compiles its pieces. */
+/** Compiles with the same options as a worker in training. */
 function compileFor(
   { intraOpThreads, driverPlan: plan }: TimingJob,
   { graph, rows }: TimedTask & { do: 'run' },
@@ -135,7 +135,7 @@ function arraysFor({ layout, optimizer, tasks, rows, width }: TimingJob, worldSi
   }
 }
 
-/** What a rank does for a task, but for running graphs. */
+/** Returns a function that builds the work for any task except `run`. */
 function workOn(
   rank: RankEnvironment<TimingJob>,
   arrays: ReturnType<typeof arraysFor>,
@@ -181,7 +181,7 @@ function workOn(
   }
 }
 
-/** Of things that are done in turn: each begins on all ranks together, and has ended when the last rank has done it. */
+/** Times several pieces of work in turn. Each starts on all workers together, and ends when the slowest worker has finished. */
 function* secondsOf({ rank, comm }: RankEnvironment, works: readonly Work[], onlyFirst = false): RankTask<number[]> {
   const times = works.map(() => new Float64Array(repeats.most + 1))
   const latest = function* (): RankTask {
@@ -195,10 +195,10 @@ function* secondsOf({ rank, comm }: RankEnvironment, works: readonly Work[], onl
       const from = performance.now()
       if (!onlyFirst || rank === 0) yield* finished(work())
       const took = performance.now() - from
-      // What other programs of the machine take is no cost of ours.
+      // Subtracts the time that the thread waited for a core while other programs ran.
       ;(times[k] as Float64Array)[n] = Math.max(0, took - 1000 * (queuedSeconds() - queued))
     }
-    // The first one touches memory; the second says how many there is time for.
+    // The first repeat warms up the memory. The time of the second decides how many more follow.
     if (n !== 1) continue
     yield* latest()
     const all = times.reduce((sum, each) => sum + (each[1] as number), 0)

@@ -6,15 +6,16 @@ import type { BuildContext } from '../../train/program/parts.ts'
 import type { Program } from '../../train/program/program.ts'
 
 /**
- * The Program of a system, checked before anything starts.
- * @param context - what the system's `build` takes
- * @param options - resolved values of its options
- * @throws {ConfigError} when `build` throws or returns what is no Program; {ProtocolError} when ranks could wait for each other forever.
+ * Builds the Program of a system, and checks it before any worker starts.
+ * @param context - The first argument of the system's `build`
+ * @param options - The options of the system, with their defaults
+ * @throws {ConfigError} if `build` throws or returns an invalid Program; {@link ProtocolError} if the workers could deadlock
  */
 export function buildProgram(system: DeepSystem, context: BuildContext, options: Readonly<Record<string, unknown>>): Program {
   const program = built(system, () => system.build(context, options as never))
   checkInstructions(system.id, program)
-  // Where ranks do different things, loops cannot be cut short one by one: a short run of the same system is checked instead.
+  // If workers execute different instructions, the check cannot shorten each loop separately. It then checks a short run of the same
+  // system.
   const { worldSize } = context
   const evaluateEvery = 2 * worldSize
   const isLong = context.steps > 3 * evaluateEvery

@@ -9,13 +9,13 @@ import { inputType } from '../../nn/model.ts'
 import type { InputSpec, Model } from '../../nn/model.ts'
 import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
 
-/** Data sets that have been looked through, with what their values were compared with. */
+/** The datasets that have been scanned, with the limits that they were checked against. */
 const known = new WeakMap<Dataset, string>()
 
 /**
- * Checks that a model can learn from rows, or be scored on them. Each data set is looked through once for a model and a loss.
- * @throws {ConfigError} CONFIG when shapes or element kinds do not fit
- * @throws {DataError} DATA for a number that is no row of its table, or no class, naming its row
+ * Checks that a model can be trained or scored on a dataset. Scans each dataset only once for the same model and loss.
+ * @throws {ConfigError} if the shapes or element types do not match
+ * @throws {DataError} naming the row, if a token is outside the embedding table or a target is out of range
  */
 export function checkRows(model: Model, data: Dataset, loss: LossName): void {
   checkShapes(model, data, loss)
@@ -28,7 +28,7 @@ export function checkRows(model: Model, data: Dataset, loss: LossName): void {
   for (const { first, block } of isTokens ? tensorBlocks(data.features) : [])
     requireTokens(block.values, ranges, `data: ${data.name} cannot be read by ${model.name}`, first)
   if (loss === 'cross-entropy' && typeof classes === 'number')
-    checkTargets(model, data, -1, classes - 1, `0 to ${classes - 1}, or −1 for what does not count`)
+    checkTargets(model, data, -1, classes - 1, `0 to ${classes - 1}, or −1 for a target to ignore`)
   if (loss === 'binary-cross-entropy') checkTargets(model, data, 0, 1, '0 to 1')
   known.set(data, key)
 }
@@ -39,9 +39,12 @@ function checkTargets({ name }: Model, { name: set, target }: Dataset, least: nu
     const wrong = values.findIndex((value) => !(value >= least && value <= most))
     if (wrong < 0) continue
     const row = first + Math.floor(wrong / rowLength(block))
-    throw new DataError(`data: ${set} has a target that ${name} cannot give — expected ${expected}, got ${values[wrong]} in row ${row}`, {
-      row,
-    })
+    throw new DataError(
+      `data: ${set} has a target that ${name} cannot predict — expected ${expected}, got ${values[wrong]} in row ${row}`,
+      {
+        row,
+      },
+    )
   }
 }
 
@@ -52,11 +55,11 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
   const got = rowLength(data.features)
   if (expected !== got) {
     throw new ConfigError(
-      `${model.name}: input ${name} takes [${shape.join(', ')}] = ${expected} elements a row — ${data.name} has [${data.features.shape.slice(1).join(', ')}] = ${got}`,
+      `${model.name}: input ${name} takes [${shape.join(', ')}] = ${expected} elements per row — ${data.name} has [${data.features.shape.slice(1).join(', ')}] = ${got}`,
     )
   }
   if (dtype === 'float32' && data.vocabulary) {
-    throw new ConfigError(`${model.name}: input ${name} takes numbers — ${data.name} has words (begin with nn.embedding)`)
+    throw new ConfigError(`${model.name}: input ${name} takes numbers — ${data.name} has tokens (begin with nn.embedding)`)
   }
   if (loss === 'cross-entropy' && data.target?.dtype !== 'int32') {
     throw new ConfigError(
@@ -67,13 +70,13 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
   const target = elementsPerSample(targetType(model.name, loss, output).shape)
   const given = data.target ? rowLength(data.target) : 0
   if (target !== given) {
-    const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' makes classes of its numbers)` : ''
-    throw new ConfigError(`${model.name}: ${loss} compares with ${target} values a row — ${data.name} has ${given}${hint}`)
+    const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' reads its numbers as classes)` : ''
+    throw new ConfigError(`${model.name}: ${loss} needs ${target} target values per row — ${data.name} has ${given}${hint}`)
   }
   const outputs = output[1]
   if (loss === 'cross-entropy' && data.classes && typeof outputs === 'number' && outputs < data.classes.length) {
     throw new ConfigError(
-      `${model.name}: gives ${outputs} scores a row — ${data.name} has ${data.classes.length} classes (make the last layer wider)`,
+      `${model.name}: has ${outputs} outputs per row — ${data.name} has ${data.classes.length} classes (make the last layer wider)`,
     )
   }
 }

@@ -22,7 +22,7 @@ export function jobRows(dataset: Dataset, spread: Spread, options: Omit<RowPlanO
   return { data, rows: planRows(dataset, { ...options, workers: spread.workers, isReadAgain }) }
 }
 
-/** Every process may hold a copy of rows that are at most this many times as large as those that are kept in memory. */
+/** Every process may hold a copy of a dataset up to this multiple of `mostBytesInMemory()`. */
 const mostShared = 4
 
 /**

@@ -24,7 +24,7 @@ const rest = { model: nn.mlp([2, 2]), optimizer: nn.optim.adam(), until: { steps
 test.each<[string, Omit<TrainSpec, 'optimizer' | 'until' | 'model'>]>([
   ['scaled rows', { data: standardise(rows) }],
   ['a preparation', { data: rows, prepare: new StandardScaler() }],
-])('rows to score on are as the training rows: %s', (_, spec) => {
+])('preprocess treats validation and test rows like the training rows: %s', (_, spec) => {
   const withTest = { ...spec, data: changeDataset(spec.data, { test: other }) }
   const scored = [preprocess({ ...rest, ...spec, validation: other }).spec.validation, preprocess({ ...rest, ...withTest }).spec.data.test]
   for (const set of scored) {
@@ -34,7 +34,7 @@ test.each<[string, Omit<TrainSpec, 'optimizer' | 'until' | 'model'>]>([
   }
 })
 
-test('a model that goes on with scaled rows knows by what each column was scaled', () => {
+test('preprocess keeps the scaling of each column when a trained model continues with scaled rows', () => {
   const columns = featureNames.map((name) => ({ name }))
   const turned = fromArrays({
     features: [

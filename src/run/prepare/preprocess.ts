@@ -21,15 +21,15 @@ import { asScaled, type ModelTable, tableOfRows } from '../../inference/model-ro
 import type { TrainSpec } from '../options/spec.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
 
-/** A spec whose rows are as its model takes them, those to score on apart. */
+/** A spec after preprocessing: the model accepts its rows directly, and the validation rows are split off. */
 export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'validation'> {
   readonly model: Model | TrainedModel
   readonly validation?: Dataset
 }
 
 /**
- * Learns the preparation from the training rows alone, applies it to all rows, and makes the model for the columns that come out.
- * @returns the spec that is left to be trained, and what the model is to know of raw rows
+ * Fits the preprocessing on the training rows only, applies it to all rows, and builds the model for the resulting columns.
+ * @returns the new spec, and what the trained model needs to accept raw rows
  */
 export function preprocess({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
@@ -65,7 +65,10 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
 
 type Learned = { readonly [Name in 'classes' | 'columns' | 'scaled']?: ModelTable[Name] | undefined }
 
-/** Rows that a model goes on with mean what it has learned: the same numbers for the same classes, columns and words, as far as the rows have those. */
+/**
+ * Before a trained model continues, renumbers the classes, columns and categories of the data to match it. Skips classes or columns that do
+ * not match.
+ */
 function asLearned(data: Dataset, learned: Learned): Dataset {
   const { classes, columns, scaled } = learned
   const hasClasses = classes !== undefined && data.classes?.every((name) => findSpelling(name, (each) => classes.includes(each))) === true
@@ -75,21 +78,21 @@ function asLearned(data: Dataset, learned: Learned): Dataset {
   return rows === data || !data.test ? rows : changeDataset(rows, { test: asLearned(data.test, learned) })
 }
 
-/** Rows to learn from and rows to score on, as they came. */
+/** Splits off the validation rows, before any preprocessing. */
 function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1): [Dataset, Dataset | undefined] {
   if (typeof validation !== 'number') return [data, validation]
   const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined, seed })
   return [changeDataset(rows, { test: data.test }), changeDataset(others, { test: undefined })]
 }
 
-/** Numbers of columns are those of the raw rows: what comes out has others. */
+/** Preprocessing renumbers the columns, so `byGroup` must refer to its column by name. */
 function groupsByName({ partition }: Pick<TrainSpec, 'partition'>, raw: Dataset): Pick<TrainSpec, 'partition'> {
   if (partition?.kind !== 'byGroup' || typeof partition.column !== 'number') return {}
   const name = tableOf(raw).columns[partition.column]?.name
   return name === undefined ? {} : { partition: { ...partition, column: name } }
 }
 
-/** Training rows, and rows to score on as those are: classes by name, and columns as `alike` makes them. */
+/** Makes the validation and test rows match the training rows. Classes are matched by name, and `alike` adjusts the columns. */
 function scoredAlike(
   { data, validation }: { readonly data: Dataset; readonly validation: Dataset | undefined },
   alike = (rows: Dataset) => rows,
@@ -108,20 +111,25 @@ function modelFor(
   data: Dataset,
   parts: Readonly<Record<string, number>> = {},
 ): Model | TrainedModel {
-  // What is known of raw rows is no longer needed: these are as the model takes them.
+  // The rows are already preprocessed, so the model's own `table` is dropped.
   if (given instanceof TrainedModel) return new TrainedModel(joinInputs(given.model), given.values)
   if (typeof given !== 'function') return joinInputs(given)
   const values = data.target ? rowLength(data.target) : 0
   const outputs = data.classes && loss !== 'binary-cross-entropy' ? data.classes.length : values
   const made: unknown = given(widthOf(data), outputs, parts)
   if (!(made instanceof Model)) {
-    throw new ConfigError(`train: the function gives no model — expected what nn.model, nn.mlp, … return, got ${shown(made)}`)
+    throw new ConfigError(
+      `train: the model function returned something else — expected a model from nn.model, nn.mlp, …, got ${shown(made)}`,
+    )
   }
   requireTrainable(made)
   return joinInputs(made)
 }
 
-/** A model of values that begins with answers in the units of the target: prices of 200,000 are as near as 0.2. */
+/**
+ * Scales the output of a regression model by the mean and standard deviation of the target, so that targets near 200,000 are as easy to
+ * learn as 0.2.
+ */
 function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
   if (!target || classes || target.dtype === 'int32') return model
   const { mean, std } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })

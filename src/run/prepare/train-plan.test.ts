@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { fromArrays } from '../../data/from-arrays.ts'
 import { ConfigError } from '../../errors.ts'
 import * as nn from '../../nn/index.ts'
+import { hasLibrary } from '../../runtime/onednn/library.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { planAgent } from '../train-agent.ts'
 import { planTraining } from './train-plan.ts'
@@ -29,8 +30,8 @@ const spec = (tokens: number[], changes: Partial<TrainSpec> = {}): TrainSpec => 
   ...changes,
 })
 
-describe('the plan of a training', () => {
-  it('takes all rows at once where they are fewer than a batch, and no more workers than rows', () => {
+describe('planTraining', () => {
+  it('limits the default batch size to the rows, and rejects more workers than rows', () => {
     const { globalBatchSize: _, ...rest } = spec([0, 1, 2, 3])
     expect(planTraining(rest).job.globalBatchSize).toBe(2)
     expect(() => planTraining({ ...rest, system: 'bsp', workers: 3 })).toThrow(
@@ -38,7 +39,7 @@ describe('the plan of a training', () => {
     )
   })
 
-  it('divides the cores of a host among the workers there', () => {
+  it('divides the cores of a host among its workers', () => {
     const threads = (workers: number, hosts?: string[]) => {
       const spread = { system: 'bsp', workers, fabric: 'mpi', ...(hosts === undefined ? {} : { hosts }) } as const
       return planTraining(spec([0, 1, 2, 3], { ...spread, intraOpThreads: 'auto', globalBatchSize: 2 })).job.intraOpThreads
@@ -49,15 +50,23 @@ describe('the plan of a training', () => {
     expect(threads(2, ['a', 'b'])).toBe(cores)
   })
 
-  it('refuses numbers of ranks and threads that no machine has, before anything of their size is made', async () => {
+  it('accepts backend as another name for driver, and rejects two different values', () => {
+    const plan = (changes: Partial<TrainSpec>) => planTraining(spec([0, 1, 2, 3], changes)).job.driverPlan
+    const fast = hasLibrary() ? 'onednn' : 'onnxruntime'
+    expect(plan({ backend: fast })).toEqual({ driver: fast })
+    expect(plan({ backend: fast, driver: fast })).toEqual({ driver: fast })
+    expect(() => plan({ backend: 'onnxruntime', driver: 'auto' })).toThrow('backend and driver are the same option')
+  })
+
+  it('rejects huge numbers of workers and threads before it allocates anything', async () => {
     const many = (changes: Partial<TrainSpec>) => () => planTraining(spec([0, 1, 2, 3], { system: 'bsp', ...changes }))
     expect(many({ workers: 1e9 })).toThrow('workers: expected at most 65536, got 1000000000')
     expect(many({ workers: 1000 })).toThrow('launch: too many threads — expected at most 128, got 1000')
-    expect(many({ intraOpThreads: 1e9 })).toThrow("expected at most 1024, or 'auto' for the cores over the workers, got 1000000000")
+    expect(many({ intraOpThreads: 1e9 })).toThrow("expected at most 1024, or 'auto', got 1000000000")
     await expect(planAgent({ environment: 'cart-pole', workers: 1e9 })).rejects.toThrow('workers: expected at most 65536')
   })
 
-  it('refuses numbers that are no rows of the table, of the training rows and of those that are scored', () => {
+  it('rejects tokens outside the embedding table, in training and validation rows', () => {
     const good = [0, 1, 2, 3, 4, 0]
     expect(planTraining(spec(good)).job.steps).toBe(1)
     const bad = [0, 1, 2, 5, 4, 0]
@@ -68,10 +77,10 @@ describe('the plan of a training', () => {
   })
 
   it.each([
-    ['cross-entropy', words, Int32Array.of(0, 1, 2), 'expected 0 to 1, or −1 for what does not count, got 2 in row 2'],
+    ['cross-entropy', words, Int32Array.of(0, 1, 2), 'expected 0 to 1, or −1 for a target to ignore, got 2 in row 2'],
     ['cross-entropy', words, Int32Array.of(0, -2, -1), 'got -2 in row 1'],
     ['binary-cross-entropy', clicks, Float32Array.of(0, 0.5, 3), 'expected 0 to 1, got 3 in row 2'],
-  ] as const)('refuses targets of %s that the model cannot give, of all rows that it sees', (loss, model, values, message) => {
+  ] as const)('rejects %s targets that are out of range, in training and validation rows', (loss, model, values, message) => {
     const features = loss === 'cross-entropy' ? new Int32Array(6) : new Float32Array(6)
     const fine = fromArrays({ features, shape: [3, 2], target: values.slice().fill(0) })
     const wrong = { ...fine, target: { ...(fine.target as NonNullable<typeof fine.target>), values } }
@@ -82,12 +91,12 @@ describe('the plan of a training', () => {
     expect(() => plan(fine, wrong)).toThrow(error)
   })
 
-  it('refuses rows to score on that are of another width', () => {
+  it('rejects validation rows of another width', () => {
     const narrow = fromArrays({ features: Int32Array.of(1, 2, 3), shape: [3, 1], target: Int32Array.of(0, 1, 0), name: 'narrow' })
     expect(() => planTraining(spec([0, 1, 2, 3], { validation: narrow }))).toThrow('narrow has [1] = 1')
   })
 
-  it('refuses an end that the metric never reaches', () => {
+  it('rejects an until.metric that the metric cannot reach', () => {
     const tokens = [0, 1, 2, 3]
     const until = { epochs: 1, metric: 90 }
     expect(() => planTraining(spec(tokens, { validation: texts(tokens), until }))).toThrow(

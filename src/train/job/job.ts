@@ -1,5 +1,5 @@
 /**
- * What goes from the driver to the ranks: graphs, Programs, options and references to data, all of it plain data.
+ * The jobs that the driver sends to the workers. They are plain data: graphs, Programs, options and references to datasets.
  * @packageDocumentation
  */
 import type { DatasetSource } from '../../data/dataset.ts'
@@ -18,22 +18,22 @@ import type { Program } from '../program/program.ts'
 import type { RowPlan } from '../rows/row-plan.ts'
 import type { ScoringUnit } from '../sharding/scoring-units.ts'
 
-/** A data set by reference where every process can read it, by value otherwise. */
+/** How workers get a dataset: by reference if every process can read it, otherwise by value. */
 export type DataReference =
   | { readonly by: 'reference'; readonly source: DatasetSource; readonly hash: string }
   | { readonly by: 'value'; readonly dataset: DatasetArrays; readonly hash: string }
   /** Each process gets only its own rows, and preprocesses them itself. */
   | { readonly by: 'recipe'; readonly features: Recipe; readonly target?: Recipe; readonly hash: string }
-  /** Of what learns from no rows. */
+  /** For systems that use no rows. */
   | { readonly by: 'none'; readonly hash: string }
 
-/** Rows of a job: where they are to be had, what they are, and whose. */
+/** A dataset of a job: where workers get it, and which rows each worker has. */
 export interface JobRows {
   readonly data: DataReference
   readonly rows: RowPlan
 }
 
-/** Parts of every job. */
+/** The fields that all jobs have. */
 export interface JobBase extends JobRows {
   readonly version: string
   readonly seed: number
@@ -42,16 +42,19 @@ export interface JobBase extends JobRows {
   readonly checkpoint?: CheckpointSpec
 }
 
-/** Where and how often to save. */
+/** Where and how often to save checkpoints. */
 export interface CheckpointSpec {
   readonly dir: string
-  /** Seconds between two periodic checkpoints (default 60). */
+  /** Time between checkpoints, in seconds. */
   readonly everySeconds: number
-  /** Folder to go on from. */
+  /** The checkpoint folder to resume from. */
   readonly resume?: string
 }
 
-/** How rows are dealt out. `shared`: one shuffle, each rank a slice of every global batch. Otherwise every rank draws from rows of its own. */
+/**
+ * How to assign rows to workers. With `shared`, each worker takes a slice of every global batch of one common shuffle. Otherwise each has
+ * its own rows.
+ */
 export type PartitionSpec =
   | { readonly kind: 'shared' }
   | { readonly kind: 'iid' | 'contiguous' | 'byLabel' }
@@ -73,21 +76,21 @@ export interface TrainSettings {
   readonly warmUpSteps?: WholeNumber
 }
 
-/** A network to train. Short forms of its Program are spelled out. */
+/** A network to train. The short forms in its Program have been expanded. */
 export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly kind: 'train'
-  /** Fingerprint of what the Program learns (`learningHash`). */
+  /** The fingerprint that a checkpoint must have to be resumed (see `learningHash`). */
   readonly learns: string
-  /** Floating-point operations of forward and backward for one row. */
+  /** Floating-point operations of the forward and backward pass, per row. */
   readonly flopsPerRow: number
   readonly model: ModelJSON
   readonly loss: LossName
-  /** What evaluations report and stopping rules watch. */
+  /** The metric for evaluations and stopping rules. */
   readonly metric: MetricName
   readonly optimizer: OptimizerSpec
   readonly schedule: ScheduleSpec
   readonly layout: ParameterLayout
-  /** In which the model is scored, where no rank holds all of it; absent where one unit is enough. */
+  /** If no worker holds the whole model, evaluations gather it in these parts. Absent if one part is enough. */
   readonly scoringUnits?: readonly ScoringUnit[]
   readonly gradClipNorm?: number
   readonly gradClipValue?: number
@@ -96,45 +99,45 @@ export interface TrainJob extends JobBase, Required<TrainSettings> {
   readonly partition: PartitionSpec
   readonly steps: number
   readonly stepsPerEpoch: number
-  /** Seconds that a virtual rank takes for one row, forward and backward. */
+  /** The time of the forward and backward pass on `virtual`, in seconds per row. */
   readonly virtualSecondsPerRow: number
   readonly evaluateEvery: number
-  /** Rows to score on during the run, where they are others than `test`. */
+  /** The rows for evaluations during the run (default: `test`). */
   readonly validation?: JobRows
-  /** Evaluation rows of the data set: beside `validation` they are scored once, at the end. */
+  /** The test rows of the dataset. If there are `validation` rows, these are scored only once, at the end. */
   readonly test?: JobRows
-  /** Stop when the metric reaches the value, or did not improve for `patience` evaluations. */
+  /** The run stops when the score reaches `metric`, or has not improved for `patience` evaluations. */
   readonly stopAt?: { readonly metric: number }
   readonly patience?: number
   readonly intraOpThreads: number
-  /** A thread beside each rank sums buckets while the rank computes; otherwise the rank sums them itself when it has computed. */
+  /** Whether a second thread per worker all-reduces the buckets during the backward pass. Otherwise the worker does so afterwards. */
   readonly sumsBeside: boolean
-  /** The ranks are threads that learn in step, and update one replica together. */
+  /** Whether the workers are synchronous threads that update one shared replica. */
   readonly sharesReplica: boolean
-  /** What runs the graphs on every rank. */
+  /** The backend that all workers use. */
   readonly driverPlan: DriverPlan
-  /** Parameter values to start from, by name; drawn by the seed when absent. */
+  /** Initial parameter values, by name (default: random, from the seed). */
   readonly initial?: Readonly<Record<string, Float32Array>>
 }
 
-/** Where workers find code, which is never sent: in a file of this package, below `systems/`, or in one that the user named. */
+/** The file from which workers load code, because code is never sent: a file of this package below `systems/`, or a file of the user. */
 export type CodeReference =
   | { readonly id: string; readonly file: string }
   | { readonly path: string; readonly sha256: string; readonly export: string }
 
-/** A system of roles. */
+/** The job of a system with roles. */
 export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly kind: 'roles'
   /** The fingerprint that a checkpoint must have to be resumed (default: `programHash`). */
   readonly learns?: string
-  /** What roles are given as `secondsPerRow`. */
+  /** The value that roles receive as `secondsPerRow`. */
   readonly virtualSecondsPerRow: number
-  /** Rows to judge a network on. */
+  /** The rows on which a network is scored. */
   readonly judged?: JobRows & { readonly split: 'validation' | 'test' }
-  /** The run ends when the judged metric gets there. */
+  /** The run stops when the score on `judged` reaches `metric`. */
   readonly stopAt?: { readonly metric: number; readonly better: 'higher' | 'lower' }
   readonly mayLose?: boolean
-  /** Sums are added up in a fixed order. */
+  /** Whether sums are added in a fixed order. */
   readonly reproducible?: boolean
   readonly learner: CodeReference
   readonly options: Readonly<Record<string, unknown>>
@@ -143,7 +146,10 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
 
 export type Job = TrainJob | RoleJob
 
-/** Whether ranks load a file of the user's: a learner, roles, or an environment. What it keeps in its variables must not reach the next run. */
+/**
+ * Whether workers load a file of the user: a learner, roles or an environment. The variables of such a file must not survive into the next
+ * run.
+ */
 export function loadsUserFile(job: Job): boolean {
   if (job.kind === 'train') return false
   return [job.learner, ...Object.values(job.options)].some((value) => typeof value === 'object' && value !== null && 'sha256' in value)
