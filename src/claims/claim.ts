@@ -1,6 +1,6 @@
 /**
- * What the paper of a system claims, as code that finds out whether it holds here: `tutti claims` runs it and prints claim, baseline and measurement side
- * by side. A measurement decides by numbers of this machine alone; the paper's figure stands in `text`, for the reader, and is never an input.
+ * A claim is a statement of a paper, with code that checks it. `tutti claims` runs this code and prints the result. Only measurements on
+ * this machine decide the outcome. The figures of the paper appear in `text`, and are never an input.
  * @packageDocumentation
  */
 import type { FabricName, FaultSpec, LinkShape } from '../fabric/launch.ts'
@@ -8,40 +8,40 @@ import type { RunRecord } from '../records/record.ts'
 
 /** A claim of the paper, scaled to a small machine. */
 export interface Claim {
-  /** What is claimed, with the paper's own figures. */
+  /** The statement, with the figures of the paper. */
   readonly text: string
   /** Where the paper states it, or how it follows from the algorithm. */
   readonly source: string
-  /** Finds out. A claim without it is quoted only, and printed as not measured. */
+  /** Checks the claim. A claim without this function is printed as "not measured". */
   readonly measure?: (bench: ClaimBench) => Promise<Finding>
 }
 
-/** What was found. */
+/** The result of checking a claim. */
 export interface Finding {
-  /** What it was compared with: `bsp on the same rows`. */
+  /** The reference of the comparison, such as `bsp on the same rows`. */
   readonly baseline: string
-  /** With numbers and units: `0.28 of the bytes; test accuracy .822 against .831`. */
+  /** The measurement, with numbers and units, such as `0.28 of the bytes; accuracy 0.822 against 0.831`. */
   readonly measured: string
-  /** When it holds, in the words of this measurement: `at most 0.35 of the bytes, accuracy at most .02 lower`. */
+  /** The condition for the claim to hold, such as `at most 0.35 of the bytes`. */
   readonly expected: string
   readonly holds: boolean
 }
 
-/** One run for a claim. What is left out is as `tutti run` has it. */
+/** One run for a claim. The defaults are those of `tutti run`, except for `workers` (default: 2). */
 export interface Trial {
-  /** Default: the system that claims. */
+  /** Default: the system that makes the claim. */
   readonly system?: string
   readonly systemOptions?: Readonly<Record<string, unknown>>
-  /** Default: the home workload of the system that claims. */
+  /** Default: the default workload of the system that makes the claim. */
   readonly workload?: string
   readonly fabric?: FabricName
   readonly workers?: number
-  /** Limits of every link. */
+  /** Simulated latency and bandwidth of every link. */
   readonly network?: LinkShape
   readonly faults?: readonly FaultSpec[]
-  /** Rows to learn from, where the data are generated or may be cut. */
+  /** Number of training rows, if the dataset is generated or can be truncated. */
   readonly rows?: number
-  /** Length of the run: steps of a network, or most steps of a classical learner. */
+  /** Number of steps for a network, or maximum number of steps for an estimator. */
   readonly steps?: number
   readonly epochs?: number
   readonly seed?: number
@@ -49,50 +49,50 @@ export interface Trial {
   readonly options?: Readonly<Record<string, unknown>>
 }
 
-/** A finished trial: its record, and what was learned, by name. */
+/** A finished trial: its record, its learned arrays and its results per row. */
 export type Tried = RunRecord & {
   readonly learned: Readonly<Record<string, { readonly shape: readonly number[]; readonly values: ArrayLike<number> }>>
   readonly ofRows: Readonly<Record<string, Int32Array>>
 }
 
-/** The Program of a network's system on virtual clocks: nothing is computed, so ranks and links may be many. */
+/** A simulation of the Program of a system for networks. It computes nothing, so it can have many workers. */
 export interface SimulatedTrial extends Omit<Trial, 'fabric' | 'faults' | 'seed' | 'epochs'> {
   readonly workers: number
 }
 
-/** What a simulated trial took, by its clocks. */
+/** The result of a simulation, in simulated time. */
 export interface Simulated {
   readonly seconds: number
-  /** By rank: share of the time in which it computed. */
+  /** For each worker, the fraction of the time in which it computed. */
   readonly busy: readonly number[]
-  /** Bytes that all ranks sent. */
+  /** Bytes that all workers sent. */
   readonly bytes: number
 }
 
-/** What a claim may use to find out. What it used is printed with the finding: real ranks, shaped links, simulated ranks. */
+/** Runs the trials of a claim. The workers and links that they use are printed with the result. */
 export interface ClaimBench {
   run(trial: Trial): Promise<Tried>
   simulate(trial: SimulatedTrial): Promise<Simulated>
 }
 
-/** Bytes that all ranks of a run sent to each other while they learned. */
+/** Bytes that all workers sent to each other during training. */
 export function bytesSent({ traffic }: RunRecord): number {
   return traffic.links.reduce((sum, { bytes }) => sum + bytes, 0)
 }
 
-/** The last score of a run, by the metric of its workload. */
+/** The final score of a run, in the metric of its workload. */
 export function finalScore({ summary }: RunRecord): number {
   return summary.finalMetric ?? Number.NaN
 }
 
-/** Mean of the last scores with three seeds: one score alone is off by as much as many claims allow. */
+/** The mean final score of three seeds. The noise of a single score is as large as the tolerance of many claims. */
 export async function meanScore({ run }: Pick<ClaimBench, 'run'>, trial: Trial): Promise<number> {
   let sum = 0
   for (const seed of [1, 2, 3]) sum += finalScore(await run({ ...trial, seed }))
   return sum / 3
 }
 
-/** ‖a − b‖ / ‖b‖ over everything that two runs learned. */
+/** ‖a − b‖ / ‖b‖ over all learned arrays of two runs. */
 export function learnedDistance(a: Tried, b: Tried): number {
   let off = 0
   let norm = 0
@@ -106,7 +106,7 @@ export function learnedDistance(a: Tried, b: Tried): number {
   return Math.sqrt(off / norm)
 }
 
-/** Largest distance between two values of the same parameter in what two runs learned. */
+/** The largest absolute difference between corresponding learned values of two runs. */
 export function largestDifference({ learned }: Tried, other: Tried): number {
   let most = 0
   for (const [name, { values }] of Object.entries(learned))

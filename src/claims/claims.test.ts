@@ -10,7 +10,7 @@ const system = (...measures: Claim['measure'][]): AnySystem => ({
   claims: measures.map((measure) => ({ text: 'it is so', source: 'abstract', ...(measure && { measure }) })),
 })
 
-it('says what holds, what fails, what is only quoted, what cannot be measured here, and what broke', async () => {
+it('reports the outcomes holds, fails, quoted, missing and broken', async () => {
   const finding = { baseline: 'b', measured: 'm', expected: 'e' }
   const claims = system(
     async () => ({ ...finding, holds: true }),
@@ -24,7 +24,7 @@ it('says what holds, what fails, what is only quoted, what cannot be measured he
   expect(outcomes).toEqual(['holds', 'fails', 'quoted', 'missing', 'broken'])
 })
 
-it('ends at once when it is stopped, whatever a claim waits for', async () => {
+it('rejects as soon as the signal is aborted, even if a claim never ends', async () => {
   const stop = new AbortController()
   const measuring = measureClaims(
     system(() => new Promise(() => {})),

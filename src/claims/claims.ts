@@ -1,6 +1,6 @@
 /**
- * Finds out whether the claims of systems hold on this machine: every claim is a function that may run workloads on real ranks, over shaped links, or
- * simulate a Program on more ranks than the machine has. What it used is noted by whom it asked, not by the claim.
+ * Checks the claims of systems on this machine. A claim can run workloads on real workers, with a simulated network, or simulate a Program
+ * on more workers than the machine has. The bench records what each claim used, so a claim cannot misreport it.
  * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
@@ -15,28 +15,28 @@ import { runWhole, trainSpec, workloadData, type WorkloadOptions } from '../work
 import { findWorkload } from '../workloads/index.ts'
 
 /**
- * One claim, and what became of it: `quoted` claims say no way of measuring them, for `missing` ones this machine lacks something, and `broken` ones
- * failed while they were measured.
+ * A claim with its outcome. A `quoted` claim has no `measure`, a `missing` one needs something that this machine lacks, and a `broken` one
+ * threw an error.
  */
 export interface MeasuredClaim extends Partial<Omit<Finding, 'holds'>> {
   readonly system: string
   readonly claim: string
   readonly source: string
   readonly outcome: 'holds' | 'fails' | 'quoted' | 'missing' | 'broken'
-  /** What it was measured on: `2 ranks on threads`, `16 simulated ranks`. */
+  /** The setups of its trials, such as `2 workers on threads` or `16 simulated workers`. */
   readonly measuredOn: readonly string[]
   readonly seconds: number
   /** Why it could not be measured. */
   readonly error?: string
 }
 
-/** Errors that say what a machine does not have: rows, memory, MPI. */
+/** Errors that mean that this machine lacks a dataset, memory or MPI. */
 const lacks: ReadonlySet<ErrorCode> = new Set(['DATA', 'MEMORY', 'TRANSPORT'])
 
-/** A network between machines, for simulated ranks whose claim names none: 0.2 ms and 1 Gbit/s. */
+/** The default link between simulated workers: 0.2 ms and 1 Gbit/s. */
 const lan = { latencyMs: 0.2, bandwidthBytesPerS: 125e6 } as const satisfies LinkShape
 
-/** Measures the claims of a system, one after another. @throws the reason of `signal`, at once: what runs then ends by itself */
+/** Measures the claims of a system in order. @throws the reason of `signal` at once, without waiting for the current trial */
 export async function* measureClaims(
   system: AnySystem,
   options: { readonly signal?: AbortSignal; readonly onTrial?: (what: string) => void } = {},
@@ -65,7 +65,7 @@ async function outcomeOf({ measure }: Claim, bench: ClaimBench): Promise<Pick<Me
     const { holds, ...finding } = await measure(bench)
     return { outcome: holds ? 'holds' : 'fails', ...finding }
   } catch (error) {
-    // What a run says of itself is an answer; anything else is a fault of ours.
+    // A TuttiError is an outcome of the claim. Any other error is a bug.
     if (!(error instanceof TuttiError)) throw error
     return { outcome: lacks.has(error.code) ? 'missing' : 'broken', error: error.message }
   }
@@ -87,7 +87,7 @@ function benchFor(
     signal?.throwIfAborted()
     const workload = trial.workload ?? system.workloads[0]
     if (workload === undefined)
-      throw new ConfigError(`${system.id}: a claim has nothing to run — expected a workload, or a home of the system`)
+      throw new ConfigError(`${system.id}: a claim has no workload — expected workload in the trial, or workloads in the system`)
     measuredOn.add(on)
     const options = Object.entries(trial.systemOptions ?? {}).map(([name, value]) => `, ${name} ${value}`)
     onTrial?.(`${trial.system ?? system.id} on ${workload}, ${on}${options.join('')}`)
@@ -96,13 +96,13 @@ function benchFor(
   return {
     async run(trial) {
       const { fabric = 'threads', workers = 2, network } = trial
-      const ranks = workers === 1 ? '1 rank' : `${workers} ranks on ${fabric}`
+      const ranks = workers === 1 ? '1 rank' : `${workers} workers on ${fabric}`
       const workload = begin(trial, network ? `${ranks}, links of ${linkText(network)}` : ranks)
       return runWhole(workload, optionsOf(system, trial), signal ? { signal } : {}, await dataOf(workload, trial.rows))
     },
     async simulate(trial) {
       const network = { ...lan, ...trial.network }
-      const ranks = trial.workers === 1 ? '1 simulated rank' : `${trial.workers} simulated ranks`
+      const ranks = trial.workers === 1 ? '1 simulated worker' : `${trial.workers} simulated workers`
       const id = begin(trial, `${ranks}, links of ${linkText(network)}`)
       return simulated(system, trial, id, network, await dataOf(id, trial.rows))
     },

@@ -11,8 +11,8 @@ const learner = {
   open: () => ({ localStat() {}, nextState: () => true, score: 0, state: {}, restore() {} }),
 } as const
 
-describe('a system of one’s own', () => {
-  it('needs an id and a build; the rest has defaults that say so', () => {
+describe('a custom system', () => {
+  it('needs only an id and a build, and lists the defaulted fields in assumed', () => {
     const mine = defineSystem({ id: 'mine', build })
     expect(mine).toMatchObject({ kind: 'deep', title: 'mine', options: {}, fabrics: fabricNames, workloads: ['mlp/waveform'], claims: [] })
     expect(mine.assumed).toContain('reference')
@@ -22,7 +22,7 @@ describe('a system of one’s own', () => {
     expect(told.assumed).not.toContain('title')
   })
 
-  it('sums its statistic in every step when it says no more than its learner', () => {
+  it('all-reduces its statistic in every step if it has no build', () => {
     const mine = defineStatisticSystem({ id: 'counts', learner })
     const { body } = mine.build({ worldSize: 2, maxSteps: 7, reproducible: true }, {})
     expect(body[0]).toMatchObject({ loop: 'repeat', times: 7 })
@@ -70,19 +70,19 @@ describe('a system of one’s own', () => {
     expect(() => defineSystem(description as never)).toThrow(line)
   })
 
-  it('refuses roles that are none', () => {
+  it('refuses a description without roles', () => {
     expect(() => defineRoleSystem({ id: 'mine', metric: { name: 'loss', better: 'lower' } } as never)).toThrow(
       /mine: roles — expected .* got id, metric/,
     )
   })
 
-  it('refuses a learner that is none', () => {
+  it('refuses an incomplete learner', () => {
     expect(() => defineStatisticSystem({ id: 'mine', learner: {} as never })).toThrow(/mine: learner — expected .* got none/)
   })
 })
 
-describe('the systems of this package', () => {
-  it.each(Object.values(systems))('$id leaves nothing of its description out', ({ assumed, workloads, fabrics }) => {
+describe('the built-in systems', () => {
+  it.each(Object.values(systems))('$id states every field of its description', ({ assumed, workloads, fabrics }) => {
     expect(assumed).toEqual([])
     expect(workloads.length * fabrics.length).toBeGreaterThan(0)
   })

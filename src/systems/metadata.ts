@@ -2,31 +2,31 @@ import type { Claim } from '../claims/claim.ts'
 import { ConfigError } from '../errors.ts'
 import { type FabricName, fabricNames } from '../fabric/launch.ts'
 
-/** A run, as formulas of systems see it. */
+/** The inputs of the formulas of a system. */
 export interface RunShape {
-  /** Bytes of what is learned: 4 for each trained parameter, 8 for each element of a statistic. */
+  /** Size of the learned state, in bytes: 4 per trained parameter, 8 per element of a statistic. */
   readonly n: number
-  /** Ranks. */
+  /** Number of workers. */
   readonly p: number
   /** Options of the system, by name. */
   readonly options: Readonly<Record<string, unknown>>
 }
 
-/** Texts of the metadata in numbers, where they can be: the contract of all systems holds runs to them. */
+/** Metadata as computable formulas, where possible. The contract tests compare them with real runs. */
 export interface Formulas {
-  /** {@link SystemMetadata.bytesPerStep}: on average over a long run. */
+  /** {@link SystemMetadata.bytesPerStep}, averaged over a long run. */
   bytesPerStep?(run: RunShape): number
   /** {@link SystemMetadata.maxStaleness} */
   maxStaleness?(run: RunShape): number
 }
 
-/** Everything that tables and pages say about a system. */
+/** The description of a system, as `tutti systems` and the manual show it. */
 export interface SystemMetadata {
   readonly id: string
   readonly title: string
   readonly family: 'baseline' | 'data-parallel' | 'clustering' | 'linear' | (string & {})
   readonly summary: string
-  /** Authors, title, venue, year; section or algorithm number. */
+  /** The paper. `place` is a section or an algorithm in it. */
   readonly reference: {
     readonly authors: string
     readonly title: string
@@ -36,35 +36,35 @@ export interface SystemMetadata {
     readonly url?: string
   }
   readonly fabrics: readonly FabricName[]
-  /** Equality to the central run: `bit`, `1e-9`, `1e-5`, `metric`, `statistical`. */
+  /** How closely the result matches one worker: bit for bit, to a relative error, in its score, or in its mean score over seeds. */
   readonly rung: 'bit' | '1e-9' | '1e-5' | 'metric' | 'statistical'
-  /** How many updates a gradient may miss: a number, or a word on it. */
+  /** The maximum staleness of a gradient, as a number or a short explanation. */
   readonly maxStaleness: string
-  /** What is scored. */
+  /** The model that evaluations score. */
   readonly evaluates: string
-  /** Bytes that one rank sends a step, n = 4·parameters (8·statistic), p = ranks. */
+  /** Bytes that one worker sends per step, as a formula in n and p (see {@link RunShape}). */
   readonly bytesPerStep: string
   readonly formulas?: Formulas
-  /** What a lost rank means: continues (3), resumes by one command (2), a typed error (1). */
+  /** The effect of a lost worker: the run continues (3), can be resumed (2), or ends with an error (1). */
   readonly faultOutcome: 1 | 2 | 3
-  /** Ids of the workloads that it is run on; the first is its home. */
+  /** Ids of workloads that suit the system. The first is its default workload. */
   readonly workloads: readonly string[]
-  /** Which networks it can spread, where not every one. */
+  /** The networks that the system supports, if it does not support all. */
   readonly networks?: string
   readonly claims: readonly Claim[]
-  /** Where the file departs from the paper. */
+  /** Differences between this implementation and the paper. */
   readonly deviations: readonly string[]
-  /** When to raise or lower an option, in terms of what the report shows. */
+  /** When to raise or lower each option, based on what the report shows. */
   readonly tuning: string
 }
 
-/** What a system of your own must say of itself: an id. The rest is worth giving once others read it; systems of this package give all. */
+/** The metadata of a custom system. Only `id` is required, but built-in systems state every field. */
 export type SystemDescription = Pick<SystemMetadata, 'id'> & Partial<Omit<SystemMetadata, 'id'>>
 
 /**
- * A description with defaults in place of what it leaves out: it runs on every fabric, its title is its id, a network system is at home at
- * `mlp/waveform`, and what only its author can know is `not stated`. `assumed` names the fields that were filled in.
- * @throws {ConfigError} for an id that cannot be part of a file name, or a fabric that does not exist.
+ * Fills in the missing fields, and lists them in `assumed`. By default, a system runs on every fabric, its title is its id, and a system
+ * for networks has the workload `mlp/waveform`. Fields that only the author can know are `not stated`.
+ * @throws {ConfigError} for an id that cannot be part of a file name, or an unknown fabric
  */
 export function completeMetadata(
   description: SystemDescription,
@@ -72,9 +72,7 @@ export function completeMetadata(
 ): SystemMetadata & { readonly assumed: readonly string[] } {
   const { id } = description
   if (typeof id !== 'string' || !/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(id)) {
-    throw new ConfigError(
-      `defineSystem: an id names folders and table rows — expected letters, digits, '-', '_' and '.', got ${JSON.stringify(id) ?? 'none'}`,
-    )
+    throw new ConfigError(`defineSystem: invalid id — expected letters, digits, '-', '_' and '.', got ${JSON.stringify(id) ?? 'none'}`)
   }
   const foreign = description.fabrics?.filter((fabric) => !fabricNames.includes(fabric)) ?? []
   if (foreign.length > 0) throw new ConfigError(`${id}: fabrics — expected some of ${fabricNames.join(', ')}, got ${foreign.join(', ')}`)

@@ -1,12 +1,16 @@
 import { applyUpdate, computeGradients, trainingProgram } from '../../train/program/parts.ts'
 import { defineSystem } from '../define.ts'
 
-/** Serial SGD: what every other system is compared with. With `microBatches: N` it is the bit-exact reference of N ranks that add in rank order. */
+/**
+ * Use this system to train on one worker, or as the baseline for other systems.
+ *
+ * With `microBatches: N`, it matches N workers that add their gradients in rank order, bit for bit.
+ */
 export const solo = defineSystem({
   id: 'solo',
   title: 'Serial SGD',
   family: 'baseline',
-  summary: 'One worker, no communication: the reference of every comparison.',
+  summary: 'One worker, without communication.',
   reference: {
     authors: 'Robbins, Monro',
     title: 'A Stochastic Approximation Method',
@@ -16,13 +20,13 @@ export const solo = defineSystem({
   fabrics: ['virtual', 'threads'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the replica',
+  evaluates: 'the model',
   bytesPerStep: '0',
   formulas: { bytesPerStep: () => 0, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
-  tuning: 'Nothing to tune beside the optimiser.',
+  tuning: 'The system has no options. Tune the optimiser instead.',
   options: {},
   build: (context) =>
     trainingProgram(context, { evaluates: 'replica' }, ...computeGradients(), { do: 'agree', by: 'alone' }, ...applyUpdate()),

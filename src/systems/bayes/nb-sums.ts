@@ -14,9 +14,9 @@ import { defineRoleSystem, option } from '../define.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 /**
- * Naive Bayes by one all-reduce.
+ * Use this system for a very fast baseline classifier, or for counts such as word frequencies.
  *
- *   n_c, Σ_c x, Σ_c (x − m_c)²             each rank its rows, by class
+ *   n_c, Σ_c x, Σ_c (x − m_c)²             each worker for its rows, by class
  *   gaussian:     x_j | c ~ N(m_cj, σ²_cj + ε)
  *   multinomial:  θ_cj = (Σ_c x_j + α) / (Σ_c Σ_j x_j + α·d)
  */
@@ -26,7 +26,7 @@ export const nbSums = defineRoleSystem({
   family: 'bayes',
   module: import.meta.url,
   learns: 'naive-bayes',
-  summary: 'Ranks add up rows and their squares by class, once; means, variances and shares of counts follow from the sums.',
+  summary: 'Workers sum their rows and squares by class, once. The means, variances and frequencies follow from these sums.',
   reference: {
     authors: 'Maron; Chan, Golub, LeVeque',
     title: 'Automatic indexing: an experimental inquiry; Updating formulae and a pairwise algorithm for computing sample variances',
@@ -36,20 +36,27 @@ export const nbSums = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'the mean logarithm of the probability that a row has in its class',
+  evaluates: 'the mean log-probability of a row in its class',
   bytesPerStep: 'c(d + p(d+1))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['bayes/mnist', 'bayes/waveform'],
-  deviations: ['Variances are taken about the means of each rank, and put together afterwards.'],
-  tuning: 'Nothing to tune: one exchange. Smoothing matters where a class has few rows, or a column is constant in it.',
+  deviations: ['Each worker computes variances about its own means, and these are then merged.'],
+  tuning: 'There is little to tune. `smoothing` matters if a class has few rows, or if a column is constant within a class.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
   options: {
-    likelihood: option.choice(['gaussian', 'multinomial'], { default: 'gaussian', doc: 'what columns hold: measures, or counts' }),
-    smoothing: option.number({ default: 1e-9, min: 0, doc: 'α of counts; of measures ε as a share of the largest variance' }),
-    fitPrior: option.boolean({ default: true, doc: 'classes are as frequent as in the rows; else all alike' }),
+    likelihood: option.choice(['gaussian', 'multinomial'], {
+      default: 'gaussian',
+      doc: 'gaussian for continuous features, multinomial for counts',
+    }),
+    smoothing: option.number({
+      default: 1e-9,
+      min: 0,
+      doc: 'α for counts; for continuous features, ε as a fraction of the largest variance',
+    }),
+    fitPrior: option.boolean({ default: true, doc: 'learn the class priors from the rows; false: uniform priors' }),
   },
   metric: { name: 'log-likelihood', better: 'higher' },
   layOut: (shape, allocate) => layOutMoments(shape, Math.max(1, shape.classes), allocate),
@@ -59,7 +66,9 @@ export const nbSums = defineRoleSystem({
       const { data, options, memory } = site
       const { targets, targetWidth } = visibleRows(data)
       if (site.classes === 0 || targetWidth !== 1 || !(targets instanceof Int32Array))
-        throw new DataError(`nb-sums: the target cannot be learned — expected a class a row, got ${targetWidth === 0 ? 'none' : 'values'}`)
+        throw new DataError(
+          `nb-sums: the target cannot be learned — expected one class per row, got ${targetWidth === 0 ? 'none' : 'values'}`,
+        )
       const isNormal = options.likelihood === 'gaussian'
       if (!isNormal) for (const part of partsOf(data, site.range)) requireCounts(visibleRows(data), part)
       const { weight, ...unweighted } = data

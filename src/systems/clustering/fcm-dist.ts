@@ -4,13 +4,13 @@ import { nearRows } from '../../learners/near-rows.ts'
 import type { State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-/** Rows that are read at a time. */
+/** Number of rows to read at a time. */
 const blockRows = 1024
 
 /**
- * Fuzzy c-means: every row belongs to every cluster, to some more than to others.
+ * Use this system if clusters overlap, and you want a degree of membership instead of a single cluster per row.
  *
- *   u_ic = 1 / Σ_l (|x_i − v_c|² / |x_i − v_l|²)^(1/(m−1))      each rank its rows
+ *   u_ic = 1 / Σ_l (|x_i − v_c|² / |x_i − v_l|²)^(1/(m−1))      each worker for its rows
  *   v_c = Σ u_ic^m·x_i / Σ u_ic^m                               one all-reduce of k(d+1)+1 numbers
  */
 export const fcmDist = defineRoleSystem({
@@ -19,7 +19,7 @@ export const fcmDist = defineRoleSystem({
   family: 'clustering',
   module: import.meta.url,
   learns: 'centres',
-  summary: 'Ranks add each of their rows to every centre, by its membership; one all-reduce moves the centres.',
+  summary: 'Each row belongs to all centres, to different degrees. One all-reduce per iteration moves the centres.',
   reference: {
     authors: 'Bezdek',
     title: 'Pattern recognition with fuzzy objective function algorithms',
@@ -33,15 +33,15 @@ export const fcmDist = defineRoleSystem({
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
-  deviations: ['The number of clusters is given, not found by a validity index.'],
-  tuning: 'Raise fuzziness where clusters overlap; with many columns lower it, or all centres fall together.',
+  deviations: ['You set the number of clusters. It is not chosen by a validity index.'],
+  tuning: 'Raise `fuzziness` if clusters overlap. Lower it for data with many columns, or all centres collapse into one point.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
-    fuzziness: option.number({ default: 2, min: 1.001, doc: 'm: near 1 a row belongs to one cluster' }),
-    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no centre moves farther' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    fuzziness: option.number({ default: 2, min: 1.001, doc: 'm; near 1, each row belongs to a single cluster' }),
+    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no centre moves farther than this' }),
   },
   metric: { name: 'objective', better: 'lower' },
   layOut: ({ width: d, ownRows, options: { k } }, allocate) => ({
@@ -62,7 +62,7 @@ export const fcmDist = defineRoleSystem({
       const shift = (at: number): number => origin[at % d] + data.shift
       centers.set(resumed ? (resumed['centers'].values as Float64Array).map((value, at) => value - shift(at)) : centres)
 
-      /** Adds up own rows; returns their objective. */
+      /** Sums this worker's rows, and returns their objective. */
       const assign = (): number => {
         sums.fill(0)
         counts.fill(0)

@@ -5,11 +5,11 @@ import { statisticProgram } from '../statistic-program.ts'
 import { lloydLearner, seedingSteps } from './lloyd-learner.ts'
 
 /**
- * Data-parallel Lloyd with k-means++ seeding.
+ * Use this system first for k-means. It runs the standard algorithm with k-means++ seeding.
  *
- *   assign   c(x) = argmin_c |x − m_c|²                  each rank its rows; ties to the lowest index
+ *   assign   c(x) = argmin_c |x − m_c|²                  each worker for its rows; the lowest index wins a tie
  *   merge    (Σ_c x, count_c, inertia)                   one all-reduce of k(d+1)+2 numbers
- *   move     m_c = Σ_c x / count_c                       every rank alike; an empty cluster takes the farthest row
+ *   move     m_c = Σ_c x / count_c                       on every worker; an empty cluster takes the farthest row
  */
 export const kmLloyd = defineStatisticSystem({
   id: 'km-lloyd',
@@ -17,7 +17,7 @@ export const kmLloyd = defineStatisticSystem({
   family: 'clustering',
   learns: 'centres',
   module: import.meta.url,
-  summary: 'Ranks assign their rows to the nearest centre; one all-reduce of sums and counts moves the centres.',
+  summary: 'Workers assign their rows to the nearest centre. One all-reduce of sums and counts moves the centres.',
   reference: {
     authors: 'Lloyd; Arthur, Vassilvitskii',
     title: 'Least squares quantization in PCM; k-means++: The Advantages of Careful Seeding',
@@ -34,14 +34,19 @@ export const kmLloyd = defineStatisticSystem({
   workloads: ['kmeans/mnist', 'kmeans/blobs'],
   deviations: [
     'k-means++ draws one candidate per centre (scikit-learn tries 2 + ln k and keeps the best).',
-    'A row is looked at again only when the centres have moved by more than its margin (Hamerly 2010); it has the same centre.',
+    'A row is reassigned only if the centres have moved by more than its margin (Hamerly 2010). This does not change the result.',
   ],
-  tuning: 'More ranks pay while rows/rank × k × d is large against k(d+1) numbers summed; stop early with tol.',
+  tuning:
+    'More workers help as long as rows per worker × k × d is much larger than the k(d+1) numbers of the all-reduce. Raise `tol` to stop earlier.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
-    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when the centres move less than tol × mean variance of the columns (squared)' }),
-    untilMaxSteps: option.boolean({ default: false, doc: 'go on to the last iteration even when no row changes its cluster' }),
-    init: option.choice(['k-means++', 'given'], { default: 'k-means++', doc: 'where the centres start' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    tol: option.number({
+      default: 1e-4,
+      min: 0,
+      doc: 'stop when the squared movement of the centres is below tol × the mean variance of the columns',
+    }),
+    untilMaxSteps: option.boolean({ default: false, doc: 'run all iterations, even if no row changes its cluster' }),
+    init: option.choice(['k-means++', 'given'], { default: 'k-means++', doc: 'how the initial centres are chosen' }),
     allReduce: allReduceOption,
   },
   build: ({ maxSteps, reproducible }, { k, tol, init, allReduce }) =>

@@ -6,13 +6,13 @@ import { defineRoleSystem, option } from '../define.ts'
 const tags = { start: 0, poll: 1, answer: 2, finished: 3, end: 4 } as const
 
 /**
- * K-means without a common clock: a peer merges its statistic with those that its neighbours had in the same iteration.
+ * Use this system for k-means in a peer-to-peer network that has no global synchronisation.
  *
- *   V(1) ← centres of the initiator, passed on from neighbour to neighbour
- *   repeat:  W(l), C(l) ← means and counts of own rows at V(l);  keep them under l
- *            ask every neighbour a for W_a(l), C_a(l): it answers when it has been there, and after its end with its last
- *            V(l+1) ← Σ_a C_a·W_a / Σ_a C_a  over neighbours and itself
- *   until |V(l+1) − V(l)| < γ; go on answering
+ *   V(1) ← centres of rank 0, passed on from neighbour to neighbour
+ *   repeat:  W(l), C(l) ← means and counts of the local rows at V(l);  store them for iteration l
+ *            request W_a(l), C_a(l) from every neighbour a: it replies once it has reached l, or with its last values
+ *            V(l+1) ← Σ_a C_a·W_a / Σ_a C_a  over the neighbours and the worker itself
+ *   until |V(l+1) − V(l)| < γ; then keep replying to requests
  */
 export const kmLsp2p = defineRoleSystem({
   id: 'km-lsp2p',
@@ -20,7 +20,7 @@ export const kmLsp2p = defineRoleSystem({
   family: 'clustering',
   learns: 'centres',
   module: import.meta.url,
-  summary: 'Every peer merges sums with its direct neighbours only; nobody waits for more than them.',
+  summary: 'K-means in which each worker exchanges sums with its direct neighbours only.',
   reference: {
     authors: 'Datta, Giannella, Kargupta',
     title: 'Approximate distributed K-means clustering over a peer-to-peer network',
@@ -30,17 +30,18 @@ export const kmLsp2p = defineRoleSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0: neighbours answer for the same iteration',
-  evaluates: 'the inertia of all rows, estimated by the neighbourhood of rank 0',
+  maxStaleness: '0: neighbours reply with values of the same iteration',
+  evaluates: 'the inertia of all rows, estimated from rank 0 and its neighbours',
   bytesPerStep: 'deg·(4 + 8(k(d+1)+1))',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
-  deviations: ['Rank 0 counts who has finished, so that a run can end; peers of the paper go on answering for ever.'],
-  tuning: 'Raise links where peers end with different centres: neighbourhoods then overlap more, and every step sends more.',
+  deviations: ['Rank 0 counts the finished workers, so that the run can end. In the paper, workers keep replying forever.'],
+  tuning:
+    'If workers end with different centres, choose a denser graph with `links`. Neighbourhoods then overlap more, but every step sends more.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
-    tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ: a peer has finished when no centre moves farther' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'who is whose neighbour' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, a worker stops when no centre moves farther than this' }),
+    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
@@ -49,7 +50,7 @@ export const kmLsp2p = defineRoleSystem({
       const means = new PeerMeans(site)
       const neighbours = overlay(site.options.links, site.worldSize, site.seed)[site.rank]
 
-      // The initiator's centres go from neighbour to neighbour.
+      // The initial centres of rank 0 spread from neighbour to neighbour.
       means.centres.set(site.rank === 0 ? means.start : new Float32Array((yield* site.receive(tags.start)).bytes.slice().buffer))
       for (const to of neighbours) yield* site.send(to, tags.start, toBytes(means.centres))
 
@@ -86,7 +87,7 @@ export const kmLsp2p = defineRoleSystem({
         if (moved < site.options.tolerance) break
       }
 
-      // Others may not be there yet: rank 0 knows when nobody asks any more.
+      // Other workers may still send requests. Rank 0 announces the end when all have finished.
       hasFinished = true
       yield* answerWaiting()
       yield* site.send(0, tags.finished, new Uint8Array(0))

@@ -7,10 +7,10 @@ import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * K-means by small batches.
+ * Use this system for k-means on very many rows, if approximate centres are enough.
  *
- *   M ← b rows drawn from all                       the same for any number of ranks
- *   c(x) = argmin_c |x − m_c|²  for x in M          each rank those that it has
+ *   M ← b rows sampled from all rows                        the same for any number of workers
+ *   c(x) = argmin_c |x − m_c|²  for x in M                  each worker for its rows of M
  *   n_c += |M_c|,  m_c += Σ_{x in M_c} (x − m_c) / n_c      one all-reduce of k(d+1)+1 numbers
  */
 export const kmMinibatch = defineRoleSystem({
@@ -19,27 +19,31 @@ export const kmMinibatch = defineRoleSystem({
   family: 'clustering',
   module: import.meta.url,
   learns: 'centres',
-  summary: 'Every step assigns a few rows, drawn from those of all ranks, and moves each centre towards them, less and less.',
+  summary: 'Each step assigns a few random rows and moves the centres towards them, in smaller and smaller steps.',
   reference: { authors: 'Sculley', title: 'Web-scale k-means clustering', venue: 'WWW', year: 2010 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'Σ of squared distances to the nearest centres, as the rows of a batch let expect it',
+  evaluates: 'the inertia of all rows, estimated from the batch',
   bytesPerStep: '(k(d+1)+1)·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['kmeans/mnist', 'kmeans/blobs-small'],
-  deviations: ['Clusters that hardly get rows stay where they are.'],
+  deviations: ['Centres that get few rows are not reassigned.'],
   tuning:
-    'Larger batches where the score jumps from step to step; more steps, or km-lloyd, where the last per cent of the inertia matters.',
+    'Raise `batchRows` if the score jumps from step to step. If the last per cent of the inertia matters, take more steps or use `km-lloyd`.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
   epochsPerStep: () => 0,
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
-    batchRows: option.integer({ default: 1024, min: 1, doc: 'rows of a batch, of all ranks together' }),
-    patience: option.integer({ default: 10, min: 0, doc: 'stop after so many batches without a better mean score (0: go on to the last)' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    batchRows: option.integer({ default: 1024, min: 1, doc: 'size of the global batch' }),
+    patience: option.integer({
+      default: 10,
+      min: 0,
+      doc: 'stop after this number of batches without a better mean score; 0: never stop early',
+    }),
   },
   metric: { name: 'inertia', better: 'lower' },
   layOut: (shape, allocate) => ({
@@ -94,7 +98,7 @@ export const kmMinibatch = defineRoleSystem({
   },
 })
 
-/** Whether the moving mean of the inertia has stopped falling. `means`: itself, its least so far, and for how many batches. */
+/** Whether the moving mean of the inertia has stopped falling. `means` is [moving mean, its minimum, batches since the minimum]. */
 function hasSettled(means: Float64Array, inertia: number, share: number, patience: number): boolean {
   const mean = means[0] === 0 ? inertia : means[0] * (1 - share) + inertia * share
   means[0] = mean

@@ -5,12 +5,13 @@ import { defineRoleSystem, option } from '../define.ts'
 const tags = { walk: 0, here: 1, centres: 2, sums: 3, end: 4 } as const
 
 /**
- * K-means of one initiator that asks a few peers, drawn anew in every iteration by walks through the network.
+ * Use this system for k-means in a large peer-to-peer network, where asking every worker would be too expensive.
  *
- *   repeat:  s walks of L steps leave the initiator; at peer i a walk goes to a neighbour j with chance min(1, deg_i/deg_j), or stays
- *            the peers where they end get the centres, and answer with sums and counts of their rows
+ *   repeat:  s random walks of L steps start at rank 0
+ *              at worker i, a walk moves to a neighbour j with probability min(1, deg_i/deg_j), or stays
+ *            the workers where the walks end get the centres, and reply with the sums and counts of their rows
  *            centres ← Σ sums / Σ counts
- *   until the centres move less than γ;  then everybody gets them
+ *   until the centres move less than γ;  then all workers get them
  */
 export const kmUsp2p = defineRoleSystem({
   id: 'km-usp2p',
@@ -18,7 +19,7 @@ export const kmUsp2p = defineRoleSystem({
   family: 'clustering',
   learns: 'centres',
   module: import.meta.url,
-  summary: 'One peer learns; in every iteration it asks a random sample of the network, found by random walks.',
+  summary: 'K-means on one worker, which asks a random sample of the others in each iteration.',
   reference: {
     authors: 'Datta, Giannella, Kargupta',
     title: 'Approximate distributed K-means clustering over a peer-to-peer network',
@@ -29,21 +30,21 @@ export const kmUsp2p = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the inertia of all rows, estimated by the peers that were asked',
+  evaluates: 'the inertia of all rows, estimated from the sampled workers',
   bytesPerStep: 's·(8L + 4kd + 8(k(d+1)+1)) / p',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
   deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
-  tuning: 'Raise sample where the inertia jumps from step to step; bytes grow with it.',
+  tuning: 'Raise `sample` if the inertia jumps from step to step. Communication grows with it.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
     tolerance: option.number({
       default: 0.1,
       min: 0,
-      doc: 'γ: it ends when no centre moves farther; samples let them move a little for ever',
+      doc: 'γ, stop when no centre moves farther than this; sampling noise always moves the centres a little',
     }),
-    sample: option.integer({ default: 50, min: 1, doc: 's, walks of an iteration' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'who is whose neighbour' }),
+    sample: option.integer({ default: 50, min: 1, doc: 's, number of random walks per iteration' }),
+    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
@@ -56,7 +57,7 @@ export const kmUsp2p = defineRoleSystem({
       const length = worldSize === 1 ? 0 : Math.ceil(10 * Math.log(worldSize))
       const degree = (peer: number): number => network[peer].length
 
-      /** Steps that a walk makes here before it leaves: it stays where a neighbour has many more links. */
+      /** Continues a walk until it leaves this worker or ends. A walk rarely moves to a neighbour with many more links. */
       const walk = (left: number): { readonly left: number; readonly to: number } => {
         for (; left > 0; left--) {
           const to = network[rank][random.integer(degree(rank))]

@@ -5,14 +5,14 @@ import type { Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * K-means of sensors that hear their neighbours only: every sum of the central algorithm is an average on which all agree.
+ * Use this system for k-means in a sensor network, where workers reach only their neighbours but must agree on the centres.
  *
- *   seeding   e_i = −ln U / D_i² for every row (D = 1 for the first centre);  the row with the least e of all is the next centre:
- *             that is a draw with chance D², by min-consensus, k times
- *   repeat    z_i ← [sums | counts | inertia] of own rows at the centres
- *             z ← average over all sensors, by weighted averages with neighbours
- *             m_c ← sums_c / counts_c                                      the number of sensors cancels
- *   until     no centre moves more than γ on any sensor, by max-consensus
+ *   seeding   e_i = −ln U / D_i² for every row (D = 1 for the first centre);  the row with the least e is the next centre
+ *             this samples a row with probability proportional to D², by min-consensus, k times
+ *   repeat    z_i ← [sums | counts | inertia] of the local rows at the centres
+ *             z ← average over all workers, by repeated weighted averages with neighbours
+ *             m_c ← sums_c / counts_c                                      the number of workers cancels
+ *   until     no centre moves more than γ on any worker, by max-consensus
  */
 export const kmWsnConsensus = defineRoleSystem({
   id: 'km-wsn-consensus',
@@ -20,7 +20,7 @@ export const kmWsnConsensus = defineRoleSystem({
   family: 'clustering',
   learns: 'centres',
   module: import.meta.url,
-  summary: 'Sensors that only hear their neighbours agree on averages until all have the centres of the central algorithm.',
+  summary: 'K-means by repeated averaging between neighbours. All workers end with the same centres as centralised k-means.',
   reference: {
     authors: 'Qin, Fu, Gao, Zheng',
     title: 'Distributed k-Means Algorithm and Fuzzy c-Means Algorithm for Sensor Networks Based on Multiagent Consensus Theory',
@@ -30,17 +30,17 @@ export const kmWsnConsensus = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the inertia of all rows, as agreed',
-  bytesPerStep: 'q·deg·8(k(d+1)+1), and twice that to find out that all agree; q rounds of averaging',
+  evaluates: 'the inertia of all rows, by consensus',
+  bytesPerStep: 'q·deg·8(k(d+1)+1) for q rounds of averaging, plus twice as much to detect agreement',
   faultOutcome: 2,
   workloads: ['kmeans/blobs-small', 'kmeans/mnist'],
-  deviations: ['Links are mutual; the paper also treats directed networks.'],
-  tuning: 'A higher epsilon saves rounds of averaging; with it sensors may label rows between two clusters differently.',
+  deviations: ['Links are undirected. The paper also treats directed networks.'],
+  tuning: 'Raise `epsilon` to save rounds of averaging. Workers may then disagree about rows that lie between two clusters.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'clusters' }),
-    tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ: it ends when no centre moves farther' }),
-    epsilon: option.number({ default: 1e-6, min: 1e-12, doc: 'ε, relative difference at which sensors agree on an average' }),
-    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'who hears whom' }),
+    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, stop when no centre moves farther than this' }),
+    epsilon: option.number({ default: 1e-6, min: 1e-12, doc: 'ε, relative difference below which workers agree on an average' }),
+    links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },
   metric: { name: 'inertia', better: 'lower' },
   layOut: layOutMeans,
@@ -71,7 +71,7 @@ export const kmWsnConsensus = defineRoleSystem({
       for (let step = site.firstStep, goesOn = true; goesOn && step < site.maxSteps; ) {
         const z = means.assign()
         yield* all.average(z, options.epsilon)
-        // What is left of the difference would part rows between two clusters: the agreed numbers are those of a grid.
+        // Rounding to float32 removes the remaining differences, which could make workers assign borderline rows differently.
         const moved = means.move(z.map(Math.fround))
         if (rank === 0) {
           site.report(++step, means.inertia(z))
@@ -86,7 +86,7 @@ export const kmWsnConsensus = defineRoleSystem({
   },
 })
 
-/** Where every row is a centre already, any of them is drawn again. */
+/** A positive minimum, so that a row can still be drawn if every row is already a centre. */
 const leastDistance = 1e-30
 
 function squaredDistance(x: ArrayLike<number>, scale: number, centres: Float32Array, at: number): number {

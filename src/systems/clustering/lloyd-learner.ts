@@ -5,32 +5,32 @@ import { u } from '../../rng.ts'
 import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic/statistic.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
 
-/** Arrays of one rank in the data segment. */
+/** The arrays of one worker in the data segment. */
 export interface LloydMemory {
   readonly centers: F32
-  /** In their place for rows of float64 or int32: columns such as time stamps keep their digits. */
+  /** Replaces `centers` for float64 or int32 rows, so that columns such as timestamps keep their precision. */
   readonly exactCenters: F64
   readonly sums: F64
   readonly counts: F64
-  /** Sums and counts of own rows as the last pass left them. */
+  /** Sums and counts of this worker's rows after the last pass. */
   readonly ownSums: F64
   readonly ownCounts: F64
   readonly losses: F32
-  /** Squared distance of each own row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
+  /** Squared distance of each local row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
   readonly distances: F64
-  /** For one block of rows: their distances, their labels of the last pass, and their survey. */
+  /** For one block of rows: their distances, their labels from the last pass, and their survey. */
   readonly blockDistances: F64
   readonly previous: I32
   readonly survey: U8
   readonly scratch: U8
 }
 
-/** Stream of the draws of k-means++ (suite, section 1.1). */
+/** The random stream of k-means++. */
 const seedingStream = 5
 
 /**
- * What the next exchange is for. A centre that must be a data row takes two: ranks tell their mass (or farthest distance), then the rank that owns the
- * chosen row contributes it and the others zeros, so that one sum serves all.
+ * The purpose of the next all-reduce. Choosing a row as a centre takes two. First, workers report their mass or their largest distance.
+ * Then the owner of the chosen row contributes it, and the other workers contribute zeros.
  */
 type Phase =
   | { readonly kind: 'variance' }
@@ -39,7 +39,7 @@ type Phase =
   | { readonly kind: 'farthest'; readonly center: number }
   | { readonly kind: 'lloyd' }
 
-/** Lloyd's step on one rank: statistic = k·d sums, k counts, inertia, changed labels. */
+/** Lloyd's algorithm on one worker. The statistic is k·d sums, k counts, the inertia and the number of changed labels. */
 class Lloyd implements Learner {
   readonly #c: LearnerContext<LloydMemory>
   readonly #k: number
@@ -50,10 +50,10 @@ class Lloyd implements Learner {
   #farthestRow = -1
   readonly #rows: LloydRows
   readonly #centers: Centers
-  /** All of them, given or of a checkpoint: none are looked for. */
+  /** Whether the centres come from the caller or a checkpoint, so that seeding is skipped. */
   #hasCenters: boolean
   #labels: Int32Array | undefined
-  /** Of own rows. This class numbers them from the start of its range. */
+  /** Weights of the local rows. This class numbers rows from the start of its range. */
   readonly #weights: Float64Array | undefined
   score = Number.NaN
 
@@ -94,11 +94,11 @@ class Lloyd implements Learner {
     const { statistic, memory, rank, blocks } = this.#c
     statistic.fill(0)
     if (stage === 'setup' && this.#phase.kind === 'lloyd') return
-    // The last look is at the centres as they are, also where one was about to be moved.
+    // The final pass assigns rows to the current centres, even if an empty cluster was about to be relocated.
     if (stage === 'drain') this.#phase = { kind: 'lloyd' }
     switch (this.#phase.kind) {
       case 'variance':
-        // Σx, Σx² and the count of own rows, for the tolerance; x from the first centre, which all ranks know.
+        // The tolerance needs Σx, Σx² and the count. x is relative to the first centre, which all workers know.
         this.#rows.addMoments(statistic, this.#centers)
         statistic[2 * this.#d] = blocks[rank].weight
         break
@@ -133,7 +133,7 @@ class Lloyd implements Learner {
       return stage === 'drain' ? true : this.#moveCenters()
     }
     this.#phase = this.#afterSeeding(phase)
-    // Fewer different rows than clusters: every row lies on a centre, and the empty clusters stay so.
+    // With fewer distinct rows than clusters, every row equals a centre, so the empty clusters stay empty.
     const hasNoRowLeft = phase.kind === 'farthest' && statistic.every((distance) => distance <= 0)
     return hasNoRowLeft && this.#c.options.untilMaxSteps !== true
   }
@@ -172,7 +172,7 @@ class Lloyd implements Learner {
     return center + 1 === this.#k ? { kind: 'lloyd' } : { kind: 'mass', center: center + 1 }
   }
 
-  /** The first centre is row ⌊n·u⌋, or where weights are given the one that would stand there if each row stood there as often as it counts. */
+  /** The first centre is row ⌊n·u⌋. With weights, each row counts as if it were repeated by its weight. */
   #firstRow(): Phase {
     const { rows, blocks, data } = this.#c
     if (data.weight !== undefined) {
@@ -184,7 +184,7 @@ class Lloyd implements Learner {
     return { kind: 'row', center: 0, row: row - blocks[owner].start, owner, then: 'mass' }
   }
 
-  /** Where in the cumulated masses of all ranks the draw of this centre falls. */
+  /** The position of the random draw within the mass of the worker that owns it. */
   #target = 0
   #drawOwner(center: number, masses: ArrayLike<number>): number {
     const { worldSize, seed } = this.#c
@@ -198,7 +198,7 @@ class Lloyd implements Learner {
     return worldSize - 1
   }
 
-  /** The row of this rank on which the draw falls: by w·D², for the first centre by w alone. */
+  /** The local row that the draw selects, with probability proportional to w·D², or to w for the first centre. */
   #drawOwnRow(center: number): number {
     const { range, memory } = this.#c
     let left = this.#target
@@ -217,7 +217,7 @@ class Lloyd implements Learner {
     return this.#centers.subarray(c * this.#d, (c + 1) * this.#d)
   }
 
-  /** Lowers the distances of own rows by a new centre of k-means++. Returns Σ w·D². */
+  /** Updates the distances of the local rows for a new centre of k-means++. Returns Σ w·D². */
   #approach(center: number): number {
     const [{ distances }, weights] = [this.#c.memory, this.#weights]
     if (center === 0) distances.fill(Number.POSITIVE_INFINITY)
@@ -247,13 +247,13 @@ class Lloyd implements Learner {
     return farthest
   }
 
-  /** Centres to the means; true when nothing moves any more. */
+  /** Moves the centres to the means. Returns true on convergence. */
   #moveCenters(): boolean {
     const { statistic, memory } = this.#c
     let shift = 0
     for (let c = 0; c < this.#k; c++) {
       const count = statistic[this.#k * this.#d + c]
-      // Of all ranks from here on: they look for the farthest row alike.
+      // `memory.counts` now holds the global counts, so all workers skip the same empty clusters in `#findFarthest`.
       memory.counts[c] = count
       if (count === 0) {
         this.#phase = { kind: 'farthest', center: c }
@@ -272,12 +272,12 @@ class Lloyd implements Learner {
   }
 }
 
-/** Exchanges that seeding takes: the variance, the first row, and a mass and a row for each further centre. */
+/** The number of all-reduces for seeding: the variance, the first row, and a mass and a row for each further centre. */
 export function seedingSteps(k: number, tol: number, given: boolean): number {
   return (tol > 0 ? 1 : 0) + (given ? 0 : 1 + 2 * (k - 1))
 }
 
-/** Worker code of the k-means family: every member swaps the reducer, none this. */
+/** The worker code of k-means. It does not depend on how the statistic is summed. */
 export const lloydLearner: StatisticLearner<LloydMemory> = {
   metric: { name: 'inertia', better: 'lower' },
   statisticLength: ({ width, worldSize, options }) => Math.max((options.k as number) * (width + 1) + 2, worldSize, 2 * width + 1),

@@ -12,31 +12,37 @@ import type { LloydMemory } from './lloyd-learner.ts'
 /** Centres `[k, d]`, or one of them. */
 export type Centers = F32 | F64
 
-/** What Lloyd's step asks of a worker's rows, however they are held. Rows are numbered from the start of its range. Weights are counted. */
+/**
+ * The operations of Lloyd's algorithm on a worker's dense or sparse rows, with their weights. Rows are numbered from the start of its
+ * range.
+ */
 export interface LloydRows {
-  /** Labels of own rows by the nearest centre (ties: the lowest), and their sums and counts by cluster. Labels are −1 before the first call. */
+  /** Labels each row with its nearest centre (the lowest index wins a tie), and sums and counts the rows by cluster. Labels start as −1. */
   assign(): { readonly inertia: number; readonly changed: number }
-  /** Lowers the squared distances of a block of rows to those from a centre, where it is nearer. Returns their sum, without weights. */
+  /** Lowers each squared distance of a block to the distance from `center`, if that is smaller. Returns their unweighted sum. */
   approach(block: RowRange, center: Centers, distances: Float64Array): number
-  /** Writes the values of a row to the beginning of an array that is 0. */
+  /** Writes a row to the start of `into`, which must be filled with zeros. */
   copy(row: number, into: Float64Array): void
-  /** Adds Σ w·(x − o) and behind it Σ w·(x − o)² of own rows, by column. Sparse rows are counted from 0. */
+  /** Adds Σ w·(x − origin), followed by Σ w·(x − origin)², for each column. Sparse rows use the origin 0. */
   addMoments(into: Float64Array, origin: Centers): void
 }
 
 type Context = LearnerContext<LloydMemory>
 
-/** Rows that a worker processes at a time. Few rows in memory are a single block, whose survey then serves all passes. */
+/** Rows that a worker processes at a time. A small dataset in memory is a single block, whose survey is reused in all passes. */
 export function rowsPerBlock({ ownRows, width, windowRows }: LearnerShape): number {
   return windowRows ?? (surveyBytes(ownRows, width) <= 2 ** 22 ? Math.max(1, ownRows) : Math.min(ownRows, 2 ** 13))
 }
 
-/** The blocks of one pass over own rows. */
+/** The blocks of one pass over the local rows. */
 export function ownBlocks(context: Context): Iterable<RowRange> {
   return cutRange({ start: 0, end: context.range.end - context.range.start }, rowsPerBlock(context))
 }
 
-/** The arrays that take over the memory of `distances` after seeding. A margin says how safely a row has its centre. */
+/**
+ * The arrays that reuse the memory of `distances` after seeding. A margin is how far the centres can move before a row may change its
+ * label.
+ */
 export function labelsAndMargins({ memory, range }: Context): { readonly labels: Int32Array; readonly margins: Float32Array } {
   const [{ buffer, byteOffset }, rows] = [memory.distances, range.end - range.start]
   return { labels: new Int32Array(buffer, byteOffset, rows), margins: new Float32Array(buffer, byteOffset + 4 * rows, rows) }
@@ -61,13 +67,13 @@ class RowLengths {
     }
   }
 
-  /** Whether no row is so much longer than the others that a sum would lose their digits when it leaves. */
+  /** Whether no row is so much longer than the others that subtracting it from a sum would destroy their precision. */
   get areAlike(): boolean {
     return this.#count === 0 || this.#highest < this.#sum / this.#count + 40
   }
 }
 
-/** Dense rows, in memory or on the disk: the kernels do the work. */
+/** Dense rows, in memory or on disk, processed by kernels. */
 export function denseRows(context: Context, centers: Centers): LloydRows {
   const { kernels, data, range, memory, width: d, options } = context
   const { features, scale } = visibleRows(data)
@@ -94,7 +100,7 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
     return survey
   }
 
-  /** What margins lose by the moves of the centres since the last pass: of their own, and of the other that has moved most. */
+  /** Computes how much the margins of each cluster shrink: the move of its centre, plus the largest move of another centre. */
   function measureMoves(): void {
     const moves = Array.from({ length: k }, (_, c) => {
       let square = 0
@@ -106,7 +112,7 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
     before.set(centers)
   }
 
-  /** Adds a block to the sums and counts, each row as often as it counts. Returns its inertia. */
+  /** Adds the weighted rows of a block to the sums and counts. Returns its inertia. */
   function weigh(rows: Rows, { start, end }: RowRange, weights: Float64Array): number {
     let inertia = 0
     for (let row = start; row < end; row++) {
@@ -125,7 +131,7 @@ export function denseRows(context: Context, centers: Centers): LloydRows {
     return inertia
   }
 
-  /** Corrects the sums of the last pass where rows change their centre. */
+  /** Updates the sums of the last pass for the rows that change their cluster. */
   function correctSums(): ReturnType<LloydRows['assign']> {
     let [inertia, changed, index, squaresSoFar] = [0, 0, 0, 0]
     for (const block of ownBlocks(context)) {
@@ -191,7 +197,7 @@ function addMoments(rows: Rows, d: number, scale: number, weights: Float64Array 
   }
 }
 
-/** Rows without their zeros. */
+/** Sparse rows. */
 export function sparseRows(context: Context, centers: Centers): LloydRows {
   const { data, range, memory, width: d, options } = context
   const rows = { ...data.sparse!, starts: data.sparse!.starts.subarray(range.start), scale: data.scale }

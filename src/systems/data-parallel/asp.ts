@@ -2,7 +2,7 @@ import { computeGradients, pushAndPull, trainingProgram } from '../../train/prog
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Asynchronous SGD: push the gradient, pull the parameters, never wait for others.
+ * Use this system if workers differ much in speed, and throughput matters more than reproducible results.
  *
  *   worker:  w~ = pull();  g = ∇l(w~);  push(g)          server, on each push:  w = w − η·g
  */
@@ -10,7 +10,7 @@ export const asp = defineSystem({
   id: 'asp',
   title: 'Asynchronous SGD',
   family: 'data-parallel',
-  summary: 'A parameter server that applies every gradient on arrival; nobody waits for anybody.',
+  summary: 'A parameter server applies each gradient as soon as it arrives. Workers never wait for each other.',
   reference: {
     authors: 'Recht, Ré, Wright, Niu',
     title: 'Hogwild!: A Lock-Free Approach to Parallelizing Stochastic Gradient Descent',
@@ -20,14 +20,14 @@ export const asp = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'statistical',
   maxStaleness: 'unbounded (about p − 1 with equal speeds)',
-  evaluates: 'the store, as rank 0 read it',
+  evaluates: 'the parameters that rank 0 last read from the server',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  deviations: ['Shards are locked while they are updated or read, so a read is never torn inside a shard; it may be across shards.'],
-  tuning: 'Lower the learning rate or the momentum when the loss oscillates: asynchrony adds momentum of its own.',
-  options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per rank' }) },
+  deviations: ['Each shard is locked while it is updated or read. A read is consistent within a shard, but not across shards.'],
+  tuning: 'If the loss oscillates, lower the learning rate or the momentum, because stale gradients act like additional momentum.',
+  options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }) },
   build: (context, { servers }) =>
     trainingProgram(
       context,

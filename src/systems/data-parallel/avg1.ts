@@ -3,12 +3,16 @@ import { every } from '../../train/program/program.ts'
 import { defineSystem } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
-/** One-shot averaging: ranks train alone from common parameters and average once, at the end. */
+/**
+ * Use this system if communication is very expensive and the model is convex, or needs only short training.
+ *
+ * All workers start from the same parameters.
+ */
 export const avg1 = defineSystem({
   id: 'avg1',
   title: 'One-shot parameter averaging',
   family: 'data-parallel',
-  summary: 'Ranks train alone on their rows; one average at the end is the only communication of learning.',
+  summary: 'Workers train separately on their rows, and average their parameters once, at the end.',
   reference: {
     authors: 'Zinkevich, Weimer, Smola, Li',
     title: 'Parallelized Stochastic Gradient Descent',
@@ -25,10 +29,10 @@ export const avg1 = defineSystem({
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Curves are of the average at the time, computed beside the run; those exchanges are counted under “evaluate”.',
-    'The paper treats convex problems; a network only works because all ranks start from the same parameters.',
+    'The learning curve shows the score of the current average. The communication for it is counted under “evaluate”.',
+    'The paper treats convex problems. With a network, averaging works only because all workers start from the same parameters.',
   ],
-  tuning: 'Use `local` when the average scores worse than its replicas: they have drifted apart.',
+  tuning: 'If the average scores worse than the replicas, they have drifted apart. Use `local` in that case.',
   options: { allReduce: allReduceOption },
   build: (context, { allReduce }) =>
     trainingProgram(
@@ -41,7 +45,7 @@ export const avg1 = defineSystem({
       },
       ...computeGradients(),
       ...applyUpdate(),
-      // Ranks that share nothing must still stop at a common step: they ask each other as often as they are scored.
+      // Workers must stop at the same step, so they check for a stop request at every evaluation.
       every(context.evaluateEvery, { do: 'agree', by: 'exchange' }),
     ),
 })

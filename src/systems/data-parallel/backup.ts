@@ -2,17 +2,17 @@ import { computeGradients, pushAndPull, trainingProgram } from '../../train/prog
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Synchronous SGD with backup workers: of N + b gradients a step takes the first N, so nobody waits for the b slowest ranks.
+ * Use this system if a few workers are sometimes slow, and you want to avoid stale gradients.
  *
- *   worker:  w, t = pull();  push(g(w), t)               who was late goes on with the newest parameters
- *   server:  at step t, once N gradients with the mark t are there:  w = opt(w, mean of these N);  t = t + 1
- *            a gradient with an older mark is dropped
+ *   worker:  w, t = pull();  push(g(w), t)               a late worker continues with the newest parameters
+ *   server:  at step t, once N gradients for step t have arrived:  w = opt(w, mean of these N);  t = t + 1
+ *            gradients for earlier steps are discarded
  */
 export const backup = defineSystem({
   id: 'backup',
   title: 'Synchronous SGD with backup workers',
   family: 'data-parallel',
-  summary: 'Every step takes the gradients that come first and drops those of the b slowest ranks; none is ever stale.',
+  summary: 'Each step uses the first N gradients and discards those of the b slowest workers.',
   reference: {
     authors: 'Chen, Pan, Monga, Bengio, Jozefowicz',
     title: 'Revisiting Distributed Synchronous SGD',
@@ -24,21 +24,25 @@ export const backup = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'statistical',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share when they score it',
+  evaluates: 'the model, which is the same on all workers at each evaluation',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'One server holds all parameters, so that a step is of the same ranks for all of them; the paper’s servers each take their own first N.',
-    'The global batch is shared out over all N + b ranks: a step learns from the rows of N of them, and the others are not seen again in that epoch.',
-    'All ranks come together to score the model, and to end: there they do wait for the slowest.',
-    'A lost rank ends the run, which goes on from its checkpoint; the paper’s server would go on with those that are left.',
+    'One server stores all parameters, so a step uses the same N workers for every parameter. In the paper, each server takes its own first N.',
+    'The global batch is split across all N + b workers. A step learns from the rows of N workers, and the other rows are skipped in that epoch.',
+    'Workers synchronise for each evaluation and at the end. There they do wait for the slowest worker.',
+    'A lost worker ends the run, which you can resume from its checkpoint. The server of the paper continues with the remaining workers.',
   ],
   tuning:
-    'Raise b when ranks wait for one that is slow (“wait” in the report); lower it when all are as fast: every spare gradient is work that is thrown away.',
+    'Raise `spare` if workers wait for a slow one (“wait” in the report). Lower it if all are equally fast, because every discarded gradient is wasted work.',
   options: {
-    spare: option.integer({ default: 1, min: 0, doc: 'b, gradients that a step does not wait for; at least one is always taken' }),
+    spare: option.integer({
+      default: 1,
+      min: 0,
+      doc: 'b, number of gradients that a step does not wait for; a step always uses at least one',
+    }),
   },
   build: (context, { spare }) =>
     trainingProgram(

@@ -2,16 +2,16 @@ import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * DoubleSqueeze: gradients are compressed on their way to rank 0 and the sum on its way back, each with a memory of what was lost.
+ * Use this system if bandwidth is low and you have many workers, because it compresses the traffic in both directions.
  *
- *   aᵢ = gᵢ + eᵢ;   eᵢ ← aᵢ − C(aᵢ)
- *   A = Σᵢ C(aᵢ) + E;   E ← A − C(A);   w ← w − η C(A)
+ *   aᵢ = gᵢ + eᵢ;   eᵢ ← aᵢ − C(aᵢ)                        worker i, with compression error eᵢ
+ *   A = Σᵢ C(aᵢ) + E;   E ← A − C(A);   w ← w − η C(A)     rank 0, with compression error E
  */
 export const bidir = defineSystem({
   id: 'bidir',
   title: 'DoubleSqueeze',
   family: 'data-parallel',
-  summary: 'Gradients and their sum are both compressed, and what either loses is added to the next.',
+  summary: 'Compresses the gradients and their sum, and adds each compression error to the next gradient.',
   reference: {
     authors: 'Tang, Yu, Lian, Zhang, Liu',
     title: 'DoubleSqueeze: Parallel Stochastic Gradient Descent with Double-Pass Error-Compensated Compression',
@@ -23,8 +23,8 @@ export const bidir = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
-  bytesPerStep: '2·c·n(p−1)/p, c the share of the bytes that is left',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2·c·n(p−1)/p, where c is the compressed size as a fraction of the original',
   formulas: {
     bytesPerStep: ({ n, p, options }) => {
       const share = { 'top-k': 2 * (options['share'] as number), signs: 1 / 32, levels: 1 / 4 }[options['codec'] as string]!
@@ -33,14 +33,18 @@ export const bidir = defineSystem({
   },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  deviations: ['Biases, scales of norms and running statistics travel as they are.', 'Rank 0 is the server, beside its own work.'],
-  tuning: 'signs send least; top-k with a larger share, or levels, where accuracy at the same number of epochs falls.',
+  deviations: ['Biases, normalisation scales and running statistics are not compressed.', 'Rank 0 is both the server and a worker.'],
+  tuning:
+    'The codec `signs` sends the fewest bytes. If accuracy after the same number of epochs falls, use `top-k` with a larger `share`, or `levels`.',
   options: {
-    codec: option.choice(['top-k', 'signs', 'levels'], { default: 'top-k', doc: 'C: the largest, one bit, or eight bits for each' }),
-    share: option.number({ default: 0.02, min: 1e-6, max: 1, doc: 'with top-k: of the gradients of a layer, those that are sent' }),
+    codec: option.choice(['top-k', 'signs', 'levels'], {
+      default: 'top-k',
+      doc: 'C, the compression: the largest values, 1 bit per value, or 8 bits per value',
+    }),
+    share: option.number({ default: 0.02, min: 1e-6, max: 1, doc: 'for top-k: fraction of the gradients of each layer to send' }),
   },
   build(context, { codec, share }) {
-    // Fewer bits lose more than they keep of a block, and what is remembered would grow.
+    // With fewer than 8 bits, the error of a block exceeds its content, so the accumulated error would grow.
     const codecs = {
       'top-k': { kind: 'top-k', share },
       signs: { kind: 'signs' },

@@ -4,17 +4,19 @@ import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
 /**
- * Dynamic batch size: who computes faster gets more rows of every global batch, which stays as large, so all ranks are done at the same time.
+ * Use this system if some workers are always slower than others, for example on different machines.
  *
- *   v_i = rows / seconds of computing                  of rank i, without waiting
- *   b_i = B·v_i / Σ_j v_j                              in whole portions of B
- *   g   = Σ_i Σ_{x in b_i} ∇l(w, x) / B                partial sums: uneven shares need no weights
+ * The size B of the global batch stays the same. Its rows are assigned so that all workers finish at the same time.
+ *
+ *   v_i = rows / seconds of computing                  speed of worker i, without waiting
+ *   b_i = B·v_i / Σ_j v_j                              rounded to whole micro-batches
+ *   g   = Σ_i Σ_{x in b_i} ∇l(w, x) / B                partial sums, so uneven batches need no weights
  */
 export const dbs = defineSystem({
   id: 'dbs',
   title: 'Dynamic batch size',
   family: 'data-parallel',
-  summary: 'Ranks share every global batch by how fast they compute; equal to serial SGD with the same global batch.',
+  summary: 'Faster workers get more rows of each global batch. The result equals serial SGD with the same global batch.',
   reference: {
     authors: 'Ye, Zhou, Shi, Sun, Lv',
     title: 'DBS: Dynamic Batch Size For Distributed Deep Neural Network Training',
@@ -25,21 +27,21 @@ export const dbs = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share',
-  bytesPerStep: '2n(p−1)/p (ring), and 8 bytes a rank whenever speeds are told',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2n(p−1)/p with a ring, plus 8 bytes per worker whenever speeds are exchanged',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Shares are whole portions of the global batch, one after another and added up, because compiled graphs have a fixed number of rows; the paper changes the batch size itself.',
-    'Speeds are told every few steps instead of after every epoch: that costs 8 bytes a rank.',
-    'Who computes what follows from measured times: on real clocks two runs differ in their last bits, also with `reproducible`.',
+    'Compiled graphs have a fixed number of rows, so a worker gets whole micro-batches and accumulates their gradients. The paper changes the batch size itself.',
+    'Workers exchange their speeds every few steps instead of after every epoch. This costs 8 bytes per worker.',
+    'The assignment of rows depends on measured times. On real clocks, two runs therefore differ in their last bits, even with `reproducible`.',
   ],
   tuning:
-    'Raise `portions` when ranks still wait for a slow one (“wait” in the report); lower it when “compute” takes longer than with bsp: portions of fewer than about 16 rows are slow.',
+    'Raise `portions` if workers still wait for a slow one (“wait” in the report). Lower it if “compute” takes longer than with `bsp`, because micro-batches of fewer than about 16 rows are slow.',
   options: {
-    portions: option.integer({ default: 4, min: 1, doc: 'portions of the global batch for each rank, were all as fast' }),
-    period: option.integer({ default: 20, min: 1, doc: 'steps between two looks at how fast ranks are' }),
+    portions: option.integer({ default: 4, min: 1, doc: 'micro-batches per worker if all workers are equally fast' }),
+    period: option.integer({ default: 20, min: 1, doc: 'steps between two measurements of the speeds' }),
     allReduce: allReduceOption,
   },
   build(context, { portions, period, allReduce }) {
@@ -59,7 +61,7 @@ export const dbs = defineSystem({
     return trainingProgram(
       context,
       { evaluates: 'replica', learns: 'serial' },
-      // The first portions are one for each rank.
+      // Every worker computes at least one micro-batch.
       { do: 'batch', of },
       { do: 'gradients' },
       ...Array.from({ length: of - worldSize }, further),

@@ -4,7 +4,7 @@ import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
 /**
- * DiLoCo: ranks train alone for many steps; how far they have come on average is the gradient of an outer step with Nesterov's momentum.
+ * Use this system if the links between workers are so slow that you can synchronise only rarely, for example between data centres.
  *
  *   every H steps:   Δ = θ − Σᵢ (bᵢ/B)·θᵢ;   v ← μ·v + Δ;   θ ← θ − γ(Δ + μ·v);   θᵢ ← θ
  *   every step:      θᵢ ← optimiser(θᵢ, gᵢ)
@@ -13,7 +13,7 @@ export const diloco = defineSystem({
   id: 'diloco',
   title: 'DiLoCo',
   family: 'data-parallel',
-  summary: 'Ranks train alone for many steps; an outer optimiser with momentum follows their mean way.',
+  summary: 'Workers train separately for H steps. An outer optimiser with momentum applies their average change.',
   reference: {
     authors: 'Douillard et al.',
     title: 'DiLoCo: Distributed Low-Communication Training of Language Models',
@@ -32,11 +32,11 @@ export const diloco = defineSystem({
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
   tuning:
-    'Raise innerSteps while accuracy at the same number of epochs holds. With outerRate 1 and outerMomentum 0 it is local: take less momentum where the score swings.',
+    'Raise `innerSteps` as long as accuracy after the same number of epochs does not fall. Lower `outerMomentum` if the score oscillates. With `outerRate` 1 and `outerMomentum` 0, the system equals `local`.',
   options: {
-    innerSteps: option.integer({ default: 50, min: 1, doc: 'H, steps between two exchanges' }),
-    outerRate: option.number({ default: 0.7, min: 0, doc: 'γ, rate of the outer steps' }),
-    outerMomentum: option.number({ default: 0.9, min: 0, max: 0.999, doc: 'μ, their momentum' }),
+    innerSteps: option.integer({ default: 50, min: 1, doc: 'H, steps between two synchronisations' }),
+    outerRate: option.number({ default: 0.7, min: 0, doc: 'γ, learning rate of the outer optimiser' }),
+    outerMomentum: option.number({ default: 0.9, min: 0, max: 0.999, doc: 'μ, Nesterov momentum of the outer optimiser' }),
     allReduce: allReduceOption,
   },
   build(context, { innerSteps, outerRate: rate, outerMomentum: momentum, allReduce }) {
@@ -48,7 +48,7 @@ export const diloco = defineSystem({
     const outer = [
       ...meet,
       combine('velocity', [momentum, 'velocity'], [1, 'way']),
-      // With momentum a running variance would come to lie below 0.
+      // Running statistics get no momentum, because it could make a variance negative.
       { ...combine('velocity', [0, 'velocity']), only: 'statistics' },
       combine('common', [1, 'common'], [-rate, 'way'], [-rate * momentum, 'velocity']),
       combine('parameters', [1, 'common']),
@@ -60,7 +60,7 @@ export const diloco = defineSystem({
         arrays: { common: { starts: 'parameters' }, velocity: {}, way: {} },
         replicasDiffer: true,
         divisor: 'local',
-        // What ranks have learned since the last outer step counts as it is.
+        // The change since the last outer step is applied directly, without momentum.
         finish: [...meet, combine('common', [1, 'common'], [-1, 'way']), combine('parameters', [1, 'common'])],
       },
       ...computeGradients(),

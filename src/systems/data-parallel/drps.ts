@@ -4,18 +4,20 @@ import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * DRPS: the rows of embedding tables lie in blocks on the disks of their owners, with the state of the optimiser. An owner keeps a cache of
- * blocks.
+ * Use this system if the embedding tables and their optimiser state take too much memory during training.
  *
- *   layout:     a pass over batches;   rows that come together go into the same blocks
- *   table E:    rows of batch i from their owners, who read their blocks;   their gradients back;   owners update, and write blocks that leave the cache
- *   dense w:    g ← Σᵢ gᵢ;   w ← opt(w, g)                                    on every rank
+ * Each table row has one owner, which stores it in a block on its disk, together with its optimiser state.
+ *
+ *   layout:     one pass over some batches puts rows that occur together into the same blocks
+ *   table E:    owners read their blocks and send the rows of batch i;   the gradients return
+ *               owners update the rows, and write the blocks that leave the cache
+ *   dense w:    g ← Σᵢ gᵢ;   w ← opt(w, g)                  on every worker
  */
 export const drps = defineSystem({
   id: 'drps',
   title: 'Disk-resident parameter server',
   family: 'data-parallel',
-  summary: 'Embedding tables lie on the disks of the ranks, which keep the blocks in memory that were used last.',
+  summary: 'Stores embedding tables on the disks of the workers, with a cache in memory.',
   reference: {
     authors: 'Song, Gu, Wang, Yu',
     title: 'DRPS: efficient disk-resident parameter servers for distributed machine learning',
@@ -27,32 +29,35 @@ export const drps = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
-  bytesPerStep: '2n(p−1)/p of the dense part, and the rows of the batch there and back',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2n(p−1)/p for the dense parameters, plus the table rows of the batch and their gradients',
   faultOutcome: 2,
   workloads: ['mf-sgd/movielens', 'ctr-dnn/ctr', 'mlp/waveform'],
   deviations: [
-    'Only the synchronous form: no bounded staleness, and no server that chooses which waiting worker comes next (WSP).',
-    'Who owns a row follows from its number, so the layout has one aim, few blocks for a batch; the paper’s also weighs messages and load.',
-    'Blocks are read when a batch needs them, not ahead.',
-    'Blocks have no journal: a run that breaks off goes on from its last checkpoint.',
-    'Scores, checkpoints and the result put tables together in memory, as every system does.',
+    'Only the synchronous variant is implemented. There is no bounded staleness, and the server does not choose among waiting workers (WSP).',
+    'The owner of a row follows from its index, so the layout only minimises the blocks per batch. The paper also considers messages and load.',
+    'Blocks are read on demand, without prefetching.',
+    'Blocks have no journal. A run that fails resumes from its last checkpoint.',
+    'As in every system, evaluations, checkpoints and the result assemble the tables in memory.',
   ],
   tuning:
-    '`blockReads` of ranks.json counts the blocks that steps have read. Raise `cache` while it falls; smaller blocks hold fewer rows that nobody asked for, but a disk reads 4096 bytes or more at once. The layout spares the more, the fewer rows most batches read: much with ratings, less with clicks. Files lie in the system’s folder for temporary files, without a name: `TMPDIR` puts them on another disk, which matters where that folder is in memory.',
+    '`blockReads` in ranks.json counts the blocks that were read. Raise `cache` as long as this number falls. Smaller blocks contain fewer unused rows, but a disk reads at least 4096 bytes at a time. The layout helps most if most batches read few different rows, so it helps more with ratings than with clicks. The blocks are stored in unnamed temporary files. If your temporary folder is in memory, set `TMPDIR` to a folder on a disk.',
   options: {
     cache: option.number({
       default: 0.25,
       min: 0,
       max: 1,
-      doc: 'C, share of its blocks that a rank keeps in memory; one of each table at least',
+      doc: 'C, fraction of its blocks that a worker keeps in memory; at least one block per table',
     }),
-    blockBytes: option.integer({ default: 4096, min: 4, doc: 'size of a block, one row at least' }),
-    layout: option.choice(['together', 'hash'], { default: 'together', doc: 'rows that batches read together in the same blocks, or any' }),
-    batches: option.integer({ default: 256, min: 0, doc: 'batches that the layout looks at before the first step' }),
+    blockBytes: option.integer({ default: 4096, min: 4, doc: 'size of a block, in bytes; a block contains at least one row' }),
+    layout: option.choice(['together', 'hash'], {
+      default: 'together',
+      doc: 'together: rows that occur in the same batches share a block; hash: rows are placed by a hash',
+    }),
+    batches: option.integer({ default: 256, min: 0, doc: 'number of batches to inspect for the layout, before the first step' }),
   },
   build(context, options) {
-    // Nothing of a table that stays as it is would have to be written back.
+    // Frozen tables are left out, because they are never written back.
     const dealt = dealTables({ ...context, tables: context.tables?.filter((name) => context.backwardOrder.includes(name)) ?? [] })
     const { step, ...spread } = dealt
     return trainingProgram(

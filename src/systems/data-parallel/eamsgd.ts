@@ -3,16 +3,16 @@ import { defineSystem, option } from '../define.ts'
 import { easgdAsync } from './easgd-async.ts'
 
 /**
- * Elastic averaging with momentum: ranks take Nesterov's steps between two exchanges; the centre has no momentum.
+ * Use this system instead of `easgd-async` if your model trains better with momentum.
  *
- *   every τ own steps:   d = α(xᵢ − x̃);   xᵢ ← xᵢ − d;   x̃ ← x̃ + d        α = β/p
- *   every step:          vᵢ ← δ·vᵢ − η g(xᵢ + δ·vᵢ);   xᵢ ← xᵢ + vᵢ
+ *   every τ local steps:   d = α(xᵢ − x̃);   xᵢ ← xᵢ − d;   x̃ ← x̃ + d        α = β/p; the centre x̃ has no momentum
+ *   every step:            vᵢ ← δ·vᵢ − η g(xᵢ + δ·vᵢ);   xᵢ ← xᵢ + vᵢ
  */
 export const eamsgd = defineSystem({
   id: 'eamsgd',
   title: 'Elastic averaging SGD with momentum',
   family: 'data-parallel',
-  summary: 'Each rank explores with momentum of its own, and exchanges with the centre every τ steps; nobody waits for anybody.',
+  summary: 'Like easgd-async, with Nesterov momentum on each worker.',
   reference: { ...easgdAsync.reference, place: 'Algorithm 2' },
   fabrics: easgdAsync.fabrics,
   rung: 'statistical',
@@ -22,16 +22,23 @@ export const eamsgd = defineSystem({
   formulas: easgdAsync.formulas!,
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  deviations: ['Ranks exchange xᵢ + δ·vᵢ, where the next gradient is taken, in place of xᵢ.', ...easgdAsync.deviations],
+  deviations: ['Workers exchange xᵢ + δ·vᵢ, the point of the next gradient, instead of xᵢ.', ...easgdAsync.deviations],
   tuning:
-    'Lower the learning rate with more momentum: a step is as long as 1/(1 − δ) of them. Raise period while accuracy at the same number of epochs holds.',
+    'If you raise `momentum`, lower the learning rate, because momentum multiplies the step size by 1/(1 − δ). Raise `period` as long as accuracy after the same number of epochs does not fall.',
   options: {
-    momentum: option.number({ default: 0.9, min: 0.01, max: 0.999, doc: 'δ, of every rank’s own steps, where the optimiser has none' }),
+    momentum: option.number({
+      default: 0.9,
+      min: 0.01,
+      max: 0.999,
+      doc: 'δ, momentum of the local steps; used only if the optimiser has none',
+    }),
     ...easgdAsync.options,
   },
   recipe({ optimizer }, { momentum }) {
     if (optimizer.kind !== 'sgd')
-      throw new ConfigError(`eamsgd: the momentum is that of sgd — expected optimizer sgd, got ${optimizer.kind} (easgd takes any)`)
+      throw new ConfigError(
+        `eamsgd: unsupported optimiser — expected optimizer sgd, got ${optimizer.kind} (use easgd, which accepts any optimiser)`,
+      )
     return { optimizer: { ...optimizer, momentum: optimizer.momentum || momentum, nesterov: true } }
   },
   build: (context, options) => easgdAsync.build(context, options),

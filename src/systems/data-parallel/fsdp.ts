@@ -3,17 +3,19 @@ import { shardParameters, wholeBucket } from '../../train/sharding/shard-paramet
 import { defineSystem } from '../define.ts'
 
 /**
- * Fully sharded data parallelism: every rank keeps a p-th of the parameters, of their gradients and of the state of the optimiser. The layers of a unit are gathered
- * when they are needed, forward and backward, and let go of again; gradients go to the owners of their parts, which update them.
+ * Use this system if the parameters and the optimiser state do not fit into the memory of one worker.
  *
- *   unit u:   w ← gather wᵣ;  forward        w ← gather wᵣ;  backward;  gᵣ ← Σᵢ gᵢ
- *   rank r:   wᵣ ← opt(wᵣ, gᵣ)
+ * A unit is a group of layers. Workers gather it for the forward pass and again for the backward pass, and free it in between. Each worker
+ * receives the gradients of its own shard and updates it.
+ *
+ *   unit u:     w ← gather wᵣ;  forward        w ← gather wᵣ;  backward;  gᵣ ← Σᵢ gᵢ
+ *   worker r:   wᵣ ← opt(wᵣ, gᵣ)
  */
 export const fsdp = defineSystem({
   id: 'fsdp',
   title: 'Fully sharded data parallel',
   family: 'data-parallel',
-  summary: 'Every rank keeps a part of all parameters, gradients and optimiser states, and gathers layers while it needs them.',
+  summary: 'Shards parameters, gradients and optimiser state. Workers gather each layer just before they use it.',
   reference: {
     authors: 'Zhao et al.',
     title: 'PyTorch FSDP: Experiences on Scaling Fully Sharded Data Parallel',
@@ -25,16 +27,16 @@ export const fsdp = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
+  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: 'up to 3n(p−1)/p',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
-    'A unit is gathered when it is its turn, not while the one before it computes.',
-    'Parameters of less than 256 elements, or with fewer rows than there are ranks, are whole on every rank.',
+    'A unit is gathered when it is needed, without prefetching.',
+    'Parameters with fewer than 256 elements, or with fewer rows than there are workers, are not sharded.',
   ],
-  tuning: 'For models whose parameters and states do not fit a rank; where they do, bsp sends less.',
+  tuning: 'There is nothing to tune. If the model fits into the memory of one worker, use `bsp`, which sends less.',
   build(context) {
     const { step, ...spread } = shardParameters(context)
     return trainingProgram(

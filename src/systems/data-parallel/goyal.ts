@@ -5,16 +5,15 @@ import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './warm-up.ts'
 
 /**
- * Large minibatches: every rank has as many rows in a step as one alone, so k ranks take batches k times as large, and the learning rate grows with them. It gets there
- * step by step, while the network still changes fast.
+ * Use this system if you add workers and want to keep the batch size per worker, so that an epoch takes fewer steps.
  *
- *   batch  k·n;   rate  η → k·η over the first epochs, then as the schedule has it
+ *   k workers:   batch k·n;   the learning rate rises from η to k·η in the first epochs, then follows the schedule
  */
 export const goyal = defineSystem({
   id: 'goyal',
   title: 'Large minibatch SGD',
   family: 'data-parallel',
-  summary: 'Batch and learning rate grow with the ranks, after a gradual start: an epoch takes a k-th of the steps.',
+  summary: 'Scales the batch size and the learning rate with the number of workers, after a warm-up.',
   reference: {
     authors: 'Goyal et al.',
     title: 'Accurate, Large Minibatch SGD: Training ImageNet in 1 Hour',
@@ -26,14 +25,14 @@ export const goyal = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share',
-  bytesPerStep: '2n(p−1)/p, in a p-th of the steps',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
   tuning:
-    'Raise warmUp where the loss jumps in the first epochs. Where it still does, the batch is too large for this network: take lars, or fewer ranks.',
+    'Raise `warmUp` if the loss jumps in the first epochs. If it still jumps, the batch is too large for this network, so use `lars` or fewer workers.',
   options: {
     warmUp: warmUpOption,
     allReduce: allReduceOption,

@@ -6,16 +6,16 @@ import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './warm-up.ts'
 
 /**
- * LARS: batches grow with the ranks, and every layer has a rate of its own, so that an update changes each by the same share, however long its gradient is.
+ * Use this system for very large batches, where `goyal` diverges or loses accuracy.
  *
- *   batch  k·n;   λ = η·‖w‖ / (‖g‖ + β·‖w‖);   v ← m·v + γ(t)·λ·(g + β·w);   w ← w − v
- *   γ(t)   rises to √k times that of one rank over the first steps, then falls with (1 − t/T)²
+ *   k workers:  batch k·n;   λ = η·‖w‖ / (‖g‖ + β·‖w‖);   v ← m·v + γ(t)·λ·(g + β·w);   w ← w − v
+ *   γ(t) rises to √k times the rate of one worker in the first steps, then falls with (1 − t/T)²
  */
 export const lars = defineSystem({
   id: 'lars',
   title: 'Layer-wise adaptive rates',
   family: 'data-parallel',
-  summary: 'Large batches by rates that fit each layer: an update changes all of them by the same share.',
+  summary: 'Large-batch SGD with a learning rate for each layer, so that all layers change by the same ratio.',
   reference: {
     authors: 'You, Gitman, Ginsburg',
     title: 'Large Batch Training of Convolutional Networks',
@@ -27,22 +27,22 @@ export const lars = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share',
-  bytesPerStep: '2n(p−1)/p, in a p-th of the steps',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'What has no weight decay (biases, scales of norms) keeps the learning rate of the workload: its length says nothing about how far it has to go.',
-    'The rate is given by what it does, the share by which an update changes a layer, and grows with the square root of the ranks: one number then fits batches of any size.',
+    'Parameters without weight decay (biases, normalisation scales) keep the learning rate of the workload, because their norm does not show how far they must move.',
+    'You set the relative change of a layer per update instead of a learning rate. It grows with the square root of the number of workers, so one value fits all batch sizes.',
   ],
   tuning:
-    'Lower change where the loss jumps, raise it where a run of few steps ends while the loss still falls. An optimizer lars is taken with its own numbers.',
+    'Lower `change` if the loss jumps. Raise it if a short run ends while the loss still falls. If you pass the optimiser `lars`, its own settings are used.',
   options: {
     change: option.number({
       default: 0.005,
       min: 0,
-      doc: 'γη/√k: share of its length by which an update changes a layer where the rate is highest, for one rank',
+      doc: 'γη/√k, change of a layer per update, relative to its norm, for one worker at the peak of the schedule',
     }),
     warmUp: warmUpOption,
     allReduce: allReduceOption,

@@ -3,17 +3,19 @@ import { allReduceOption } from './all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './sum-while-backward.ts'
 
 /**
- * A communication thread beside each rank: as soon as backward has the gradients of a layer, they are summed over the ranks while backward goes on with the
- * layer before. Dense layers, which have most of the weights, come first, so most of what travels is hidden.
+ * Use this system for networks with a few large layers, such as VGG, if communication takes a large part of each step.
  *
- *   rank       F  B_L | B_L₋₁ | … | B₁ | join | update
- *   beside it        | Σ g_L  | …      | Σ g₁ |
+ * A service thread sums the gradients of a layer as soon as the backward pass has computed them. The dense layers have most of the weights
+ * and come first, so computation hides most of the communication.
+ *
+ *   worker    F  B_L | B_L₋₁ | … | B₁ | join | update
+ *   service          | Σ g_L  | …      | Σ g₁ |
  */
 export const lee = defineSystem({
   id: 'lee',
-  title: 'Layers summed while backward goes on',
+  title: 'Layer-wise overlapped all-reduce',
   family: 'data-parallel',
-  summary: 'BSP whose gradients are summed layer by layer beside the backward pass.',
+  summary: 'Synchronous SGD that overlaps all-reduce with the backward pass, layer by layer.',
   reference: {
     authors: 'Lee, Jha, Agrawal, Choudhary, Liao',
     title: 'Parallel Deep Convolutional Neural Network Training by Exploiting the Overlapping of Computation and Communication',
@@ -23,17 +25,17 @@ export const lee = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share',
-  bytesPerStep: '2n(p−1)/p, an exchange for each layer',
+  evaluates: 'the model, which is the same on all workers',
+  bytesPerStep: '2n(p−1)/p, with one all-reduce per layer',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'The next step begins when all layers are there: sums end in the order in which they began, the first layer last, so that waiting for one layer after another would gain nothing.',
-    'The link of the claim is chosen, not that of the paper, so its speed-ups do not confirm the paper’s figures.',
+    'The next step starts when all layers are summed. The sum of the first layer finishes last, so waiting for each layer separately would gain nothing.',
+    'The claim is measured on a link that differs from that of the paper, so its speed-ups do not confirm the figures of the paper.',
     sumsAloneWhenCrowded,
   ],
-  tuning: 'Where layers are many and small, hvd sends fewer messages.',
+  tuning: 'If the model has many small layers, use `hvd`, which sends fewer messages.',
   options: { allReduce: allReduceOption },
   build(context, { allReduce }) {
     const layerOf = (name: string): string => name.replace(/\.[^.]*$/, '')

@@ -4,7 +4,7 @@ import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './all-reduce-option.ts'
 
 /**
- * Local SGD: every rank takes τ steps alone from the common parameters, then the ranks average.
+ * Use this system if `bsp` spends too much time on communication, and the rows of all workers have the same distribution.
  *
  *   repeat:  w_i ← τ optimiser steps from w;   w ← Σ_i (b_i/B)·w_i
  */
@@ -12,7 +12,7 @@ export const local = defineSystem({
   id: 'local',
   title: 'Local SGD',
   family: 'data-parallel',
-  summary: 'Ranks train alone for τ steps, then average their parameters: τ times fewer exchanges than BSP.',
+  summary: 'Workers train separately for τ steps, then average their parameters. They communicate τ times less often than with bsp.',
   reference: {
     authors: 'Stich',
     title: 'Local SGD Converges Fast and Communicates Little',
@@ -29,9 +29,10 @@ export const local = defineSystem({
   formulas: { bytesPerStep: ({ n, p, options }) => (2 * n * (p - 1)) / p / (options['localSteps'] as number) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  deviations: ['Momentum stays with each rank (it is neither averaged nor reset).'],
-  tuning: 'Raise localSteps while accuracy at the same number of epochs holds; lower it for rows that are not spread alike over the ranks.',
-  options: { localSteps: option.integer({ default: 8, min: 1, doc: 'τ, steps between two averagings' }), allReduce: allReduceOption },
+  deviations: ['Each worker keeps its own momentum, which is neither averaged nor reset.'],
+  tuning:
+    'Raise `localSteps` as long as accuracy after the same number of epochs does not fall. Lower it if the rows of the workers have different distributions.',
+  options: { localSteps: option.integer({ default: 8, min: 1, doc: 'τ, steps between two averages' }), allReduce: allReduceOption },
   build(context, { localSteps, allReduce }) {
     const average = averageParameters(chooseAllReduce(allReduce, context.reproducible))
     return trainingProgram(

@@ -8,12 +8,12 @@ import { runSeconds } from '../../train/job/virtual-costs.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * Moshpit SGD: peers train alone and average in small groups that change with every round, so that nobody waits for all, and who is lost is missed by few.
+ * Use this system if workers are unreliable. A slow or lost worker affects only its small group.
  *
- *   peer i of the grid M^d, with n_i rows:
- *     round t:   w_i ← τ optimiser steps from w_i
- *                w_i ← Σ n_j·w_j / Σ n_j   over the line of i along axis t mod d
- *     at last:   the same along every axis: the mean of all
+ *   worker i on a grid of size M^d, with n_i rows:
+ *     round t:      w_i ← τ optimiser steps from w_i
+ *                   w_i ← Σ n_j·w_j / Σ n_j   over the workers j in line with i along axis t mod d
+ *     at the end:   the same along every axis, which gives the mean of all workers
  */
 export const mosh = defineRoleSystem({
   id: 'mosh',
@@ -21,8 +21,7 @@ export const mosh = defineRoleSystem({
   family: 'data-parallel',
   module: import.meta.url,
   learns: 'network',
-  summary:
-    'Peers train alone for τ steps, then average in a small group that changes with every round; the run goes on without those that are lost.',
+  summary: 'Workers train for τ steps, then average in small, changing groups. The run continues if workers are lost.',
   reference: {
     authors: 'Ryabinin, Gorbunov, Plokhotnyuk, Pekhimenko',
     title: 'Moshpit SGD: Communication-Efficient Decentralized Training on Heterogeneous Unreliable Devices',
@@ -33,25 +32,25 @@ export const mosh = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: 'τ·d steps',
-  evaluates: 'the average of rank 0 and its group; at the end that of all',
-  bytesPerStep: '2n(1 + s)(M−1)/(M·τ), s slots of the optimiser',
+  evaluates: 'the average of the group of rank 0; at the end, the average of all workers',
+  bytesPerStep: '2n(1 + s)(M−1)/(M·τ), where s is the number of optimiser states per parameter',
   faultOutcome: 3,
   workloads: ['mlp/waveform', 'mlp/mnist', 'lenet-5/mnist'],
   options: {
-    localSteps: option.integer({ default: 8, min: 1, doc: 'τ, steps between two averagings' }),
+    localSteps: option.integer({ default: 8, min: 1, doc: 'τ, steps between two averages' }),
     axes: option.integer({
       default: 2,
       min: 1,
-      doc: 'd, axes of the grid: groups have the d-th root of the workers; 1 puts all into one group',
+      doc: 'd, axes of the grid; the group size is the d-th root of the number of workers, so 1 gives a single group',
     }),
   },
   deviations: [
-    'Places in the grid are those of the ranks, not drawn anew through a distributed hash table: the place of a lost peer stays empty, and nobody joins.',
-    'Parts of the parameters are equal for all members of a group, whatever their links carry.',
-    'On mpi and hybrid a lost rank ends the run; it goes on from its last checkpoint.',
+    'The rank fixes the position in the grid; the paper reassigns positions with a distributed hash table. The position of a lost worker stays empty, and no new workers join.',
+    'All members of a group average equally large parts of the parameters, regardless of their bandwidth.',
+    'On `mpi` and `hybrid`, a lost worker ends the run. You can resume it from its last checkpoint.',
   ],
   tuning:
-    'Raise localSteps while accuracy at the same number of epochs holds. Raise axes for many workers, or slow links; lower it where the score jumps from one evaluation to the next.',
+    'Raise `localSteps` as long as accuracy after the same number of epochs does not fall. Raise `axes` for many workers or slow links. Lower it if the score jumps between evaluations.',
   metric: { name: 'loss', better: 'lower' },
   mayLose: true,
   outboxBytes: 2 ** 23,
@@ -77,7 +76,7 @@ export const mosh = defineRoleSystem({
         if (rank !== 0) continue
         const isJudged = t === group.last || epochOf(end) > epochOf(start)
         site.report(end, loss[0], isJudged ? yield* training.score() : 'later')
-        // What is left is the mean of all: it comes with one more round.
+        // One more round averages over all workers before the run stops.
         if (!(yield* site.save(() => learned(network)))) yield* group.endWith(t + 1)
       }
       return { state: network.state }
@@ -85,13 +84,13 @@ export const mosh = defineRoleSystem({
   },
 })
 
-/** What is asked for, with this peer's share of the batch. */
+/** The training options, with this worker's part of the global batch as `batchSize`. */
 function learningOf({ options, worldSize }: Pick<RoleShape, 'options' | 'worldSize'>): ReturnType<typeof learningIn> {
   const learning = learningIn(options)
   return { ...learning, batchSize: Math.ceil(learning.batchSize / worldSize) }
 }
 
-/** This peer's network, trained on its own rows. */
+/** Trains this worker's replica on its own rows. */
 function localSteps(site: Site<LearningMemory>) {
   const learning = learningOf(site)
   const { batchSize, optimizer, schedule } = learning
@@ -103,7 +102,7 @@ function localSteps(site: Site<LearningMemory>) {
   return {
     training,
     epochOf,
-    /** One step on own rows. @returns its loss */
+    /** Takes one step. @returns its loss */
     *step(step: number): Task<number> {
       const { rows, count } = batches.at(epochOf(step), step % batches.batchesPerEpoch)
       const learningRate = learningRateAt(schedule, optimizer.learningRate, step, site.maxSteps)

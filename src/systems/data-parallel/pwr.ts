@@ -2,8 +2,9 @@ import { applyUpdate, computeGradients, ownAllReduce, sumCodes, trainingProgram 
 import { defineSystem, option } from '../define.ts'
 
 /**
- * PowerSGD: the gradient of a layer is a matrix, and travels as the product of two thin ones. They are found by one step of power iteration, which begins where the
- * last one ended, and add up as gradients do.
+ * Use this system if bandwidth is low and the layers are large. It works with all-reduce, so it scales to many workers.
+ *
+ * One step of power iteration finds the two matrices P and Q. It starts from the Q of the previous step.
  *
  *   Mᵢ = gᵢ + eᵢ;   P = Σᵢ Mᵢ·Q, made orthonormal;   Qᵢ = Mᵢᵀ·P;   Q = Σᵢ Qᵢ
  *   eᵢ ← Mᵢ − P·Qᵢᵀ;   w ← w − η P·Qᵀ
@@ -12,7 +13,7 @@ export const pwr = defineSystem({
   id: 'pwr',
   title: 'PowerSGD',
   family: 'data-parallel',
-  summary: 'Gradients of layers travel as thin matrices whose product is near them, summed by all-reduce.',
+  summary: 'Compresses the gradient of each layer to a product of two thin matrices (low-rank compression).',
   reference: {
     authors: 'Vogels, Karimireddy, Jaggi',
     title: 'PowerSGD: Practical Low-Rank Gradient Compression for Distributed Optimization',
@@ -24,14 +25,15 @@ export const pwr = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '4r·Σ(rows + columns)·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
-  deviations: ['A rank remembers what its own factors leave out, not how far it is from the mean of all.'],
-  tuning: 'Raise rank where accuracy at the same number of epochs is lower than that of bsp; 2 to 4 are enough for most models.',
+  deviations: ['The error feedback of a worker is relative to its own factors, not to the mean of all workers.'],
+  tuning:
+    'Raise `rank` if accuracy after the same number of epochs is lower than with `bsp`. Values from 2 to 4 are enough for most models.',
   options: {
-    rank: option.integer({ default: 2, min: 1, doc: 'r, columns of the thin matrices' }),
+    rank: option.integer({ default: 2, min: 1, doc: 'r, number of columns of the thin matrices' }),
   },
   build: (context, { rank }) =>
     trainingProgram(

@@ -2,8 +2,9 @@ import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * QSGD: BSP whose gradients travel in a few bits. Each is rounded by chance to one of its two neighbouring levels of the length of its block, without bias, so
- * nothing need be remembered.
+ * Use this system if a few workers share slow links, and you want to choose how strongly gradients are compressed.
+ *
+ * The levels are fractions of the norm of a block v of gradients. The rounding is unbiased, so no error feedback is needed.
  *
  *   Q(v)ⱼ = ‖v‖·sign(vⱼ)·ξⱼ,   ξⱼ = (l+1)/s with probability s|vⱼ|/‖v‖ − l, else l/s,   l = ⌊s|vⱼ|/‖v‖⌋
  *   w ← w − η Σᵢ Q(gᵢ)
@@ -12,7 +13,7 @@ export const qsgd = defineSystem({
   id: 'qsgd',
   title: 'Quantised SGD',
   family: 'data-parallel',
-  summary: 'Gradients are rounded by chance to a few levels: two, four or eight bits for each number.',
+  summary: 'Quantises gradients randomly to a few levels: 2, 4 or 8 bits per value.',
   reference: {
     authors: 'Alistarh, Grubic, Li, Tomioka, Vojnovic',
     title: 'QSGD: Communication-Efficient SGD via Gradient Quantization and Encoding',
@@ -24,19 +25,20 @@ export const qsgd = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: 'b·n(p−1)/32',
   formulas: { bytesPerStep: ({ n, p, options }) => (Number(options['bits']) * n * (p - 1)) / 32 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Biases, scales of norms and running statistics travel as they are.',
-    'Levels take the same number of bits each, in place of Elias codes.',
-    'Ranks gather each other’s codes instead of rounding again at every hop of a ring.',
+    'Biases, normalisation scales and running statistics are not compressed.',
+    'All levels take the same number of bits. The paper uses Elias codes.',
+    'Workers all-gather the compressed gradients, instead of rounding again at every hop of a ring.',
   ],
-  tuning: 'Eight bits lose nothing that can be seen; go to four or two while accuracy at the same number of epochs holds.',
+  tuning:
+    'With 8 bits, there is no visible loss. Lower `bits` to 4 or 2 as long as accuracy after the same number of epochs does not fall.',
   options: {
-    bits: option.choice(['2', '4', '8'], { default: '4', doc: 'of each number: its sign, and which of 1, 7 or 127 levels' }),
+    bits: option.choice(['2', '4', '8'], { default: '4', doc: 'b, bits per value: a sign and one of 1, 7 or 127 levels' }),
   },
   build: (context, { bits }) =>
     trainingProgram(

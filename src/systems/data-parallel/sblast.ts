@@ -13,13 +13,15 @@ import { defineRoleSystem, option } from '../define.ts'
 type Shape = RoleShape<{ readonly portions: number }>
 
 /**
- * Sandblaster L-BFGS: one batch of all rows, in portions much smaller than a rank's share.
+ * Use this system to train a small network with L-BFGS on workers that differ in speed or may fail.
  *
- *   coordinator:  g ← Σ of all portions at w                              replicas take them one by one
- *                 w ← L-BFGS: the next point along d = −H·g, or, once one is good enough, the first of a new direction
- *   replica:      for each portion that it is given:  accrued ← accrued + ∇ℓ(w; portion);  sends it when asked to
+ * The only batch contains all rows. It is split into many more portions than there are workers.
  *
- * A step is one evaluation of the batch. Near its end portions under way are given out again, and the first that comes back counts.
+ *   coordinator:  g ← Σ of the gradients of all portions at w             replicas take one portion at a time
+ *                 w ← L-BFGS: the next point along d = −H·g; once a point is accepted, the first of a new direction
+ *   replica:      for each portion:  sum ← sum + ∇ℓ(w; portion);  send the sum on request
+ *
+ * A step is one evaluation of the batch. Near its end, unfinished portions are assigned a second time, and the first result counts.
  */
 export const sblast = defineRoleSystem({
   id: 'sblast',
@@ -27,7 +29,7 @@ export const sblast = defineRoleSystem({
   family: 'data-parallel',
   module: import.meta.url,
   learns: 'network',
-  summary: 'L-BFGS on all rows at once, in small portions: fast ranks take more of them, and nobody waits for a slow or a lost one.',
+  summary: 'Full-batch L-BFGS. A coordinator assigns small groups of rows, so slow or lost workers do not delay a step.',
   reference: {
     authors: 'Dean et al.',
     title: 'Large Scale Distributed Deep Networks',
@@ -39,25 +41,29 @@ export const sblast = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the last point that a line search has accepted, on the coordinator',
-  bytesPerStep: 'a replica about 4n, float64 sums sent twice; the coordinator n to each of them',
+  evaluates: 'the last point that the line search accepted, on the coordinator',
+  bytesPerStep: 'a replica sends about 4n (two float64 sums); the coordinator sends n to each replica',
   faultOutcome: 3,
   workloads: ['mlp/waveform', 'mlp/mnist', 'lenet-5/mnist'],
   options: {
-    portions: option.integer({ default: 64, min: 1, doc: 'of the batch: many more than ranks' }),
+    portions: option.integer({
+      default: 64,
+      min: 1,
+      doc: 'number of portions of the batch; should be much larger than the number of workers',
+    }),
   },
   deviations: [
-    'Parameters, history and vector algebra lie with the coordinator, one server instead of several: a lost rank takes nothing with it that is needed.',
+    'The coordinator stores the parameters and the history, and does the vector algebra. The paper uses several servers. A lost replica therefore holds no state that is needed.',
     'The coordinator scores each accepted point on the test rows while the replicas wait.',
-    'Replicas send what they have accrued when they are asked to: before their last portions of a batch and after them.',
+    'Replicas send their sums on request: before and after their last portions of a batch.',
   ],
   tuning:
-    'Raise portions where ranks differ much in speed, lower them where a portion takes less than some milliseconds. An optimizer lbfgs is taken with its numbers, others are not used.',
+    'Raise `portions` if workers differ much in speed. Lower it if a portion takes less than a few milliseconds. If you pass the optimiser `lbfgs`, its settings are used. Other optimisers are ignored.',
   metric: { name: 'loss', better: 'lower' },
   mayLose: true,
   outboxBytes: 2 ** 23,
   layOut: (shape: Shape, allocate): LearningMemory => layOutLearning(learningOf(shape), allocate),
-  /** What the coordinator computes with: w, g and what the search remembers. */
+  /** The vectors of the coordinator: w, g and the L-BFGS history. */
   layOutShared({ options }: Shape, allocate): F64 {
     const { parameters } = learningIn(options).model
     const { length } = layoutParameters(parameters, [parameters.map(({ name }) => name)])
@@ -103,24 +109,27 @@ export const sblast = defineRoleSystem({
   },
 })
 
-/** The rule that is asked for, or its defaults in place of one that takes parts of the rows. */
+/** The user's L-BFGS settings, or the defaults if the user chose another optimiser. */
 function ruleOf(options: Shape['options']): LbfgsSpec {
   const { optimizer } = learningIn(options)
   return optimizer.kind === 'lbfgs' ? optimizer : optim.lbfgs()
 }
 
-/** A portion is a batch of which only the gradient is of interest. @throws {ConfigError} where a line search would compare losses of several functions */
+/**
+ * Training options that compute only the gradient of one portion.
+ * @throws {ConfigError} for clipping and dropout, because a line search needs exact gradients of a fixed function
+ */
 function learningOf({ options, rows }: Pick<Shape, 'options' | 'rows'>): Learning {
   const learning = learningIn(options)
   const { model, gradClipNorm, gradClipValue } = learning
   const refuse = (expected: string, got: string): ConfigError =>
     new ConfigError(`sblast: a line search compares losses of one function — expected ${expected}, got ${got}`)
-  if (gradClipNorm !== undefined || gradClipValue !== undefined) throw refuse('the gradient as it is', 'gradient clipping')
+  if (gradClipNorm !== undefined || gradClipValue !== undefined) throw refuse('unclipped gradients', 'gradient clipping')
   if (model.graph.nodes.some(({ op }) => op === 'dropout')) throw refuse('a model without dropout', model.name)
   return { ...learning, optimizer: optim.sgd({ learningRate: 0 }), batchSize: Math.ceil(rows / options.portions) }
 }
 
-/** What a rank does with a portion of the rows. */
+/** Computes the gradients of portions on this worker. */
 function replicaOn(site: Site<LearningMemory, Shape['options']>) {
   const { data, rows: numRows, memory } = site
   const learning = learningOf(site)

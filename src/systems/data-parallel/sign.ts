@@ -2,8 +2,10 @@ import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * SignSGD by majority vote: every rank says the sign of each gradient, rank 0 answers with that of their sum, one bit both ways. With feedback, what a sign leaves
- * out is remembered and added to the next gradient, so that few large gradients are not outvoted for ever.
+ * Use this system if bandwidth is extremely low, and you can accept some loss of accuracy.
+ *
+ * Workers send their signs to rank 0, which returns the signs of the sum. With `feedback`, the compression errors e and E are added to the
+ * next gradient, so that a few large gradients are not always outvoted.
  *
  *   aᵢ = gᵢ + eᵢ;   Dᵢ = mean|aᵢ|·sign(aᵢ);   eᵢ ← aᵢ − Dᵢ
  *   A = Σᵢ Dᵢ + E;  D = mean|A|·sign(A);      E ← A − D;      w ← w − η D
@@ -12,32 +14,32 @@ export const sign = defineSystem({
   id: 'sign',
   title: 'SignSGD with majority vote',
   family: 'data-parallel',
-  summary: 'One bit for each gradient, both ways: its sign, decided by the votes of all ranks.',
+  summary: 'Workers send only the signs of their gradients, and the majority decides: 1 bit per value.',
   reference: {
     authors: 'Bernstein, Wang, Azizzadenesheli, Anandkumar; Karimireddy, Rebjock, Stich, Jaggi',
     title: 'signSGD: Compressed Optimisation for Non-Convex Problems; Error Feedback Fixes SignSGD and other Gradient Compression Schemes',
     venue: 'ICML',
     year: 2018,
-    place: 'Algorithm 3; Algorithm 2 of the second',
+    place: 'Algorithm 3 of the first paper; Algorithm 2 of the second',
     url: 'https://arxiv.org/abs/1802.04434',
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2·n(p−1)/(32p)',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / 32 / p },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Biases, scales of norms and running statistics travel as they are.',
-    'A vote is worth the mean magnitude of its layer, so that the learning rate of other systems fits.',
-    'With an even number of ranks the larger magnitudes decide a tie.',
+    'Biases, normalisation scales and running statistics are not compressed.',
+    'A sign is scaled by the mean magnitude of its layer, so that you can keep the learning rate of other systems.',
+    'With an even number of workers, the larger magnitudes decide a tie.',
   ],
   tuning:
-    'With feedback take little momentum, or a lower rate: what is remembered comes late, and momentum adds to it. Rank 0 takes in what all ranks say, so with many of them topk or pwr may take less time.',
+    'With `feedback`, lower the momentum or the learning rate, because errors are applied late and momentum amplifies them. Rank 0 receives the signs of all workers, so `topk` or `pwr` may be faster with many workers.',
   options: {
-    feedback: option.boolean({ default: false, doc: 'remember what signs leave out' }),
+    feedback: option.boolean({ default: false, doc: 'add the compression error to the next gradient (error feedback)' }),
   },
   build(context, { feedback }) {
     const [own, all] = feedback ? [{ error: 'left' }, { error: 'left of all' }] : [{}, {}]

@@ -2,16 +2,16 @@ import { computeGradients, pushAndPull, trainingProgram } from '../../train/prog
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Stale synchronous parallel: ranks have clocks, and the fastest may lead the slowest by at most `s`.
+ * Use this system if workers are slow from time to time, and you want a bound on the staleness of gradients.
  *
- *   rank i at clock c:   u = −η·g_i(w~);  INC(w, u);  clock_i = c + 1
- *                        read w~ once  clock_i − min_j clock_j ≤ s
+ *   worker i at step c:   u = −η·g_i(w~);  INC(w, u);  clock_i = c + 1
+ *                         read w~ once  clock_i − min_j clock_j ≤ s
  */
 export const ssp = defineSystem({
   id: 'ssp',
   title: 'Stale synchronous parallel',
   family: 'data-parallel',
-  summary: 'A parameter server whose workers may run at most s clocks ahead of the slowest.',
+  summary: 'A parameter server whose workers may run at most s steps ahead of the slowest worker.',
   reference: {
     authors: 'Ho, Cipar, Cui, Lee, Kim, Gibbons, Gibson, Ganger, Xing',
     title: 'More Effective Distributed ML via a Stale Synchronous Parallel Parameter Server',
@@ -21,20 +21,21 @@ export const ssp = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'statistical',
-  maxStaleness: 's clocks',
-  evaluates: 'the store, as rank 0 read it',
+  maxStaleness: 's steps',
+  evaluates: 'the parameters that rank 0 last read from the server',
   bytesPerStep: '2n to and from the server',
   formulas: { bytesPerStep: ({ n }) => 2 * n, maxStaleness: ({ options }) => options['staleness'] as number },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Every pull reads the whole model; the paper’s worker cache would save pulls while a cached row is fresh enough.',
-    'With s = 0 a read must not see newer updates either, so pushes wait for their clock to complete: the same as BSP.',
+    'Every pull reads the whole model. In the paper, a cache on each worker avoids pulls of rows that are fresh enough.',
+    'With s = 0, a read must not see newer updates either, so pushes wait until their step is complete. This equals `bsp`.',
   ],
-  tuning: 'Raise s when ranks wait for a straggler (“wait” in the report); lower it when accuracy at the same number of epochs falls.',
+  tuning:
+    'Raise `staleness` if workers wait for a slow one (“wait” in the report). Lower it if accuracy after the same number of epochs falls.',
   options: {
-    staleness: option.integer({ default: 3, min: 0, doc: 's, clocks that the fastest rank may lead the slowest by' }),
-    servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per rank' }),
+    staleness: option.integer({ default: 3, min: 0, doc: 's, maximum number of steps by which the fastest worker may lead the slowest' }),
+    servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }),
   },
   build(context, { staleness, servers }) {
     const shards = servers || context.worldSize

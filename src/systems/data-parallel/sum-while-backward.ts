@@ -2,11 +2,11 @@ import { applyUpdate, type BuildContext, trainingProgram } from '../../train/pro
 import type { Instruction, Program } from '../../train/program/program.ts'
 import { chooseAllReduce } from './all-reduce-option.ts'
 
-/** For the `deviations` of systems that do so. */
+/** An entry of `deviations` for the systems that use {@link sumWhileBackward}. */
 export const sumsAloneWhenCrowded =
-  'On `threads` that fill the cores, ranks sum their gradients themselves when they have computed, unless links are limited: a thread beside them would only take their time.'
+  'If the workers on `threads` occupy all cores and no slow network is simulated, they sum their gradients themselves after the backward pass. A service thread would only take time from them.'
 
-/** Gradients of a bucket are summed by the thread beside the rank while backward goes on to the next one; the update waits for all. */
+/** A Program in which a service thread sums each bucket while the backward pass computes the next. The update waits for all buckets. */
 export function sumWhileBackward(context: BuildContext, buckets: readonly (readonly string[])[], allReduce: string): Program {
   const algorithm = chooseAllReduce(allReduce, context.reproducible)
   const backward = buckets.flatMap((_, bucket): Instruction[] => [

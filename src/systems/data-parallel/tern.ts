@@ -2,10 +2,11 @@ import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * TernGrad: BSP whose gradients travel as −1, 0 and 1, two bits of 32, by chance and without bias. What lies far out is cut off first, so that few large numbers do
- * not make zeros of all others.
+ * Use this system if a few workers share very slow links, and a small loss of accuracy is acceptable.
  *
- *   s = max |g|, g cut off at 2.5 σ
+ * The rounding is unbiased. Outliers are clipped first, because otherwise a few large values would round almost all others to zero.
+ *
+ *   s = max |g|, after clipping g at 2.5 σ
  *   T(g)ⱼ = s·sign(gⱼ) with probability |gⱼ|/s, else 0
  *   w ← w − η Σᵢ T(gᵢ)
  */
@@ -13,7 +14,7 @@ export const tern = defineSystem({
   id: 'tern',
   title: 'TernGrad',
   family: 'data-parallel',
-  summary: 'Gradients are rounded by chance to −1, 0 or 1 times the largest: two bits for each number.',
+  summary: 'Quantises gradients randomly to −1, 0 or 1 times the largest value: 2 bits per value.',
   reference: {
     authors: 'Wen, Xu, Yan, Wu, Wang, Chen, Li',
     title: 'TernGrad: Ternary Gradients to Reduce Communication in Distributed Deep Learning',
@@ -25,20 +26,19 @@ export const tern = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: 'n(p−1)/16',
   formulas: { bytesPerStep: ({ n, p }) => (n * (p - 1)) / 16 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'Biases, scales of norms and running statistics travel as they are.',
-    'The largest number is that of 512, and each rank’s own; in the paper that of a layer on all ranks.',
-    'Ranks gather each other’s codes; there is no server.',
+    'Biases, normalisation scales and running statistics are not compressed.',
+    'Each worker takes the largest value of each block of 512 values. The paper takes the largest value of a layer on all workers.',
+    'Workers all-gather the compressed gradients. There is no server.',
   ],
-  tuning:
-    'Raise clip where the loss falls slowly though links are idle; 0 cuts off nothing. Use qsgd with four bits where two lose accuracy.',
+  tuning: 'Raise `clip` if the loss falls slowly although the links are idle. If 2 bits lose accuracy, use `qsgd` with 4 bits.',
   options: {
-    clip: option.number({ default: 2.5, min: 0, doc: 'c, standard deviations beyond which numbers are cut off; 0: none are' }),
+    clip: option.number({ default: 2.5, min: 0, doc: 'c, clip values beyond this number of standard deviations; 0: do not clip' }),
   },
   build: (context, { clip }) =>
     trainingProgram(

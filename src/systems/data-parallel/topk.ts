@@ -2,7 +2,9 @@ import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Sparsified SGD with memory: of every layer the largest gradients are sent, with their places. The others are remembered, and sent once they have grown.
+ * Use this system if bandwidth is very low and there are few workers.
+ *
+ * Each value is sent with its index. The other values accumulate in e until they are among the largest.
  *
  *   aᵢ = gᵢ + eᵢ;   Dᵢ = aᵢ where it is among the k largest, else 0;   eᵢ ← aᵢ − Dᵢ
  *   w ← w − η Σᵢ Dᵢ
@@ -11,7 +13,7 @@ export const topk = defineSystem({
   id: 'topk',
   title: 'Top-k SGD with memory',
   family: 'data-parallel',
-  summary: 'Only the largest gradients of each layer are sent; the rest waits until it has grown.',
+  summary: 'Sends only the largest gradients of each layer, and adds the others to the next gradient.',
   reference: {
     authors: 'Stich, Cordonnier, Jaggi; Lin, Han, Mao, Wang, Dally',
     title: 'Sparsified SGD with Memory; Deep Gradient Compression',
@@ -23,20 +25,20 @@ export const topk = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
   maxStaleness: '0',
-  evaluates: 'the common parameters',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2·share·n(p−1)',
   formulas: { bytesPerStep: ({ n, p, options }) => 2 * (options['share'] as number) * n * (p - 1) },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
-    'The share is that of each layer; biases and norms go whole.',
-    'Momentum is that of the summed gradient; Lin et al. correct it on each rank.',
+    '`share` applies to each layer separately. Biases and normalisation parameters are not compressed.',
+    'Momentum is applied to the summed gradient. Lin et al. correct it on each worker.',
   ],
   tuning:
-    'Lower share while accuracy at the same number of epochs holds. Its bytes grow with the number of ranks: from 1/share ranks on, plain sums send less.',
+    'Lower `share` as long as accuracy after the same number of epochs does not fall. The traffic grows with the number of workers. With 1/share or more workers, uncompressed all-reduce sends less.',
   options: {
-    share: option.number({ default: 0.01, min: 1e-6, max: 1, doc: 'of the gradients of a layer, those that are sent' }),
-    feedback: option.boolean({ default: true, doc: 'remember the others' }),
+    share: option.number({ default: 0.01, min: 1e-6, max: 1, doc: 'fraction of the gradients of each layer to send' }),
+    feedback: option.boolean({ default: true, doc: 'add the unsent values to the next gradient (error feedback)' }),
   },
   build: (context, { share, feedback }) =>
     trainingProgram(

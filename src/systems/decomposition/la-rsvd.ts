@@ -3,11 +3,11 @@ import { layOutSubspace, openSubspace } from '../../learners/decomposition/subsp
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * Randomised singular value decomposition by powers of a thin matrix.
+ * Use this system to find a few principal components of data with thousands of columns.
  *
- *   Q = orth(Ω)                                d × l normal numbers, the same everywhere; l = k + oversamples
- *   repeat:  Z = Σ_j X_jᵀ(X_j·Q)               each rank its rows; one all-reduce of d·l numbers
- *            XᵀX ≈ Z(QᵀZ)⁻¹Zᵀ = V·Σ²·Vᵀ        the components, better in each round
+ *   Q = orth(Ω)                                d × l normal random numbers, the same on all workers; l = k + oversamples
+ *   repeat:  Z = Σ_j X_jᵀ(X_j·Q)               each worker for its rows; one all-reduce of d·l numbers
+ *            XᵀX ≈ Z(QᵀZ)⁻¹Zᵀ = V·Σ²·Vᵀ        the components, which improve with each step
  *            Q = orth(Z)
  */
 export const laRsvd = defineRoleSystem({
@@ -16,7 +16,7 @@ export const laRsvd = defineRoleSystem({
   family: 'decomposition',
   module: import.meta.url,
   learns: 'components',
-  summary: 'Ranks multiply a thin random matrix with the products of their rows; a few rounds turn it towards the largest components.',
+  summary: 'Multiplies a thin random matrix by the data. A few iterations find the largest components.',
   reference: {
     authors: 'Halko, Martinsson, Tropp',
     title: 'Finding structure with randomness: probabilistic algorithms for constructing approximate matrix decompositions',
@@ -26,21 +26,22 @@ export const laRsvd = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'the share of the variance that the components keep',
+  evaluates: 'the fraction of the variance that the components explain',
   bytesPerStep: 'd·l·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
-  deviations: ['Orthonormal by Gram and Schmidt, twice, at every rank, in place of a distributed QR.'],
-  tuning: 'More steps where singular values fall slowly, and the explained variance still rises; more oversamples cost less than a step.',
+  deviations: ['Every worker orthonormalises with two passes of Gram–Schmidt, instead of a distributed QR decomposition.'],
+  tuning:
+    'Take more steps if the singular values decay slowly and the explained variance still rises. Raising `oversamples` costs less than another step.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
   options: {
-    components: option.number({ default: 30, min: 0, doc: 'how many; below 1 the share of the variance that they keep, 0 all' }),
-    oversamples: option.integer({ default: 10, min: 0, doc: 'further columns of the thin matrix' }),
-    center: option.boolean({ default: true, doc: 'count rows from their mean' }),
-    whiten: option.boolean({ default: false, doc: 'give every component variance 1' }),
+    components: option.number({ default: 30, min: 0, doc: 'number of components; below 1: fraction of the variance to explain; 0: all' }),
+    oversamples: option.integer({ default: 10, min: 0, doc: 'extra columns of the thin matrix' }),
+    center: option.boolean({ default: true, doc: 'subtract the mean of each column' }),
+    whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
   metric: { name: 'explained variance', better: 'higher' },
   layOut: layOutSubspace,

@@ -5,10 +5,10 @@ import { layOutScatter, scatterOfAll } from '../../learners/moments/scatter.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * Principal components by the covariance of all ranks.
+ * Use this system for exact PCA of data with up to a few thousand columns.
  *
- *   S = Σ_j S_j + n_j·(m_j − m)(m_j − m)ᵀ      products about the mean; one all-reduce of d(d+1)/2 numbers
- *   S·v = λ·v                                  rank 0: the largest λ
+ *   S = Σ_j S_j + n_j·(m_j − m)(m_j − m)ᵀ      scatter matrix; one all-reduce of d(d+1)/2 numbers
+ *   S·v = λ·v                                  rank 0 finds the largest λ
  */
 export const pcaDist = defineRoleSystem({
   id: 'pca-dist',
@@ -16,7 +16,7 @@ export const pcaDist = defineRoleSystem({
   family: 'decomposition',
   module: import.meta.url,
   learns: 'components',
-  summary: 'Ranks add up the products of columns about their mean, once; the eigenvectors of the sum are the components.',
+  summary: 'One all-reduce sums the covariance matrix. Its eigenvectors are the components.',
   reference: {
     authors: 'Pearson; Chan, Golub, LeVeque',
     title: 'On lines and planes of closest fit; Updating formulae and a pairwise algorithm for computing sample variances',
@@ -26,23 +26,23 @@ export const pcaDist = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'the share of the variance that the components keep',
+  evaluates: 'the fraction of the variance that the components explain',
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
   deviations: [
-    'A singular value below 1e-8 of the largest is lost in the products: their digits are those of its square.',
-    'Where a number of components is asked for of many float32 rows, ONNX Runtime multiplies blocks of them in float32: one below 1e-4 of the largest is lost, and any number of workers learns the same to eight digits of the products.',
+    'The covariance matrix contains the squares of the singular values, so values below 1e-8 of the largest are lost to rounding.',
+    'If you request a fixed number of components for many float32 rows, ONNX Runtime multiplies blocks of rows in float32. Singular values below 1e-4 of the largest are then lost, and the covariance matrix agrees to eight digits for any number of workers.',
   ],
-  tuning: 'Nothing to tune: one exchange. With more than a few thousand columns la-rsvd takes less time, memory and bytes.',
+  tuning: 'There is nothing to tune. With more than a few thousand columns, `la-rsvd` needs less time, memory and communication.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
   takesPasses: 'ordered',
   options: {
-    components: option.number({ default: 0, min: 0, doc: 'how many; below 1 the share of the variance that they keep, 0 all' }),
-    center: option.boolean({ default: true, doc: 'count rows from their mean' }),
-    whiten: option.boolean({ default: false, doc: 'give every component variance 1' }),
+    components: option.number({ default: 0, min: 0, doc: 'number of components; below 1: fraction of the variance to explain; 0: all' }),
+    center: option.boolean({ default: true, doc: 'subtract the mean of each column' }),
+    whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
   metric: { name: 'explained variance', better: 'higher' },
   layOut: (shape, allocate) => ({ rows: layOutScatter(shape, allocate), eigen: layOutEigen(shape.width, allocate) }),
@@ -51,7 +51,7 @@ export const pcaDist = defineRoleSystem({
       if (site.firstStep > 0) return { state: site.resumed! }
       const { memory, width: d, options } = site
       const { matrix } = memory.eigen
-      // Who asks for some components asks for the largest.
+      // A fixed number of components needs only the largest eigenvalues, so lower precision is enough.
       const all = yield* scatterOfAll(site, memory.rows, site.range, matrix, options.components >= 1 ? 'few' : 'all')
       const { weight, mean } = all
       let spread = 0

@@ -5,11 +5,11 @@ import type { State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * Principal components by batches of rows.
+ * Use this system for PCA of rows that arrive in batches, like IncrementalPCA in scikit-learn.
  *
- *   for every batch B of n_B rows, after n:
+ *   for every batch B of n_B rows, after n earlier rows:
  *     S = V·Σ²·Vᵀ + Σ_B (x − m_B)(x − m_B)ᵀ + n·n_B/(n + n_B)·(m − m_B)(m − m_B)ᵀ      one all-reduce
- *     V, Σ² ← the largest eigenvectors of S
+ *     V, Σ² ← the largest eigenvectors and eigenvalues of S
  */
 export const pcaIncremental = defineRoleSystem({
   id: 'pca-incremental',
@@ -17,7 +17,7 @@ export const pcaIncremental = defineRoleSystem({
   family: 'decomposition',
   module: import.meta.url,
   learns: 'components',
-  summary: 'Ranks add up the products of a batch of rows; they and the components so far give the next ones, so that rows are seen once.',
+  summary: 'Updates the components batch by batch, so it reads each row only once.',
   reference: {
     authors: 'Ross, Lim, Lin, Yang',
     title: 'Incremental learning for robust visual tracking',
@@ -27,12 +27,14 @@ export const pcaIncremental = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'the share of the variance that the components keep',
+  evaluates: 'the fraction of the variance that the components explain',
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
-  deviations: ['S is held, where the paper decomposes a matrix of the rows of a batch: columns may be some thousands.'],
-  tuning: 'Larger batches are nearer to the exact components, and take less time a row.',
+  deviations: [
+    'The d × d matrix S is stored, which limits the data to a few thousand columns. The paper decomposes a matrix of the rows of a batch.',
+  ],
+  tuning: 'Raise `batchRows` to get closer to the exact components. Larger batches also take less time per row.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
@@ -41,10 +43,10 @@ export const pcaIncremental = defineRoleSystem({
     components: option.number({
       default: 0,
       min: 0,
-      doc: 'how many components (0: one for each column, or for each row of the first batch if these are fewer)',
+      doc: 'number of components; 0: the number of columns or of rows in the first batch, whichever is smaller',
     }),
-    batchRows: option.integer({ default: 0, min: 0, doc: 'rows of a batch (0: five for each column)' }),
-    whiten: option.boolean({ default: false, doc: 'give every component variance 1' }),
+    batchRows: option.integer({ default: 0, min: 0, doc: 'rows per batch; 0: five times the number of columns' }),
+    whiten: option.boolean({ default: false, doc: 'scale every component to variance 1' }),
   },
   metric: { name: 'explained variance', better: 'higher' },
   layOut: (shape, allocate) => ({ rows: layOutScatter(shape, allocate), eigen: layOutEigen(shape.width, allocate) }),
@@ -53,7 +55,7 @@ export const pcaIncremental = defineRoleSystem({
       const { memory, width: d, rows, range, options } = site
       const { matrix } = memory.eigen
       const size = options.batchRows || 5 * d
-      // The last batch is never so small that it has fewer rows than there are components.
+      // The last batch must have at least as many rows as there are components.
       const batches = Math.max(1, Math.floor((rows - Math.max(1, options.components)) / size) + 1)
       const ownPlace = (row: number): number => Math.min(range.end, Math.max(range.start, row - (site.data.firstRow ?? 0)))
       let state = site.resumed ?? (options['before'] as State | undefined) ?? {}
@@ -74,7 +76,7 @@ export const pcaIncremental = defineRoleSystem({
             addTo(matrix, d, before.components.subarray(v * d, (v + 1) * d), value ** 2)
           all.mean = mean.map((value, j) => value + (before!.weight / all.weight) * apart[j])
         }
-        // By default as many as the first rows span, as in scikit-learn.
+        // As in scikit-learn, the default is the largest rank that the first batch can have.
         const wanted = options.components || (before ? before.scales.length : Math.min(d, last - first))
         const { values, vectors } = findDirections(memory.eigen, d, wanted, spread)
         const squares = values.subarray(0, vectors.length / d)

@@ -5,35 +5,36 @@ import { defineRoleSystem, option } from '../define.ts'
 import { collectTrees } from './collect-trees.ts'
 
 /**
- * Isolation forest: rows that few splits by chance set apart are odd.
+ * Use this system to find outliers in a table without labels.
  *
- *   tree t:  draw ψ rows;  split a column by chance, between its lowest and highest value, ⌈log₂ ψ⌉ deep
- *   score    2^(−h/c(ψ)), h the mean path to a row's leaf, c that of a search that fails
+ *   tree t:  sample ψ rows;  split a random column at a random value within its range, up to depth ⌈log₂ ψ⌉
+ *   score    2^(−h/c(ψ)), where h is the mean depth of a row and c the mean depth of an unsuccessful search
  */
 export const adIforest = defineRoleSystem({
   id: 'ad-iforest',
-  title: 'Isolation forest over ranks',
+  title: 'Distributed isolation forest',
   family: 'ensembles',
   module: import.meta.url,
   learns: 'isolation',
-  summary: 'Ranks grow small trees by chance; rows that are soon alone in them are odd.',
+  summary: 'Detects outliers: rows that a few random splits isolate.',
   reference: { authors: 'Liu, Ting, Zhou', title: 'Isolation forest', venue: 'ICDM', year: 2008 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the last tree: the mean score of up to 1,000 rows',
-  bytesPerStep: '(12 + 16(L−1) + 4L + 8d)·(p−1)/p for trees of L leaves, d columns',
+  evaluates: 'the mean anomaly score of up to 1000 rows in the last tree',
+  bytesPerStep: '(12 + 16(L−1) + 4L + 8d)·(p−1)/p for trees with L leaves and d columns',
   faultOutcome: 2,
   workloads: ['forest/waveform', 'kmeans/blobs'],
-  deviations: ['Rows of weight 0 are not drawn; other weights change nothing.'],
-  tuning: 'Take more steps while scores still change from one seed to another; raise samples where odd rows lie close to others.',
+  deviations: ['Rows with weight 0 are never sampled. Other weights have no effect.'],
+  tuning:
+    'Each step adds a tree. Take more steps if the scores still depend on the seed. Raise `samples` if outliers are close to normal rows.',
   replicated: true,
   takesMissing: true,
   takesWeights: true,
   rows: 'all',
   options: {
-    samples: option.integer({ default: 256, min: 1, doc: 'ψ: rows of a tree' }),
-    columns: option.integer({ default: 0, min: 0, doc: 'columns that a tree looks at, drawn for each (0: all)' }),
+    samples: option.integer({ default: 256, min: 1, doc: 'ψ, rows per tree' }),
+    columns: option.integer({ default: 0, min: 0, doc: 'number of random columns per tree; 0: all' }),
   },
   metric: { name: 'score', better: 'lower' },
   layOut: ({ options, rows, width, featureDtype }, allocate) =>
@@ -41,7 +42,7 @@ export const adIforest = defineRoleSystem({
   roles: {
     *grower(site) {
       const { rank, firstStep, maxSteps, width: d, rows: n, options, data } = site
-      // Rows without weight are not drawn, so the mean path is that of the others.
+      // Rows with weight 0 are never sampled, so they must not count for the expected depth.
       const samples = Math.min(data.weight?.filter((weight) => weight > 0).length ?? n, options.samples)
       const grow = openIsolation(site, samples, columnsOf(d, options))
       const learned = new GrowingForest(d, rank === 0 && site.resumed ? forestFrom(site.resumed) : undefined)

@@ -4,8 +4,8 @@ import type { Site, Task } from '../../train/roles/role.ts'
 const treeTag = 1
 
 /**
- * Deals trees out over the ranks: as many are grown at a time as there are ranks, and rank 0 gets them by number.
- * @returns what to ask for tree t, rising by one: the tree on rank 0, nothing elsewhere
+ * Lets each worker grow one tree at a time, and sends the trees to rank 0 in order.
+ * @returns a function to call with consecutive values of t; it returns tree t on rank 0, and undefined on other workers
  */
 export function collectTrees(
   { rank, worldSize: p, maxSteps, width: d, send, receive }: Pick<Site, 'rank' | 'worldSize' | 'maxSteps' | 'width' | 'send' | 'receive'>,

@@ -4,34 +4,34 @@ import { defineRoleSystem, option } from '../define.ts'
 import { collectTrees } from './collect-trees.ts'
 
 /**
- * Random forest, trees dealt out over the ranks.
+ * Use this system for an accurate model of a table that needs little tuning. Every worker must have all rows.
  *
- *   tree t:  draw n rows, with replacement          by the random numbers of t alone
- *            split every node by the best of a few features, until its rows are alike
- *   ranks grow p trees at a time; rank 0 collects them
+ *   tree t:  sample n rows with replacement          the random numbers depend only on t
+ *            split every node by the best of a few random features, until it is pure
+ *   the workers grow p trees at a time, and rank 0 collects them
  */
 export const rfDist = defineRoleSystem({
   id: 'rf-dist',
-  title: 'Random forest over ranks',
+  title: 'Distributed random forest',
   family: 'ensembles',
   module: import.meta.url,
   learns: 'forest',
-  summary: 'Ranks grow trees of their own on rows that each draws by the number of the tree; the forest answers with their mean.',
+  summary: 'Each worker trains some of the trees on random rows. The forest averages their predictions.',
   reference: { authors: 'Breiman', title: 'Random forests', venue: 'Machine Learning 45', year: 2001, place: 'Forest-RI' },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the trees of rank 0: their error on up to 1,000 rows that they have not drawn (share of wrong classes, 1 − R² of values)',
-  bytesPerStep: '(12 + 16(L−1) + 4KL + 8d)·(p−1)/p for trees of L leaves, K classes, d columns',
+  evaluates: 'the out-of-bag error of the trees of rank 0, on up to 1000 rows (error rate for classes, 1 − R² for values)',
+  bytesPerStep: '(12 + 16(L−1) + 4KL + 8d)·(p−1)/p for trees with L leaves, K classes and d columns',
   faultOutcome: 2,
   workloads: ['forest/waveform', 'boosting/covtype'],
   deviations: [
-    'A column with more than 4,095 different values has as many codes, each with as many rows as can be: values that share one are not told apart.',
-    'Rows are drawn by what they weigh.',
+    'A column is encoded with at most 4095 quantile bins. Values in the same bin cannot be separated.',
+    'Rows are sampled in proportion to their weights.',
   ],
   tuning:
-    'Take more steps while the error still falls. Raise minLeaf, or lower features, when it stays above that of fewer, deeper trees; thresholds: random grows faster ' +
-    'and needs more trees.',
+    'Each step adds a tree. Take more steps as long as the error falls. If the forest overfits, raise `minLeaf` or lower `features`. ' +
+    'With `thresholds` set to `random`, trees grow faster, but you need more of them.',
   replicated: true,
   takesMissing: true,
   takesWeights: true,
@@ -39,24 +39,35 @@ export const rfDist = defineRoleSystem({
   options: {
     criterion: option.choice(['gini', 'entropy', 'squared_error', 'poisson'], {
       default: 'gini',
-      doc: 'what a split lowers; of values gini is squared_error',
+      doc: 'impurity that a split reduces; for values, gini means squared_error',
     }),
-    thresholds: option.choice(['best', 'random'], { default: 'best', doc: 'searched for, or drawn between lowest and highest value' }),
-    features: option.integer({ default: 0, min: 0, doc: 'columns that a split chooses from (0: all)' }),
-    depth: option.integer({ default: 1e9, min: 0, doc: 'splits on the longest path of a tree' }),
-    leaves: option.integer({ default: 0, min: 0, doc: 'most leaves of a tree, the best first (0: any number)' }),
-    minSplit: option.integer({ default: 2, min: 2, doc: 'fewest rows of a node that is split' }),
-    minLeaf: option.integer({ default: 1, min: 1, doc: 'fewest rows of a leaf' }),
-    minLeafWeight: option.number({ default: 0, min: 0, max: 0.5, doc: 'least share of the weight of all rows in a leaf' }),
-    minDecrease: option.number({ default: 0, min: 0, doc: 'least fall of the impurity by a split, as a share of all rows' }),
-    pruning: option.number({ default: 0, min: 0, doc: 'α: what a leaf must lower the impurity by to stay, as a share of all rows' }),
-    bootstrap: option.boolean({ default: true, doc: 'each tree draws rows, with replacement' }),
-    drawn: option.number({ default: 1, min: 0, doc: 'rows that a tree draws: up to 1 a share of them, above a number' }),
+    thresholds: option.choice(['best', 'random'], {
+      default: 'best',
+      doc: 'best: search for the threshold; random: draw it from the range of the feature',
+    }),
+    features: option.integer({ default: 0, min: 0, doc: 'number of features to consider per split; 0: all' }),
+    depth: option.integer({ default: 1e9, min: 0, doc: 'maximum depth of a tree' }),
+    leaves: option.integer({ default: 0, min: 0, doc: 'maximum number of leaves per tree, grown best first; 0: no limit' }),
+    minSplit: option.integer({ default: 2, min: 2, doc: 'minimum number of rows to split a node' }),
+    minLeaf: option.integer({ default: 1, min: 1, doc: 'minimum number of rows in a leaf' }),
+    minLeafWeight: option.number({ default: 0, min: 0, max: 0.5, doc: 'minimum fraction of the total weight in a leaf' }),
+    minDecrease: option.number({
+      default: 0,
+      min: 0,
+      doc: 'minimum decrease of the impurity for a split, weighted by its fraction of the rows',
+    }),
+    pruning: option.number({
+      default: 0,
+      min: 0,
+      doc: 'α of cost-complexity pruning: the weighted decrease of the impurity that a leaf must bring',
+    }),
+    bootstrap: option.boolean({ default: true, doc: 'sample the rows of each tree with replacement' }),
+    drawn: option.number({ default: 1, min: 0, doc: 'rows to sample per tree: a fraction up to 1, or a count above 1' }),
     classWeight: option.choice(['none', 'balanced', 'subsample'], {
       default: 'none',
-      doc: 'makes classes weigh the same: in all rows, or in those of each tree',
+      doc: 'give all classes the same total weight; balanced: in all rows; subsample: in the sample of each tree',
     }),
-    scoreAll: option.boolean({ default: false, doc: 'scores the forest on all rows, each by the trees that have not drawn it' }),
+    scoreAll: option.boolean({ default: false, doc: 'compute the out-of-bag error of the whole forest on all rows' }),
   },
   metric: { name: 'error', better: 'lower' },
   layOutShared: (shape, allocate) => layOutForest(shape as never, allocate),

@@ -5,33 +5,34 @@ import { Segment } from '../../memory/segment.ts'
 import { word } from '../../rng.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-/** Most visits of a step, for each row: one that is left out goes to the others. */
+/** The budget of a step, in visits per row. Rows that are skipped leave their visits to the others. */
 const visitsPerStep = 20
 
-/** Slopes that are left alone, as a share of the largest of the last sweep. */
+/** Gradients below this fraction of the largest gradient of the last sweep are skipped. */
 const shareOfLargest = 0.1
 
-/** Stream of the orders in which rows are visited. */
+/** The random stream for the order of the rows. */
 const orderStream = 32
 
 /**
- * Linear support vector machines by their dual, min ½|w|² + Σ ½bᵢαᵢ² − αᵢ with w = Σ αᵢyᵢxᵢ and 0 ≤ αᵢ ≤ uᵢ: one multiplier after the other. Each class against
- * all others is a machine of its own, and ranks share these out.
+ * Use this system for linear SVMs on sparse rows or with many classes, like LinearSVC in scikit-learn.
  *
- *   step:  rows ← all, in an order by chance
+ * It minimises the dual ½|w|² + Σ ½bᵢαᵢ² − αᵢ, with w = Σ αᵢyᵢxᵢ and 0 ≤ αᵢ ≤ uᵢ, one multiplier at a time.
+ *
+ *   step:  rows ← all rows, in random order
  *          repeat:  for each of the rows:  g = yᵢ·w·xᵢ − 1 + bᵢαᵢ
- *                     leave it out,               where αᵢ is pressed against its bound by more than the largest |g| before
- *                     αᵢ ← αᵢ − g / (|xᵢ|² + bᵢ)  within its bounds; w follows
- *          until    no |g| is above the tolerance
- *   end:   a step whose first sweep, over all rows, finds none
+ *                     drop the row                if αᵢ is at a bound, and g pushes outwards by more than the last max |g|
+ *                     αᵢ ← αᵢ − g / (|xᵢ|² + bᵢ)  clipped to its bounds; update w
+ *          until    no |g| exceeds the tolerance
+ *   stop when the first sweep of a step, which covers all rows, is within the tolerance
  */
 export const linDual = defineRoleSystem({
   id: 'lin-dual',
-  title: 'Linear support vector machines row by row, classes shared out over ranks',
+  title: 'Linear SVMs by dual coordinate descent',
   family: 'linear',
   module: import.meta.url,
   learns: 'linear',
-  summary: 'Each class against all others is learned on one rank, which visits again and again those rows that decide.',
+  summary: 'Linear SVMs by dual coordinate descent, one-vs-rest. Each worker trains some of the classes.',
   reference: {
     authors: 'Hsieh, Chang, Lin, Keerthi, Sundararajan',
     title: 'A dual coordinate descent method for large-scale linear SVM',
@@ -42,16 +43,15 @@ export const linDual = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the dual objective for each row, of all classes together: it falls to minus the mean loss with its penalty',
+  evaluates: 'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss',
   bytesPerStep: '32(p−1)/p; once 8·(d+1)·K·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
-    'Multipliers go up to 1.6 times as far as to where the dual is least (Mangasarian, Musicant 1999), and small slopes wait until the large ones are gone.',
-    'Two classes are one machine, which one rank learns; the others wait.',
+    'Steps are over-relaxed by a factor of up to 1.6 (Mangasarian, Musicant 1999), and large gradients are treated before small ones.',
+    'Two classes need only one SVM, so one worker trains and the others wait.',
   ],
-  tuning:
-    'Raise l2 when rows that were held out are answered worse than the others. For rows that are long for their penalty lin-newton-cg is quicker.',
+  tuning: 'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster.',
   takesWeights: true,
   takesSparse: true,
   rows: 'all',
@@ -59,12 +59,12 @@ export const linDual = defineRoleSystem({
   options: {
     loss: option.choice(['squaredHinge', 'hinge'], {
       default: 'squaredHinge',
-      doc: 'of rows on the wrong side of their margin: how far they are off, or its square',
+      doc: 'loss of a row that violates its margin: the violation, or its square',
     }),
-    l2: option.number({ default: 1, min: 1e-12, doc: 'λ₂ of the squared weights, beside the sum of the losses' }),
+    l2: option.number({ default: 1, min: 1e-12, doc: 'λ₂, L2 penalty, relative to the sum of the losses' }),
     fitIntercept: option.boolean({ default: true, doc: 'whether to fit an intercept' }),
-    interceptL2: option.number({ default: 1, min: 1e-12, doc: 'λ₂ of the intercept' }),
-    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no slope of the dual is larger; at the start they are 1' }),
+    interceptL2: option.number({ default: 1, min: 1e-12, doc: 'L2 penalty of the intercept' }),
+    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no gradient of the dual exceeds this; the gradients start at 1' }),
   },
   metric: { name: 'dual objective', better: 'lower' },
   layOut: layOutDual,
@@ -78,7 +78,7 @@ export const linDual = defineRoleSystem({
       const rows = inPlace ?? { values: copied, width: data.width }
       const counted = countedRows(site)
 
-      /** One step. @returns whether it changes nothing any more */
+      /** Takes one step. @returns whether the SVM has converged */
       function learn(machine: DualMachine, orders: number): boolean {
         const { order, largest } = machine
         order.set(counted)

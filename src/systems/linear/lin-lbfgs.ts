@@ -11,24 +11,24 @@ import { objectiveOptions } from './objective-options.ts'
 const rule = { kind: 'lbfgs', learningRate: 1, history: 10, sufficientDecrease: 1e-4, curvature: 0.9, weightDecay: 0 } as const
 
 interface Memory extends ObjectiveMemory {
-  /** Words of the search, weights `[d + 1, lanes]`, and all other vectors that it remembers. */
+  /** The state of L-BFGS: its scalars, the weights `[d + 1, lanes]`, and its other vectors. */
   readonly search: F64
 }
 
-/** Words of the search beside its vectors, and vectors of the search: weights, origin, its gradient, direction, pairs. */
+/** The numbers of scalars and vectors in `search`. The vectors are the weights, the origin, its gradient, the direction and the history. */
 const words = 16
 const vectors = 4 + 2 * rule.history
 
-/** Curvature of each loss at a score of 0, where it bends at all. */
+/** The second derivative of each loss at a score of 0, or 1 for a piecewise linear loss. */
 const firstCurvature = { squared: 1, logistic: 0.25, softmax: 1, squaredHinge: 2, hinge: 1, squaredEpsilon: 2, epsilon: 1 } as const
 
 /**
- * Linear models of a smooth loss, by L-BFGS on gradients that are summed over the ranks.
+ * Use this system first for logistic regression and other linear models with a smooth loss.
  *
  *   f(w) = Σ s_i·loss(w·x_i, y_i) / Σ s_i + ½λ|w|²
- *   P    = curvature of f at 0                       once: products of the columns, summed, and their Cholesky factor
- *   repeat:  g = Σ_j g_j                             every rank its rows; one all-reduce of (d + 1)·K + 1 numbers
- *            w ← w − α·H·g                           H from the last ten steps and P⁻¹; all ranks alike
+ *   P    = Hessian of f at 0                         once: all-reduce of XᵀX, and its Cholesky factor
+ *   repeat:  g = Σ_j g_j                             each worker for its rows; one all-reduce of (d + 1)·K + 1 numbers
+ *            w ← w − α·H·g                           H from the last ten steps and P⁻¹; the same on all workers
  */
 export const linLbfgs = defineRoleSystem({
   id: 'lin-lbfgs',
@@ -36,7 +36,7 @@ export const linLbfgs = defineRoleSystem({
   family: 'linear',
   module: import.meta.url,
   learns: 'linear',
-  summary: 'Every rank sums the gradient of its rows; all take the same steps of L-BFGS, which begins with the curvature of the whole.',
+  summary: 'All-reduces the gradients. All workers then take the same L-BFGS step.',
   reference: {
     authors: 'Agarwal, Chapelle, Dudik, Langford',
     title: 'A reliable effective terascale linear learning system',
@@ -47,25 +47,25 @@ export const linLbfgs = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the mean loss, with its penalty, of the rows learned from',
-  bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p for each evaluation, mostly one a step; once (d+1)²·8·2(p−1)/p',
+  evaluates: 'the penalised mean loss of the training rows',
+  bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss, usually one per step; once (d+1)²·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
-    'The search begins at 0, with the curvature of the loss there, instead of an average of online learners.',
-    'Of many rows for each column that curvature is taken from some; of more than 1,024 columns from their squares alone.',
+    'The search starts at 0, preconditioned with the Hessian there. The paper starts from an average of online learners.',
+    'With many rows per column, this Hessian is estimated from a sample. With more than 1024 columns, only its diagonal is used.',
   ],
   tuning:
-    'Lower tol when the loss still falls at the end. Steps are few where rows are many for each column: more ranks help while a pass takes longer than a sum.',
+    'Lower `tol` if the loss still falls at the end. Data with many rows per column needs few steps. More workers help as long as a pass over the rows takes longer than an all-reduce.',
   replicated: true,
   takesWeights: true,
   takesPasses: 'sparse',
   takesSparse: true,
   options: {
     ...objectiveOptions,
-    bend: option.number({ default: 1e-3, min: 1e-12, doc: 'width over which hinge and epsilon are rounded where they bend' }),
-    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no element of the gradient is larger' }),
-    relative: option.boolean({ default: false, doc: 'whether tol is a share of the largest element at the start' }),
+    bend: option.number({ default: 1e-3, min: 1e-12, doc: 'width over which the corners of the losses hinge and epsilon are smoothed' }),
+    tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no element of the gradient exceeds this' }),
+    relative: option.boolean({ default: false, doc: 'measure tol relative to the largest element of the first gradient' }),
   },
   metric: { name: 'loss', better: 'lower' },
   layOut(shape: RoleShape, allocate: Allocate): Memory {
@@ -84,7 +84,7 @@ export const linLbfgs = defineRoleSystem({
         memory.search.subarray(words + i * length, words + (i + 1) * length),
       ) as [F64, ...F64[]]
       const search = memory.search.subarray(0, words)
-      /** Evaluates points until the search takes one. @returns the objective there */
+      /** Evaluates points until the line search accepts one. @returns the objective at that point */
       function* move() {
         do {
           lbfgsUpdate(kernels, rule, w, gradient, [search, ...slots], yield* objective.evaluate(w, options.bend), precondition as never)
@@ -97,9 +97,9 @@ export const linLbfgs = defineRoleSystem({
 
       if (site.resumed) memory.search.set(site.resumed['search:points'].values as F64)
       let value = site.resumed ? search[1] : yield* move()
-      // What tol is a share of is kept behind the words of the search.
+      // The last scalar of `search` stores the scale of `tol`, so that checkpoints contain it.
       if (!site.resumed) search[words - 1] = options.relative ? steepest() : 1
-      // Targets that are far from 0, too, make the gradient at the start large.
+      // If columns are far from 0, the first gradient is large, also because of the targets, so the tolerance must be stricter.
       const least = options.tol * search[words - 1] * (objective.design.farColumns ? 1e-8 : 1)
       for (let goesOn = site.firstStep < site.maxSteps && steepest() > least; goesOn; ) {
         const before = value

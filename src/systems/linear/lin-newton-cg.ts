@@ -15,9 +15,9 @@ import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'
 
 interface Memory extends ObjectiveMemory {
-  /** Curvature of the loss of every own row, `[own rows, lanes]`. */
+  /** The second derivative of the loss for each local row, `[own rows, lanes]`. */
   readonly bends: F64
-  /** `[d + 1, lanes]`, each. */
+  /** This and the following vectors are `[d + 1, lanes]`. */
   readonly point: F64
   readonly origin: F64
   readonly move: F64
@@ -27,28 +27,29 @@ interface Memory extends ObjectiveMemory {
   readonly scaled: F64
 }
 
-/** A step is found once this share of the gradient is left, or after so many products. */
+/** Conjugate gradients stop when the residual is this fraction of the gradient, or after this number of products. */
 const [leastRest, mostProducts] = [0.2, 250]
 
-/** Share of the squares of a column in what its directions are divided by: more slows the first steps, less leaves long columns to go first. */
+/** The weight of the diagonal in the preconditioner. More slows the first steps, and less lets columns with large norms dominate. */
 const shareOfSquares = 0.02
 
 /**
- * Linear models of a smooth loss and many columns, by Newton steps that are found by conjugate gradients: the curvature H is never written down, and rows whose loss does not
- * bend are left out of its products.
+ * Use this system for linear models with a smooth loss and many columns, such as text features.
  *
- *   repeat:  g = Σ_j g_j                             every rank its rows; one all-reduce of (d + 1)·K + 1 numbers
+ * The Hessian H is never formed. Its products skip the rows whose loss has no curvature.
+ *
+ *   repeat:  g = Σ_j g_j                             each worker for its rows; one all-reduce of (d + 1)·K + 1 numbers
  *            repeat:  H·v = Σ_j X_jᵀ·D_j·X_j·v       one all-reduce of (d + 1)·K numbers
- *            until    |H·δ + g| ≤ |g| / 5            δ by conjugate gradients, all ranks alike
- *            w ← w + δ, or half as far until f falls
+ *            until    |H·δ + g| ≤ |g| / 5            δ by conjugate gradients; the same on all workers
+ *            w ← w + δ, halving δ until f falls
  */
 export const linNewtonCg = defineRoleSystem({
   id: 'lin-newton-cg',
-  title: 'Linear models of many columns by all-reduced products of their curvature',
+  title: 'Linear models by Newton-CG',
   family: 'linear',
   module: import.meta.url,
   learns: 'linear',
-  summary: 'Ranks add up gradients, and products of the curvature with directions: conjugate gradients make a Newton step of them.',
+  summary: 'Newton’s method for many columns, with conjugate gradients and all-reduced Hessian-vector products.',
   reference: {
     authors: 'Zhuang, Chin, Juan, Lin',
     title: 'Distributed Newton methods for regularized logistic regression',
@@ -59,15 +60,15 @@ export const linNewtonCg = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the mean loss, with its penalty, of the rows learned from',
-  bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p for each evaluation and each product, of which a step takes five to twenty',
+  evaluates: 'the penalised mean loss of the training rows',
+  bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss and per product; a step takes 5 to 20 products',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
-    'A step is shortened by halves where the objective would rise, instead of being kept within a region of trust.',
-    'Of softmax the curvature of each class is taken by itself, and somewhat higher.',
+    'A backtracking line search replaces the trust region.',
+    'For softmax, the Hessian ignores the coupling between classes, and is scaled up slightly.',
   ],
-  tuning: 'For many columns and a loss that most rows have behind them, such as squaredHinge; lin-lbfgs is quicker for few columns.',
+  tuning: 'This system is fastest if most rows have zero loss, as with `squaredHinge`. For few columns, `lin-lbfgs` is faster.',
   replicated: true,
   takesWeights: true,
   takesPasses: 'sparse',
@@ -76,7 +77,7 @@ export const linNewtonCg = defineRoleSystem({
     ...objectiveOptions,
     loss: option.choice(['auto', ...losses.filter((loss) => loss !== 'hinge' && loss !== 'epsilon')], {
       default: 'auto',
-      doc: 'auto: squared for values, logistic for two classes, softmax for more; hinge and epsilon bend at corners alone, which lin-lbfgs rounds',
+      doc: 'auto: squared for values, logistic for two classes, softmax for more; for hinge and epsilon, use lin-lbfgs',
     }),
     tol: shareOfGradient,
   },
@@ -105,7 +106,7 @@ export const linNewtonCg = defineRoleSystem({
       const { outputs } = outputsOf(site)
       function* evaluate() {
         const value = yield* objective.evaluate(w, 0, bends)
-        // Classes that share their probability bend less than each by itself.
+        // The Hessian of each class ignores the other classes, so it is scaled up to avoid overshooting.
         if (loss === 'softmax') kernels.scale(outputs / (outputs - 1), bends)
         return value
       }
@@ -143,7 +144,7 @@ export const linNewtonCg = defineRoleSystem({
   },
 })
 
-/** What directions are multiplied by, `[d + 1, lanes]`: 1 over the penalty and a small share of the curvature at the start. The last is the intercept's. */
+/** The diagonal preconditioner, `[d + 1, lanes]`: 1 / (penalty + a small part of the first Hessian). The last row is for the intercept. */
 function* lengthsOf(site: Site<Memory>, { design, l2, interceptL2 }: Objective): Task<F64> {
   const squares = site.memory.squares.fill(0)
   design.squares(design.weights, squares)
@@ -155,7 +156,7 @@ function* lengthsOf(site: Site<Memory>, { design, l2, interceptL2 }: Objective):
   return lengths.fill(1 / ((interceptL2 ?? 0) + shareOfSquares), squares.length * lanes)
 }
 
-/** Leaves δ with H·δ ≈ −g in `memory.move`. */
+/** Solves H·δ ≈ −g by conjugate gradients, and stores δ in `memory.move`. */
 function* findMove({ memory, kernels }: Site<Memory>, { bent, gradient }: Objective, lengths: F64): Task {
   const { bends, move, rest, direction, product, scaled } = memory
   const rescale = (): number => {

@@ -17,28 +17,27 @@ import { objectiveOptions, shareOfGradient } from './objective-options.ts'
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
   readonly point: F64
-  /** `[size]`, of one output. */
+  /** `[size]`, for one output. */
   readonly solution: F64
 }
 
-/** The narrowest bend of `hinge` and `epsilon`, as a share of the first. */
+/** The smallest smoothing width of `hinge` and `epsilon`, as a fraction of the first width. */
 const leastBend = 1e-8
 
 /**
- * Linear models whose penalty or loss has corners, by Newton's method: every step is least squares with weights, made of sums over the ranks.
+ * Use this system for the lasso, the elastic net and other linear models whose penalty or loss is not smooth.
  *
- *   repeat:  g = Σ s_i·loss′·x_i,  H = Σ s_i·loss″·x_i·x_iᵀ     every rank its rows; two all-reduces
- *            δ = argmin ½δᵀHδ + gᵀδ + λ₁|w + δ|₁                 coordinate descent, all ranks alike; Cholesky where λ₁ = 0
- *            w ← w + δ, or half as far until the objective falls
+ *   repeat:  g = Σ s_i·loss′·x_i,  H = Σ s_i·loss″·x_i·x_iᵀ     each worker for its rows; two all-reduces
+ *            δ = argmin ½δᵀHδ + gᵀδ + λ₁|w + δ|₁                 coordinate descent on all workers; Cholesky if λ₁ = 0
+ *            w ← w + δ, halving δ until the objective falls
  */
 export const linNewton = defineRoleSystem({
   id: 'lin-newton',
-  title: 'Sparse linear models by Newton steps on all-reduced products',
+  title: 'Sparse linear models by Newton’s method',
   family: 'linear',
   module: import.meta.url,
   learns: 'linear',
-  summary:
-    'Ranks add up gradient and products of their rows; every rank solves the same small problem with its penalty by coordinate descent.',
+  summary: 'All-reduces gradients and Hessians. All workers then solve the same small problem by coordinate descent.',
   reference: {
     authors: 'Friedman, Hastie, Tibshirani',
     title: 'Regularization paths for generalized linear models via coordinate descent',
@@ -49,25 +48,25 @@ export const linNewton = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the mean loss, with its penalty, of the rows learned from',
-  bytesPerStep: '((d+1)² + d + 2)·K·8·2(p−1)/p; of at most 1,024 columns the square',
+  evaluates: 'the penalised mean loss of the training rows',
+  bytesPerStep: '((d+1)² + d + 2)·K·8·2(p−1)/p; the square covers at most 1024 columns',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
-    'All classes take their step at once; half of it, and half of that, where the objective would rise.',
-    'Of more than 1,024 columns a step moves those that have a weight or break the conditions of the minimum most.',
-    'hinge and epsilon are rounded where they bend, ever more narrowly while the search goes on.',
+    'All classes take their step together. The step is halved until the objective falls.',
+    'With more than 1024 columns, a step updates an active set. It is chosen from the columns with non-zero weights and those that violate the optimality conditions most.',
+    'The corners of the losses `hinge` and `epsilon` are smoothed, less and less as the search proceeds.',
   ],
   tuning:
-    'Raise l1 for fewer weights that are not 0. A step costs the square of the columns: where neither penalty nor loss has corners, lin-lbfgs is quicker.',
+    'Raise `l1` to get fewer non-zero weights. The time of a step grows with the square of the number of columns. If the penalty and the loss are smooth, `lin-lbfgs` is faster.',
   replicated: true,
   takesWeights: true,
   takesPasses: 'sparse',
   takesSparse: true,
   options: {
     ...objectiveOptions,
-    l1: option.number({ default: 0, min: 0, doc: 'λ₁ of the sizes of the weights, beside the sum of the losses' }),
-    positive: option.boolean({ default: false, doc: 'whether no weight may be below 0' }),
+    l1: option.number({ default: 0, min: 0, doc: 'λ₁, L1 penalty, relative to the sum of the losses' }),
+    positive: option.boolean({ default: false, doc: 'constrain the weights to be at least 0' }),
     tol: shareOfGradient,
   },
   metric: { name: 'loss', better: 'lower' },
@@ -98,7 +97,7 @@ export const linNewton = defineRoleSystem({
 
       if (site.resumed) w.set(site.resumed['weights:now'].values as F64)
       const kept = site.resumed?.['search:bend']?.values as F64 | undefined
-      // The first bend is as wide as the mean loss at the start, whatever the unit of the target. Then it gets narrower.
+      // The first smoothing width is the initial mean loss, so it scales with the target. The width then shrinks.
       let bend = kept?.[0] ?? 0
       let value = yield* evaluate(bend)
       const firstBend = kept?.[1] ?? (value || 1)
@@ -143,7 +142,7 @@ export const linNewton = defineRoleSystem({
   },
 })
 
-/** How far each weight is from being the best with all others as they are: its slope, less what λ₁ and a bound at 0 hold against. */
+/** How much each weight violates the optimality conditions: its gradient, minus what λ₁ and the bound at 0 absorb. */
 function brokenConditions(w: F64, gradient: F64, penalised: number, l1: number, positive: boolean): F64 {
   return gradient.map((slope, at) => {
     if (at >= penalised) return slope
@@ -152,7 +151,7 @@ function brokenConditions(w: F64, gradient: F64, penalised: number, l1: number, 
   })
 }
 
-/** Where the quadratic around `weights` is least, less where they are: output by output, each with the others as they are. */
+/** The step to the minimum of the quadratic model, computed for each output with the other outputs fixed. */
 function* newtonStep(
   site: Site<Memory>,
   { design, loss, l2, interceptL2, gradient }: Objective,
@@ -163,7 +162,7 @@ function* newtonStep(
   const { point: w, solution } = memory
   const { outputs, lanes } = outputsOf(site)
   const moves = new Float64Array(w.length)
-  // Classes that share their probability bend less than each by itself.
+  // The Hessian of each class ignores the other classes, so it is scaled up to avoid overshooting.
   const scale = (loss === 'softmax' ? outputs / (outputs - 1) : 1) / design.weight
   for (let k = 0; k < outputs; k++) {
     const columns = columnsToMove(w, broken, d, lanes, k)
@@ -208,7 +207,7 @@ function* newtonStep(
   return moves
 }
 
-/** All columns, or as many as fit: those that have a weight or should get one, the most pressing first. */
+/** The active set: all columns if they fit, else those that have or need a weight, with the largest violations first. */
 function columnsToMove(w: F64, broken: F64, d: number, lanes: number, k: number): Int32Array {
   const all = Int32Array.from({ length: d }, (_, j) => j)
   if (d <= mostProducts) return all

@@ -14,15 +14,15 @@ interface Memory {
   readonly gram: F64
   readonly sums: F64
   readonly scratch: U8
-  /** Some rows and their targets, from the first row, times √w. */
+  /** A block of rows and its targets, minus the first row, times √w. */
   readonly block: F64
   readonly blockTargets: F64
 }
 
-/** Rows that are read at a time. */
+/** Number of rows to read at a time. */
 const blockRows = 256
 
-/** Statistic: the packed upper triangle of the (d+1)² products about the own mean, summed; then of every rank its weight and its mean `[d+1]`. */
+/** The statistic is the packed upper triangle of the (d+1)² products about the local mean, then the weight and the mean of each worker. */
 const learner: StatisticLearner<Memory> = {
   metric: { name: 'rmse', better: 'lower' },
   rows: 'own',
@@ -41,7 +41,7 @@ const learner: StatisticLearner<Memory> = {
     const { weight: weights } = data
     if (targetWidth !== 1 || targets instanceof Int32Array) {
       const got = targetWidth === 0 ? 'none' : targetWidth > 1 ? `${targetWidth} values` : 'a class'
-      throw new DataError(`lin-ols: the target cannot be learned — expected one value a row, got ${got} (use a regression data set)`)
+      throw new DataError(`lin-ols: the target cannot be learned — expected one value per row, got ${got} (use a regression dataset)`)
     }
     const lambda = options.alpha as number
     const fitIntercept = options.fitIntercept as boolean
@@ -50,7 +50,8 @@ const learner: StatisticLearner<Memory> = {
     let score = Number.NaN
 
     /**
-     * Adds the products of own rows to `gram`, counted from their first one: a column far from 0, such as time stamps, would lose its digits otherwise.
+     * Adds the products of the local rows to `gram`. The first row is subtracted, so that columns far from 0, such as timestamps, keep
+     * their precision.
      * @returns that row, and Σ w·([x, y] − that row)
      */
     function addRows(): { readonly origin: Float64Array; readonly sums: Float64Array } {
@@ -121,10 +122,11 @@ const learner: StatisticLearner<Memory> = {
 }
 
 /**
- * Distributed least squares by normal equations: one all-reduce of the Gram matrix, then every rank solves the same small system.
+ * Use this system for exact least squares or ridge regression with many rows and a moderate number of columns.
  *
- *   X_j, y_j: own rows, less their mean m_j
- *   A = Σ_j X_jᵀX_j + n_j·(m_j − m)(m_j − m)ᵀ,  b likewise   (all-reduce);   (A + λI)·w = b by Cholesky, the intercept through m
+ *   X_j, y_j: the rows of worker j, minus their mean m_j
+ *   A = Σ_j X_jᵀX_j + n_j·(m_j − m)(m_j − m)ᵀ, and b likewise      one all-reduce
+ *   (A + λI)·w = b                                                 by Cholesky; the intercept follows from m
  */
 export const linOls = defineStatisticSystem({
   id: 'lin-ols',
@@ -132,7 +134,7 @@ export const linOls = defineStatisticSystem({
   family: 'linear',
   learns: 'linear',
   module: import.meta.url,
-  summary: 'Every rank adds up the Gram matrix of its rows; one all-reduce and a Cholesky solve give the exact solution.',
+  summary: 'Each worker computes the Gram matrix of its rows. One all-reduce and a Cholesky solve give the exact solution.',
   reference: { authors: 'Gauss', title: 'Theoria combinationis observationum', venue: 'normal equations', year: 1823 },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
@@ -141,8 +143,10 @@ export const linOls = defineStatisticSystem({
   bytesPerStep: '((d+1)(d+2)/2 + p(d+2))·8·2(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['ols/linear', 'ols/linear-small'],
-  deviations: ['The condition of XᵀX is the square of that of X: ill-conditioned data needs a QR form, which this system is not.'],
-  tuning: 'Nothing to tune: one exchange. Use alpha > 0 (ridge) when a column is nearly a combination of others.',
+  deviations: [
+    'The condition number of XᵀX is the square of that of X. Ill-conditioned data needs a QR decomposition, which this system does not use.',
+  ],
+  tuning: 'There is little to tune. Set `alpha` above 0 (ridge) if a column is nearly a linear combination of others.',
   options: {
     alpha: option.number({ default: 0, min: 0, doc: 'λ of ridge regression (0: least squares); the intercept is not regularised' }),
     fitIntercept: option.boolean({ default: true, doc: 'whether to fit an intercept' }),

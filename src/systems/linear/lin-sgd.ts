@@ -23,30 +23,33 @@ interface Memory {
   readonly settings: F64
   readonly targets: F64
   readonly order: I32
-  /** Weights of all rows for one output; empty where they are the same for all. */
+  /** The row weights for one output. Empty without class weights. */
   readonly weights: F64
-  /** Rows that the kernel cannot read where they lie, some at a time. */
+  /** A buffer for rows that the kernel cannot read in place. */
   readonly block: { readonly values: F64; readonly targets: F64; readonly weights: F64; readonly order: I32 }
-  /** Of every output: its state, then its weights. */
+  /** For each output: its state, then its weights. */
   readonly outputs: F64
 }
 
 const blockRows = 256
-/** Words of an output after those of the kernel: the best objective, epochs without a better one, and whether it has ended. */
+/** Indexes in the state of an output, after those of the kernel: the best objective, epochs without improvement, and a finished flag. */
 const [best, idle, ended] = [8, 9, 10] as const
 
 /**
- * Linear models by stochastic gradient descent: w ← w − η·loss′(w·x_i, y_i)·x_i, row by row. Each class against all others is a model of its own, and ranks
- * share these out; all rows are on all ranks, so that the order of the rows, and with it every bit, does not depend on their number.
- * In passes, the rows stay on the disk, and each epoch reads short blocks of them in random order.
+ * Use this system for linear models on very many rows, like SGDClassifier and SGDRegressor in scikit-learn.
+ *
+ *   for each row:   w ← w − η·loss′(w·x_i, y_i)·x_i
+ *
+ * Every worker has all rows, so the result does not depend on the number of workers. With `passes`, the rows stay on disk, and each epoch
+ * reads short blocks in random order.
  */
 export const linSgd = defineRoleSystem({
   id: 'lin-sgd',
-  title: 'Linear models row by row, classes shared out over ranks',
+  title: 'Linear models by SGD',
   family: 'linear',
   module: import.meta.url,
   learns: 'linear',
-  summary: 'Each class against all others is learned row by row on one rank; after every epoch all ranks have all models.',
+  summary: 'Linear models by SGD, one-vs-rest. Each worker trains some of the classes.',
   reference: {
     authors: 'Bottou',
     title: 'Large-scale machine learning with stochastic gradient descent',
@@ -56,13 +59,12 @@ export const linSgd = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the mean loss of an epoch, each row before its step, with the penalty at its end',
+  evaluates: 'the mean loss of an epoch, measured before each update, plus the penalty at its end',
   bytesPerStep: '(3d + 16)·K·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
-  deviations: ['Values and two classes are one model, which one rank learns; the others wait.'],
-  tuning:
-    'Scale the columns first. Lower eta0 when the loss jumps; raise alpha when rows that were held out are answered worse than the others.',
+  deviations: ['Regression and two classes need only one model, so one worker trains and the others wait.'],
+  tuning: 'Scale the columns first. Lower `eta0` if the loss jumps. Raise `alpha` if the model overfits.',
   replicated: true,
   takesWeights: true,
   takesSparse: true,
@@ -70,18 +72,18 @@ export const linSgd = defineRoleSystem({
   rows: 'all',
   options: {
     loss: option.choice(['auto', ...sgdLosses], { default: 'auto', doc: 'auto: hinge for classes, squaredError for values' }),
-    epsilon: option.number({ default: 0.1, min: 0, doc: 'ε of the losses that have one' }),
-    alpha: option.number({ default: 1e-4, min: 0, doc: 'λ beside the mean loss' }),
-    penalised: option.boolean({ default: true, doc: 'whether there is a penalty at all' }),
-    l1Ratio: option.number({ default: 0, min: 0, max: 1, doc: 'share of the penalty on sizes; the rest is on half the squares' }),
+    epsilon: option.number({ default: 0.1, min: 0, doc: 'ε, for the losses that have this parameter' }),
+    alpha: option.number({ default: 1e-4, min: 0, doc: 'λ, penalty relative to the mean loss' }),
+    penalised: option.boolean({ default: true, doc: 'whether to apply the penalty' }),
+    l1Ratio: option.number({ default: 0, min: 0, max: 1, doc: 'fraction of the penalty that is L1; the rest is L2' }),
     fitIntercept: option.boolean({ default: true, doc: 'whether to fit an intercept' }),
-    shuffle: option.boolean({ default: true, doc: 'whether every epoch visits the rows in an order of its own' }),
-    learningRate: option.choice(schedules, { default: 'invscaling', doc: 'how steps grow smaller' }),
-    eta0: option.number({ default: 0.01, min: 0, doc: 'first step, but of optimal' }),
-    powerT: option.number({ default: 0.5, doc: 'p of invscaling: steps are eta0 / tᵖ' }),
-    average: option.integer({ default: 0, min: 0, doc: 'the answer is the average of all weights from this step on (0: the last)' }),
-    tol: option.number({ default: 1e-3, min: 0, doc: 'least fall of the objective that counts' }),
-    patience: option.integer({ default: 5, min: 1, doc: 'epochs without one that end the learning' }),
+    shuffle: option.boolean({ default: true, doc: 'whether to shuffle the rows in every epoch' }),
+    learningRate: option.choice(schedules, { default: 'invscaling', doc: 'learning rate schedule' }),
+    eta0: option.number({ default: 0.01, min: 0, doc: 'initial learning rate; not used by the schedule optimal' }),
+    powerT: option.number({ default: 0.5, doc: 'exponent p of invscaling: the learning rate is eta0 / tᵖ' }),
+    average: option.integer({ default: 0, min: 0, doc: 'average the weights from this update on; 0: use the last weights' }),
+    tol: option.number({ default: 1e-3, min: 0, doc: 'minimum decrease of the objective that counts as an improvement' }),
+    patience: option.integer({ default: 5, min: 1, doc: 'stop after this number of epochs without improvement' }),
   },
   metric: { name: 'loss', better: 'lower' },
   layOut(shape: RoleShape, allocate: Allocate): Memory {
@@ -118,7 +120,7 @@ export const linSgd = defineRoleSystem({
       const visit = visitorOf(site, kernels, classWeights ? memory.weights : weight)
       const ordersOf = ordersFor(site, options.shuffle)
 
-      /** One epoch of some models. They share each window, so that the rows are read once. */
+      /** Trains some models for one epoch. They share each window, so that the rows are read only once. */
       function learn(own: readonly number[], epoch: number): void {
         const losses = new Float64Array(outputs)
         for (const order of ordersOf(epoch)) {
@@ -132,7 +134,7 @@ export const linSgd = defineRoleSystem({
         for (const k of own) judge(models[k], objectiveOf(models[k], losses[k] / n, options))
       }
 
-      /** Ends a model, or lowers its rate, if its objective no longer falls. */
+      /** Stops a model, or lowers its learning rate, if its objective no longer falls. */
       function judge({ state }: SgdOutput, objective: number): void {
         state[idle] = objective > state[best] - options.tol ? state[idle] + 1 : 0
         state[best] = Math.min(state[best], objective)
@@ -148,7 +150,7 @@ export const linSgd = defineRoleSystem({
         const own = [...models.keys()].filter((k) => k % worldSize === rank && models[k].state[ended] === 0)
         if (own.length > 0) learn(own, step)
         for (const k of models.keys()) if (k % worldSize !== rank) memory.outputs.fill(0, k * length, (k + 1) * length)
-        // Others have zeros where a rank has its models: their sum is all models, to the last bit.
+        // Each worker has zeros in place of the models of the others, so the sum gathers all models exactly.
         if (worldSize > 1) yield* site.sum(memory.outputs)
         const isOver = models.every(({ state }) => state[ended] === 1)
         const score = models.reduce((sum, { state }) => sum + state[best], 0) / outputs
@@ -160,7 +162,7 @@ export const linSgd = defineRoleSystem({
   },
 })
 
-/** For each epoch: loads one window after the other, and gives the places of its rows in the order of their visits. */
+/** For each epoch, loads one window after the other, and yields the indexes of its rows in training order. */
 function ordersFor({ data, rows, seed, memory: { order } }: Site<Memory>, shuffle: boolean): (epoch: number) => Iterable<Int32Array> {
   const all = { start: 0, end: rows }
   for (let place = 0; place < order.length; place++) order[place] = place
@@ -180,7 +182,7 @@ function ordersFor({ data, rows, seed, memory: { order } }: Site<Memory>, shuffl
   }
 }
 
-/** Visits rows where they lie, or, where the kernel cannot read them there, copied as numbers, some at a time. */
+/** Trains on rows in place if the kernel can read them there. Otherwise it copies them to float64, block by block. */
 function visitorOf(
   { data, width: d, memory }: Site<Memory>,
   kernels: SgdKernels,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
 
-/** The statistic of one rank with all rows; the last column is the target. */
+/** The statistic of one worker with all rows. The last column is the target. */
 function statisticOf(rows: readonly (readonly number[])[]): Float64Array {
   const size = rows[0].length
   const gram = new Float64Array(size * size)
@@ -19,8 +19,8 @@ function statisticOf(rows: readonly (readonly number[])[]): Float64Array {
 }
 
 describe('solveNormalEquations', () => {
-  it('shares a part among columns that depend on each other, and leaves constant ones out', () => {
-    // One-hot columns add up to 1, which the intercept has, too.
+  it('returns the minimum-norm solution for dependent columns, and 0 for constant columns', () => {
+    // One-hot columns add up to 1, so they are collinear with the intercept.
     const rows = Array.from({ length: 60 }, (_, i) => [
       ...[0, 1, 2].map((kind) => (i % 3 === kind ? 1 : 0)),
       5,

@@ -6,11 +6,11 @@ import { workbench } from '../../learners/workbench.ts'
 import type { F64 } from '../../memory/dtype.ts'
 
 /**
- * Writes Σ w·zzᵀ − W·z̄z̄ᵀ, the products about the mean, into `into`: the upper triangle, row by row.
+ * Writes the upper triangle of the centred products Σ w·zzᵀ − W·z̄z̄ᵀ to `into`, row by row.
  * @param gram - Σ w·zzᵀ, `[size, size]`, upper triangle
  * @param sums - Σ w·z
  * @param weight - W
- * @returns how many elements that is
+ * @returns the number of elements written
  */
 export function packAboutMean(gram: Float64Array, sums: Float64Array, weight: number, into: Float64Array): number {
   const size = sums.length
@@ -19,17 +19,18 @@ export function packAboutMean(gram: Float64Array, sums: Float64Array, weight: nu
   return at
 }
 
-/** Least squares from sums. */
+/** The solution of a least-squares problem. */
 export interface LeastSquares {
   readonly coefficients: Float64Array
   readonly intercept: number
-  /** Root of the mean squared residual on the rows that were summed. */
+  /** The root mean squared error of the training rows. */
   readonly rmse: number
 }
 
 /**
- * Solves (A + λI)·w = b from the statistic `[packed upper triangle of the products about each rank's mean, summed | weight and mean [d+1] of each rank]`
- * (Chan, Golub, LeVeque 1979). With an intercept the products are about the mean of all rows, so it is not regularised.
+ * Solves (A + λI)·w = b. The statistic contains the sum of the workers' centred products as a packed upper triangle, then the weight and
+ * the mean `[d+1]` of each worker (Chan, Golub, LeVeque 1979). With an intercept, the products are centred on the global mean, so the
+ * intercept is not regularised.
  */
 export function solveNormalEquations(
   statistic: Float64Array,
@@ -43,7 +44,7 @@ export function solveNormalEquations(
     return { weight: statistic[at], mean: statistic.subarray(at + 1, at + 1 + size) }
   }).filter(({ weight }) => weight > 0)
   const count = ranks.reduce((sum, { weight }) => sum + weight, 0)
-  // From the first rank's mean on, so that a constant column stays one.
+  // Averaging the differences from the first mean keeps a constant column exactly constant.
   const base = ranks[0].mean
   const mean = base.map((origin, j) => origin + ranks.reduce((sum, of) => sum + of.weight * (of.mean[j] - origin), 0) / count)
   const products = (about: Float64Array): F64 => {
@@ -69,7 +70,7 @@ export function solveNormalEquations(
     intercept = mean[d]
     for (let j = 0; j < d; j++) intercept -= coefficients[j] * mean[j]
   }
-  // ‖y − Xw‖² = yᵀy − 2wᵀb + wᵀAw, of the centred sums.
+  // ‖y − Xw‖² = yᵀy − 2wᵀb + wᵀAw, with the centred sums.
   let residual = full[d * size + d]
   for (let i = 0; i < d; i++) {
     residual -= 2 * coefficients[i] * b[i]
@@ -79,8 +80,8 @@ export function solveNormalEquations(
 }
 
 /**
- * Solves without an intercept where columns are far from 0; undefined where none is, or where they depend on each other.
- * @param products - About the mean of [x, y], `[d + 1, d + 1]`
+ * Solves without an intercept if some columns are far from 0. Returns undefined if none is, or if the columns are linearly dependent.
+ * @param products - Centred on the mean of [x, y], `[d + 1, d + 1]`
  */
 function solveFar(products: F64, mean: Float64Array, weight: number, lambda: number): Float64Array | undefined {
   const d = mean.length - 1
@@ -91,11 +92,11 @@ function solveFar(products: F64, mean: Float64Array, weight: number, lambda: num
   const b = Float64Array.from({ length: size }, (_, j) => (j < d ? products[j * size + d] : 0))
   far.slopes(b, 1)
   b[d] += weight * mean[d]
-  // The last column was that of y; now it is that of the answer at the mean.
+  // The last column belonged to y. From here on, it belongs to the prediction at the mean.
   for (let j = 0; j < d; j++) products[j * size + d] = 0
   products[size * size - 1] = weight
   far.curvature(products, lambda)
-  // Without an intercept, the unknown in the place of the pivot is 0.
+  // Without an intercept, the unknown at the pivot is 0.
   const kept = Array.from({ length: size }, (_, j) => j).filter((j) => j !== far.pivot)
   const a = Float64Array.from({ length: d * d }, (_, at) => {
     const [i, j] = [kept[Math.floor(at / d)], kept[at % d]]
@@ -110,8 +111,8 @@ function solveFar(products: F64, mean: Float64Array, weight: number, lambda: num
 }
 
 /**
- * Solves a·x = b for a symmetric positive semidefinite `[d, d]` matrix; `a` is overwritten. If columns depend on each other, this is the solution of the smallest norm, as
- * in scikit-learn.
+ * Solves a·x = b for a symmetric positive semidefinite `[d, d]` matrix, and overwrites `a`. If columns are linearly dependent, it returns
+ * the minimum-norm solution, as scikit-learn does.
  */
 function solve(a: Float64Array, b: Float64Array, d: number): Float64Array {
   const whole = a.slice()
@@ -119,7 +120,7 @@ function solve(a: Float64Array, b: Float64Array, d: number): Float64Array {
   return solvePositive(a, d, [x], leastShare) ? x : solveSmallest(whole, b, d)
 }
 
-/** By the eigenvectors of the matrix in units of the deviations of the columns: there rounding shows, whatever the units of the table are. */
+/** The minimum-norm solution, by eigendecomposition. The matrix is scaled to a unit diagonal, so its rank does not depend on the units. */
 function solveSmallest(a: Float64Array, b: Float64Array, d: number): Float64Array {
   const scale = Float64Array.from({ length: d }, (_, i) => (a[i * d + i] > 0 ? 1 / Math.sqrt(a[i * d + i]) : 0))
   const memory = workbench((allocate) => layOutEigen(d, allocate))
@@ -135,11 +136,11 @@ function solveSmallest(a: Float64Array, b: Float64Array, d: number): Float64Arra
     const part = vector.reduce((sum, each, i) => sum + each * scale[i] * b[i], 0) / values[k]
     for (let i = 0; i < d; i++) x[i] += part * vector[i] * scale[i]
   }
-  // The smallest solution has no part that changes no prediction. Such parts are given by the other vectors, or as what the first ones leave.
+  // Remove the part of x in the null space. Project on the null vectors or on the other vectors, whichever set is smaller.
   const isRest = 2 * rank > d
   const directions = vectors.slice(isRest ? rank * d : 0)
   for (let at = 0; at < directions.length; at++) {
-    // Constant columns have no unit.
+    // Constant columns have no scale.
     const unit = scale[at % d] || 1
     directions[at] = isRest ? directions[at] * unit : directions[at] / unit
   }
@@ -153,5 +154,5 @@ function solveSmallest(a: Float64Array, b: Float64Array, d: number): Float64Arra
   return kept
 }
 
-/** Share of the largest eigenvalue, or of its diagonal element, that is not rounding: columns that depend on each other leave less. */
+/** Values below this fraction of the largest eigenvalue, or of their diagonal element, count as rounding errors of dependent columns. */
 const leastShare = 1e-14

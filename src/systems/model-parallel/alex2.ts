@@ -2,17 +2,18 @@ import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
 
 /**
- * AlexNet on two processors: each has half of the channels of every layer, and they meet only where a layer reads all of them. Where the model has its
- * channels in groups, a rank's groups need nothing of the others.
+ * Use this system for convolutional networks with grouped channels, such as the original AlexNet.
+ *
+ * A worker computes its groups of channels without data from other workers.
  *
  *   rank 0:  conv1 ─ conv2 ─┬─ conv3 ─ conv4 ─ conv5 ─┬─ fc6 ─┬─ fc7 ─┬─ Σ fc8
  *   rank 1:  conv1 ─ conv2 ─┴─ conv3 ─ conv4 ─ conv5 ─┴─ fc6 ─┴─ fc7 ─┘
  */
 export const alex2 = defineSystem({
   id: 'alex2',
-  title: 'Channels in halves that meet at some layers (AlexNet)',
+  title: 'Channel parallelism (AlexNet)',
   family: 'model-parallel',
-  summary: 'Each rank has its share of the channels of every layer; ranks exchange them only before layers that read all.',
+  summary: 'Splits the channels of each layer. Workers communicate only before layers that read all channels.',
   reference: {
     authors: 'Krizhevsky, Sutskever, Hinton',
     title: 'ImageNet Classification with Deep Convolutional Neural Networks',
@@ -24,17 +25,18 @@ export const alex2 = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
-  bytesPerStep: 'a(p−1)/p forward and a(p−1)/p back before each layer that reads all channels, a bytes there',
+  evaluates: 'the whole model, gathered a few layers at a time',
+  bytesPerStep: 'a(p−1)/p forward and again backward, for each layer that reads all channels, where a is the size of its input',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['alexnet-n/cifar10', 'vgg-a-n/cifar10', 'lenet-5/mnist', 'mlp/waveform'],
-  networks: 'networks with dense layers or convolutions in a row',
+  networks: 'networks with consecutive dense or convolutional layers',
   deviations: [
-    'Which layers are in groups is up to the model (alexnet-n is as published): the system only places them.',
-    'The last layer is dealt out by its inputs: ranks sum scores instead of exchanging what it reads.',
-    'Any number of ranks that divides the groups, not two alone.',
+    'The model defines which layers have groups, and the system only places them. The workload `alexnet-n/cifar10` has the groups of the paper.',
+    'The last layer is split by its inputs, so workers sum its outputs instead of exchanging its inputs.',
+    'The number of workers can be any divisor of the number of groups, not only two.',
   ],
-  tuning: 'Give the model as many groups as there are ranks (nn.conv2d has `groups`) where “communicate” is long in the report.',
+  tuning:
+    'If “communicate” is long in the report, give the model as many groups as there are workers, with the option `groups` of `nn.conv2d`.',
   build: (context) => sharedLayersProgram(context, { exchange: 'parts' }),
 })

@@ -4,16 +4,15 @@ import { stagesOf } from '../../train/sharding/stages.ts'
 import { defineSystem } from '../define.ts'
 
 /**
- * A model over several ranks, layer by layer, one batch at a time: forward through all of them, back the same way, then every rank updates its part. It takes as long as
- * one rank, and what travels on top; what it spares is memory.
+ * Use this system as the simplest way to split a model that does not fit into one worker. It saves memory, but is slower than one worker.
  *
- *   rank k:   receive aₖ₋₁;   aₖ = fₖ(aₖ₋₁);   send aₖ;   receive ∂aₖ;   ∂aₖ₋₁, gₖ;   send ∂aₖ₋₁;   wₖ ← opt(wₖ, gₖ)
+ *   worker k:   receive aₖ₋₁;   aₖ = fₖ(aₖ₋₁);   send aₖ;   receive ∂aₖ;   ∂aₖ₋₁, gₖ;   send ∂aₖ₋₁;   wₖ ← opt(wₖ, gₖ)
  */
 export const mpl = defineSystem({
   id: 'mpl',
-  title: 'Layers on several ranks',
+  title: 'Layer-wise model parallelism',
   family: 'model-parallel',
-  summary: 'Each rank has some of the layers; a batch passes through all of them and back before the next begins.',
+  summary: 'Each worker has some of the layers. A batch passes forward and backward through all workers before the next one starts.',
   reference: {
     authors: 'Dean et al.',
     title: 'Large Scale Distributed Deep Networks',
@@ -25,13 +24,13 @@ export const mpl = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
-  bytesPerStep: 'activations forward and errors back at the boundaries of the stage',
+  evaluates: 'the whole model, gathered a few layers at a time',
+  bytesPerStep: 'the activations and their gradients at the boundaries of its stage',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: ['Stages are balanced by counted operations and bytes, not by measured time.'],
-  tuning: 'For models that no rank can hold. Take gpipe or pdream as soon as time counts.',
+  tuning: 'There is nothing to tune. If speed matters, use `gpipe` or `pdream`.',
   build(context) {
     const { pieces, forward, backward } = stagesOf(context, context.worldSize)
     const stages = Array.from({ length: context.worldSize }, (_, k) =>

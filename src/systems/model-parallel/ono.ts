@@ -8,19 +8,21 @@ import { upTo } from '../../up-to.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Recurrent layers have most of the weights, and each step waits for the one before: every rank has some of these layers, and the parts of a batch stream
- * through them. Attention and the choice of words have few weights and much work: each rank does them for a part of the batch.
+ * Use this system for sequence-to-sequence models whose recurrent layers have most of the weights.
  *
- *   rank 0   layer 0:  a b c d     layer 2:  a b c d     attention, words: a c
- *   rank 1     layer 1:  a b c d     layer 3:  a b c d     attention, words: b d         and back the same way
+ * Micro-batches (a to d) pass through the recurrent layers as through a pipeline. The attention and output layers have few weights and much
+ * work, so each worker computes them for some of the micro-batches.
  *
- *   w_attention: g ← Σᵢ gᵢ; gradients of recurrent layers never travel
+ *   rank 0   layer 0:  a b c d     layer 2:  a b c d     attention, output: a c
+ *   rank 1     layer 1:  a b c d     layer 3:  a b c d     attention, output: b d         then backward
+ *
+ *   w_attention: g ← Σᵢ gᵢ; gradients of recurrent layers are never sent
  */
 export const ono = defineSystem({
   id: 'ono',
-  title: 'Recurrent layers by rank, attention by sample',
+  title: 'Model-parallel recurrent layers, data-parallel attention',
   family: 'model-parallel',
-  summary: 'Each rank has some of the recurrent layers; what follows them is data-parallel, on the same ranks.',
+  summary: 'Splits the recurrent layers across workers. The attention and output layers are data-parallel.',
   reference: {
     authors: 'Ono, Utiyama, Sumita',
     title: 'Hybrid Data-Model Parallel Training for Sequence-to-Sequence Recurrent Neural Network Machine Translation',
@@ -31,21 +33,20 @@ export const ono = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
+  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep:
-    '2n(p−1)/p for n bytes of what follows the recurrent layers, and the sequences between layers of different ranks, there and back',
+    '2n(p−1)/p for the n bytes of parameters after the recurrent layers, plus the sequences and their gradients between layers on different workers',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['seq2seq/multi30k'],
   networks: 'networks with recurrent layers',
   deviations: [
-    'Parts of a batch follow each other through the layers; in the paper steps of time do.',
-    'Layers are dealt out one after the other; in the paper a rank has a layer of the encoder and the same one of the decoder.',
+    'The pipeline consists of micro-batches. In the paper, it consists of time steps.',
+    'Layers are assigned to workers in turn. In the paper, a worker has one encoder layer and the corresponding decoder layer.',
   ],
-  tuning:
-    'For networks whose recurrent layers have most of the weights. Take as many ranks as there are such layers, or fewer; others share the attention alone.',
+  tuning: 'Use at most one worker per recurrent layer. Additional workers compute only the attention and output layers.',
   options: {
-    parts: option.integer({ default: 2, min: 1, doc: 'parts of a batch for each rank: what streams through the recurrent layers' }),
+    parts: option.integer({ default: 2, min: 1, doc: 'micro-batches per worker' }),
   },
   build(context, { parts: each }) {
     const { worldSize: ranks, reproducible } = context
@@ -54,7 +55,7 @@ export const ono = defineSystem({
     const whole = cut(context.graph as Graph, stages)
     const head = new Set(whole.segments.flatMap(({ stage, graph }) => (stage === last ? graph.inputs.map(({ name }) => name) : [])))
     const isOfHead = (name: string): boolean => head.has(parameterPrefix + name)
-    // What follows the recurrent layers is done for each part by another rank.
+    // Workers take turns with the micro-batches of the last stage, which follows the recurrent layers.
     const parts = upTo(ranks * each).map((part) => passingOn(whole, (stage) => (stage === last ? part : stage) % ranks))
     const step = upTo(ranks).map((rank) => {
       const layers = upTo(last).filter((stage) => stage % ranks === rank)
@@ -84,7 +85,7 @@ export const ono = defineSystem({
   },
 })
 
-/** Where each recurrent layer but the first begins, and what follows the last: layers that begin behind the one before. */
+/** The first layer after each recurrent layer. Each of these starts a stage. */
 function recurrentStages({ graph, model }: BuildContext): string[] {
   const { nodes } = graph as Graph
   const firsts = new Map<string, number>()
@@ -93,6 +94,6 @@ function recurrentStages({ graph, model }: BuildContext): string[] {
   const starts = ends.flatMap((end) => [...firsts].find(([, first]) => first > end)?.[0] ?? [])
   if (ends.length > 0 && starts.length === ends.length) return starts
   throw new ConfigError(
-    `ono: ${model?.name ?? 'the model'} cannot be shared so — expected recurrent layers, and others behind the last (tutti plan says what takes other networks)`,
+    `ono: ${model?.name ?? 'the model'} cannot be split — expected recurrent layers, followed by other layers (run tutti plan to find a system for this network)`,
   )
 }

@@ -2,20 +2,22 @@ import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
 
 /**
- * One weird trick: convolutions have most of the work and few weights, so ranks share the rows; dense layers have most of the weights and little work, so
- * ranks share the units. In between they put their rows together.
+ * Use this system for convolutional networks whose dense layers have most of the parameters, such as AlexNet or VGG.
  *
- *   aᵢ = conv(xᵢ)                  rank i: its rows
+ * Convolutions have much work and few weights, so workers split the rows. Dense layers have many weights and little work, so workers split
+ * the units.
+ *
+ *   aᵢ = conv(xᵢ)                  worker i: its rows
  *   A  = [a₁; …; a_K]              all-gather
- *   ŷ  = dense(A)                  rank i: its units, for all rows
- *   ∂aᵢ = (Σ ∂A)ᵢ                  reduce-scatter: the errors of its rows
- *   w_conv: g ← Σᵢ gᵢ              all-reduce; gradients of dense layers never travel
+ *   ŷ  = dense(A)                  worker i: its units, for all rows
+ *   ∂aᵢ = (Σ ∂A)ᵢ                  reduce-scatter: the gradients of its rows
+ *   w_conv: g ← Σᵢ gᵢ              all-reduce; gradients of dense layers are never sent
  */
 export const owt = defineSystem({
   id: 'owt',
-  title: 'One weird trick: rows for convolutions, units for dense layers',
+  title: 'Hybrid parallelism (“one weird trick”)',
   family: 'model-parallel',
-  summary: 'Convolutions are data-parallel, the dense layers behind them model-parallel; in between ranks put their rows together.',
+  summary: 'Data parallelism for convolutions, and model parallelism for dense layers.',
   reference: {
     authors: 'Krizhevsky',
     title: 'One weird trick for parallelizing convolutional neural networks',
@@ -27,19 +29,19 @@ export const owt = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
+  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep:
-    '2n_c(p−1)/p for n_c bytes of convolutions, a(p−1)/p there and back for a bytes that the batch has between them and the dense layers, and the sums of tp',
+    '2n_c(p−1)/p for n_c bytes of convolution parameters; a(p−1)/p in each direction for a bytes of input to the dense layers; plus the all-reduces of tp',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'cnn-3d/density', 'mlp/waveform'],
-  networks: 'networks with dense layers in a row',
+  networks: 'networks with consecutive dense layers',
   deviations: [
-    'Dense layers are shared in pairs, as in tp: one by its units, the next by its inputs, so that a pair takes one exchange and not two.',
-    'What follows the last pair, such as the classes, is computed by every rank.',
-    'All rows travel at once: not in turns while the dense layers compute, schemes (b) and (c).',
+    'Dense layers are split in pairs, as in `tp`: the first by its outputs, the second by its inputs. A pair then needs one collective instead of two.',
+    'Every worker computes the layers after the last pair, such as the output layer.',
+    'All rows are sent at once. Schemes (b) and (c), which send them while the dense layers compute, are not implemented.',
   ],
   tuning:
-    'Take it where dense layers hold most of the parameters. What travels between the two kinds of layers grows with globalBatchSize, what bsp sends does not.',
+    'The traffic between the convolutions and the dense layers grows with `globalBatchSize`, whereas the traffic of `bsp` does not. For large batches, compare both systems.',
   build: (context) => sharedLayersProgram(context, { convolutions: 'by rows' }),
 })

@@ -6,17 +6,19 @@ import { upTo } from '../../up-to.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Spatial and data parallelism at once, for samples that are too large for one rank: S ranks share each image in slabs, D groups of them
- * share the rows of a batch. Before a layer that looks over the edge of a slab, neighbours exchange halos.
+ * Use this system if single images or volumes are too large for one worker, or if there are more workers than rows in a batch.
+ *
+ * S workers split each image into slabs, and D such groups split the batch. Before a layer that reads across the border of a slab,
+ * neighbours exchange the border (the halo).
  *
  *   rows 1   rank 0 ░░░░▒ ─ ▒░░░░ rank 1
- *   rows 2   rank 2 ░░░░▒ ─ ▒░░░░ rank 3      gradients are summed over all
+ *   rows 2   rank 2 ░░░░▒ ─ ▒░░░░ rank 3      gradients are summed over all workers
  */
 export const oyama = defineSystem({
   id: 'oyama',
-  title: 'Ranks share images in slabs, groups share the data',
+  title: 'Spatial and data parallelism',
   family: 'model-parallel',
-  summary: 'Ranks of a group have a slab of every image and exchange its edges; groups share every batch.',
+  summary: 'Each group of workers splits its images and exchanges the borders. The groups split each batch.',
   reference: {
     authors: 'Oyama et al.',
     title: 'The Case for Strong Scaling in Deep Learning: Training Large 3D CNNs with Hybrid Parallelism',
@@ -27,27 +29,27 @@ export const oyama = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the replica, which all ranks share',
+  evaluates: 'the model, which is the same on all workers',
   bytesPerStep:
-    '2n(p−1)/p, and for each convolution or pool that looks over edges the planes that it sees of the neighbours, forward and back; the slabs once, before the first layer that needs them together',
+    '2n(p−1)/p, plus the halos of convolutions and pooling in both directions, plus the slabs before the first layer that needs whole images',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['cnn-3d/density', 'lenet-5/mnist'],
   networks: 'networks with convolutions',
   deviations: [
-    'Images are cut along their first spatial dim alone; the paper also cuts them along the others.',
-    'Halos are waited for before a layer begins; the paper computes the inside of a slab meanwhile.',
-    'Each rank reads whole samples and keeps its slab of each; the paper also shares out the reading.',
-    'Dense layers are computed by every rank of a group, on all rows of the group.',
-    'Scores are computed as in bsp, by each rank on whole samples of its own.',
+    'Images are split only along their first spatial dimension. The paper also splits the others.',
+    'A layer waits for its halos. The paper computes the interior of a slab in the meantime.',
+    'Each worker reads whole images and keeps its slab. The paper also distributes the reading.',
+    'Every worker of a group computes the dense layers for all rows of the group.',
+    'Evaluation works as in `bsp`: each worker scores whole images.',
   ],
   tuning:
-    'Raise ranksPerSample where activations do not fit, or where there are more ranks than rows in a batch; 1 sends least. Ranks of a group come one after the other: keep them on one host.',
+    'Raise `ranksPerSample` if the activations do not fit into memory, or if there are more workers than rows in a batch. The value 1 sends least. A group has consecutive ranks, so place these on one host.',
   options: {
     ranksPerSample: option.integer({
       default: 0,
       min: 0,
-      doc: 'S, ranks that share each sample; 0: two, or all where their number is odd',
+      doc: 'S, workers that split each image; 0: two, or all if the number of workers is odd',
     }),
   },
   build(context, { ranksPerSample }) {

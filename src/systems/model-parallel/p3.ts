@@ -2,19 +2,20 @@ import { sharedLayersProgram } from '../../train/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
 
 /**
- * What is known of the nodes of a graph is most of what learning from some neighbours at a time would have to send. So it never travels: each rank has some columns of it, for all
- * nodes, and its part of the first layer.
+ * Use this system for graph networks with many features per node and a small first layer.
  *
- *   hᵢ = Agg(X[:, colsᵢ])·W₁[colsᵢ]        rank i: its columns, for the rows of all
- *   h  = Σᵢ hᵢ                             each rank gets its rows
- *   ŷ  = f(h);   ∂h                        rank i: its rows; then all get ∂h, of which ∂W₁[colsᵢ] follows
+ * Each worker stores some feature columns of all nodes, and the corresponding part of the first layer.
+ *
+ *   hᵢ = Agg(X[:, colsᵢ])·W₁[colsᵢ]        worker i: its columns, for the rows of all workers
+ *   h  = Σᵢ hᵢ                             each worker receives its rows
+ *   ŷ  = f(h);   ∂h                        worker i: its rows; all workers then receive ∂h and compute ∂W₁[colsᵢ]
  *   w of f: g ← Σᵢ gᵢ
  */
 export const p3 = defineSystem({
   id: 'p3',
-  title: 'Features by column, then rows (P3)',
+  title: 'Feature parallelism for graph networks (P3)',
   family: 'model-parallel',
-  summary: 'Ranks share tables and the first layer by their columns; what follows is data-parallel.',
+  summary: 'For graph networks: splits the node features by column, so that workers never send them.',
   reference: {
     authors: 'Gandhi, Iyer',
     title: 'P3: Distributed Deep Graph Learning at Scale',
@@ -25,16 +26,16 @@ export const p3 = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
-  bytesPerStep: '2n(p−1)/p for n bytes of what follows the first layer, and a(p−1)/p there and back for a bytes that it hands on',
+  evaluates: 'the whole model, gathered a few layers at a time',
+  bytesPerStep: '2n(p−1)/p for the n bytes of parameters after the first layer, plus a(p−1)/p in each direction for its a bytes of output',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['sampled-gcn/cora-drawn'],
   networks: 'networks with embeddings',
   deviations: [
-    'Neighbours are drawn once, ten times for each paper, not anew for each batch; every rank reads them for all rows, where the paper sends them.',
+    'Neighbours are sampled in advance, ten times per node, instead of for each batch. Every worker reads them for all rows, whereas the paper sends them.',
     'Batches do not overlap, and nothing is cached.',
   ],
-  tuning: 'Take it where much is known of each node and the first layer is small: what travels grows with its units, not with the columns.',
+  tuning: 'There is nothing to tune. The traffic grows with the units of the first layer, not with the number of features.',
   build: (context) => sharedLayersProgram(context, { tables: 'by columns' }),
 })

@@ -6,17 +6,17 @@ import { upTo } from '../../up-to.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Model and data parallelism at once: M ranks share a model, groups of them share the rows of a batch.
+ * Use this system if you have more workers than `tp` can use well, and `bsp` sends too many gradients.
  *
- *   rows 1   rank 0 ─ rank 1     one model: sums within the group, at every pair of layers
- *              │        │        the same part of the model: gradients are summed over the groups
+ *   rows 1   rank 0 ─ rank 1     one replica on M workers: an all-reduce within the group for every pair of layers
+ *              │        │        the same shard of the model: gradients are summed across the groups
  *   rows 2   rank 2 ─ rank 3
  */
 export const yadan = defineSystem({
   id: 'yadan',
-  title: 'Groups of ranks share a model, groups share the data',
+  title: 'Model and data parallelism on a grid',
   family: 'model-parallel',
-  summary: 'Ranks stand in a grid: those of a row share the layers of one model, rows of the grid share every batch.',
+  summary: 'Each group of workers splits one replica of the model. The groups split each batch.',
   reference: {
     authors: 'Yadan et al.',
     title: 'Multi-GPU Training of ConvNets',
@@ -27,20 +27,23 @@ export const yadan = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
   maxStaleness: '0',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
-  bytesPerStep:
-    'the sums of tp in a group of M ranks on M/p of the rows, and 2n_m(D−1)/D for D = p/M groups and n_m bytes that a rank holds',
+  evaluates: 'the whole model, gathered a few layers at a time',
+  bytesPerStep: 'the all-reduces of tp among M workers for M/p of the rows, plus 2n_m(D−1)/D for D = p/M groups and shards of n_m bytes',
   formulas: { maxStaleness: () => 0 },
   faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
-  networks: 'networks with dense layers or convolutions in a row',
+  networks: 'networks with consecutive dense or convolutional layers',
   deviations: [
-    'Layers are shared in pairs, as in tp: one by its outputs, the next by its inputs. The paper copies activations before every layer.',
+    'Layers are split in pairs, as in `tp`: the first by its outputs, the second by its inputs. The paper copies activations before every layer.',
   ],
   tuning:
-    'Raise modelRanks where gradients are large and batches small, until layers are too narrow; 1 is bsp, all ranks tp. Ranks of a group come one after the other: keep them on one host.',
+    'Raise `modelRanks` if gradients are large and batches small, until the layers become too narrow. The value 1 equals `bsp`, and the number of workers equals `tp`. A group has consecutive ranks, so place these on one host.',
   options: {
-    modelRanks: option.integer({ default: 0, min: 0, doc: 'M, ranks that share one model; 0: two, or all where their number is odd' }),
+    modelRanks: option.integer({
+      default: 0,
+      min: 0,
+      doc: 'M, workers that split one replica; 0: two, or all if the number of workers is odd',
+    }),
   },
   build(context, { modelRanks }) {
     const M = modelRanks || (context.worldSize % 2 === 0 ? 2 : context.worldSize)

@@ -16,7 +16,7 @@ interface Options extends Readonly<Record<string, unknown>> {
   readonly power: number
 }
 
-/** Questions of a rank, and the rows that may answer them. */
+/** The range of queries of one worker, and the number of rows to search. */
 function partOf({ rows, worldSize, options }: Pick<RoleShape<Options>, 'rows' | 'worldSize' | 'options'>, rank: number) {
   const questions = options.questions === 0 ? rows : Math.min(options.questions, rows)
   const references = options.questions === 0 ? rows : rows - questions
@@ -25,10 +25,10 @@ function partOf({ rows, worldSize, options }: Pick<RoleShape<Options>, 'rows' | 
 }
 
 /**
- * The nearest rows, questions dealt out over the ranks.
+ * Use this system to find the exact nearest neighbours of many rows.
  *
- *   N(q) = the k rows x with the least |q − x|      each rank its questions among all rows
- *   gather                                          places and distances, once
+ *   N(q) = the k rows x with the smallest |q − x|      each worker for its queries, among all rows
+ *   gather                                             indexes and distances, once
  */
 export const knnSearch = defineRoleSystem({
   id: 'knn-search',
@@ -36,7 +36,7 @@ export const knnSearch = defineRoleSystem({
   family: 'neighbours',
   module: import.meta.url,
   learns: 'neighbours',
-  summary: 'Every rank holds all rows and looks for the nearest of its share of the questions; what is found is gathered once.',
+  summary: 'Every worker stores all rows and finds the neighbours for some of the queries.',
   reference: {
     authors: 'Cover, Hart',
     title: 'Nearest neighbor pattern classification',
@@ -46,22 +46,22 @@ export const knnSearch = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'what the neighbours of a row say of it: accuracy of classes, R² of values',
+  evaluates: 'the predictions of the neighbours: accuracy for classes, R² for values',
   bytesPerStep: 'q·k·12·(p−1)/p, once',
   faultOutcome: 2,
   workloads: ['knn/mnist', 'knn/waveform'],
-  deviations: ['All rows are compared; the pairs that cannot be near are told by 16-bit products, so that distances are taken of few.'],
-  tuning: 'Nothing to tune. Time grows with rows × questions × columns; columns that are mostly 0 cost little.',
+  deviations: ['The search is exhaustive. Products in 16 bits rule out most pairs, so few exact distances are needed.'],
+  tuning: 'There is nothing to tune. The time grows with rows × queries × columns. Columns that are mostly 0 cost little.',
   rows: 'all',
   replicated: true,
   options: {
-    neighbours: option.integer({ default: 5, min: 1, doc: 'k' }),
+    neighbours: option.integer({ default: 5, min: 1, doc: 'k, number of neighbours' }),
     questions: option.integer({
       default: 0,
       min: 0,
-      doc: 'how many of the last rows are asked for, and answer nobody (0: all rows, each of the others)',
+      doc: 'use this number of last rows as queries, and search only the other rows; 0: every row is a query',
     }),
-    power: option.number({ default: 2, min: 1, doc: 'p of Minkowski’s distance' }),
+    power: option.number({ default: 2, min: 1, doc: 'p of the Minkowski distance' }),
   },
   metric: { name: 'score', better: 'higher' },
   layOut(shape, allocate): SearchMemory {
@@ -93,7 +93,7 @@ function scoreOf(nearest: Nearest, k: number, classes: number, targets: ArrayLik
   return accuracyScore(truth, highestClass(sharesOf(nearest, k, classes, 'uniform', targets), classes))
 }
 
-/** Distances, then places. */
+/** Serialises the distances, followed by the indexes. */
 function bytesOf({ distances, places }: Nearest): Uint8Array {
   const bytes = new Uint8Array(distances.byteLength + places.byteLength)
   bytes.set(new Uint8Array(distances.buffer, distances.byteOffset, distances.byteLength))

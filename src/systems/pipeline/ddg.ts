@@ -4,16 +4,17 @@ import { oneForwardOneBackward } from '../../train/sharding/stream.ts'
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Decoupled parallel backpropagation: all modules go back at once, each with the batch whose error has just reached it. Module k learns from gradients that are
- * D = K − 1 − k batches old, at the weights that it went forward with.
+ * Use this system to keep all stages of a pipeline busy, if your model tolerates stale gradients.
  *
- *   module k, iteration t:   F(t);   B(t − D);   wₖ ← wₖ − η g(batch t − D; wₖ of t − D)
+ * Stage k learns from gradients that are D = K − 1 − k batches old. They are computed with the weights of their forward pass.
+ *
+ *   stage k, step t:   F(t);   B(t − D);   wₖ ← wₖ − η g(batch t − D; wₖ of t − D)
  */
 export const ddg = defineSystem({
   id: 'ddg',
   title: 'Decoupled parallel backpropagation',
   family: 'pipeline',
-  summary: 'Modules go back at the same time, each with the error of an older batch.',
+  summary: 'All stages run their backward passes at the same time, each for an older batch.',
   reference: {
     authors: 'Huo, Gu, Yang, Huang',
     title: 'Decoupled Parallel Backpropagation with Convergence Guarantee',
@@ -24,20 +25,20 @@ export const ddg = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: 'metric',
-  maxStaleness: 'K − 1 − k updates at module k of 0 … K − 1',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time',
-  bytesPerStep: 'activations forward and errors back at the boundaries of the module',
+  maxStaleness: 'K − 1 − k updates at stage k of 0 … K − 1',
+  evaluates: 'the whole model, gathered a few layers at a time',
+  bytesPerStep: 'the activations and their gradients at the boundaries of its stage',
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
-    'A module goes forward with the next batch as soon as it can; in the paper all modules pass one batch on before they go back.',
-    'The pipeline is emptied for every evaluation.',
+    'A stage starts the next forward pass as soon as it can. In the paper, a batch passes through all stages before the backward passes start.',
+    'The pipeline is drained for every evaluation.',
   ],
-  tuning: 'Lower the learning rate or the momentum where more modules learn worse than one.',
+  tuning: 'If several stages learn worse than one, lower the learning rate or the momentum.',
   options: {
     weights: option.choice(['stash', 'latest'], {
       default: 'stash',
-      doc: 'which weights a batch goes back with: those of its way forward, as the paper proves it, or the latest, as its authors run it',
+      doc: 'weights for the backward pass; stash: those of the forward pass, as in the proof of the paper; latest: as in the code of its authors',
     }),
   },
   build(context, { weights }) {

@@ -4,19 +4,18 @@ import { oneForwardOneBackward, withReplays } from '../../train/sharding/stream.
 import { defineSystem, option } from '../define.ts'
 
 /**
- * Decoupled greedy learning: every module but the last has an auxiliary classifier and learns by its loss. Nothing flows back between modules, so all work
- * at once, each on the batch that the one before has just finished.
+ * Use this system if stages must not wait for gradients from later stages, and some loss of accuracy is acceptable.
  *
- *   module k, tick t:   xₖ = fₖ(xₖ₋₁) of batch t − k;   step of fₖ and aₖ by ℓ(aₖ(xₖ), y);   xₖ to module k + 1
+ *   stage k, tick t:   xₖ = fₖ(xₖ₋₁) for batch t − k;   update fₖ and its classifier aₖ by ℓ(aₖ(xₖ), y);   send xₖ
  *
- * What a module learns does not depend on when the others work: ranks have the bits of one process that trains one module after the other on every batch.
- * With a buffer it does: whoever is slower leaves some out, and whoever is faster may learn from the last ones again.
+ * Without a buffer, timing has no effect: the result equals that of one process that trains the stages in order on every batch, bit for
+ * bit. With a buffer, a slow stage skips batches, and a fast stage may reuse them.
  */
 export const dgl = defineSystem({
   id: 'dgl',
   title: 'Decoupled greedy learning',
   family: 'pipeline',
-  summary: 'Every stage learns by a classifier of its own; activations go forward, and nothing comes back.',
+  summary: 'Each stage learns with its own auxiliary classifier, so no gradients pass between stages.',
   reference: {
     authors: 'Belilovsky, Eickenberg, Oyallon',
     title: 'Decoupled Greedy Learning of CNNs',
@@ -27,30 +26,34 @@ export const dgl = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: 'metric',
-  maxStaleness: '0: gradients are of the latest weights of a module',
-  evaluates: 'the whole model, of which ranks gather a few layers at a time, without the auxiliary classifiers',
-  bytesPerStep: 'activations forward at the boundaries of the module',
+  maxStaleness: '0: each stage computes gradients with its latest weights',
+  evaluates: 'the whole model without the auxiliary classifiers, gathered a few layers at a time',
+  bytesPerStep: 'the activations at the boundaries of its stage',
   faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: [
-    'Modules are balanced without their auxiliary classifiers.',
-    'An auxiliary classifier reads means over the quarters of an image and has one hidden layer, without batch norm.',
-    'The pipeline is emptied for every evaluation.',
+    'Stages are balanced without their auxiliary classifiers.',
+    'An auxiliary classifier averages each quarter of an image, and has one hidden layer without batch norm.',
+    'The pipeline is drained for every evaluation.',
   ],
   tuning:
-    'Use fewer workers where more modules learn worse than one. Lower hiddenUnits where the last rank waits for the others; set buffer to 30 where ranks differ in speed, and train for more epochs. More uses keep fast modules busy, on what is older.',
+    'If several stages learn worse than one, use fewer workers. Lower `hiddenUnits` if the last worker waits for the others. If workers differ in speed, set `buffer` to 30 and train for more epochs. Raise `uses` to keep fast stages busy with older batches.',
   options: {
-    hiddenUnits: option.integer({ default: 128, min: 0, doc: 'width of the hidden layer of each auxiliary classifier; 0 for none' }),
+    hiddenUnits: option.integer({
+      default: 128,
+      min: 0,
+      doc: 'width of the hidden layer of each auxiliary classifier; 0: no hidden layer',
+    }),
     buffer: option.integer({
       default: 0,
       min: 0,
       max: 10_000,
-      doc: 'batches of the module before that a module keeps, to learn from instead of waiting for the next one (DGL-A); 0: it waits',
+      doc: 'size of the replay buffer of each stage, in batches (DGL-A); 0: wait for the previous stage',
     }),
     uses: option.integer({
       default: 1,
       min: 1,
-      doc: 'with a buffer: how often a module learns from a batch at most, while nothing new comes',
+      doc: 'with a buffer: maximum number of times that a stage learns from one batch while no new batch arrives',
     }),
   },
   build(context, { hiddenUnits, buffer, uses }) {

@@ -5,10 +5,12 @@ import type { State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
 /**
- * Alternating least squares: with the factors of items held, those of each user are a ridge regression, and the other way round.
+ * Use this system first for recommendations from ratings or from implicit feedback, such as clicks.
  *
- *   repeat:  u ← regression on its ratings        each rank its users;   sum U
- *            v ← regression on its ratings        each rank its items;   sum V
+ * If the item factors are fixed, the factors of each user solve a ridge regression, and vice versa.
+ *
+ *   repeat:  u ← regression on its ratings        each worker for its users;   all-reduce U
+ *            v ← regression on its ratings        each worker for its items;   all-reduce V
  */
 export const als = defineRoleSystem({
   id: 'mf-als',
@@ -16,7 +18,7 @@ export const als = defineRoleSystem({
   family: 'recommendation',
   module: import.meta.url,
   learns: 'factors',
-  summary: 'Every rank holds all ratings and solves for its users, then for its items; factors are summed after each half.',
+  summary: 'Alternating least squares. Workers solve for their users, then for their items.',
   reference: {
     authors: 'Zhou, Wilkinson, Schreiber, Pan',
     title: 'Large-scale parallel collaborative filtering for the Netflix Prize',
@@ -26,30 +28,30 @@ export const als = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'root of the mean squared error of the ratings learned from; of implicit ones, of how near to 1 they are',
+  evaluates: 'the RMSE of the training ratings; for implicit feedback, the error is the distance from 1',
   bytesPerStep: '4(f+1)(U+I)·2(p−1)/p for f factors, U users and I items',
   faultOutcome: 2,
   workloads: ['mf/movielens'],
   deviations: [
-    'Ratings have a mean and biases beside the factors. Every rank holds all ratings, so that factors alone travel.',
-    'Implicit factors take three steps of conjugate gradients towards their regression in each pass (Takács, Pilászy, Tikk 2011).',
+    'The model has a global mean and biases in addition to the factors. Every worker stores all ratings, so only factors are sent.',
+    'For implicit feedback, each regression is approximated by three steps of conjugate gradients (Takács, Pilászy, Tikk 2011).',
   ],
   tuning:
-    'Raise decay, or take fewer factors, when test ratings are much worse than those learned from. Time grows with ratings × factors², of implicit ones with ratings × factors.',
+    'If the model overfits, raise `decay` or lower `factors`. The time grows with ratings × factors², or with ratings × factors for implicit feedback.',
   rows: 'all',
   replicated: true,
   takesWeights: true,
   takesCodes: true,
   options: {
-    factors: option.integer({ default: 10, min: 1, max: 1024, doc: 'f: numbers for each user and item' }),
-    decay: option.number({ default: 0.1, min: 0, doc: 'λ: pull towards 0, of explicit ratings for each' }),
-    implicit: option.boolean({ default: false, doc: 'ratings count how often something was taken, and what is not there was not' }),
+    factors: option.integer({ default: 10, min: 1, max: 1024, doc: 'f, number of factors per user and item' }),
+    decay: option.number({ default: 0.1, min: 0, doc: 'λ, L2 penalty; for explicit ratings, it applies once per rating' }),
+    implicit: option.boolean({ default: false, doc: 'treat ratings as counts of interactions, and missing pairs as no interaction' }),
     steps: option.integer({
       default: 3,
       min: 0,
-      doc: 'of conjugate gradients, by which implicit factors come nearer to their regression in each pass; 0: all the way',
+      doc: 'for implicit feedback: steps of conjugate gradients per regression; 0: solve exactly',
     }),
-    confidence: option.number({ default: 1, min: 0, doc: 'α of implicit ratings r, which count 1 + α·r' }),
+    confidence: option.number({ default: 1, min: 0, doc: 'α, for implicit feedback: a count r has the weight 1 + α·r' }),
   },
   metric: { name: 'rmse', better: 'lower' },
   roles: {
@@ -88,7 +90,7 @@ export const als = defineRoleSystem({
   },
 })
 
-/** Small numbers for the factors of each row, and 0 for its bias. */
+/** Initialises the factors of each row with small random numbers, and its bias with 0. */
 function drawFactors(table: Float32Array, n: number, seed: number): void {
   const random = rng(seed, 1)
   for (let at = 0; at < table.length; at++) table[at] = at % n < n - 1 ? 0.1 * random.normal() : 0

@@ -1,8 +1,8 @@
 import { option } from '../define.ts'
 
-/** For experiments: CartPole takes a tenth of a microsecond for a step, a robot or a game much longer. */
+/** Simulates slow environments. A step of CartPole takes 0.1 µs, but a step of a robot or a game takes much longer. */
 export const stepMs = option.number({
   default: 0,
   min: 0,
-  doc: 'on the clock of virtual: ms that the environments of an actor take for a step',
+  doc: 'on virtual: simulated time for one step of the environments of an actor, in ms',
 })

@@ -3,23 +3,24 @@ import type { KernelRows } from '../../learners/svm/kernel-rows.ts'
 import { goOn, joinMachines, kernelOf, machinesOf, savedOf } from '../../learners/svm/machines.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-/** Working sets that a rank solves for between two reports. */
+/** The number of working sets that a worker solves per step. */
 const setsPerStep = 8
 
 /**
- * Kernel machines by sequential minimal optimisation, of classes one for each pair.
+ * Use this system for kernel SVMs on up to about 50,000 rows, like SVC and SVR in scikit-learn.
  *
- *   large machines:  all ranks take the same steps; of every new row of K each makes its columns, and they are gathered
- *   the others:      dealt out, each rank solves for its own
- *   sum              coefficients, once
+ *   large SVMs:   all workers take the same steps; each computes some columns of every new row of K, and gathers the rest
+ *   small SVMs:   each worker solves some of them
+ *   at the end:   one all-reduce of the coefficients
  */
 export const svmSmo = defineRoleSystem({
   id: 'svm-smo',
-  title: 'Kernel machines by sequential minimal optimisation',
+  title: 'Kernel SVMs by sequential minimal optimisation',
   family: 'svm',
   module: import.meta.url,
   learns: 'kernel-machine',
-  summary: 'Every rank holds all rows; pairs of classes are dealt out, and the kernel of a large pair is made by all ranks together.',
+  summary:
+    'Kernel SVMs, one-vs-one. Each worker trains some pairs of classes, and all workers compute the kernel of a large pair together.',
   reference: {
     authors: 'Fan, Chen, Lin',
     title: 'Working set selection using second order information for training support vector machines',
@@ -29,27 +30,27 @@ export const svmSmo = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
   maxStaleness: '0',
-  evaluates: 'the dual objective ½βᵀKβ − zᵀβ + ε·Σ|β|, of all machines together',
-  bytesPerStep: '4·n·(p−1)/p for each row of K of a machine of n rows that all ranks solve for; once 8·n·(classes − 1)',
+  evaluates: 'the dual objective ½βᵀKβ − zᵀβ + ε·Σ|β|, summed over all SVMs',
+  bytesPerStep: '4·n·(p−1)/p per row of K, for a large SVM with n rows; once 8·n·(classes − 1)',
   faultOutcome: 2,
   workloads: ['svm/ringnorm', 'svm/a9a'],
   deviations: [
-    'Pairs of multipliers are chosen within working sets of at most 256 rows, and K is made for some rows at a time, as ThunderSVM does it.',
-    'Where pairs alone are slow, as with columns of very different scale, all multipliers between their bounds are also moved together, by Newton’s method.',
+    'As in ThunderSVM, pairs of multipliers are chosen within working sets of at most 256 rows, and K is computed for several rows at a time.',
+    'If pairwise steps converge slowly, as with badly scaled columns, Newton’s method also moves all free multipliers together.',
   ],
   tuning:
-    'Raise C when rows that were learned from are answered wrong, lower it or gamma when only new ones are. Time grows with rows × support vectors: scale the columns first.',
+    'Scale the columns first. Raise `C` if the model underfits, and lower `C` or `gamma` if it overfits. The time grows with rows × support vectors.',
   rows: 'all',
   takesWeights: true,
   takesSparse: true,
   options: {
-    C: option.number({ default: 1, min: 1e-12, doc: 'bound of a multiplier: how much a row on the wrong side counts' }),
+    C: option.number({ default: 1, min: 1e-12, doc: 'penalty for margin violations; the upper bound of each multiplier' }),
     kernel: option.choice(kernelNames, { default: 'rbf', doc: 'exp(−γ|x−y|²), x·y, (γ·x·y + c)^degree or tanh(γ·x·y + c)' }),
-    gamma: option.number({ default: 0, min: 0, doc: 'γ; 0 for 1 / columns' }),
-    coef0: option.number({ default: 0, doc: 'c' }),
-    degree: option.number({ default: 3, min: 0, doc: 'power of poly' }),
-    epsilon: option.number({ default: 0.1, min: 0, doc: 'of values: how far off costs nothing' }),
-    tolerance: option.number({ default: 1e-3, min: 1e-12, doc: 'how far the conditions of the optimum may be missed' }),
+    gamma: option.number({ default: 0, min: 0, doc: 'γ of the kernel function; 0: 1 / columns' }),
+    coef0: option.number({ default: 0, doc: 'c, constant of poly and sigmoid' }),
+    degree: option.number({ default: 3, min: 0, doc: 'degree of the kernel function poly' }),
+    epsilon: option.number({ default: 0.1, min: 0, doc: 'for regression: errors up to this size cost nothing' }),
+    tolerance: option.number({ default: 1e-3, min: 1e-12, doc: 'tolerance for the optimality conditions' }),
   },
   metric: { name: 'dual objective', better: 'lower' },
   roles: {
