@@ -12,12 +12,12 @@ export interface Talk {
 }
 
 /**
- * Every rank tells its neighbours what an array holds, and hears what they say.
- * @param neighbours - Whom each rank knows: `overlay('ring', worldSize)`; as many for each
- * @param array - Said in every step, or with `onlyNews` where its last `combine` has changed it: what is no news costs one word
- * @throws {ConfigError} where a rank would have nobody to talk to, or not as many as another
+ * Every worker sends an array to its neighbours and receives theirs. `tellNeighbours` is an alias.
+ * @param neighbours - The neighbours of each worker, such as `overlay('ring', worldSize)`; all workers need the same number
+ * @param options - With `onlyChanges` (alias: `onlyNews`), the array is sent only if its last `combine` changed it; otherwise one number is sent
+ * @throws {ConfigError} if a worker has no neighbours, or not as many as another
  */
-export function tellNeighbours(neighbours: Neighbours, array: string, { onlyNews = false } = {}): Talk {
+export function sendToNeighbours(neighbours: Neighbours, array: string, options: { onlyChanges?: boolean; onlyNews?: boolean } = {}): Talk {
   const [count = 0, ...others] = neighbours.map(({ length }) => length)
   if (count === 0)
     throw new ConfigError(`neighbours: a rank has nobody to talk to — expected at least 2 workers, got ${neighbours.length}`, {
@@ -26,7 +26,7 @@ export function tellNeighbours(neighbours: Neighbours, array: string, { onlyNews
   if (others.some((other) => other !== count))
     throw new ConfigError(`neighbours: expected as many for each rank, got ${[count, ...others].join(', ')} (a ring, or all of them)`)
   const heard = Array.from({ length: count }, (_, n) => `heard ${n}`)
-  const news = onlyNews ? { news: true } : {}
+  const news = (options.onlyChanges ?? options.onlyNews) ? { news: true } : {}
   const talk = neighbours.map((own, rank) =>
     on(
       rank,
@@ -40,3 +40,6 @@ export function tellNeighbours(neighbours: Neighbours, array: string, { onlyNews
     talk: [...talk, { do: 'join' }],
   }
 }
+
+/** The released name of {@link sendToNeighbours}. */
+export const tellNeighbours = sendToNeighbours

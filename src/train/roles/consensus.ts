@@ -5,8 +5,9 @@
 import type { F64 } from '../../memory/dtype.ts'
 import type { Neighbours } from '../program/overlay.ts'
 import type { Site, Task } from './role.ts'
+import { defineMessages } from './typed-messages.ts'
 
-const tag = 1
+const messages = defineMessages({ round: { values: 'float64[]' } }, 301)
 
 /** Longest way between two peers, in links. */
 export function diameterOf(network: Neighbours): number {
@@ -23,7 +24,7 @@ export function diameterOf(network: Neighbours): number {
 
 /** What a peer agrees with all others on. Arrays have the same length on every peer, and are overwritten. */
 export class Consensus {
-  readonly #site: Site
+  readonly #messages: ReturnType<typeof messages.on>
   readonly #own: readonly number[]
   /** Metropolis weights: with them the average over all peers stays what it was. */
   readonly #weights: readonly number[]
@@ -31,17 +32,17 @@ export class Consensus {
 
   constructor(site: Site, network: Neighbours) {
     const degree = (peer: number): number => (network[peer] as readonly number[]).length
-    this.#site = site
+    this.#messages = messages.on(site)
     this.#own = network[site.rank] as readonly number[]
     this.#weights = this.#own.map((other) => 1 / (1 + Math.max(degree(site.rank), degree(other))))
     this.#diameter = diameterOf(network)
   }
 
   /** One round: own numbers to every neighbour, theirs in turn. */
-  *#exchange(values: F64, each: (theirs: F64, n: number) => void): Task {
-    const bytes = new Uint8Array(values.slice().buffer)
-    for (const to of this.#own) yield* this.#site.send(to, tag, bytes)
-    for (const [n, from] of this.#own.entries()) each(new Float64Array((yield* this.#site.receive(tag, from)).bytes.slice().buffer), n)
+  *#exchange(values: F64, each: (theirs: Float64Array, n: number) => void): Task {
+    const { send, receive } = this.#messages
+    for (const to of this.#own) yield* send(to, 'round', { values })
+    for (const [n, from] of this.#own.entries()) each((yield* receive('round', from)).values, n)
   }
 
   /** The largest of each number; exact. Rounds: the diameter of the network. */

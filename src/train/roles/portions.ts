@@ -10,13 +10,20 @@
  * @packageDocumentation
  */
 import { RankFailedError } from '../../errors.ts'
-import { type Letter, lostTag } from '../../fabric/communicator.ts'
-import { bytesOf } from '../../memory/bytes-of.ts'
 import type { F32, F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from './role.ts'
+import { defineMessages, type Received, type TypedMessages } from './typed-messages.ts'
 import { upTo } from '../../up-to.ts'
 
-const tags = { ready: 111, point: 112, order: 113, done: 114, sum: 115, end: 116 } as const
+const kinds = {
+  ready: {},
+  point: { values: 'float32[]' },
+  order: { keeps: 'int32', sends: 'int32', portion: 'int32' },
+  done: { value: 'float64' },
+  sum: { values: 'float64[]' },
+  end: {},
+} as const
+const messages = defineMessages(kinds, 111)
 
 /** What every rank can do with a portion. */
 export interface PortionWork {
@@ -48,6 +55,7 @@ const ofEarlierSum = -1
 /** Rank 0's side; the others call {@link workOnPortions}. Close it. */
 export class Portions {
   readonly #site: Site
+  readonly #messages: TypedMessages<typeof kinds>
   readonly #count: number
   readonly #work: PortionWork
   readonly #helpers = new Map<number, Helper>()
@@ -59,6 +67,7 @@ export class Portions {
   /** @param work - What rank 0 does itself where it is the only one */
   constructor(site: Site, count: number, work: PortionWork) {
     this.#site = site
+    this.#messages = messages.on(site)
     this.#count = count
     this.#work = work
     this.#values = new Float64Array(count)
@@ -78,7 +87,7 @@ export class Portions {
       }
       while (this.#added < this.#count) {
         for (const [rank, helper] of this.#helpers) if (helper.portion === undefined) yield* this.#order(rank, helper)
-        this.#take(yield* this.#site.receive([tags.ready, tags.done, tags.sum, lostTag]), into)
+        this.#take(yield* this.#messages.receive(['ready', 'done', 'sum', 'lost']), into)
       }
     }
     return this.#values.reduce((sum, value) => sum + value, 0)
@@ -87,7 +96,7 @@ export class Portions {
   /** Sends the others home. */
   *close(): Task {
     const { worldSize, lost } = this.#site
-    for (let to = 1; to < worldSize; to++) if (!lost.has(to)) yield* this.#site.send(to, tags.end, new Uint8Array(0))
+    for (let to = 1; to < worldSize; to++) if (!lost.has(to)) yield* this.#messages.send(to, 'end')
   }
 
   *#sumAlone(into: F64): Task {
@@ -106,10 +115,10 @@ export class Portions {
     const sends = isLast && helper.held.length > 0
     if (portion === undefined && !sends) return
     if (portion !== undefined && !helper.isInformed) {
-      yield* this.#site.send(to, tags.point, bytesOf(this.#work.point))
+      yield* this.#messages.send(to, 'point', { values: this.#work.point })
       helper.isInformed = true
     }
-    yield* this.#site.send(to, tags.order, bytesOf(Int32Array.of(Number(helper.keeps), Number(sends), portion ?? -1)))
+    yield* this.#messages.send(to, 'order', { keeps: Number(helper.keeps), sends: Number(sends), portion: portion ?? -1 })
     helper.keeps = false
     if (sends) helper.sent.push(helper.held.splice(0))
     helper.portion = portion
@@ -123,16 +132,17 @@ export class Portions {
     return [...counts].sort(([, a], [, b]) => a - b)[0]?.[0]
   }
 
-  #take({ from, tag, bytes }: Letter, into: F64): void {
-    if (tag === tags.ready) {
+  #take(message: Received<typeof kinds, 'ready' | 'done' | 'sum' | 'lost'>, into: F64): void {
+    const { from } = message
+    if (message.kind === 'ready') {
       this.#helpers.set(from, { isInformed: false, portion: undefined, keeps: false, held: [], sent: [], done: 0 })
       return
     }
     const helper = this.#helpers.get(from)
-    if (tag === lostTag) this.#lose(from, helper)
+    if (message.kind === 'lost') this.#lose(from, helper)
     else if (helper === undefined) return
-    else if (tag === tags.sum) {
-      add(new Float64Array(bytes.slice().buffer), into)
+    else if (message.kind === 'sum') {
+      add(message.values, into)
       this.#added += (helper.sent.shift() as number[]).length
     } else {
       const { portion = ofEarlierSum } = helper
@@ -140,7 +150,7 @@ export class Portions {
       helper.done++
       helper.keeps = portion !== ofEarlierSum && Number.isNaN(this.#values[portion])
       if (!helper.keeps) return
-      this.#values[portion] = new Float64Array(bytes.slice().buffer)[0] as number
+      this.#values[portion] = message.value
       helper.held.push(portion)
     }
   }
@@ -162,24 +172,25 @@ export class Portions {
 /** The other ranks' side: work on what rank 0 hands out, until it closes. */
 export function* workOnPortions(site: Site, { point, result, compute }: PortionWork): Task {
   const sum = new Float64Array(result.length)
-  yield* site.send(0, tags.ready, new Uint8Array(0))
+  const { send, receive } = messages.on(site)
+  yield* send(0, 'ready')
   for (;;) {
-    const { tag, bytes } = yield* site.receive([tags.point, tags.order, tags.end])
-    if (tag === tags.end) return
-    if (tag === tags.point) {
-      point.set(new Float32Array(bytes.slice().buffer))
+    const message = yield* receive(['point', 'order', 'end'])
+    if (message.kind === 'end') return
+    if (message.kind === 'point') {
+      point.set(message.values)
       continue
     }
-    const [keeps, sends, portion = -1] = new Int32Array(bytes.slice().buffer)
+    const { keeps, sends, portion } = message
     if (keeps) add(result, sum)
     if (sends) {
-      yield* site.send(0, tags.sum, bytesOf(sum))
+      yield* send(0, 'sum', { values: sum })
       sum.fill(0)
     }
-    if (portion >= 0) yield* site.send(0, tags.done, bytesOf(Float64Array.of(yield* compute(portion))))
+    if (portion >= 0) yield* send(0, 'done', { value: yield* compute(portion) })
   }
 }
 
-function add(values: F32 | F64, into: F64): void {
+function add(values: ArrayLike<number>, into: F64): void {
   for (let i = 0; i < into.length; i++) into[i] = (into[i] as number) + (values[i] as number)
 }

@@ -1,0 +1,74 @@
+/**
+ * What `tutti/systems` exports for writing a system. Everything that the systems of this package import is public, here or in another
+ * entry. The exceptions are `learners/` and `kernels/`: they are the arithmetic of one family of models, and users reach them through
+ * the estimators. tests/systems/public-parts.test.ts checks this rule.
+ * @packageDocumentation
+ */
+
+// Programs
+export * from '../train/program/parts.ts'
+export { every, type Instruction, on, type Program, programHash, repeat } from '../train/program/program.ts'
+export { allReduceOption, chooseAllReduce } from './data-parallel/all-reduce-option.ts'
+export { sendToNeighbours, type Talk, tellNeighbours } from '../train/program/neighbours.ts'
+export { type Neighbours, overlay } from '../train/program/overlay.ts'
+export type { CodecSpec } from '../train/compression/table.ts'
+
+// Parameters, and models that are split over workers
+export { parameterPrefix } from '../graph/graph.ts'
+export { slotsOf } from '../nn/optimizer-spec.ts'
+export { bucketParameters, layoutParameters } from '../train/parameters/layout.ts'
+export { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../train/parameters/lbfgs.ts'
+export { dealTables, denseBucket } from '../train/sharding/deal-tables.ts'
+export { greedyStagesOf } from '../train/sharding/greedy-stages.ts'
+export { shardParameters, wholeBucket } from '../train/sharding/shard-parameters.ts'
+export { splitImages } from '../train/sharding/spatial-parallel.ts'
+export { type How as StageOptions, passingOn, stagesOf } from '../train/sharding/stages.ts'
+export { oneForwardOneBackward, stageGroup, withReplays } from '../train/sharding/stream.ts'
+export { onDisk } from '../train/sharding/tables-on-disk.ts'
+export { sharedLayersProgram, splitLayers } from '../train/sharding/tensor-parallel.ts'
+
+// Roles and their messages
+export type * from '../train/roles/role.ts'
+export { type Letter as Message, lostTag } from '../fabric/communicator.ts'
+export { defineRecord, type Fields, type RecordOf, type RecordType } from '../train/roles/records.ts'
+export { defineMessages, type MessageKinds, type Received, type TypedMessages } from '../train/roles/typed-messages.ts'
+export { runSeconds } from '../train/job/virtual-costs.ts'
+
+// Patterns of communication between roles
+export { Consensus } from '../train/roles/consensus.ts'
+export { GridAverage } from '../train/roles/grid-average.ts'
+export { receiveMaskedSum, sendMasked } from '../train/roles/masked-sum.ts'
+export { Pool, type RunTask, runTasks, type Tasks } from '../train/roles/pool.ts'
+export { Portions, type PortionWork, workOnPortions } from '../train/roles/portions.ts'
+export { joinSecret, secretSum, splitSecret } from '../train/roles/secret-shares.ts'
+export { shuffleByKey } from '../train/roles/shuffle.ts'
+export { type Journey, type Token, token, Tokens } from '../train/roles/tokens.ts'
+
+// Networks in roles
+export { goOn as restoreLearned, learned as learnedState } from '../train/roles/learned.ts'
+export { layOutLearning, type Learning, learningIn, type LearningMemory, LocalTraining } from '../train/roles/local-training.ts'
+export { layOutNetwork, Network, type NetworkMemory, type Snapshot } from '../train/roles/network.ts'
+export * as rl from '../rl/index.ts'
+
+// Rows and memory
+export { blockRange } from '../data/block-range.ts'
+export { cutRange } from '../data/disk/lazy-tensor.ts'
+export { joined as joinRowNumbers, type RowRange } from '../data/row-numbers.ts'
+export { clientRows } from '../train/roles/client-rows.ts'
+export { type PlacedRows, unitsOf } from '../train/rows/batch-source.ts'
+export { partsOf, placeOf, visibleRows } from '../train/rows/row-window.ts'
+export { ShuffledPasses } from '../train/rows/shuffled-passes.ts'
+export type { Allocate } from '../train/buffers/buffers.ts'
+export type { F32, F64, I32, U8 } from '../memory/dtype.ts'
+export { Segment } from '../memory/segment.ts'
+
+// Numbers
+export { drawnOrder } from '../data/order.ts'
+export { median } from '../quantile.ts'
+export { permutation, type Rng, rng, u as uniformAt, word as randomWordAt } from '../rng.ts'
+export { upTo } from '../up-to.ts'
+
+// Errors
+export { AbortError, BackendError, CheckpointError, CollectiveTimeoutError, ConfigError, DataError, DivergedError } from '../errors.ts'
+export { DTypeError, MemoryError, NotFittedError, PeerLostError, ProtocolError, RankFailedError, ShapeError } from '../errors.ts'
+export { StorageError, TransportError, TuttiError } from '../errors.ts'
