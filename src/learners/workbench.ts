@@ -1,6 +1,6 @@
 import { Region } from '../memory/region.ts'
 import { Segment } from '../memory/segment.ts'
-import { type Allocate, countBytes } from '../train/buffers/buffers.ts'
+import { type Allocate, countBytes } from '../memory/allocate.ts'
 
 let held: { readonly segment: Segment; readonly byteOffset: number; readonly sizeBytes: number } | undefined
 

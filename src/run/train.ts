@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { countBytes, frameRows } from '../train/buffers/buffers.ts'
-import { putTogether } from '../train/sharding/held.ts'
+import { putTogether } from '../train/sharding/parameter-shard.ts'
 import { layOutFlat, layOutShared } from '../train/trainer/rank-memory.ts'
 import type { RankResult } from '../train/job/rank-result.ts'
 import { letterMemory } from '../train/program/replay-buffer.ts'

@@ -16,7 +16,7 @@ import { nearRows } from '../../learners/near-rows.ts'
 import { workbench } from '../../learners/workbench.ts'
 import { Segment } from '../../memory/segment.ts'
 import { rng } from '../../rng.ts'
-import { type Allocate, countBytes } from '../../train/buffers/buffers.ts'
+import { type Allocate, countBytes } from '../../memory/allocate.ts'
 import type { Centres } from './clusters.ts'
 
 /** Initial centres by k-means++ on a sample of the rows. */

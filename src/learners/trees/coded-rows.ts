@@ -7,7 +7,7 @@ import { type Codes, type Growth, type GrowthKernels, mostCodes } from '../../ke
 import { DataError } from '../../errors.ts'
 import type { F64, I32 } from '../../memory/dtype.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
 import { type ValueKind, valuesIn, widestKind } from './value-kind.ts'
 

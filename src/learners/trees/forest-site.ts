@@ -2,7 +2,7 @@ import { type Criterion, type Growth, growthKernels, type ImpurityLimits } from 
 import type { F64, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { word } from '../../rng.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { balanceClasses } from '../balance-classes.ts'
 import { rowsAs } from '../float-rows.ts'

@@ -1,7 +1,7 @@
 import { growthKernels } from '../../kernels/impurity.ts'
 import { Segment } from '../../memory/segment.ts'
 import { rng, word } from '../../rng.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site } from '../../train/roles/role.ts'
 import { type CodedRows, codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
 import { growTree, wholeTree } from './grow-impurity.ts'

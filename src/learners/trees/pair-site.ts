@@ -1,7 +1,7 @@
 import { type Bins, missingBin, numBins, type TreeKernels, treeKernels } from '../../kernels/trees.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { u } from '../../rng.ts'

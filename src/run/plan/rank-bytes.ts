@@ -1,5 +1,6 @@
 import { workingBytes } from '../../graph/working-bytes.ts'
-import { countBytes, frameRows } from '../../train/buffers/buffers.ts'
+import { frameRows } from '../../train/buffers/buffers.ts'
+import { countBytes } from '../../memory/allocate.ts'
 import { runsOf } from '../../train/program/frames.ts'
 import type { TrainJob } from '../../train/job/job.ts'
 import { layOutRank, layOutShared, layOutStaging } from '../../train/trainer/rank-memory.ts'

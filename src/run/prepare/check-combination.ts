@@ -10,7 +10,7 @@ import { needsWholeParameters } from '../../nn/optimizer-spec.ts'
 import type { DeepSystem, Recipe } from '../../systems/define.ts'
 import type { TrainJob, TrainSettings } from '../../train/job/job.ts'
 import { type Instruction, instructionsOf, isAsynchronous, type Program } from '../../train/program/program.ts'
-import { splitsParameters } from '../../train/sharding/held.ts'
+import { splitsParameters } from '../../train/sharding/parameter-shard.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { PreparedSpec } from './preprocess.ts'
 

@@ -9,7 +9,7 @@ import {
 } from '../../learners/linear/objective.ts'
 import { descendCoordinates } from '../../learners/linear/penalised-quadratic.ts'
 import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './objective-options.ts'

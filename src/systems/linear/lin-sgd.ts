@@ -15,7 +15,7 @@ import {
 import type { F64, I32 } from '../../memory/dtype.ts'
 import { ShuffledPasses } from '../../train/rows/shuffled-passes.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 

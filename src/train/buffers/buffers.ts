@@ -1,6 +1,6 @@
 import { blockRange } from '../../fabric/communicator.ts'
-import { type ArrayOf, arrayConstructor, type DType, type F32, type F64, type I32 } from '../../memory/dtype.ts'
-import { allocationBytes } from '../../memory/handle.ts'
+import type { Allocate } from '../../memory/allocate.ts'
+import type { F32, F64, I32 } from '../../memory/dtype.ts'
 import { carryPrefix } from '../../graph/graph.ts'
 import { layerRows } from '../../nn/summary.ts'
 import { cacheLength } from '../disk/disk-table.ts'
@@ -11,8 +11,7 @@ import { instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
 import { tallyLength } from './tally-length.ts'
 
-/** Who gives out arrays: a region of a segment, or a counter that only adds up what would be given. */
-export type Allocate = <D extends DType>(dtype: D, length: number, label: string) => ArrayOf[D]
+export { type Allocate, countBytes } from '../../memory/allocate.ts'
 
 /** What one evaluation pass scores at once, at most: rows, and bytes of activations where rows are large. */
 const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
@@ -157,15 +156,4 @@ export function stagingBuffers(job: TrainJob, rank: number, worldSize: number, s
     train: Array.from({ length: frameCount(job.program, rank) }, () => batch(size)),
     evaluation: batch(evaluationBatchSize(job, shape.evaluationRows, worldSize)),
   }
-}
-
-/** Runs a lay-out without memory and says how many bytes it would take. */
-export function countBytes(layOut: (allocate: Allocate) => void): number {
-  let bytes = 0
-  layOut((dtype, length) => {
-    bytes += allocationBytes(dtype, length)
-    const Constructor = arrayConstructor(dtype)
-    return new Constructor(0) as never
-  })
-  return bytes
 }

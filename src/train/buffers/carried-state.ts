@@ -2,7 +2,7 @@ import { bindShape, carriedPrefix, carryPrefix, elementCount } from '../../graph
 import type { Graph } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32 } from '../../memory/dtype.ts'
-import type { Allocate } from './buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 
 /**
  * What one batch of running text hands to the next: the hidden state of a recurrent network, row for row. It is zero where an epoch begins.

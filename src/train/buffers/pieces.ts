@@ -18,7 +18,8 @@ import type { Run } from '../program/instructions/batches.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tail, viewsByName } from '../parameters/layout.ts'
 import type { MaskBuffer } from './masks.ts'
-import { appliesOwnGradient, type TouchedRows, touchedRows, withRowSums } from './row-gradients.ts'
+import { appliesOwnGradient, touchedRows, withRowSums } from './row-gradients.ts'
+import type { TouchedRows } from '../parameters/update-rule.ts'
 
 type Named = Record<string, NumericArray>
 

@@ -7,16 +7,9 @@ import type { RowUse } from '../../graph/transforms/sparse-rows.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { NumericArray, F32 } from '../../memory/dtype.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
-import type { ParameterLayout, ParameterRange } from '../parameters/layout.ts'
+import type { ParameterLayout } from '../parameters/layout.ts'
 import { type Program, walk } from '../program/program.ts'
-import { passesOverZeros } from '../parameters/update-rule.ts'
-
-/** A table whose gradient is zero but for rows that are known. */
-export interface TouchedRows {
-  readonly range: ParameterRange
-  /** The rows, any of them any number of times: an array for each use of the table. */
-  readonly numbers: readonly Int32Array[]
-}
+import { passesOverZeros, type TouchedRows } from '../parameters/update-rule.ts'
 
 /**
  * The tables of a graph that an update rule may visit row by row: their gradient is this rank's alone, and the rule leaves everything as it is where

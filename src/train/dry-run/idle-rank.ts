@@ -4,16 +4,16 @@ import type { RankTask } from '../../fabric/launch.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 import { type Board, BoardCommunicator, request } from './board.ts'
 import type { Machine } from '../program/executor.ts'
-import { Exchanges } from '../exchange/exchanges.ts'
+import { Exchanges } from '../program/exchanges.ts'
 import type { Agree } from '../program/instructions/control.ts'
-import type { AnyRank, Work } from '../program/instructions/rule.ts'
+import type { CheckedRank, Work } from '../program/instructions/rule.ts'
 import { type BasicInstruction, ruleOf } from '../program/instructions/table.ts'
 import { type Instruction, type Program, savesEveryRank } from '../program/program.ts'
 import type { StoreClocks } from '../parameter-server/store-clocks.ts'
 import { upTo } from '../../up-to.ts'
 
 /** A rank that computes nothing, meets the others on a board, and stops where it is told to. */
-export class IdleRank implements Machine, AnyRank {
+export class IdleRank implements Machine, CheckedRank {
   readonly clock = { start: () => {}, now: () => 0, book: () => {} }
   readonly rank: number
   readonly comm: BoardCommunicator

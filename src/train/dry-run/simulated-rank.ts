@@ -8,10 +8,10 @@ import { frameRows } from '../buffers/buffers.ts'
 import { formOf } from '../exchange/coded-sum.ts'
 import type { CodecSpec } from '../compression/table.ts'
 import type { Machine } from '../program/executor.ts'
-import { Exchanges } from '../exchange/exchanges.ts'
+import { Exchanges } from '../program/exchanges.ts'
 import { valueSizes } from '../program/frames.ts'
-import { HeldPart } from '../sharding/held.ts'
-import type { AnyRank, CodedSums, Work } from '../program/instructions/rule.ts'
+import { ParameterShard } from '../sharding/parameter-shard.ts'
+import type { CodedSums, InstructionCosts, TimedRank, Work } from '../program/instructions/rule.ts'
 import { type BasicInstruction, ruleOf } from '../program/instructions/table.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedRange, type ParameterLayout } from '../parameters/layout.ts'
@@ -20,20 +20,7 @@ import type { StoreClocks } from '../parameter-server/store-clocks.ts'
 import { messageBytes, ownerCount } from '../parameter-server/store-messages.ts'
 
 /** What things take, in seconds. */
-export interface SimulatedCosts extends VirtualCosts {
-  /** One run of a piece (`gradients`: forward and backward of the whole model) on so many rows. */
-  run(piece: string, rows: number): number
-  /** One update of so many parameters. */
-  update?(parameters: number): number
-  /** Gathering a batch of so many rows. */
-  batch?(rows: number): number
-  /** Reading one array of so many elements and adding it to another. */
-  add?(elements: number): number
-  /** Having the thread beside the rank sum something, on top of the sum; `none` where there is no such thread. */
-  readonly handOver?: number | 'none'
-  /** Writing so many elements as codes and adding up what those of so many ranks decode to. */
-  code?(spec: CodecSpec, elements: number, ranks: number): number
-}
+export interface SimulatedCosts extends VirtualCosts, InstructionCosts {}
 
 /** From when to when a rank computed. */
 export type Span = readonly [from: number, to: number]
@@ -52,7 +39,7 @@ export interface SimulatedWorld {
 }
 
 /** A rank that only knows what things cost. Its arrays have their true lengths, on memory that nobody touches. */
-export class SimulatedRank implements Machine, AnyRank {
+export class SimulatedRank implements Machine, TimedRank {
   readonly clock: StepClock
   readonly rank: number
   readonly rows: number
@@ -79,7 +66,7 @@ export class SimulatedRank implements Machine, AnyRank {
     this.rows = frameRows(job, worldSize, rank)
     this.leastRows = frameRows(job, worldSize, worldSize - 1)
     this.#values = valueSizes(job.program, rank, this.rows)
-    const { layout, isWhole } = new HeldPart(job.program, job.layout, rank, worldSize)
+    const { layout, isWhole } = new ParameterShard(job.program, job.layout, rank, worldSize)
     this.layout = layout
     this.sharesNorm = !isWhole && job.gradClipNorm !== undefined
     this.clock = new StepClock(() => group.world.now, rank, job.steps)

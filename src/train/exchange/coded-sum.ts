@@ -6,11 +6,11 @@
 import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import type { F32, I32, U8 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
-import type { Trainer } from '../trainer/trainer.ts'
+import type { WorkingRank } from '../program/instructions/rule.ts'
 import { type Draw, layersOf } from '../compression/codec.ts'
 import { LowRankSum } from '../compression/low-rank.ts'
 import { Message } from '../compression/message.ts'
@@ -54,7 +54,7 @@ export function roomForCodes(
 }
 
 /** What a coded sum needs of its rank. */
-export interface CodingRank extends Pick<Trainer, 'flat' | 'kernels' | 'step'> {
+export interface CodingRank extends Pick<WorkingRank, 'flat' | 'kernels' | 'step'> {
   readonly job: Pick<TrainJob, 'layout' | 'seed'>
 }
 

@@ -10,9 +10,9 @@ import { availableParallelism } from 'node:os'
 import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { wait } from '../program/executor.ts'
-import type { OverlapChannel } from './exchanges.ts'
+import type { OverlapChannel } from '../program/exchanges.ts'
 
 /** Whether a thread beside each rank of this machine has a core of its own; otherwise it takes the time of a rank. */
 export function hasCoresBeside(workers: number, intraOpThreads: number): boolean {

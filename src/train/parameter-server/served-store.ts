@@ -6,7 +6,7 @@
 import { blockRange, type Communicator, type Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
 import type { StoreSpec } from '../program/program.ts'

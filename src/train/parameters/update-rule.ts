@@ -3,7 +3,13 @@ import type { F32 } from '../../memory/dtype.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
 import { lbfgsUpdate } from './lbfgs.ts'
-import type { TouchedRows } from '../buffers/row-gradients.ts'
+
+/** A table whose gradient is zero but for rows that are known. */
+export interface TouchedRows {
+  readonly range: ParameterRange
+  /** The rows, any of them any number of times: an array for each use of the table. */
+  readonly numbers: readonly Int32Array[]
+}
 
 /** The optimiser's state arrays, as long as the parameters, made by `make` in the order in which its rule takes them, with their first values. */
 export function makeSlots(optimizer: OptimizerSpec, make: (name: string) => F32): F32[] {

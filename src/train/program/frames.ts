@@ -16,7 +16,7 @@ import {
 import { addingUp } from '../../graph/transforms/micro.ts'
 import { type RowUse, sparseRows } from '../../graph/transforms/sparse-rows.ts'
 import type { DType, NumericArray, F32 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { Run } from './instructions/batches.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from './program.ts'

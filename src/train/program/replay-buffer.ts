@@ -1,6 +1,6 @@
 import type { Letter } from '../../fabric/communicator.ts'
 import { bytesPerElement, type U8 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { valueSizes } from './frames.ts'
 import { instructionsOf, type Program } from './program.ts'
 

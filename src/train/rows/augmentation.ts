@@ -1,7 +1,8 @@
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32, I32 } from '../../memory/dtype.ts'
 import { word } from '../../rng.ts'
-import type { Allocate, BatchBuffers } from '../buffers/buffers.ts'
+import type { BatchBuffers } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 
 /** How training images are varied; test images stay as they are. Plain data. */
 export interface AugmentationSpec {

@@ -6,7 +6,7 @@ import { countOf, type RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 import { maximumSegmentBytes } from '../../memory/segment.ts'
-import { type Allocate, countBytes } from '../buffers/buffers.ts'
+import { type Allocate, countBytes } from '../../memory/allocate.ts'
 import type { JobRows } from '../job/job.ts'
 import { rowBytesOf, type RowPlan } from './row-plan.ts'
 

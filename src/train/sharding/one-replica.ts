@@ -5,7 +5,7 @@
  *   rank r:   g ← Σ gᵢ;   w[slice r] ← opt(w[slice r], g[slice r]);   meet
  */
 import { needsWholeParameters, type OptimizerSpec } from '../../nn/optimizer-spec.ts'
-import { isSpread } from './held.ts'
+import { isSpread } from './parameter-shard.ts'
 import { type BasicInstruction, instructionsOf, type Program, savesEveryRank } from '../program/program.ts'
 
 /** What neither writes parameters nor the states of the optimiser. */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { edgePrefix, parameterPrefix } from '../../graph/graph.ts'
 import { mlp } from '../../nn/models/mlp.ts'
 import { evaluationGraph } from '../../nn/training-graph.ts'
-import { countBytes } from '../buffers/buffers.ts'
+import { countBytes } from '../../memory/allocate.ts'
 import { layoutParameters } from '../parameters/layout.ts'
 import { handedOn, placeLength, scoringUnits } from './scoring-units.ts'
 

@@ -10,7 +10,7 @@ import { bindShape, edgePrefix, elementCount, type Graph, parameterPrefix } from
 import { dealNodes } from '../../graph/transforms/cut.ts'
 import { splitGraph } from '../../graph/transforms/segments.ts'
 import { arrayConstructor, type DType, type NumericArray } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { type ParameterLayout, type ParameterRange, wholeLines } from '../parameters/layout.ts'
 import { unitStarts } from './unit-starts.ts'
 

@@ -1,6 +1,6 @@
 import { edgePrefix, type Graph, gradientPrefix, parameterPrefix } from '../../graph/graph.ts'
 import { cut } from '../../graph/transforms/cut.ts'
-import { extentOf } from './held.ts'
+import { extentOf } from './parameter-shard.ts'
 import type { BuildContext } from '../program/parts.ts'
 import type { Instruction } from '../program/program.ts'
 import type { SharedStep } from './tensor-parallel.ts'

@@ -5,7 +5,7 @@
  */
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { NamedTensor } from '../checkpoint/safetensors.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { RowBlock, TakesPasses } from '../rows/row-plan.ts'

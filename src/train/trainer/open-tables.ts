@@ -1,11 +1,11 @@
 import type { F32 } from '../../memory/dtype.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
-import type { HeldPart } from '../sharding/held.ts'
+import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import { DiskTable } from '../disk/disk-table.ts'
 
 /** Opens what a rank keeps on disk of its part of a model. @param job - With the layout of this rank's flat arrays */
-export function openTables({ program, layout, optimizer }: TrainJob, held: HeldPart, buffers: TrainBuffers): void {
+export function openTables({ program, layout, optimizer }: TrainJob, held: ParameterShard, buffers: TrainBuffers): void {
   const { parameters, slots, best, blocks } = buffers
   for (const range of layout.ranges) {
     const spec = program.splits?.[range.name]?.disk

@@ -6,7 +6,6 @@ import { ConfigError } from '../../errors.ts'
 import { type InputSpec, inputType } from '../../nn/model.ts'
 import { Augmentation } from '../rows/augmentation.ts'
 import {
-  type Allocate,
   evaluationBatchSize,
   frameRows,
   type Replica,
@@ -15,11 +14,12 @@ import {
   stagingBuffers,
   trainBuffers,
 } from '../buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { CarriedState } from '../buffers/carried-state.ts'
 import { codedMemory } from '../exchange/coded-sum.ts'
 import { frameMemory } from '../program/frames.ts'
 import { letterMemory } from '../program/replay-buffer.ts'
-import { HeldPart } from '../sharding/held.ts'
+import { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import { maskBuffers } from '../buffers/masks.ts'
 import { overlapWords } from '../exchange/overlap.ts'
@@ -59,7 +59,7 @@ export function layOutStaging(job: TrainJob, rank: number, worldSize: number, al
 
 /** The flat arrays of a rank, and what it needs to score with them. */
 export function layOutFlat(whole: TrainJob, rank: number, worldSize: number, allocate: Allocate) {
-  const { layout } = new HeldPart(whole.program, whole.layout, rank, worldSize)
+  const { layout } = new ParameterShard(whole.program, whole.layout, rank, worldSize)
   const { scoringUnits: units } = whole
   const job = { ...whole, layout }
   const buffers = trainBuffers(job, allocate, units ? placeLength(units, whole.layout) : whole.layout.wholeLength)

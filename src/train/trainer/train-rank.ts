@@ -7,11 +7,12 @@ import type { Segment } from '../../memory/segment.ts'
 import { initialiseOne } from '../../nn/initialise.ts'
 import { parameterLength } from '../../nn/parameter.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
-import { countBytes, type TrainBuffers } from '../buffers/buffers.ts'
+import { type TrainBuffers } from '../buffers/buffers.ts'
+import { countBytes } from '../../memory/allocate.ts'
 import { openTables } from './open-tables.ts'
 import { execute, wait } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
-import { HeldPart } from '../sharding/held.ts'
+import { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import { exchangedPart, viewsByName } from '../parameters/layout.ts'
 import { OverlapQueue, serveOverlap } from '../exchange/overlap.ts'
@@ -72,7 +73,7 @@ function ranksRead({ program }: TrainJob, { ranks, worldSize }: Pick<ProcessInfo
 /** One rank, from its buffers to its result. */
 export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResult> {
   const { worldSize } = rank
-  const held = new HeldPart(rank.job.program, rank.job.layout, rank.rank, worldSize)
+  const held = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, worldSize)
   // From here on the layout is that of this rank's own parameters.
   const job = held.isWhole ? rank.job : { ...rank.job, layout: held.layout }
   const info = rank.info as DataInfo
@@ -164,7 +165,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
 }
 
 /** First values: drawn, or given. Of a model that is spread over ranks one parameter is whole at a time. */
-function setParameters({ initial, model, program, seed }: TrainJob, held: HeldPart, { parameters, scored }: TrainBuffers): void {
+function setParameters({ initial, model, program, seed }: TrainJob, held: ParameterShard, { parameters, scored }: TrainBuffers): void {
   const views = held.isWhole ? viewsByName(held.whole, parameters) : undefined
   for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
     const values = views?.[spec.name] ?? scored.subarray(0, parameterLength(spec))

@@ -5,9 +5,9 @@ import type { BatchSource, PlacedRows } from '../rows/batch-source.ts'
 import type { Staging, TrainBuffers } from '../buffers/buffers.ts'
 import type { CarriedState } from '../buffers/carried-state.ts'
 import type { CodedMemory } from '../exchange/coded-sum.ts'
-import type { OverlapChannel } from '../exchange/exchanges.ts'
+import type { OverlapChannel } from '../program/exchanges.ts'
 import type { FrameMemory } from '../program/frames.ts'
-import type { HeldPart } from '../sharding/held.ts'
+import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { MaskBuffer } from '../buffers/masks.ts'
 import type { Pieces } from '../buffers/pieces.ts'
@@ -38,7 +38,7 @@ export interface TrainerParts {
   readonly clock: StepClock
   readonly store?: StoreClient
   readonly overlap?: OverlapChannel
-  readonly held: HeldPart
+  readonly held: ParameterShard
   readonly frames: readonly FrameMemory[]
   readonly coded?: CodedMemory | undefined
 }

@@ -3,9 +3,8 @@ import type { Request } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
 import type { F32 } from '../../../memory/dtype.ts'
 import { clipGradient, clipNorm, clipValues, squaresOf } from '../../parameters/clip-gradient.ts'
-import type { Trainer } from '../../trainer/trainer.ts'
 import { array, atLeast, like, optional, word } from './fields.ts'
-import type { InstructionRule, ShortForm } from './rule.ts'
+import type { InstructionRule, ShortForm, WorkingRank } from './rule.ts'
 
 /** A number, or one that moves: this rank's share of the global batch, a multiple of the learning rate, `c / (step + 1)^power`. */
 export type Factor = number | { readonly share: number } | { readonly rate: number } | { readonly falling: number; readonly power: number }
@@ -27,7 +26,7 @@ export interface Combine {
   readonly only?: 'statistics'
 }
 
-export const combine: InstructionRule<Combine, Trainer> = {
+export const combine: InstructionRule<Combine, WorkingRank> = {
   fields: {
     into: array,
     terms: {
@@ -74,7 +73,7 @@ export const combine: InstructionRule<Combine, Trainer> = {
 }
 
 /** Where ranks hold parts of the gradient, its norm is that of all parts, each counted once. */
-function* clipTogether(rank: Trainer): RankTask {
+function* clipTogether(rank: WorkingRank): RankTask {
   const { kernels, job, sums } = rank
   const { ranges } = job.layout
   const gradient = rank.flat('gradients')
@@ -84,12 +83,12 @@ function* clipTogether(rank: Trainer): RankTask {
   clipNorm(kernels, gradient, ranges, job, sums[0])
 }
 
-function* updateTogether(rank: Trainer): RankTask {
+function* updateTogether(rank: WorkingRank): RankTask {
   yield* clipTogether(rank)
   yield* rank.update() ?? []
 }
 
-function sumSquares({ exchanges, sums }: Pick<Trainer, 'exchanges' | 'sums'>): Request {
+function sumSquares({ exchanges, sums }: Pick<WorkingRank, 'exchanges' | 'sums'>): Request {
   return exchanges.comm.start({ kind: 'allReduce', data: sums, op: 'sum' }, { waitsAtOnce: true, phase: 'norm' })
 }
 
@@ -110,7 +109,7 @@ export interface Clip {
   readonly do: 'clip'
 }
 
-export const clip: InstructionRule<Clip, Trainer> = {
+export const clip: InstructionRule<Clip, WorkingRank> = {
   fields: {},
   activity: 'compute',
   perform(_, rank) {
@@ -127,7 +126,7 @@ export interface Update {
   readonly do: 'update'
 }
 
-export const update: InstructionRule<Update, Trainer> = {
+export const update: InstructionRule<Update, WorkingRank> = {
   fields: {},
   activity: 'compute',
   perform(_, rank) {

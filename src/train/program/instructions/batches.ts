@@ -1,11 +1,10 @@
 /** What a network computes on a batch. */
 import type { RankTask } from '../../../fabric/launch.ts'
 import { bytesOf } from '../../../memory/bytes-of.ts'
-import type { Trainer } from '../../trainer/trainer.ts'
 import { recv } from './exchanges.ts'
 import { atLeast, bucket, flag, optional, wordOf } from './fields.ts'
 import { nextEntry, type Replays, replaysField } from './replays.ts'
-import type { AnyRank, InstructionRule, ShortForm } from './rule.ts'
+import type { AnyRank, InstructionRule, ShortForm, WorkingRank } from './rule.ts'
 
 /** Begins a frame with rows of the next global batch. */
 export interface Batch {
@@ -19,7 +18,7 @@ export interface Batch {
   readonly replays?: Replays
 }
 
-export const batch: InstructionRule<Batch, Trainer> = {
+export const batch: InstructionRule<Batch, WorkingRank> = {
   fields: { part: optional(atLeast(0)), of: optional(atLeast(1)), ahead: optional(atLeast(0)), replays: optional(replaysField) },
   activity: 'compute',
   *perform(instruction, rank) {
@@ -60,7 +59,7 @@ export interface Run {
   readonly of?: number
 }
 
-export const run: InstructionRule<Run, Trainer> = {
+export const run: InstructionRule<Run, WorkingRank> = {
   fields: {
     piece: wordOf(({ pieces }) => pieces),
     ago: optional(atLeast(0)),

@@ -3,11 +3,10 @@ import { edgePrefix } from '../../../graph/graph.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
 import { bytesOf } from '../../../memory/bytes-of.ts'
 import { type Entry, entryTag, ReplayBuffer, valueTag } from '../replay-buffer.ts'
-import type { Letters } from '../../exchange/exchanges.ts'
-import type { Trainer } from '../../trainer/trainer.ts'
+import type { Letters } from '../exchanges.ts'
 import { send } from './exchanges.ts'
 import { atLeast, isWhole, like, names } from './fields.ts'
-import type { InstructionRule } from './rule.ts'
+import type { InstructionRule, WorkingRank } from './rule.ts'
 import { skip } from './stores.ts'
 
 /** Writes values of the last frame to another rank, which reads them in a `batch` with `replays`. Waits only while many letters lie unread. */
@@ -17,7 +16,7 @@ export interface Write {
   readonly to: number
 }
 
-export const write: InstructionRule<Write, Trainer> = {
+export const write: InstructionRule<Write, WorkingRank> = {
   fields: { values: names, to: atLeast(0) },
   activity: 'exchange',
   *perform({ values, to }, rank) {
@@ -47,7 +46,7 @@ export const replaysField = like('{ values, from, entries, uses }', (value) => {
 })
 
 /** What to learn from next. This rank's steps are those of the writer: it makes more while nothing new comes, and fewer where it is slower. */
-export function* nextEntry({ from, entries, uses }: Replays, rank: Trainer): RankTask<Entry> {
+export function* nextEntry({ from, entries, uses }: Replays, rank: WorkingRank): RankTask<Entry> {
   const { exchanges, clock } = rank
   const { post, room } = exchanges.letters as Letters
   exchanges.replays ??= new ReplayBuffer(room, entries, uses)

@@ -1,11 +1,8 @@
 /** What ranks do with the declared store (Li et al. 2014). */
 import type { RankTask } from '../../../fabric/launch.ts'
 import { clipGradient } from '../../parameters/clip-gradient.ts'
-import type { IdleRank } from '../../dry-run/idle-rank.ts'
-import type { SimulatedRank } from '../../dry-run/simulated-rank.ts'
-import type { Trainer } from '../../trainer/trainer.ts'
 import { array, optional } from './fields.ts'
-import type { InstructionRule } from './rule.ts'
+import type { DryRank, InstructionRule, WorkingRank } from './rule.ts'
 
 /** Sends an array (default: the gradient) to the store and advances this rank's clock. */
 export interface Push {
@@ -13,7 +10,7 @@ export interface Push {
   readonly buffer?: string
 }
 
-export const push: InstructionRule<Push, Trainer> = {
+export const push: InstructionRule<Push, WorkingRank> = {
   fields: { buffer: optional(array) },
   activity: 'exchange',
   *perform({ buffer = 'gradients' }, rank) {
@@ -41,7 +38,7 @@ export interface Pull {
   readonly do: 'pull'
 }
 
-export const pull: InstructionRule<Pull, Trainer> = {
+export const pull: InstructionRule<Pull, WorkingRank> = {
   fields: {},
   activity: 'exchange',
   *perform(_, rank) {
@@ -63,7 +60,7 @@ export function skip(rank: { step: number; skipped: number }, steps: number): vo
   rank.skipped += steps
 }
 
-function* admitted({ clocks, rank, until }: Pick<IdleRank | SimulatedRank, 'clocks' | 'rank' | 'until'>): RankTask {
+function* admitted({ clocks, rank, until }: DryRank): RankTask {
   yield until(`a pull at clock ${clocks.of(rank, 'pull')}`, () => clocks.admits(rank))
 }
 
@@ -72,7 +69,7 @@ export interface Retire {
   readonly do: 'retire'
 }
 
-export const retire: InstructionRule<Retire, Trainer> = {
+export const retire: InstructionRule<Retire, WorkingRank> = {
   fields: {},
   activity: 'exchange',
   perform: (_, { store }) => store?.retire(),

@@ -1,10 +1,8 @@
 /** Rows of a table that is dealt out over the ranks. */
 import type { RankTask } from '../../../fabric/launch.ts'
 import type { F32 } from '../../../memory/dtype.ts'
-import type { SimulatedRank } from '../../dry-run/simulated-rank.ts'
-import type { Trainer } from '../../trainer/trainer.ts'
 import { array, text, word } from './fields.ts'
-import type { InstructionRule } from './rule.ts'
+import type { InstructionRule, TimedRank, WorkingRank } from './rule.ts'
 
 /** Rows from their owners. */
 export interface FetchRows {
@@ -14,7 +12,7 @@ export interface FetchRows {
   readonly into: string
 }
 
-export const fetchRows: InstructionRule<FetchRows, Trainer> = {
+export const fetchRows: InstructionRule<FetchRows, WorkingRank> = {
   fields: { table: text, rows: array, into: array },
   activity: 'exchange',
   perform: ({ table, rows, into }, rank) =>
@@ -59,7 +57,7 @@ export interface ArrangeRows {
   readonly by: 'together' | 'hash'
 }
 
-export const arrangeRows: InstructionRule<ArrangeRows, Trainer> = {
+export const arrangeRows: InstructionRule<ArrangeRows, WorkingRank> = {
   fields: { table: text, by: word('together', 'hash') },
   activity: 'other',
   perform: ({ table, by }, rank) => rank.diskOf(table)?.arrange(by),
@@ -69,7 +67,7 @@ export const arrangeRows: InstructionRule<ArrangeRows, Trainer> = {
  * Every rank has a part of the rows of every other one: as many bytes as if no two were the same, and as if all batches were as small as
  * the last.
  */
-function* swap(rank: SimulatedRank, name: string): RankTask {
+function* swap(rank: TimedRank, name: string): RankTask {
   const { comm } = rank.exchanges
   const values = rank.array(name)
   const length = (values.length / rank.rows) * rank.leastRows

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { dealPortions } from './deal-portions.ts'
+import { dealPortions } from './deal.ts'
 
 const counts = (speeds: readonly number[], portions: number): number[] => {
   const owners = dealPortions(speeds, portions)

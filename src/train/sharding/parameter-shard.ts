@@ -76,7 +76,7 @@ const wholly = (name: string): Held => ({ name, dim: 0, part: 0, of: 1 })
 export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (F32 | undefined)[]): F32 {
   if (!isSpread(program, parts.length)) return parts[0] as F32
   const whole = new Float32Array(layout.wholeLength)
-  for (const [rank, own] of parts.entries()) new HeldPart(inMemory(program), layout, rank, parts.length).give(own as F32, whole)
+  for (const [rank, own] of parts.entries()) new ParameterShard(inMemory(program), layout, rank, parts.length).give(own as F32, whole)
   return whole
 }
 
@@ -87,7 +87,7 @@ function inMemory(program: Program): Program {
 }
 
 /** The parameters of one rank of a spread model. */
-export class HeldPart {
+export class ParameterShard {
   readonly whole: ParameterLayout
   /** Of this rank's flat arrays. */
   readonly layout: ParameterLayout
