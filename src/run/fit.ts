@@ -42,7 +42,7 @@ export interface RowOptions {
   readonly sampleWeight?: ArrayLike<number>
 }
 
-/** What a classical system is fitted to, and how. */
+/** The options of `fit`: a classical system, its data and its workers. */
 export interface FitSpec extends SpreadOptions, RowOptions {
   /** The id of a classical system, or a custom system. */
   readonly system: string | AnySystem
@@ -50,44 +50,42 @@ export interface FitSpec extends SpreadOptions, RowOptions {
   readonly data?: Dataset
   /** Maximum number of steps. @default 300 */
   readonly maxSteps?: Count
-  /** Plain data for the learner beside its system's options (initial centres). */
+  /** Plain data that the learner gets in addition to the options of its system, such as initial centres. */
   readonly extra?: Readonly<Record<string, unknown>>
   /** Time between checkpoints, in seconds. @default 60 */
   readonly checkpointEverySeconds?: NotNegative
 }
 
-/** A finished fit: its record, and what was learned. */
+/** The result of `fit`: the record of the run and the learned arrays. */
 export interface FitRun extends RunRecord {
   /** Learned arrays by name. */
   readonly state: Readonly<Record<string, NamedTensor>>
-  /** One value a row, in the order of the rows (labels). */
+  /** Arrays with one value per row, such as cluster labels, in the order of the rows. */
   readonly ofRows: Readonly<Record<string, Int32Array>>
   readonly dir?: string
 }
 
-/** Elements of rows that a rank adds up in a second on `virtual`, where roles state their costs by rows. */
+/** The feature values that a worker processes per second on `virtual`, if its role states costs per row. */
 const virtualElementsPerSecond = 1e9
 
-/** Floating-point operations that a statistic takes of an element of its rows, roughly. */
+/** A rough number of floating-point operations per feature value, for the expected time of a statistic system. */
 const flopsPerElement = 20
 
-/** Bytes of all copies of a row's label on its way to the driver. */
+/** The memory that all copies of one row's label take until they reach the driver, in bytes. */
 const labelBytes = 8
 
-/** Everything of a fit that is decided before ranks start. */
+/** Everything that `fit` decides before the workers start. */
 export interface FitPlan {
   readonly job: RoleJob
   readonly described: Described
 }
 
-/** Checks a spec and builds the job. @throws {ConfigError} with one line for everything that cannot be. */
+/** Checks the options and builds the job. @throws {ConfigError} if an option is invalid */
 export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<FitPlan> {
   requireOptions('fit', spec, fitOptions)
   const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
   if (system.kind === 'deep' || system.learns === 'network')
-    throw new ConfigError(
-      `fit: ${system.id} trains networks — expected a classical system, such as km-lloyd (networks go with train, and with workloads of theirs)`,
-    )
+    throw new ConfigError(`fit: ${system.id} trains networks — expected a classical system, such as km-lloyd (use train for networks)`)
   const spread = spreadOf(spec, system)
   const { data, rows: plan } = rowsOf(spec, system, spread)
   const systemOptions = resolveOptions(system, spec.systemOptions ?? {})
@@ -140,7 +138,7 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
       samplesPerStep: rows,
       metric: code.metric,
       steps,
-      // What a step of roles takes is their affair.
+      // `expectedSeconds` is left out for other systems, because each role decides how much a step computes.
       ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * rows * width, spread, availableParallelism()) }),
       bytesPerStep: (2 * 8 * length * (p - 1)) / p,
       ...memory,
@@ -155,7 +153,7 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
   }
 }
 
-/** Most steps of a Program: a closed form takes one, whatever it was allowed. */
+/** The maximum number of steps of a Program. A closed-form solution takes one step, whatever `maxSteps` is. */
 function lengthOf({ body: [main] }: Program): number {
   return main !== undefined && 'loop' in main && main.loop === 'repeat' ? main.times * (main.by ?? 1) : Number.POSITIVE_INFINITY
 }
@@ -167,7 +165,7 @@ function programOf(system: StatisticSystem, context: StatisticBuildContext, opti
   return program
 }
 
-/** Checks the rows of a spec and deals them out. */
+/** Checks the rows and assigns them to the workers. */
 function rowsOf(spec: FitSpec, system: ClassicalSystem, spread: Spread): JobRows {
   const { workers } = spread
   const { data, sampleWeight } = spec
@@ -176,26 +174,28 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, spread: Spread): JobRows
   const partition = spec.partition ?? code.partition
   if (partition !== undefined) checkPartition('fit', partition)
   if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')
-    throw new ConfigError(`fit: ${id} deals out no rows, every rank has ${needs === 'all' ? 'all' : 'none'} — expected no partition`)
+    throw new ConfigError(
+      `fit: ${id} does not partition rows, because every worker has ${needs === 'all' ? 'all' : 'none'} — expected no partition`,
+    )
   if (sampleWeight !== undefined && takesWeights !== true)
     throw new ConfigError(`fit: ${id} counts every row once — expected no sampleWeight (repeat rows instead, with data.take)`)
   if (needs === 'none') return { data: noData, rows: noRows(workers) }
-  if (!isDataset(data)) throw new ConfigError(`fit: ${id} learns from rows — expected a data set as data, got ${shown(data)}`)
+  if (!isDataset(data)) throw new ConfigError(`fit: ${id} learns from rows — expected a dataset as data, got ${shown(data)}`)
   requireFinite(data, { missing: code.takesMissing === true })
   if (data.rows < workers)
     throw new ConfigError(`fit: ${data.name} has ${data.rows} rows for ${workers} workers — expected at least one each`)
   if (sampleWeight !== undefined) requireWeights(sampleWeight, data)
   const own = jobRows(data, spread, { partition, sampleWeight, seed: spec.seed ?? 1, takesSparse })
-  // A learner that sizes its arrays by rows / workers would write behind their ends.
+  // A learner that sizes its arrays by rows / workers would write past their ends.
   if (needs === 'all' && 'learner' in system && largestBlock(own.rows) > Math.ceil(data.rows / workers)) {
     throw new ConfigError(
-      `fit: ${id} takes blocks of equal size — expected partition shared, iid or contiguous, got ${partition?.kind} (its learner may say rows: 'own')`,
+      `fit: ${id} takes blocks of equal size — expected partition shared, iid or contiguous, got ${partition?.kind} (or set rows: 'own' in its learner)`,
     )
   }
   return own
 }
 
-/** @throws {ConfigError} for weights that no rows can have. */
+/** @throws {ConfigError} unless there is one finite, non-negative weight per row, and their sum is positive */
 function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): void {
   if (typeof weights !== 'object' || weights.length !== rows)
     throw new ConfigError(`fit: sampleWeight does not fit ${name} — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`)
@@ -203,18 +203,18 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
   for (let row = 0; row < rows; row++) {
     const weight = weights[row]!
     if (!(weight >= 0 && weight < Number.POSITIVE_INFINITY))
-      throw new ConfigError(`fit: sampleWeight of row ${row} — expected a number from 0 on, got ${shown(weight)}`)
+      throw new ConfigError(`fit: sampleWeight of row ${row} — expected a finite number of at least 0, got ${shown(weight)}`)
     sum += weight
   }
   if (sum === 0) throw new ConfigError('fit: sampleWeight — expected at least one weight above 0, got none')
 }
 
-/** Runs a classical system: estimators call it, and the command line does for workloads. @throws as `train`. */
+/** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
 export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   using _ = keepRows(spec?.data ? [spec.data] : [])
   const { job, described } = await planFit(spec, options)
   const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
-  // Who learns from rows with gaps are trees.
+  // Systems that accept missing values use trees, and trees can split on category codes.
   if (spec.data) warnOfCodes(spec.data, system.kind !== 'deep' && (system.code.takesMissing || system.code.takesCodes) === true)
   const { record, results } = await runJob(job, described, spec, options)
   const { rows } = job
@@ -225,7 +225,7 @@ export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitR
   return { ...record, state: results[0]?.state ?? {}, ofRows, ...(spec.out === undefined ? {} : { dir: spec.out }) }
 }
 
-/** Values of a learned array. */
+/** Returns the values of a learned array. @throws {ConfigError} if the run has no array with this name */
 export function stateArray(run: FitRun, name: string): NumericArray {
   const tensor = run.state[name]
   if (tensor === undefined)

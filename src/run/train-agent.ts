@@ -1,5 +1,5 @@
 /**
- * Learning by acting: `train` with an environment where data would stand.
+ * Reinforcement learning: `train` with an environment instead of a dataset.
  * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
@@ -22,28 +22,31 @@ import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { workersOf } from './launch/spread.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
 
-/** Where an agent acts, and how it learns. */
+/** The options of `train` for an agent. */
 export interface AgentSpec extends SpreadOptions {
-  /** `cart-pole`, or a file that exports an environment of your own: `./my-environment.ts`. */
+  /** `cart-pole`, or a file that exports a custom environment, such as `./my-environment.ts`. */
   readonly environment: string
-  /** Default `rl-a3c` with one worker, `rl-impala` with more. */
+  /** The system (default: `rl-a3c` with one worker, `rl-impala` with more). */
   readonly system?: string | AnySystem
-  /** Network of the agent; default: two layers of 64 units, in the form that the system learns. */
+  /** The agent's network (default: two layers of 64 units, with the outputs that the system needs). */
   readonly model?: Model
-  /** Most steps of the environment, of all workers together (default a million), and the mean return of 100 episodes that is enough. */
+  /**
+   * When to stop: after `steps` environment steps of all workers together (default: 1000000), or when the mean return of 100 episodes
+   * reaches `return`.
+   */
   readonly until?: { readonly steps?: number; readonly return?: number }
-  /** Steps between two evaluations (default 10,000). */
+  /** Steps between evaluations (default: 10000). */
   readonly evaluateEvery?: number
-  /** Seconds between two periodic checkpoints (default 60). */
+  /** Time between checkpoints, in seconds (default: 60). */
   readonly checkpointEverySeconds?: number
 }
 
-/** A finished run, and the agent. */
+/** The record of a run, and the trained agent. */
 export interface AgentRun extends RunRecord {
-  /** Everything that was learned, by name; what the optimiser needs to go on included. */
+  /** All learned arrays by name, including the optimiser state. */
   readonly learned: Readonly<Record<string, NamedTensor>>
   readonly policy: Policy
-  /** Folder of the record, where one was asked for. */
+  /** The run folder, if `out` was set. */
   readonly dir?: string
 }
 
@@ -56,18 +59,18 @@ const known = {
   checkpointEverySeconds: kinds.notNegative,
 } as const
 
-/** What a step of a small environment takes with its share of the learning, roughly. */
+/** A rough time per step of a small environment, including its share of the training, in seconds. */
 const secondsPerStep = 3e-5
 
 const modelKind: Kind = { expected: 'a model (nn.actorCritic, nn.dqn, …)', fits: (value) => value instanceof Model }
 
-/** Everything about an agent's run that is decided before ranks start. */
+/** Everything that is decided about an agent's run before the workers start. */
 export interface AgentPlan extends FitPlan {
   readonly model: Model
   readonly environment: EnvironmentSpec
 }
 
-/** Checks a spec and builds the job. @throws {ConfigError} with one line for everything that cannot be. */
+/** Checks the options and builds the job. @throws {ConfigError} if an option is invalid */
 export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Promise<AgentPlan> {
   requireOptions('train', spec, known)
   const { until = {}, evaluateEvery = 10_000, model: given, environment: name, ...rest } = spec
@@ -114,7 +117,7 @@ export async function trainAgent(spec: AgentSpec, options: RunOptions = {}): Pro
   return { ...record, policy: policy as Policy, learned, ...(spec.out === undefined ? {} : { dir: spec.out }) }
 }
 
-/** What the network of a system for agents answers: form → outputs beside the actions. */
+/** For each value of `learns`: how many outputs the network has in addition to one per action, and what they mean. */
 const forms: Readonly<Record<string, { readonly more: number; readonly meaning: string }>> = {
   policy: { more: 1, meaning: 'a score for each action, and a value (nn.actorCritic)' },
   'action-values': { more: 0, meaning: 'a value for each action (nn.dqn)' },
@@ -126,7 +129,7 @@ function agentSystem({ system: given, workers = 1 }: AgentSpec): RoleSystem {
   throw new ConfigError(`train: ${system.id} learns from rows — expected data, or for an environment rl-impala, rl-a3c or rl-apex`)
 }
 
-/** A learner without actors would wait for ever. */
+/** Checks that each role gets a worker, because a learner without actors would wait forever. */
 function requireEveryRole({ id, code }: RoleSystem, workers: number): void {
   const names = Object.keys(code.roles)
   const shape = { rows: 0, width: 0, classes: 0, ownRows: 0, worldSize: workers, maxSteps: 1, options: {}, isSparse: false }
@@ -134,7 +137,7 @@ function requireEveryRole({ id, code }: RoleSystem, workers: number): void {
   const missing = names.filter((name) => !played.has(name))
   if (missing.length > 0)
     throw new ConfigError(
-      `${id}: ${workers} ${workers === 1 ? 'worker leaves' : 'workers leave'} nobody to be ${missing.join(', ')} — expected at least ${workers + missing.length} workers`,
+      `${id}: with ${workers} ${workers === 1 ? 'worker' : 'workers'}, none has the role ${missing.join(', ')} — expected at least ${workers + missing.length} workers`,
       { unfitWorkers: workers },
     )
 }

@@ -1,6 +1,6 @@
 /**
- * `train` with a system whose ranks play roles (federated learning): what is learned, and how it is judged, is checked as for every training; how it runs is the
- * system's affair. Roles find what was asked for in their option `learning` and hand over parameters by name.
+ * `train` for systems with roles, such as federated learning. The model, the data and the metric are checked as in any training, but the
+ * system decides how it runs. Roles find these settings in their option `learning`, and return the parameters by name.
  * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
@@ -29,20 +29,20 @@ import type { TrainRun } from './train.ts'
 import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
 
-/** Options of `train` that only Programs have. */
+/** The options of `train` that systems with roles do not support. */
 const ofPrograms = [
   ...(['microBatches', 'lastBatch', 'augmentation', 'earlyStopping', 'keepBest'] as const),
   ...(['evaluateEvery', 'warmUpSteps', 'driver', 'backend', 'intraOpThreads'] as const),
 ] as const
 
-/** The system of a training whose ranks play roles; undefined where it is a Program. */
+/** The chosen system if it has roles, and otherwise undefined. */
 export function roleSystemOf({ system }: TrainSpec): RoleSystem | undefined {
   if (system === automatic) return undefined
   const found = typeof system === 'string' ? findSystem(system) : system
   return found?.kind === 'roles' ? found : undefined
 }
 
-/** Checks a spec, plans the job and says what it is, without starting anything. @throws {ConfigError} with one line for everything that cannot be. */
+/** Checks the options and plans the job, without starting it. @throws {ConfigError} if an option is invalid */
 export async function describeTrainingByRoles(
   system: RoleSystem,
   spec: TrainSpec,
@@ -52,10 +52,10 @@ export async function describeTrainingByRoles(
   const { id, code } = system
   if (system.learns !== 'network')
     throw new ConfigError(
-      `train: ${id} trains no network on rows — expected a system that does, such as bsp (tutti systems ${id} names its workloads)`,
+      `train: ${id} does not train a network on rows — expected a system that does, such as bsp (list its workloads with: tutti systems ${id})`,
     )
   const spread = spreadOf(spec, system)
-  // Everything that is not about how it runs is that of a training on one rank.
+  // Plans the training as for one worker, to get all settings that do not depend on the system.
   const { systemOptions: given = {}, network, faults, ...learned } = spec
   const plan = planTraining({
     ...learned,
@@ -84,17 +84,19 @@ export async function describeTrainingByRoles(
   const judged = job.validation ?? job.test
   const hasAll = code.rows === 'all'
   const { rows } = jobRows(data, spread, {
-    // Roles that have all rows deal them out themselves.
+    // Roles that have all rows partition them themselves.
     partition: hasAll ? undefined : partition.kind === 'shared' ? code.partition : partition,
     positions: positionsPerSample(loss, outputNamed(model.graph, 'output').shape),
     seed,
   })
   const work = { rows, maxSteps, options: roleOptions }
-  // What roles cannot learn is said here, by what they lay out; then what they would ignore.
+  // `layOut` throws if the roles cannot train this model. That error comes before the one for unsupported options.
   countBytes((allocate) => code.layOut?.(shapeOf(work, spread.workers), allocate))
   const foreign = ofPrograms.filter((name) => spec[name] !== undefined)
   if (foreign.length > 0)
-    throw new ConfigError(`${id}: has no ${foreign.join(', ')} — expected what its roles do (leave it out, or take another system)`)
+    throw new ConfigError(
+      `${id}: does not support ${foreign.join(', ')} — expected only the options of its roles (leave it out, or use another system)`,
+    )
   const planned: RoleJob = {
     kind: 'roles',
     version,
@@ -137,7 +139,7 @@ export async function describeTrainingByRoles(
   }
 }
 
-/** The form of `train` for systems of roles. @throws as `train` */
+/** `train` for a system with roles. @throws the same errors as `train` */
 export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options: RunOptions): Promise<TrainRun> {
   const { job, described, plan } = await describeTrainingByRoles(system, spec, options)
   using _ = keepRows(plan.rows)

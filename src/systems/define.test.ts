@@ -66,7 +66,7 @@ describe('a custom system', () => {
       { id: 'mine', build, options: { h: { type: 'integer', default: 0, min: 1, doc: '' } } },
       /expected a whole number ≥ 1, got 0/,
     ],
-  ])('refuses %s in one line', (_, description, line) => {
+  ])('rejects %s with a one-line error', (_, description, line) => {
     expect(() => defineSystem(description as never)).toThrow(line)
   })
 

@@ -2,7 +2,7 @@ import type { AllReduceAlgorithm } from '../fabric/communicator.ts'
 import { type Instruction, type Program, repeat } from '../train/program/program.ts'
 import type { Stage } from '../train/statistic/statistic.ts'
 
-/** localStat → merge → nextState. */
+/** `localStat`, then the all-reduce, then `nextState`. */
 function learningStep(stage: Stage, algorithm: AllReduceAlgorithm): Instruction[] {
   return [
     { do: 'call', method: 'localStat', stage },
@@ -13,8 +13,8 @@ function learningStep(stage: Stage, algorithm: AllReduceAlgorithm): Instruction[
 }
 
 /**
- * The Program of every synchronous classical system: `setupSteps` exchanges to find a start, at most `maxSteps` to learn, and one more look at the
- * result where `lastLook` asks for it.
+ * The Program of a statistic system. It takes `setupSteps` steps to initialise the model, and at most `maxSteps` steps to learn. With
+ * `lastLook`, one more step scores the final model.
  */
 export function statisticProgram(
   algorithm: AllReduceAlgorithm,

@@ -3,20 +3,20 @@ import type { LaunchResult } from '../../fabric/launch.ts'
 import type { MetricRow, RankRecord, RunConfig, RunRecord, RunSummary, TraceEvent, TrafficRecord } from '../../records/record.ts'
 import type { RankResult } from '../../train/job/rank-result.ts'
 
-/** What the driver saw of a run besides what its ranks hand back. */
+/** The driver's own observations of a run. */
 export interface Observed {
   readonly config: RunConfig
   readonly metrics: readonly MetricRow[]
-  /** What a resumed run had spent: step and train clock at its checkpoint, total and CPU seconds; zeros for a run from the start. */
+  /** The step, training time, total time and CPU time before the run was resumed. All are 0 in a new run. */
   readonly before: { readonly step: number; readonly seconds: number; readonly totalSeconds: number; readonly cpuSeconds: number }
   readonly checkpoint: string | undefined
   readonly totalSeconds: number
   readonly samplesPerStep: number
-  /** CPU seconds of the driver's process during the run, where the ranks are its threads. */
+  /** CPU seconds of the driver's process during the run, if the workers are its threads. */
   readonly cpuSeconds: number | undefined
 }
 
-/** Puts the ranks' results together into one record. */
+/** Combines the results of all workers into one record. */
 export function assembleRecord(observed: Observed, launched: LaunchResult<RankResult>): RunRecord {
   const { config, metrics } = observed
   const split = splitExchange(launched.results)
@@ -47,8 +47,8 @@ export function assembleRecord(observed: Observed, launched: LaunchResult<RankRe
 }
 
 /**
- * Rows by their steps, those of one step as they came: snapshots are scored after the run. Their times do not tell: the train clock leaves
- * out what is not training, and may go back.
+ * Sorts rows by step, because snapshots are scored after the run. Rows of the same step keep their order. Their times are no guide, because
+ * the train clock excludes everything but training and may go back.
  */
 export function inOrder(rows: readonly MetricRow[]): MetricRow[] {
   return [...rows].sort((a, b) => a.step - b.step)
@@ -57,13 +57,13 @@ export function inOrder(rows: readonly MetricRow[]): MetricRow[] {
 interface SplitTimes {
   /** [step, compute, communicate, wait] */
   readonly steps: readonly (readonly [number, number, number, number])[]
-  /** Share of the exchange time that moved bytes. */
+  /** The fraction of the exchange time that was spent on transfers. */
   readonly communicateShare: number
 }
 
 /**
- * Divides every rank's exchange time into moving and waiting: in a step that ranks share, the one that came last did not wait, so the
- * shortest exchange of the step is what moving takes and the rest is waiting.
+ * Splits each worker's exchange time into transfer and waiting. The worker that arrives last does not wait, so the shortest exchange of a
+ * step is the transfer time, and the rest is waiting.
  */
 function splitExchange(results: readonly (RankResult | undefined)[]): (SplitTimes | undefined)[] {
   const shortest = new Map<number, number>()
@@ -85,7 +85,7 @@ function splitExchange(results: readonly (RankResult | undefined)[]): (SplitTime
   })
 }
 
-/** Cuts every traced exchange that ranks share into waiting for the last one, and moving. */
+/** Splits each traced collective into the wait for the last worker and the transfer. */
 function splitTrace(traces: readonly (readonly TraceEvent[])[]): TraceEvent[] {
   const shortest = new Map<string, number>()
   const keyed = traces.map((events) => {
@@ -146,10 +146,10 @@ function summarise(observed: Observed, launched: LaunchResult<RankResult>, ranks
   const scores = observed.metrics.filter((row) => row.kind === 'evaluation')
   const score = scores.at(-1)
   const lastStep = observed.metrics.filter((row) => row.kind === 'step').at(-1)
-  // Without rows there is no loss: steps of agents report their return.
+  // A run without rows has no loss, because the steps of an agent report its return.
   const hasLoss = observed.config.rows > 0
   const finalLoss = score?.loss ?? (lastStep?.kind === 'step' && hasLoss ? lastStep.loss : undefined)
-  // Processes of one host share its memory; threads share one process.
+  // Threads of one process report the same peak, so each process counts once.
   const processes = new Map(ranks.map(({ pid, host, peakRssBytes }) => [`${host} ${pid}`, peakRssBytes]))
   return {
     status: failed ? 'failed' : interrupted ? 'interrupted' : 'done',

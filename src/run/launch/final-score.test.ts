@@ -3,7 +3,7 @@ import type { MetricRow, RunRecord } from '../../records/record.ts'
 import { inOrder } from './assemble-record.ts'
 import { finalScore } from './final-score.ts'
 
-it('is that of the last step, also where the clock went back', () => {
+it('the final score is that of the last step, even if the train clock went back', () => {
   const row = (step: number, time: number, metric: number): MetricRow => {
     return { kind: 'evaluation', split: 'test', step, epoch: step, samples: step, time, metric }
   }

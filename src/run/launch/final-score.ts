@@ -5,11 +5,11 @@ export interface FinalScore {
   readonly step: number
   readonly epoch: number
   readonly loss?: number
-  /** The metric on the test rows and on the validation rows, where there are some: `testAccuracy`, `validationRmse`, `testPerplexity`. */
+  /** The scores on the test and validation rows, if there are any, such as `testAccuracy`, `validationRmse` or `testPerplexity`. */
   readonly [metric: `test${string}` | `validation${string}`]: number
 }
 
-/** The last scores of a record, by the names of rows and metric. */
+/** The last scores of a record. Each key consists of the split and the metric. */
 export function finalScore({ metrics, config, summary }: RunRecord): FinalScore {
   const title = config.metric.name.charAt(0).toUpperCase() + config.metric.name.slice(1)
   const names = { test: `test${title}`, validation: `validation${title}` }

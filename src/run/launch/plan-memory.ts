@@ -16,7 +16,7 @@ import { windowStep } from '../../train/rows/row-window.ts'
 import { upTo } from '../../up-to.ts'
 import type { Spread } from './spread.ts'
 
-/** A job, and how its memory is counted. */
+/** A job, and the functions that count its memory. */
 export interface MemoryQuestion<J extends Job> {
   readonly job: J
   readonly system: string
@@ -35,7 +35,7 @@ export interface MemoryPlan {
   readonly memoryBytes: number
   /** The part of it that grows with the number of rows. */
   readonly rowBytes?: number
-  /** Present if the rows stay on the disk because they do not fit: what the run would need with all rows in memory. */
+  /** The memory that the run would need with all rows loaded. It is present if the rows stay on disk because they do not fit. */
   readonly inMemoryBytes?: number
   /** Checks whether the same run would fit with `factor` times as many rows. @throws {MemoryError} as {@link planMemory} */
   requireRoom?(factor: number): void
@@ -105,8 +105,8 @@ export function planMemory<J extends Job>(question: MemoryQuestion<J>): MemoryPl
 }
 
 /**
- * The bytes that count against the option `memory`. No choice makes idle processes smaller, so they do not count if the data needs little. The run
- * then says that it exceeds the limit.
+ * The bytes that count against the option `memory`. No option makes idle processes smaller, so they do not count if the data needs little
+ * memory. The run then warns that it exceeds the limit.
  */
 function countedBytes({ dataBytes, workerBytes }: Usage, driverBytes: number): number {
   return dataBytes < littleBytes ? dataBytes : driverBytes + workerBytes
@@ -151,7 +151,7 @@ function inPasses<J extends Job>({ job, takesPasses }: MemoryQuestion<J>): J | u
 /** A job with `factor` times as many rows. It serves only to count memory. */
 function scaled<J extends Job>(job: J, factor: number): J {
   const times = (count: number): number => Math.ceil(count * factor)
-  // Test rows that are more than the training rows do not come from the same split, so they do not grow with them.
+  // If there are more test rows than training rows, they do not come from the same split, so they are not scaled.
   return withPlans(job, (plan) =>
     plan.rows > job.rows.rows
       ? plan

@@ -1,6 +1,6 @@
 /**
- * What ranks of this package run: training jobs, classical jobs and roles. The fabric loads this file by its own address; jobs are data, and worker code
- * (a learner, roles) comes from the one file of this package that has it, or from a file of the user's whose hash the job gives.
+ * The entry point of the workers, for networks and for systems with roles. The fabric loads this file by its URL. A job is plain data, so
+ * the code of a role comes from a file of this package, or from a user's file whose hash is in the job.
  * @packageDocumentation
  */
 import { fileURLToPath } from 'node:url'
@@ -29,7 +29,7 @@ export const rankModule: RankModule<Job, RankResult> = {
   },
 }
 
-/** The system that a job names. Only its file is loaded: all systems take longer than a short run. */
+/** Loads the worker code that a job names. Only its file is loaded, because loading all systems takes longer than a short run. */
 async function findRoles(name: CodeReference): Promise<RoleCode> {
   const file = 'id' in name ? ownFile(name.file) : workerFile(name, 'fit: the learner’s file')
   const module = (await import(file.href)) as Readonly<Record<string, unknown>>
@@ -41,15 +41,15 @@ async function findRoles(name: CodeReference): Promise<RoleCode> {
   return system.code
 }
 
-/** A file of this package, below `systems/` and nowhere else. */
+/** Resolves a file of this package. @throws {ConfigError} if it is outside `systems/` */
 function ownFile(file: string): URL {
   const folder = new URL('../../systems/', import.meta.url)
   const url = new URL(file, folder)
   if (url.href.startsWith(folder.href)) return url
-  throw new ConfigError(`fit: ${file} is no system of this package — expected a file below ${fileURLToPath(folder)}`)
+  throw new ConfigError(`fit: ${file} is not a system of this package — expected a file below ${fileURLToPath(folder)}`)
 }
 
-/** Systems that a file exports, one by one or in the table `systems`. */
+/** The systems that a file exports, directly or in the table `systems`. */
 function systemsIn(module: Readonly<Record<string, unknown>>): AnySystem[] {
   return [...Object.values(module), ...Object.values(module['systems'] ?? {})].filter(isSystem)
 }

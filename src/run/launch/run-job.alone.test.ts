@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { defaultRunFolder } from './run-job.ts'
 
-it('defaultRunFolder names another folder for a second run in the same second', () => {
+it('defaultRunFolder returns a new folder for a second run in the same second', () => {
   process.chdir(mkdtempSync(join(tmpdir(), 'tutti-folder-')))
   const now = new Date('2026-01-31T10:00:00.250Z')
   const first = defaultRunFolder('bsp-mlp/waveform', now)

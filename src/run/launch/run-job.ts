@@ -28,7 +28,7 @@ import { givenHashOf, requireSameRows } from './same-rows.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import type { Spread } from './spread.ts'
 
-/** What a run is called and how it is spread, for its record. */
+/** The names and settings of a run, for its record. */
 export interface Described extends MemoryPlan {
   readonly system: string
   readonly workload: string
@@ -39,33 +39,33 @@ export interface Described extends MemoryPlan {
   readonly globalBatchSize?: number
   readonly metric: RunConfig['metric']
   readonly steps: number
-  /** Bytes that one rank sends a step, as far as it is known before the start. */
+  /** The bytes that one worker sends per step, as far as they are known before the start. */
   readonly bytesPerStep: number
-  /** A guess from the arithmetic of the job: seconds of the train clock; absent where nobody knows. */
+  /** The estimated training time, in seconds. It is absent if the work of a step is unknown. */
   readonly expectedSeconds?: number
-  /** Everything else worth keeping, by the library's option names. */
+  /** Further settings for the record, under the names of the library's options. */
   readonly options: Readonly<Record<string, unknown>>
 }
 
-/** A model that a run leaves beside its record. */
+/** A model that is saved in the run folder. */
 export interface KeptModel {
   save(path: string): void
 }
 
 /**
- * Makes the models of a run from what its ranks hand back, by the names of their files.
- * @param hasFailed - The run ended with an error: only models that are complete all the same, such as the best one, count
+ * Builds the models of a run from the results of its workers. The keys are file names.
+ * @param hasFailed - The run ended with an error, so only models that are still complete count, such as the best one
  */
 export type ModelsOf = (results: readonly (RankResult | undefined)[], hasFailed: boolean) => Readonly<Record<string, KeptModel | undefined>>
 
-/** A run that has ended well or was interrupted. */
+/** A run that finished or was interrupted. */
 export interface FinishedJob {
   readonly record: RunRecord
   readonly results: readonly (RankResult | undefined)[]
 }
 
 let asked: Promise<Record<string, string>> | undefined
-/** The MPI of this machine, where it has one; asked once a process. */
+/** The MPI version of this machine, if it has MPI. The result is cached for the process. */
 function mpiVersion(): Promise<Record<string, string>> {
   asked ??= mpirunVersion().then(
     (version) => ({ mpi: version }),
@@ -75,8 +75,8 @@ function mpiVersion(): Promise<Record<string, string>> {
 }
 
 /**
- * Launches a job on its fabric, listens, writes its models and the record.
- * @throws the error that the run failed with; its record and the model so far are on disk by then
+ * Launches a job on its fabric, collects its events, and writes its models and its record.
+ * @throws the error that ended the run, after the record and any complete model have been written
  */
 export async function runJob(
   job: Job,
@@ -100,7 +100,7 @@ export async function runJob(
   using _ = savesTo === undefined ? undefined : lockFolder(savesTo)
   if (savesTo !== undefined) removeIncomplete(savesTo)
   const metrics = [...before.metrics]
-  // Ranks may refuse a checkpoint, or have nothing left to do: until one of them gets on, the record that they go on from stays as it is.
+  // Workers may reject a checkpoint or have nothing left to do. So the old record stays unchanged until a worker reports a new step.
   let hasBegun = false
   const begin = (): void => {
     if (!hasBegun) folder?.begin(config, metrics)
@@ -109,7 +109,7 @@ export async function runJob(
   if (spec.out !== undefined && (spec.resume === undefined || resolve(spec.resume) !== resolve(spec.out))) {
     folder?.clear(spec.overwrite === true ? 'remove' : 'keep')
     const full = writeFailure(begin)
-    // Nothing has started yet.
+    // No worker has started yet, so failing loses nothing.
     if (full) throw new ConfigError(full.message, { ...full.details })
   }
   options.onEvent?.({ type: 'preflight', preflight: config.preflight })
@@ -138,7 +138,7 @@ export async function runJob(
         metrics.push(row)
         if (hasBegun) folder?.append(row)
         else if (row.step > before.step) {
-          // The end of the run writes it if there is no room now.
+          // If the disk is full now, the record is written at the end of the run.
           writeFailure(begin)
           hasBegun = true
         }
@@ -171,20 +171,20 @@ export async function runJob(
     Object.defineProperty(error, 'record', { value: record })
     throw error
   }
-  // No error: the caller would lose what the run has learned, too.
+  // Throwing here would make the caller lose the trained model, too.
   if (unwritten) tellUnsaved({ type: 'unsaved', what: 'record', step: record.summary.steps, error: unwritten.toJSON() }, options)
   return { record, results: launched.results }
 }
 
-/** Tells the listener of a run that something could not be written, or warns if there is none. */
+/** Reports a failed write to the listener of the run, or as a warning if there is no listener. */
 function tellUnsaved(event: UnsavedEvent, { onEvent }: RunOptions): void {
   if (onEvent) onEvent(event)
   else process.emitWarning(unsavedText(event), 'TuttiWarning')
 }
 
 /**
- * Writes the models of a run. The error of the result says where they are, unless all went well.
- * @param written - Gets the names of the files that are where they belong
+ * Writes the models of a run. If the run or a write failed, the error of the result gives their paths.
+ * @param written - Receives the names of the files that were written to the run folder
  */
 function withModels(
   launched: LaunchResult<RankResult>,
@@ -207,36 +207,36 @@ function withModels(
   return error === undefined ? launched : { ...launched, error }
 }
 
-/** The record of a run that had come to its end. */
+/** The record in `dir`, if its run has finished. */
 function recordOfWhole(dir: string): RunRecord | undefined {
   return readSummary(dir)?.status === 'done' ? readRun(dir) : undefined
 }
 
-/** What to do about lost ranks depends on whether there is a checkpoint. */
+/** Adds advice to the error for a lost worker. The advice depends on whether there is a checkpoint. */
 function withAdvice(error: ErrorJSON, canGoOn: boolean, { out }: SpreadOptions): ErrorJSON {
   const isOfLostRanks = error.code === 'PEER_LOST' || error.details['lost'] === 'all'
   if (!isOfLostRanks || error.message.endsWith(')') || (!canGoOn && out !== undefined)) return error
-  const advice = canGoOn ? 'resume from the last checkpoint' : 'with out, the next run keeps checkpoints to go on from'
+  const advice = canGoOn ? 'resume from the last checkpoint' : 'set out, so that the next run writes checkpoints'
   return { ...error, message: `${error.message} (${advice})` }
 }
 
-/** Ranks that stopped because learning had come to nothing ended well for the fabric, not for the user. */
+/** Workers that stop because the loss diverged end normally for the fabric. This function turns that into an error for the user. */
 function divergence({ results }: LaunchResult<RankResult>): { readonly error?: ErrorJSON } {
   const steps = results.flatMap((result) => result?.divergedAt ?? [])
   if (steps.length === 0) return {}
   const step = Math.min(...steps)
-  const message = `train: the loss is not a finite number at step ${step} — expected it to fall (lower the learning rate, or clip with gradClipNorm)`
+  const message = `train: the loss is NaN or infinite at step ${step} — expected a finite number (lower the learning rate, or set gradClipNorm)`
   return { error: { code: 'DIVERGED', message, details: { step } } }
 }
 
-/** What a resumed run had measured up to its checkpoint: its record goes on from there. */
+/** The measurements of a resumed run up to its checkpoint. The new record continues them. */
 function beforeResume(job: Job, { resume }: SpreadOptions): Observed['before'] & { readonly metrics: readonly MetricRow[] } {
   if (resume === undefined || job.checkpoint?.resume === undefined)
     return { step: 0, seconds: 0, totalSeconds: 0, cpuSeconds: 0, metrics: [] }
   const { step } = readManifest(job.checkpoint.resume)
   const metrics = readMetrics(resume).filter((row) => row.step <= step)
   const seconds = Math.max(0, ...metrics.map(({ time }) => time))
-  // A killed driver left no summary: what is known is its train clock.
+  // A killed driver leaves no summary, so only its training time is known.
   const { totalSeconds = seconds, cpuSeconds = 0 } = readSummary(resume) ?? {}
   return { step, seconds, totalSeconds, cpuSeconds, metrics }
 }
@@ -259,7 +259,7 @@ function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): M
   }
 }
 
-/** The configuration that a record keeps of a job. */
+/** The configuration of a job, as its record stores it. */
 export function runConfig(job: Job, described: Described, startedAt: Date, versions: Readonly<Record<string, string>>): RunConfig {
   const { spread, globalBatchSize } = described
   const stamp = startedAt.toISOString().replace(/[:.]/g, '-').slice(0, 23)
@@ -301,7 +301,9 @@ export function runConfig(job: Job, described: Described, startedAt: Date, versi
   }
 }
 
-/** Default folder of a run: `runs/<stamp>-<name>` below the working folder, with a number if there was another run in the same second. */
+/**
+ * The default run folder, `runs/<stamp>-<name>` in the working directory. A number is appended if another run started in the same second.
+ */
 export function defaultRunFolder(name: string, now: Date): string {
   const stamp = now.toISOString().replace(/[:.]/g, '-').slice(0, 19)
   return unusedPath(join('runs', `${stamp}-${name.replaceAll('/', '-')}`))

@@ -18,7 +18,7 @@ export function givenHashOf(data: Dataset | undefined, hashOf = fingerprintOf): 
  */
 export function requireSameRows(dir: string, { givenHash, rows, seed }: RunConfig, data: Dataset | undefined): void {
   const first = readConfig(dir)
-  // The seed may decide which rows are held out. The workers refuse another one, and name it.
+  // The seed may decide which rows are held out. The workers reject a different seed with a more specific error.
   if (first?.givenHash === undefined || first.givenHash === givenHash || first.seed !== seed) return
   // Older records hash the zeros of large sparse rows, too.
   if (first.givenHash === givenHashOf(data, ({ hash }) => hash).givenHash) return

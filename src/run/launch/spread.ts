@@ -10,7 +10,7 @@ import type { RunConfig } from '../../records/record.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 
-/** How ranks are laid over processes and threads. */
+/** The distribution of the workers over processes and threads. */
 export interface Spread {
   readonly fabric: FabricName
   readonly workers: number
@@ -28,25 +28,27 @@ export interface Spread {
   readonly paradigm: RunConfig['paradigm']
 }
 
-/** Plans have a place for every rank. */
+/** The number of workers is limited, because row assignments and memory layouts have an entry for each. */
 const maxWorkers = 65_536
 
-/** @throws {ConfigError} for what is no number of ranks */
+/** @throws {ConfigError} unless `workers` is an integer from 1 to `maxWorkers` */
 export function workersOf({ workers = 1 }: SpreadOptions): number {
   if (Number.isInteger(workers) && workers >= 1 && workers <= maxWorkers) return workers
-  const expected = workers > maxWorkers ? `at most ${maxWorkers}` : 'a whole number ≥ 1'
+  const expected = workers > maxWorkers ? `at most ${maxWorkers}` : 'an integer ≥ 1'
   throw new ConfigError(`workers: expected ${expected}, got ${shown(workers)}`, { option: 'workers' })
 }
 
-/** Checks the options that say how work is spread. @throws {ConfigError} with one line. */
+/** Checks the options for workers, fabric and hosts. @throws {ConfigError} if one is invalid */
 export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   const workers = workersOf(options)
   const fabric = options.fabric ?? 'threads'
   if (!fabricNames.includes(fabric)) {
     const nearest = nearestName(String(fabric), fabricNames)
-    throw new ConfigError(`fabric: no fabric ${fabric} — expected ${fabricNames.join(', ')}${nearest ? ` (did you mean ${nearest}?)` : ''}`)
+    throw new ConfigError(
+      `fabric: unknown fabric '${fabric}' — expected ${fabricNames.join(', ')}${nearest ? ` (did you mean ${nearest}?)` : ''}`,
+    )
   }
-  // One rank needs no messages, so solo runs wherever a system of its kind would.
+  // A single worker sends no messages, so it can run on any fabric except `hybrid`.
   if (!system.fabrics.includes(fabric) && !(workers === 1 && fabric !== 'hybrid')) {
     throw new ConfigError(`${system.id}: does not run on ${fabric} — expected ${system.fabrics.join(', ')} (choose one with --fabric)`)
   }
@@ -69,10 +71,12 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
         : workers
   if ((options.threadsPerProcess ?? threadsPerProcess) !== threadsPerProcess)
     throw new ConfigError(
-      `threadsPerProcess: ${fabric} has ${threadsPerProcess} for ${workers} workers, got ${options.threadsPerProcess} — expected fabric hybrid, which takes any`,
+      `threadsPerProcess: ${fabric} has ${threadsPerProcess} for ${workers} workers, got ${options.threadsPerProcess} — expected fabric hybrid, which accepts any number`,
     )
   if (fabric === 'hybrid' && workers % threadsPerProcess !== 0) {
-    throw new ConfigError(`hybrid: ${workers} workers are not whole processes of ${threadsPerProcess} threads — expected a multiple`)
+    throw new ConfigError(
+      `hybrid: ${workers} workers cannot be split into processes of ${threadsPerProcess} threads — expected a multiple of ${threadsPerProcess}`,
+    )
   }
   const { faults: _, ...launched } = options
   checkLaunch({ ...launched, fabric, workers, threadsPerProcess })
@@ -87,7 +91,7 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
           : fabric === 'mpi'
             ? 'distributed'
             : 'hybrid'
-  // In a world that mpirun has started, only mpirun knows the hosts.
+  // If mpirun started this process, only mpirun knows the hosts.
   const { OMPI_COMM_WORLD_LOCAL_SIZE: here, OMPI_COMM_WORLD_SIZE: all } = process.env
   const isLocal = fabric === 'threads' || fabric === 'virtual' || (here === all && !leavesThisHost(options.hosts, options.mpirunArgs))
   const numHosts = isLocal ? 1 : namedHosts(options.hosts, options.mpirunArgs ?? []).length || numberOfHosts(hosts)
@@ -106,7 +110,7 @@ export function spreadOf(options: SpreadOptions, system: AnySystem): Spread {
   }
 }
 
-/** The option `memory` in bytes. @throws {ConfigError} if it is no size */
+/** The option `memory` in bytes. @throws {ConfigError} if it is not a size */
 export function memoryOf({ memory }: SpreadOptions): number | undefined {
   const bytes = typeof memory === 'string' ? bytesInText(memory) : memory
   if (memory === undefined || (typeof bytes === 'number' && bytes > 0)) return bytes

@@ -13,40 +13,38 @@ import { tallyLength } from './tally-length.ts'
 
 export { type Allocate, countBytes } from '../../memory/allocate.ts'
 
-/** What one evaluation pass scores at once, at most: rows, and bytes of activations where rows are large. */
+/** The limits of one evaluation batch: rows, and bytes of activations. */
 const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
 
-/** What updates write. */
+/** The arrays that an update writes. */
 export interface Replica {
-  /** Parameters, tail and what is frozen. */
+  /** The trainable parameters, the tail and the frozen parameters. */
   readonly parameters: F32
   readonly slots: readonly F32[]
 }
 
-/** The flat buffers of one rank: one a class of state, each one contiguous range. */
+/** The flat buffers of one rank. Each kind of state is one contiguous array. */
 export interface TrainBuffers extends Replica {
-  /** Gradient and tail; where a passive store holds it, this array is the store's. */
+  /** The gradient and the tail. If a parameter server in shared memory holds it, this array belongs to the server. */
   readonly gradients: F32
-  /** Blocks of tables that lie on disk, by table: those that were used last. */
+  /** For each table on disk, the cache of its most recently used blocks. */
   readonly blocks: Readonly<Record<string, F32>>
-  /** What the Program declares, by name. */
+  /** The arrays that the Program declares, by name. */
   readonly arrays: Readonly<Record<string, F32>>
-  /**
-   * Parameters that are scored when they are not this rank's own (average, snapshot), and what is put together of a model that is spread.
-   */
+  /** The parameters to evaluate if they are not this rank's own: an average, a snapshot, or the gathered parts of a sharded model. */
   readonly scored: F32
-  /** This rank's parameters when the score was best, where the job keeps them. */
+  /** This rank's parameters at the best score, with `keepBest`. */
   readonly best: F32 | undefined
   /** Scalars of graphs: training loss and divisor, evaluation loss and correct rows. */
   readonly scalars: F32
-  /** What the metric adds up of one evaluation batch. */
+  /** The metric's sums over one evaluation batch. */
   readonly tally: F32
   /** [loss, weight, tallies …] of an evaluation, summed over batches and ranks. */
   readonly sums: F64
-  /** What {@link ScoreState} says, for whoever saves from memory. */
+  /** The {@link ScoreState}, for a checkpoint that is saved from memory after a worker was lost. */
   readonly score: F64
 
-  /** A small exchange of wishes: stop, save. */
+  /** The flags to stop and to save, for a small all-reduce. */
   readonly wishes: I32
 }
 
@@ -61,7 +59,7 @@ export function replicaBuffers({ program, layout, optimizer }: TrainJob, allocat
 
 const sharedReplica: Replica = { parameters: new Float32Array(0), slots: [] }
 
-/** Lays out what a rank needs in the model segment, but for a replica that it shares. @param scoredLength - Elements of `scored` */
+/** Allocates a rank's arrays in the model segment, except a shared replica. @param scoredLength - The length of `scored` */
 export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: number): TrainBuffers {
   const { layout } = job
   const length = layout.length + tailLength
@@ -91,7 +89,7 @@ export function trainBuffers(job: TrainJob, allocate: Allocate, scoredLength: nu
   }
 }
 
-/** One batch in the data segment: what a graph reads. */
+/** The inputs of a graph for one batch, in the data segment. */
 export interface BatchBuffers {
   readonly rows: I32
   readonly features: F32 | I32
@@ -99,13 +97,13 @@ export interface BatchBuffers {
   readonly weight: F32
 }
 
-/** What one rank stages in the data segment: the training batches of its frames and one to evaluate. */
+/** One rank's batches in the data segment: one for each frame, and one for evaluation. */
 export interface Staging {
   readonly train: readonly BatchBuffers[]
   readonly evaluation: BatchBuffers
 }
 
-/** Shape of one row, as staging needs it. */
+/** The shape of one row, for allocating batches. */
 export interface RowShape {
   readonly width: number
   readonly featureDtype: 'int32' | 'float32'
@@ -114,13 +112,13 @@ export interface RowShape {
   readonly evaluationRows: number
 }
 
-/** Rows of `rank`'s batch: its block of the global batch. */
+/** The number of rows of the global batch that `rank` computes. */
 export function rankBatchSize(globalBatchSize: number, worldSize: number, rank: number): number {
   const { start, end } = blockRange(globalBatchSize, worldSize, rank)
   return end - start
 }
 
-/** Rows of a rank's frames: of the largest part of a global batch that it reads. */
+/** The number of rows in a rank's frames, which is the largest part of a global batch that it reads. */
 export function frameRows(
   { program, globalBatchSize }: Pick<TrainJob, 'program' | 'globalBatchSize'>,
   worldSize: number,
@@ -130,7 +128,7 @@ export function frameRows(
   return sizes.length === 0 ? rankBatchSize(globalBatchSize, worldSize, rank) : Math.max(...sizes)
 }
 
-/** Rows that one rank scores at once. A model that carries state from batch to batch reads as many streams as in training. */
+/** The number of rows that one rank evaluates at once. A model that carries state between batches reads as many streams as in training. */
 export function evaluationBatchSize(
   job: Pick<TrainJob, 'model' | 'globalBatchSize' | 'rows'>,
   evaluationRows: number,
@@ -143,7 +141,6 @@ export function evaluationBatchSize(
   return Math.max(2, Math.min(evaluationLimits.rows, Math.max(fitting, 16), Math.ceil(evaluationRows / worldSize)))
 }
 
-/** Lays out one rank's staging. */
 export function stagingBuffers(job: TrainJob, rank: number, worldSize: number, shape: RowShape, allocate: Allocate): Staging {
   const batch = (size: number): BatchBuffers => ({
     rows: allocate('int32', size, 'batch rows'),

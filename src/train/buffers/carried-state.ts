@@ -5,8 +5,8 @@ import type { F32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 
 /**
- * What one batch of running text hands to the next: the hidden state of a recurrent network, row for row. It is zero where an epoch begins.
- * A graph reads `carry:<name>` and writes `carried:<name>`; both of a batch lie here.
+ * The hidden state of a recurrent network, which each row of a batch passes to the same row of the next batch. It is zero at the start of
+ * an epoch. A graph reads `carry:<name>` and writes `carried:<name>`; this class holds both.
  */
 export class CarriedState {
   readonly #pairs: readonly { readonly name: string; readonly into: F32; readonly out: F32 }[]
@@ -32,17 +32,17 @@ export class CarriedState {
     )
   }
 
-  /** What the last batch wrote, by the names of the graph's outputs: where a run goes on from. */
+  /** The state that the last batch wrote, by output name. A checkpoint saves it. */
   get written(): Readonly<Record<string, F32>> {
     return Object.fromEntries(this.#pairs.map(({ name, out }) => [carriedPrefix + name, out]))
   }
 
-  /** Before the first batch of a text. */
+  /** Resets the state before the first batch of a text. */
   clear(): void {
     for (const { into } of this.#pairs) into.fill(0)
   }
 
-  /** Before every other batch: what the last one wrote is what the next one reads. */
+  /** Makes the output of the last batch the input of the next one. */
   handOn(kernels: Kernels): void {
     for (const { into, out } of this.#pairs) kernels.copy(out, into)
   }

@@ -8,13 +8,13 @@ import { partOf } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import type { Program } from '../program/program.ts'
 
-/** Noise of one dropout for one batch, in the data segment (the row numbers that key it lie there). */
+/** The mask of one dropout layer for one batch. It is in the data segment, because the row numbers that seed it are there. */
 export interface MaskBuffer {
   readonly name: string
   readonly values: F32
   readonly keep: number
   readonly width: number
-  /** What this rank has of it, where ranks share the layer: `length` of every `stride` elements, from `start` on. */
+  /** This rank's part, if the layer is sharded: `length` of every `stride` elements, beginning at `start`. */
   readonly part?: { readonly values: F32; readonly start: number; readonly length: number; readonly stride: number }
 }
 
@@ -36,10 +36,10 @@ export function maskBuffers(
   })
 }
 
-/** First stream of the dropout masks: one each, in the order of the layers. */
+/** The random stream of the first dropout mask. The others follow in layer order. */
 const maskStream = 100
 
-/** Draws the masks of a batch: a function of seed, step and row. */
+/** Draws the masks of a batch. They depend only on the seed, the step and the row. */
 export function fillMasks(masks: readonly MaskBuffer[], kernels: Kernels, seed: number, step: number, rows: I32): void {
   for (const [index, { values, width, keep, part }] of masks.entries()) {
     kernels.dropoutMask(seed, maskStream + index, step, rows, width, keep, values)

@@ -1,6 +1,6 @@
 /**
- * The compiled pieces of one rank, bound to each of its frames: one plan for each number of rows, every input and output bound once, so that a step hands over
- * no new buffers.
+ * The compiled subgraphs of one rank. Each is compiled once per batch size and bound once per frame, so a step passes no new buffers to the
+ * backend.
  * @packageDocumentation
  */
 import type { RankTask } from '../../fabric/launch.ts'
@@ -23,13 +23,13 @@ import type { TouchedRows } from '../parameters/update-rule.ts'
 
 type Named = Record<string, NumericArray>
 
-/** What pieces run on. */
+/** The arrays that subgraphs read and write. */
 export interface PieceMemory {
   readonly parameters: F32
   readonly gradients: F32
   readonly divisor: F32
   readonly carried: CarriedState
-  /** By frame. */
+  /** One entry per frame. */
   readonly batches: readonly BatchBuffers[]
   readonly masks: readonly (readonly MaskBuffer[])[]
   readonly frames: readonly FrameMemory[]
@@ -40,11 +40,11 @@ export class Pieces {
   readonly #job: TrainJob
   readonly #memory: PieceMemory
   readonly #pieceOf: ReadonlyMap<Run, PieceRun>
-  /** By frame. */
+  /** One entry per frame. */
   readonly #runs: readonly Map<PieceRun, () => Promise<void>>[]
-  /** Floating-point operations of each, for the clock of `virtual`. */
+  /** The floating-point operations of each run, for the clock of `virtual`. */
   readonly #flops = new Map<PieceRun, number>()
-  /** What an update visits row by row, of the gradients of the last run. */
+  /** The table rows that have a gradient from the last run. The update visits only these. */
   readonly touched: TouchedRows[] = []
 
   private constructor(job: TrainJob, rank: number, memory: PieceMemory) {
@@ -54,7 +54,7 @@ export class Pieces {
     this.#pieceOf = runsOf(job.program, rank, memory.batches[0]?.rows.length ?? 1)
   }
 
-  /** Compiles and binds everything; yields while the native runtime builds its sessions. */
+  /** Compiles and binds all subgraphs. It yields while the backend builds its sessions. */
   static *open(job: TrainJob, rank: number, memory: PieceMemory): RankTask<Pieces> {
     const pieces = new Pieces(job, rank, memory)
     const runs = new Set(pieces.#pieceOf.values())
@@ -82,7 +82,7 @@ export class Pieces {
     return this.#flops.get(this.#pieceOf.get(instruction) as PieceRun) as number
   }
 
-  /** Runs everything once, on whatever lies there. */
+  /** Runs every subgraph once, on whatever the buffers contain. */
   *warmUp(): RankTask {
     for (const bound of this.#runs) for (const run of bound.values()) yield run()
   }
@@ -121,14 +121,14 @@ export class Pieces {
     const { parameters, frames } = this.#memory
     const read = weights === undefined ? parameters : (frames[frame]?.copies[weights] as F32)
     const views = viewsByName(layout, read, parameterPrefix)
-    // Running statistics have no versions: a step takes off them what it found there.
+    // Running statistics are always read from the current parameters, because their "gradient" is the difference from the current value.
     for (const { name, offset, length, update } of layout.ranges)
       if (update === 'statistic') views[parameterPrefix + name] = parameters.subarray(offset, offset + length)
     return views
   }
 }
 
-/** What pieces hand on, for as many rows as this one is for. */
+/** Views of the values between subgraphs, cut to the batch size of this executable. */
 export function valuesFor({ inputs, outputs }: Executable, values: Readonly<Named>): Named {
   return Object.fromEntries(
     [...inputs, ...outputs].flatMap(({ name, length }) =>

@@ -11,7 +11,7 @@ const model = mlp([4, 3, 2])
 const run = { worldSize: 2, steps: 40, evaluateEvery: 10, reproducible: false }
 const context = { ...buildContext(model, 'cross-entropy', 8, run), maxSteps: 40 }
 
-/** Whether a Program applies own gradients, as ranks run it. */
+/** Calls `appliesOwnGradient` on a Program with its short forms expanded. */
 const isOwn = (program: Program, microBatches = 1): boolean => appliesOwnGradient(spellOut(program, context.graph, microBatches))
 
 function built(id: string): Program {
@@ -29,12 +29,12 @@ const program = (...body: Instruction[]): Program => ({
 })
 
 describe('appliesOwnGradient', () => {
-  it('is true where no other rank has a part in a gradient', () => {
+  it('is true if no other rank contributes to the gradient', () => {
     const own = ['solo', 'local', 'avg1', 'bsp', 'hvd', 'asp', 'ssp'].filter((id) => isOwn(built(id)))
     expect(own).toEqual(['solo', 'local', 'avg1'])
   })
 
-  it('is false for micro-batches, and where a gradient is applied twice or not of this step', () => {
+  it('is false for micro-batches, and if a gradient is applied twice or is stale', () => {
     expect(isOwn(built('solo'), 2)).toBe(false)
     const [batch, gradients, update] = [{ do: 'batch' }, { do: 'gradients' }, { do: 'update' }] as const
     expect(isOwn(program(batch, gradients, update))).toBe(true)
@@ -50,7 +50,7 @@ describe('withRowSums', () => {
   ]
   const range = { name: 't', offset: 0, length: 10, shape: [5, 2], decay: true, update: 'optimizer' } as const
 
-  it.each([true, false])('replaces what the run before left (rows known: %s)', async (isKnown) => {
+  it.each([true, false])('overwrites the gradients of the previous run (rows known: %s)', async (isKnown) => {
     const [first, second, table] = [new Int32Array(2), new Int32Array(1), new Float32Array(10)]
     const named = {
       'rows:0:t': first,
@@ -73,7 +73,7 @@ describe('withRowSums', () => {
     const step = withRowSums(run, uses, named, plainKernels, touched)
     await step()
     expect([...table]).toEqual([0, 0, 2, 2, 0, 0, 0, 0, 10, 10])
-    // What a sum over ranks leaves in rows of others goes too, where rows are not known.
+    // If the rows are not known, values that an all-reduce left in other rows are cleared, too.
     if (!isKnown) table[4] = 7
     await step()
     expect([...table]).toEqual([1, 1, 0, 0, 0, 0, 11, 11, 0, 0])

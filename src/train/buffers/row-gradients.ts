@@ -1,6 +1,6 @@
 /**
- * What a rank does with the gradients that its graphs hand out as rows (see `sparseRows`): it adds them into the flat gradients, so that whatever
- * sums, sends, compresses or applies these sees them whole. Where nobody else has a part in them, rows are all that is read and written of a table.
+ * Graphs return the gradients of embedding tables as rows (see `sparseRows`). A rank adds them into the flat gradient, so that all-reduce,
+ * compression and the optimiser see a dense gradient. If no other rank contributes, only these rows of the table are read and written.
  */
 import { gradientPrefix } from '../../graph/graph.ts'
 import type { RowUse } from '../../graph/transforms/sparse-rows.ts'
@@ -12,7 +12,7 @@ import { type Program, walk } from '../program/program.ts'
 import { passesOverZeros, type TouchedRows } from '../parameters/update-rule.ts'
 
 /**
- * The tables of a graph that an update rule may visit row by row: their gradient is this rank's alone, and the rule leaves everything as it is where
+ * The tables that the optimiser may update row by row. Their gradient comes from this rank alone, and the optimiser changes nothing where
  * the gradient is zero.
  * @param named - The arrays that the graph is bound to
  */
@@ -32,11 +32,10 @@ export function touchedRows(
 }
 
 /**
- * A run of a graph that leaves the sums of its rows in `gradient:<table>`.
- * @param run - Writes rows and their gradients
- * @param touched - Tables in which nobody but this run and an update of these rows writes: what the run before left is cleared by its rows. All others
- * are cleared whole.
- * @param parts - By table, where the sums are added to what is there: an array to sum them in first
+ * Wraps a run of a graph, so that it adds its row gradients into `gradient:<table>`.
+ * @param run - Writes row numbers and their gradients
+ * @param touched - Tables that only this run and its update write to. Only their used rows are cleared; other tables are cleared entirely.
+ * @param parts - Scratch arrays by table, if the sums are added to an existing gradient
  */
 export function withRowSums(
   run: () => Promise<void>,
@@ -65,7 +64,7 @@ export function withRowSums(
   }
 }
 
-/** True when each rank applies the gradient of its own batch, as it is and once. */
+/** Whether each rank applies the unchanged gradient of its own batch exactly once. */
 export function appliesOwnGradient({ body, store }: Program): boolean {
   if (store !== undefined) return false
   let isFresh = false

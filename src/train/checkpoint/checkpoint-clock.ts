@@ -1,9 +1,9 @@
-/** Least time between the first two checkpoints, in seconds. */
+/** Minimum time between the first two checkpoints, in seconds. */
 const leastSeconds = 0.25
 
 /**
- * Says when the next periodic checkpoint is due. A run whose state is lost with any worker has its first checkpoint after its first step, and the time between two of
- * them doubles until it is `everySeconds`. So a run loses at most about half of what it has learned, however short it is.
+ * Decides when the next checkpoint is due. If a lost worker would lose the state, the first checkpoint follows the first step, and the
+ * interval doubles until it reaches `everySeconds`. So even a short run loses at most about half of its progress.
  */
 export class CheckpointClock {
   readonly #everySeconds: number
@@ -11,8 +11,8 @@ export class CheckpointClock {
   #savedAt: number | undefined
 
   /**
-   * @param now - in seconds, as all times here
-   * @param survivesLoss - After a lost worker, the state is saved from the memory of another one, so that early checkpoints are not needed
+   * @param now - In seconds, like all times here
+   * @param survivesLoss - The state can be saved from another worker's memory after a loss, so early checkpoints are not needed
    */
   constructor(everySeconds: number, now: number, survivesLoss = false) {
     this.#everySeconds = everySeconds

@@ -10,8 +10,8 @@ export interface UnsavedEvent {
 }
 
 /**
- * Writes checkpoints of one rank. A full disk does not end the run, because the model in memory is still good and there may be room for the next checkpoint.
- * The driver hears of the first failure in a row.
+ * Writes the checkpoints of one rank. A full disk does not end the run, because the model in memory is still good and the next checkpoint
+ * may fit. Of consecutive failures, only the first is reported to the driver.
  */
 export class CheckpointWrites {
   readonly #emit: (event: UnsavedEvent) => void
@@ -21,7 +21,7 @@ export class CheckpointWrites {
     this.#emit = emit
   }
 
-  /** @returns whether `write` has written everything */
+  /** @returns whether `write` succeeded */
   attempt(step: number, write: () => void): boolean {
     try {
       write()

@@ -16,7 +16,7 @@ const common = { worldSize: 2, programHash: 'p', state: {} }
 const tensor = (...values: number[]) => ({ shape: [values.length], values: Float32Array.from(values) })
 
 describe('safetensors', () => {
-  it('gives back what was written, bit for bit', () => {
+  it('decodes exactly what was encoded', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.stringMatching(/^[a-z/.]{1,12}$/), fc.float32Array({ maxLength: 50 }), { maxKeys: 6 }), (arrays) => {
         const tensors = Object.fromEntries(
@@ -31,7 +31,7 @@ describe('safetensors', () => {
     )
   })
 
-  it('names the file that was cut off', () => {
+  it('names a truncated file in the error', () => {
     const bytes = encodeSafetensors({ w: tensor(1, 2, 3) })
     expect(() => decodeSafetensors(bytes.subarray(0, bytes.length - 4), 'a/b.safetensors')).toThrow(
       /a\/b\.safetensors is damaged — w ends at byte/,
@@ -41,7 +41,7 @@ describe('safetensors', () => {
 })
 
 describe('checkpoint', () => {
-  it('is the last one that was published, and older files are gone', () => {
+  it('reads the last published one, and removes older files', () => {
     for (const step of [10, 20]) {
       writeTensors(dir, step, undefined, { w: tensor(step) })
       publishCheckpoint(dir, { ...common, step, perRank: false })
@@ -52,14 +52,14 @@ describe('checkpoint', () => {
     expect(existsSync(join(dir, 'step-10.safetensors'))).toBe(false)
   })
 
-  it('stays the old one while a new one is only half written', () => {
+  it('reads the old one while a new one is half written', () => {
     writeTensors(dir, 10, undefined, { w: tensor(10) })
     publishCheckpoint(dir, { ...common, step: 10, perRank: false })
     writeTensors(dir, 20, undefined, { w: tensor(20) })
     expect(readTensors(dir, readManifest(dir), 0).w?.values[0]).toBe(10)
   })
 
-  it('keeps every rank its own file', () => {
+  it('writes one file per rank', () => {
     for (const rank of [0, 1]) writeTensors(dir, 5, rank, { w: tensor(rank) })
     publishCheckpoint(dir, { ...common, step: 5, perRank: true })
     const manifest = readManifest(dir)
@@ -67,7 +67,7 @@ describe('checkpoint', () => {
     expect(() => readTensors(dir, manifest, 2)).toThrow(/of 2 ranks — got rank 2/)
   })
 
-  it('refuses folders without one, damaged manifests and other forms in one line', () => {
+  it('rejects a missing checkpoint, a damaged manifest and an unknown version', () => {
     expect(() => readManifest(dir)).toThrow(/no checkpoint in/)
     writeFileSync(join(dir, 'latest.json'), '{')
     expect(() => readManifest(dir)).toThrow(CheckpointError)

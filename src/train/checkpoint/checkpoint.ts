@@ -1,7 +1,7 @@
 /**
- * Where a run goes on from. A checkpoint is `step-<n>[.rank-<r>].safetensors` files and `latest.json`, which names them and is renamed into place
- * last: whoever is killed in between leaves the previous checkpoint valid. Replicated state is written once; state that differs from rank to rank
- * (local replicas, store shards) once per rank.
+ * The files of a checkpoint: `step-<n>[.rank-<r>].safetensors`, and `latest.json`, which lists them. `latest.json` is renamed into place
+ * last, so the previous checkpoint stays valid if the process is killed while it writes. Replicated state is written once. State that
+ * differs between ranks, such as local replicas or shards of a parameter server, is written once per rank.
  * @packageDocumentation
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -21,23 +21,23 @@ import {
 } from './safetensors.ts'
 import { upTo } from '../../up-to.ts'
 
-/** Form of the files; another one is refused. */
+/** The version of the file format. Other versions are rejected. */
 const checkpointVersion = 1
 
-/** What `latest.json` holds. */
+/** The content of `latest.json`. */
 export interface CheckpointManifest {
   readonly version: number
   readonly step: number
   readonly worldSize: number
-  /** Fingerprint of what the Program learns (`learningHash`): a resumed run that learns otherwise is refused. */
+  /** The fingerprint of the learning algorithm (`learningHash`). A run with another fingerprint cannot resume from this checkpoint. */
   readonly programHash: string
   readonly perRank: boolean
   readonly files: readonly string[]
-  /** Early stopping, best metric, chosen formulations: plain data. */
+  /** Plain data, such as the state of early stopping and the best score. */
   readonly state: Readonly<Record<string, unknown>>
 }
 
-/** What each of its parts is, once the version is known. */
+/** The expected type of each field in this version. */
 const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'>, Kind>> = {
   step: kinds.wholeNumber,
   worldSize: kinds.count,
@@ -47,17 +47,16 @@ const manifestParts: Readonly<Record<Exclude<keyof CheckpointManifest, 'version'
   state: kinds.object,
 }
 
-/** Name of the file of one rank at one step. */
 function fileName(step: number, rank: number | undefined): string {
   return rank === undefined ? `step-${step}.safetensors` : `step-${step}.rank-${rank}.safetensors`
 }
 
-/** Writes the tensors of one rank (`rank` undefined: replicated state). Atomic. */
+/** Atomically writes the tensors of one rank, or the replicated state if `rank` is undefined. */
 export function writeTensors(dir: string, step: number, rank: number | undefined, tensors: Readonly<Record<string, NamedTensor>>): void {
   replaceFile(join(dir, fileName(step, rank)), safetensorsParts(tensors, { step: String(step) }))
 }
 
-/** Begins the file of replicated state: the bytes of its tensors are written next, in order. */
+/** Starts the file of the replicated state. The caller then writes the bytes of its tensors in order. */
 export function beginTensors(dir: string, step: number, forms: Readonly<Record<string, TensorForm>>): Replacement {
   return begin(join(dir, fileName(step, undefined)), forms, { step: String(step) })
 }
@@ -68,16 +67,19 @@ function begin(path: string, forms: Readonly<Record<string, TensorForm>>, metada
   return file
 }
 
-/** The score of the best parameters so far, and the step that had it. */
+/** The best score so far, and the step that reached it. */
 export interface BestScore {
   readonly step: number
   readonly metric: number
 }
 
-/** Parameters with the best score so far (`keepBest`). They are replaced at every better score, so that no failure of the run can lose them. */
+/**
+ * The parameters with the best score so far (`keepBest`). The file is replaced at every better score, so that a failure of the run cannot
+ * lose them.
+ */
 const bestFile = 'best.safetensors'
 
-/** Begins the file of the best parameters, as {@link beginTensors} does. */
+/** Starts the file of the best parameters, like {@link beginTensors}. */
 export function beginBest(dir: string, { step, metric }: BestScore, forms: Readonly<Record<string, TensorForm>>): Replacement {
   return begin(join(dir, bestFile), forms, { step: String(step), metric: String(metric) })
 }
@@ -111,8 +113,8 @@ export function publishCheckpoint(dir: string, manifest: Omit<CheckpointManifest
 }
 
 /**
- * Removes files that belong to no checkpoint: older ones, and what a worker that was killed or whose disk is full has left.
- * @param current - Files of the current checkpoint (default: those that `latest.json` names)
+ * Removes files that belong to no checkpoint: older ones, and those left by a killed worker or a full disk.
+ * @param current - The files of the current checkpoint (default: those listed in `latest.json`)
  */
 export function removeOthers(
   dir: string,
@@ -128,17 +130,17 @@ export function readManifest(dir: string): CheckpointManifest {
   const path = join(dir, 'latest.json')
   if (!existsSync(path)) {
     throw new CheckpointError(
-      `resume: no checkpoint in ${dir} — expected ${path} (what was stopped before its first checkpoint starts anew, without resume)`,
+      `resume: no checkpoint in ${dir} — expected ${path} (if the run stopped before its first checkpoint, start it again without resume)`,
       { path },
     )
   }
   const damaged = (what: string) =>
-    new CheckpointError(`checkpoint: ${path} is damaged — ${what} (take a whole copy of it, or start anew)`, { path })
+    new CheckpointError(`checkpoint: ${path} is damaged — ${what} (use a complete copy, or start a new run)`, { path })
   const manifest = objectIn(readFileSync(path, 'utf8'))
   if (manifest === undefined) throw damaged('it describes no checkpoint')
   if (manifest.version !== checkpointVersion) {
     throw new CheckpointError(
-      `checkpoint: ${path} has form ${manifest.version}, expected ${checkpointVersion} (resume with the version that wrote it)`,
+      `checkpoint: ${path} has format version ${manifest.version} — expected ${checkpointVersion} (resume with the version of tutti that wrote it)`,
     )
   }
   for (const [name, { expected, fits }] of Object.entries(manifestParts))
@@ -147,21 +149,21 @@ export function readManifest(dir: string): CheckpointManifest {
 }
 
 /**
- * @param got - `learningHash` of the run that goes on from `dir`
- * @throws {CheckpointError} when it learns by another Program than the one that wrote it
+ * @param got - The `learningHash` of the run that resumes from `dir`
+ * @throws {CheckpointError} if a Program with another learning algorithm wrote the checkpoint
  */
 export function requireSameLearning(manifest: CheckpointManifest, got: string, dir: string): void {
   if (manifest.programHash === got) return
   throw new CheckpointError(
-    `resume: ${dir} was written by a Program that learns otherwise — expected ${manifest.programHash.slice(0, 12)}…, got ${got.slice(0, 12)}… (use the system and the options that wrote it)`,
+    `resume: ${dir} was written by a Program that learns differently — expected ${manifest.programHash.slice(0, 12)}…, got ${got.slice(0, 12)}… (use the system and the options that wrote it)`,
     { expected: manifest.programHash, got },
   )
 }
 
-/** Makes the errors of a run that cannot go on from `dir`, which was written with something else. */
-export function refusalOf(dir: string): (what: string, expected: unknown, got: unknown, mend: string) => CheckpointError {
-  return (what, expected, got, mend) =>
-    new CheckpointError(`resume: ${dir} was written with ${what} ${expected} — got ${got} (${mend})`, { expected, got })
+/** Returns a function that builds the error for a setting that differs from the one in the checkpoint in `dir`. */
+export function refusalOf(dir: string): (what: string, expected: unknown, got: unknown, fix: string) => CheckpointError {
+  return (what, expected, got, fix) =>
+    new CheckpointError(`resume: ${dir} was written with ${what} ${expected} — got ${got} (${fix})`, { expected, got })
 }
 
 /** Reads one rank's tensors of the current checkpoint. */
@@ -169,7 +171,7 @@ export function readTensors(dir: string, manifest: CheckpointManifest, rank: num
   return readSafetensors(pathOf(dir, manifest, rank)).tensors
 }
 
-/** The same, one tensor at a time. */
+/** Like {@link readTensors}, but reads one tensor at a time. */
 export function openTensors(dir: string, manifest: CheckpointManifest, rank: number): SafetensorsReader {
   return openSafetensors(pathOf(dir, manifest, rank))
 }
@@ -178,7 +180,7 @@ function pathOf(dir: string, manifest: CheckpointManifest, rank: number): string
   const name = manifest.files[manifest.perRank ? rank : 0]
   if (name === undefined) {
     throw new CheckpointError(
-      `resume: the checkpoint in ${dir} is of ${manifest.worldSize} ranks — got rank ${rank} (use --workers ${manifest.worldSize})`,
+      `resume: the checkpoint in ${dir} has ${manifest.worldSize} workers — got rank ${rank} (use --workers ${manifest.worldSize})`,
     )
   }
   const path = join(dir, name)

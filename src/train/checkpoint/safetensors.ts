@@ -1,6 +1,6 @@
 /**
- * The safetensors file form: u64 little-endian header length, JSON header `{name: {dtype, shape, data_offsets}}`, raw bytes. Readable by every
- * framework; nothing in it is ever evaluated.
+ * The safetensors format: the header length as a little-endian u64, a JSON header `{name: {dtype, shape, data_offsets}}`, and the raw
+ * bytes. All major frameworks can read it, and reading it never executes code.
  * @packageDocumentation
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
@@ -22,20 +22,20 @@ export interface NamedTensor {
 type Tensors = Readonly<Record<string, NamedTensor>>
 type Metadata = Readonly<Record<string, string>>
 
-/** What a file holds. */
+/** The content of a file. */
 export interface Safetensors {
   readonly tensors: Record<string, NamedTensor>
   readonly metadata: Metadata
 }
 
-/** What a file says of a tensor before its values. */
+/** The header entry of a tensor. */
 export interface TensorForm {
   readonly dtype: DType
   readonly shape: readonly number[]
   readonly sizeBytes: number
 }
 
-/** How a file begins: with what follows, in order. */
+/** Encodes the header for tensors that follow in the given order. */
 export function safetensorsHead(forms: Readonly<Record<string, TensorForm>>, metadata: Metadata = {}): Uint8Array {
   const header: Record<string, unknown> = { __metadata__: metadata }
   let offset = 0
@@ -50,13 +50,16 @@ export function safetensorsHead(forms: Readonly<Record<string, TensorForm>>, met
   return head
 }
 
-/** What {@link safetensorsHead} says of tensors that are there. */
+/** The header entries of existing tensors, for {@link safetensorsHead}. */
 export function formsOf(tensors: Tensors): Record<string, TensorForm> {
   const form = ({ shape, values }: NamedTensor): TensorForm => ({ dtype: dtypeOf(values), shape, sizeBytes: values.byteLength })
   return Object.fromEntries(Object.entries(tensors).map(([name, tensor]) => [name, form(tensor)]))
 }
 
-/** The parts of a file in order: its header, then the memory of each tensor as it is. A file may be longer than any array. */
+/**
+ * The parts of a file in order: the header, then a view of each tensor. They are not joined, because a file may be larger than the largest
+ * array.
+ */
 export function safetensorsParts(tensors: Tensors, metadata: Metadata = {}): Uint8Array[] {
   return [safetensorsHead(formsOf(tensors), metadata), ...Object.values(tensors).map(({ values }) => bytesOf(values))]
 }
@@ -73,13 +76,13 @@ export function encodeSafetensors(tensors: Tensors, metadata: Metadata = {}): Ui
   return bytes
 }
 
-/** Decodes a file's bytes. @throws {CheckpointError} naming `path` when they are not whole. */
+/** Decodes the bytes of a file. @throws {CheckpointError} naming `path` if they are incomplete */
 export function decodeSafetensors(bytes: Uint8Array, path: string): Safetensors {
   const copy = (at: number, into: Uint8Array): void => into.set(bytes.subarray(at, at + into.length))
   return wholeOf(new SafetensorsReader({ size: bytes.length, copy, close() {} }, path))
 }
 
-/** Reads a file of any length, each tensor into its own memory. @throws {CheckpointError} when it is not whole. */
+/** Reads a file of any size, with a separate array for each tensor. @throws {CheckpointError} if it is incomplete */
 export function readSafetensors(path: string): Safetensors {
   using file = openSafetensors(path)
   return wholeOf(file)
@@ -91,10 +94,10 @@ function wholeOf(reader: SafetensorsReader): Safetensors {
 
 type Header = Record<string, { dtype: string; shape: number[]; data_offsets: [number, number] }>
 
-/** Where the bytes of a file are. */
+/** The source of a file's bytes. */
 interface Source {
   readonly size: number
-  /** Copies what is `at` an offset. */
+  /** Fills `into` with the bytes from offset `at`. */
   copy(at: number, into: Uint8Array): void
   close(): void
 }
@@ -105,7 +108,7 @@ export class SafetensorsReader {
   readonly #places = new Map<string, { readonly at: number; readonly dtype: DType; readonly length: number; readonly shape: number[] }>()
   readonly #source: Source
 
-  /** @throws {CheckpointError} when the file is not whole */
+  /** @throws {CheckpointError} if the file is incomplete */
   constructor(source: Source, path: string) {
     this.#source = source
     const { size } = source
@@ -122,7 +125,7 @@ export class SafetensorsReader {
     delete header.__metadata__
     for (const [name, { dtype: code, shape, data_offsets: offsets }] of Object.entries(header)) {
       const dtype = dtypes.get(code)
-      if (dtype === undefined) throw damaged(path, `${name} has element kind ${code}, known are ${[...dtypes.keys()].join(', ')}`)
+      if (dtype === undefined) throw damaged(path, `${name} has dtype ${code}, expected one of ${[...dtypes.keys()].join(', ')}`)
       const [start, end] = offsets
       if (8 + headLength + end > size) throw damaged(path, `${name} ends at byte ${8 + headLength + end}, the file at ${size}`)
       const length = (end - start) / arrayConstructor(dtype).BYTES_PER_ELEMENT
@@ -135,7 +138,7 @@ export class SafetensorsReader {
     return [...this.#places.keys()]
   }
 
-  /** The tensor in memory of its own; undefined when there is none of that name. */
+  /** Reads a tensor into a new array. Returns undefined if there is no tensor with this name. */
   read(name: string): NamedTensor | undefined {
     const place = this.#places.get(name)
     if (place === undefined) return undefined
@@ -144,7 +147,7 @@ export class SafetensorsReader {
     return { shape: place.shape, values }
   }
 
-  /** Reads a tensor into memory that is there, if it has that length. @returns how many elements the file has of it */
+  /** Reads a tensor into `into` if their lengths match. @returns the length of the tensor in the file */
   readInto(name: string, into: NumericArray): number {
     const { at, dtype, length } = this.#places.get(name) ?? { at: 0, dtype: undefined, length: 0 }
     if (length !== into.length || dtype === undefined) return length
@@ -158,7 +161,7 @@ export class SafetensorsReader {
   }
 }
 
-/** Opens a file to read its tensors one at a time. @throws {CheckpointError} when it is not whole */
+/** Opens a file to read its tensors one at a time. @throws {CheckpointError} if it is incomplete */
 export function openSafetensors(path: string): SafetensorsReader {
   const file = openSync(path, 'r')
   const copy = (at: number, into: Uint8Array): void => {
@@ -177,5 +180,5 @@ export function openSafetensors(path: string): SafetensorsReader {
 }
 
 function damaged(path: string, what: string): CheckpointError {
-  return new CheckpointError(`checkpoint: ${path} is damaged — ${what} (take a whole copy of it, or start anew)`, { path })
+  return new CheckpointError(`checkpoint: ${path} is damaged — ${what} (use a complete copy, or start a new run)`, { path })
 }

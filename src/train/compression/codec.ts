@@ -1,15 +1,16 @@
 import type { F32, I32, U8 } from '../../memory/dtype.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 
-/** Floats as they lie in a rank's region. */
-
-/** Random words for one message, from number `first` on: the same for the same (seed, step, rank). */
+/**
+ * Fills `into` with the random 32-bit words of one message, beginning with word `first`. They depend only on the seed, the step and the
+ * rank.
+ */
 export type Draw = (first: number, into: I32) => void
 
 /**
- * Visits some floats at a time, with random bits for each in `scratch`.
- * @param bits - For each float: 1 or 16
- * @param visit - is told where they lie, how many they are and the number of the first
+ * Visits `values` in chunks, with random bits for each value in `scratch`.
+ * @param bits - Random bits per value
+ * @param visit - Gets the byte offset of the chunk, its length, and the index of its first value
  */
 export function eachDrawn(
   values: F32,
@@ -27,13 +28,13 @@ export function eachDrawn(
 }
 
 /**
- * One way to write floats in fewer bytes. All arrays of a call lie in one segment.
- * @typeParam Spec - What it needs to know, as plain data
+ * A method of compressing floats. All arrays of a call must be in the same segment.
+ * @typeParam Spec - Its settings, as plain data
  */
 export interface Codec<Spec = unknown> {
-  /** Bytes of the codes of `length` floats. */
+  /** The size of the codes for `length` floats, in bytes. */
   bytes(length: number, spec: Spec): number
-  /** Writes all bytes of `codes`. @param scratch - 4,096 words that nobody needs */
+  /** Writes all bytes of `codes`. @param scratch - 4096 words that may be overwritten */
   encode(values: F32, codes: U8, spec: Spec, draw: Draw, scratch: I32): void
   /** into += factor · what the codes decode to. */
   add(codes: U8, into: F32, factor: 1 | -1, spec: Spec): void
@@ -41,15 +42,15 @@ export interface Codec<Spec = unknown> {
 
 /** One layer of the model in a message. */
 export interface Layer {
-  /** Where it lies in the flat buffer, and how many floats it has. */
+  /** Its offset and length in the flat buffer, in floats. */
   readonly offset: number
   readonly length: number
   readonly shape: readonly number[]
-  /** Weights travel as codes; biases, norms and running statistics are few, and go as they are. */
+  /** Only weights are compressed. Biases, norms and running statistics are small, so they are sent unchanged. */
   readonly isCoded: boolean
 }
 
-/** What of a flat buffer a message has in it. */
+/** The layers of a flat buffer that a message contains. */
 export function layersOf({ ranges }: Pick<ParameterLayout, 'ranges'>): Layer[] {
   return ranges
     .filter(({ update }) => update !== 'nothing')

@@ -8,7 +8,7 @@ import type { Draw } from './codec.ts'
 import { LowRankSum } from './low-rank.ts'
 import { codecs, type GatheredSpec, isCodecSpec } from './table.ts'
 
-/** What is left of values that were sent through a codec. */
+/** Encodes and decodes values with a codec. */
 function through(spec: GatheredSpec, given: F32, draw: Draw = () => {}): F32 {
   const codec = codecs[spec.kind]
   const bytes = codec.bytes(given.length, spec as never)
@@ -27,7 +27,7 @@ describe('natural', () => {
     for (let i = 0; i < into.length; i++) into[i] = random.integer(2 ** 32) | 0
   }
 
-  it('rounds to a neighbouring power of two, right on average', () => {
+  it('rounds to a neighbouring power of two, without bias', () => {
     const values = [0.3, -0.3, 1.9, -5, 1, 0, 1e-42]
     const draws = 20_000
     const coded = through(
@@ -39,14 +39,14 @@ describe('natural', () => {
       const drawn = coded.filter((_, i) => i % values.length === n)
       const power = 2 ** Math.floor(Math.log2(Math.abs(value)))
       if (n < 5) expect([power, 2 * power]).toEqual(expect.arrayContaining([...new Set(drawn.map(Math.abs))]))
-      // Variance is at most an eighth of the square: four standard errors.
+      // The variance is at most an eighth of the square. The tolerance is four standard errors.
       const mean = drawn.reduce((sum, each) => sum + each / draws, 0)
       expect(Math.abs(mean - value)).toBeLessThanOrEqual(4 * Math.abs(value) * Math.sqrt(1 / 8 / draws) + 1e-9)
     }
     expect([...coded.slice(4, 7)]).toEqual([1, 0, 0])
   })
 
-  it('lets what is lost be seen', () => {
+  it('keeps infinity and NaN non-finite', () => {
     expect([...through({ kind: 'natural' }, Float32Array.of(Number.POSITIVE_INFINITY, Number.NaN), draw)].some(Number.isFinite)).toBe(false)
   })
 })
@@ -61,7 +61,7 @@ describe('levels', () => {
     { kind: 'levels', bits: 2, top: 'largest' },
     { kind: 'levels', bits: 4, top: 'length' },
     { kind: 'levels', bits: 8, top: 'length' },
-  ] as const)('$bits bits, top $top: a neighbouring level, right on average', (spec) => {
+  ] as const)('$bits bits, top $top: rounds to a neighbouring level, without bias', (spec) => {
     const values = Float32Array.from({ length: 700 }, () => random.normal())
     const top = (i: number): number => {
       const block = values.slice(i < 512 ? 0 : 512, i < 512 ? 512 : 700)
@@ -80,11 +80,11 @@ describe('levels', () => {
     for (const [i, sum] of sums.entries()) offMean = Math.max(offMean, Math.abs(sum - values[i]) / units[i])
     expect(offLevel).toBeLessThan(1e-4)
     expect(offValue).toBeLessThan(1.0001)
-    // Half a level is the most that a draw deviates: six standard errors, of 700 numbers.
+    // The standard deviation is at most half a level. The tolerance is six standard errors, because there are 700 values.
     expect(offMean).toBeLessThan((6 * 0.5) / Math.sqrt(draws))
   })
 
-  it('cuts off what lies far out', () => {
+  it('clips outliers', () => {
     const values = Float32Array.from({ length: 400 }, (_, i) => (i === 0 ? 100 : i % 2 ? 1 : -1))
     const most = (clip?: number): number =>
       Math.max(...through({ kind: 'levels', bits: 2, top: 'largest', ...(clip && { clip }) }, values, draw))
@@ -93,7 +93,7 @@ describe('levels', () => {
   })
 })
 
-it('signs have the mean magnitude, zeros either sign by chance', () => {
+it('signs decode to the mean magnitude, and zeros get a random sign', () => {
   const random = rng(9)
   const draw: Draw = (_, into) => {
     for (let i = 0; i < into.length; i++) into[i] = random.integer(2 ** 32) | 0
@@ -108,14 +108,14 @@ it('signs have the mean magnitude, zeros either sign by chance', () => {
 })
 
 it.each([{ kind: 'signs' }, { kind: 'levels', bits: 4, top: 'length' }, { kind: 'levels', bits: 2, top: 'largest', clip: 2 }] as const)(
-  'what is no number is none after $kind',
+  '$kind keeps infinity and NaN non-finite',
   (spec) => {
     for (const lost of [Number.NaN, Number.POSITIVE_INFINITY])
       expect([...through(spec, Float32Array.of(1, lost, 2))].some(Number.isFinite)).toBe(false)
   },
 )
 
-it('factors of low rank are exact for matrices that have it, and remember the rest of others', () => {
+it('low-rank is exact for matrices of that rank, and keeps the error of other matrices', () => {
   const [rows, columns, rank] = [30, 40, 2]
   const length = 16 * Math.ceil((rows * columns + 3) / 16)
   using segment = Segment.create(2 ** 18, 'factors')
@@ -158,7 +158,7 @@ it('factors of low rank are exact for matrices that have it, and remember the re
 describe('top-k', () => {
   it.each([0.01, 0.1, 0.5, 1])('keeps the largest %d by magnitude', (share) => {
     const random = rng(11)
-    // Few different sizes, so that many are equal.
+    // There are few distinct magnitudes, so that there are many ties.
     const values = Float32Array.from(
       { length: 997 },
       (_, i) => (i % 3 === 0 ? random.integer(9) - 4 : random.uniform() - 0.5) * 10 ** (i % 5),
@@ -171,7 +171,7 @@ describe('top-k', () => {
   })
 })
 
-it('a codec that is none is refused', () => {
+it('isCodecSpec rejects invalid codecs', () => {
   expect(isCodecSpec({ kind: 'top-k', share: 0.1, error: 'residual' }, ['residual'])).toBe(true)
   expect(isCodecSpec({ kind: 'low-rank', rank: 2, basis: 'basis' }, ['basis'])).toBe(true)
   expect(isCodecSpec({ kind: 'signs', server: { error: 'residual' } }, ['residual'])).toBe(true)

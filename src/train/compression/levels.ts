@@ -4,21 +4,21 @@ import type { U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import { type Codec, eachDrawn } from './codec.ts'
 
-/** How floats are rounded. */
+/** The settings of stochastic quantisation. */
 export interface Levels {
-  /** Of each float: its sign, and one of 2^(bits − 1) − 1 evenly spaced levels or 0. */
+  /** Bits per float: its sign, and one of 2^(bits − 1) − 1 evenly spaced levels or 0. */
   readonly bits: 2 | 4 | 8
-  /** What the highest level is worth: the length of a block, or its largest magnitude. */
+  /** The value of the highest level: the L2 norm of a block, or its largest magnitude. */
   readonly top: 'length' | 'largest'
-  /** Values beyond so many standard deviations are cut off first. */
+  /** Values beyond this number of standard deviations are clipped first. */
   readonly clip?: number
 }
 
-/** Floats that have a top in common. */
+/** The number of floats that share one top. */
 const blockLength = 512
 
 /**
- * Every float is rounded to one of its two neighbouring levels, by chance and without bias.
+ * Rounds each float randomly to one of its two neighbouring levels, without bias.
  *
  *   codes   top of each block, float32 │ sign and level of each float
  *
@@ -43,7 +43,7 @@ export const levels: Codec<Levels> = {
   },
 }
 
-/** Where tops and levels lie in the segment. */
+/** The byte offsets of the tops and the levels in the segment. */
 function placesOf({ byteOffset }: U8, values: number): { tops: number; packed: number } {
   return { tops: byteOffset, packed: byteOffset + 4 * Math.ceil(values / blockLength) }
 }

@@ -8,13 +8,13 @@ import type { LowRankSpec } from './table.ts'
 
 /** A matrix M as the product of two thin ones, P·Qᵀ. */
 export interface LowRank {
-  /** Columns of both. */
+  /** The number of columns of P and Q. */
   readonly rank: number
-  /** Declared array in which every matrix keeps its Q: the next step begins with it. */
+  /** The declared array that keeps the Q of every matrix. The next step starts from it. */
   readonly basis: string
 }
 
-/** Where a layer lies: its matrix in the flat buffer, P in the first sum, Q in the second. */
+/** The offsets of a layer: its matrix in the flat buffer, P in the first sum, and Q in the second. */
 interface Matrix {
   readonly start: number
   readonly rows: number
@@ -23,24 +23,24 @@ interface Matrix {
   readonly q: number
 }
 
-/** The same as arrays: made once, so that a step makes none. */
+/** Views of a {@link Matrix}. They are created once, so that a step allocates nothing. */
 interface Factors {
   readonly whole: F32
   /** Rows of M. */
   readonly m: readonly F32[]
-  /** Columns of P, of Q, and of the Q that the step begins with. */
+  /** Columns of P, of Q, and of the previous step's Q. */
   readonly p: readonly F32[]
   readonly q: readonly F32[]
   readonly basis: readonly F32[]
   readonly lost: F32 | undefined
 }
 
-/** What a rank sums, and what it remembers. */
+/** The array that a rank sums, and the state that it keeps between steps. */
 interface Summed {
   readonly data: F32
-  /** Zeros at first. */
+  /** Initially zero. */
   readonly basis: F32
-  /** Gets what the sum leaves out of this rank's matrices. */
+  /** Receives the approximation error of this rank's matrices. */
   readonly lost: F32 | undefined
 }
 
@@ -51,9 +51,10 @@ interface Plain {
 }
 
 /**
- * Sums of matrices as products of thin ones. Thin factors add up, so ranks sum them as they would sum gradients, and bytes do not grow with their number.
+ * Sums matrices as products of two thin factors. The factors are linear in the matrix, so an all-reduce can sum them, and the traffic does
+ * not grow with the number of ranks.
  *
- *   P ← Σᵢ Mᵢ·Q;   its columns upright on each other, of length 1
+ *   P ← Σᵢ Mᵢ·Q;   orthonormalise the columns of P
  *   Q ← Σᵢ Mᵢᵀ·P;   Σᵢ Mᵢ ≈ P·Qᵀ
  *
  * @see Vogels, Karimireddy, Jaggi, PowerSGD, NeurIPS 2019, algorithm 1
@@ -63,10 +64,10 @@ export class LowRankSum {
   readonly #plain: Plain[] = []
   readonly spec: LowRankSpec
   readonly #length: number
-  /** Floats of the two sums. */
+  /** The lengths of the two sums, in floats. */
   readonly #sizes: readonly [number, number]
   #factors: readonly Factors[] = []
-  /** Where the flat buffer of the factors begins. */
+  /** The byte offset of the flat buffer that `#factors` refer to. */
   #boundAt = -1
 
   constructor(spec: LowRankSpec, layers: readonly Layer[], length: number) {
@@ -77,7 +78,7 @@ export class LowRankSum {
     for (const { offset: start, length, shape, isCoded } of layers) {
       const rows = shape[0] ?? 1
       const columns = length / rows
-      // Thin factors of a small matrix are no smaller than it.
+      // A small matrix is sent unchanged, because its factors would save little.
       if (isCoded && 2 * rank * (rows + columns) < length) {
         this.#matrices.push({ start, rows, columns, p: first, q: second })
         first += rank * rows
@@ -100,7 +101,7 @@ export class LowRankSum {
     return [new Float32Array(buffer, byteOffset, first), new Float32Array(buffer, byteOffset + 4 * first, second)]
   }
 
-  /** What ranks exchange, one after the other. */
+  /** The collectives of one sum, in order. */
   exchanges(room: U8, _worldSize: number, algorithm: AllReduceAlgorithm): readonly Operation[] {
     return this.#sumsIn(room).map((data) => ({ kind: 'allReduce', data, op: 'sum', algorithm }))
   }
@@ -123,8 +124,8 @@ export class LowRankSum {
   }
 
   /**
-   * data ← about Σ data of all ranks.
-   * @param draw - The same numbers on every rank
+   * Replaces `data` by an approximation of its sum over all ranks.
+   * @param draw - Must give the same numbers on every rank
    */
   *sum(
     comm: Communicator,
@@ -144,7 +145,7 @@ export class LowRankSum {
     first.set(data.subarray(this.#length, this.#length + tailLength), tail)
     for (const { m, p, basis } of factors) {
       for (const [c, column] of basis.entries()) {
-        // At first, and where a gradient had fewer directions than columns.
+        // A column is zero in the first step, and if the rank of the gradient was lower than the number of columns.
         if (kernels.dot(column, column) === 0) draw(column, c * column.length)
         for (let i = 0; i < m.length; i++) p[c][i] = kernels.dot(m[i], column)
       }
@@ -181,7 +182,7 @@ function addProduct(kernels: Kernels, factor: 1 | -1, p: readonly F32[], q: read
   for (let c = 0; c < p.length; c++) for (let i = 0; i < m.length; i++) kernels.axpy(factor * p[c][i], q[c], m[i])
 }
 
-/** Takes the parts along the columns before it off column c, and gives it length 1; twice, for their digits. */
+/** Gram–Schmidt: makes column `c` orthogonal to the earlier columns and normalises it. A second pass removes rounding errors. */
 function straighten(kernels: Kernels, columns: readonly F32[], c: number): void {
   const own = columns[c]
   for (let round = 0; round < 2; round++) {

@@ -6,16 +6,16 @@ import type { Codec, Draw, Layer } from './codec.ts'
 import { codecs, type GatheredSpec } from './table.ts'
 
 interface Part {
-  /** Floats of the flat buffer. */
+  /** The range in the flat buffer, in floats. */
   readonly start: number
   readonly end: number
-  /** Bytes of the message. */
+  /** The range in the message, in bytes. */
   readonly at: number
   readonly bytes: number
   readonly codec: Codec<GatheredSpec>
 }
 
-/** Floats as they are. */
+/** Copies floats without compression. */
 const plain: Codec<unknown> = {
   bytes: (length) => 4 * length,
   encode: (values, codes) => codes.set(bytesOf(values)),
@@ -25,7 +25,7 @@ const plain: Codec<unknown> = {
   },
 }
 
-/** How a flat buffer is written in a message: layer by layer, what is coded and what is not, and behind them its tail (loss, stop, save). */
+/** The layout of a flat buffer in a message: the layers, compressed or not, and then the tail (loss, stop, save). */
 export class Message {
   readonly spec: GatheredSpec
   readonly #parts: readonly Part[]
@@ -35,7 +35,7 @@ export class Message {
     this.spec = spec
     let at = 0
     const place = (start: number, count: number, codec: Codec<GatheredSpec>): Part => {
-      // Whole words, so that the floats of every part are aligned.
+      // Each part is padded to a multiple of 4 bytes, so that its floats are aligned.
       const bytes = codec.bytes(count, spec)
       const part = { start, end: start + count, at, bytes, codec }
       at += 4 * Math.ceil(bytes / 4)
@@ -49,7 +49,7 @@ export class Message {
     this.bytes = at
   }
 
-  /** Bytes for the message of this rank, and behind it those of all. */
+  /** The bytes for this rank's message, followed by the messages of all ranks. */
   roomFor(worldSize: number): number {
     return this.bytes * (worldSize + 1)
   }
@@ -58,7 +58,7 @@ export class Message {
     return { own: room.subarray(0, this.bytes), all: room.subarray(this.bytes, this.roomFor(worldSize)) }
   }
 
-  /** What ranks exchange, one after the other. */
+  /** The collectives of one sum, in order. */
   exchanges(room: U8, worldSize: number): readonly Operation[] {
     const { own, all } = this.partsOf(room, worldSize)
     if (!this.spec.server) return [{ kind: 'allGather', data: own, into: all }]

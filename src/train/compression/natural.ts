@@ -2,8 +2,8 @@ import { codedFloats } from '../../kernels/coded-floats.ts'
 import { type Codec, eachDrawn } from './codec.ts'
 
 /**
- * Natural compression: every float is rounded to one of its two neighbouring powers of two, by chance and without bias; sign and exponent are sent,
- * 9 bits of 32. Zeros and denormals become zero, infinities and what is no number stay infinite.
+ * Natural compression rounds each float randomly to one of its two neighbouring powers of two, without bias. Only the sign and the exponent
+ * are sent: 9 bits of 32. Zeros and denormals become zero; infinities and NaN become infinite.
  *
  *   codes   exponent of each float, 8 bits │ their signs, 1 bit
  *

@@ -3,8 +3,8 @@ import type { F32, U8 } from '../../memory/dtype.ts'
 import { type Codec, eachDrawn } from './codec.ts'
 
 /**
- * One bit of each float: its sign. All have the mean magnitude then, so that what is sent is as long as it can be without pointing elsewhere. A zero has either sign
- * by chance: what nobody used stays where it is, on average.
+ * Sends only the sign of each float. All floats decode to the mean magnitude, which minimises the squared error. A zero gets a random sign,
+ * so unused parameters do not drift on average.
  *
  *   codes   mean magnitude, float32 │ signs, 1 bit
  *

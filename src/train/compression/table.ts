@@ -5,10 +5,10 @@ import { natural } from './natural.ts'
 import { signs } from './signs.ts'
 import { type TopK, topK } from './top-k.ts'
 
-/** A codec and what it needs to know, as plain data. */
+/** A codec and its settings, as plain data. */
 export type CodecSpec = GatheredSpec | LowRankSpec
 
-/** Codes that are gathered, and added up once they are decoded. */
+/** A codec whose codes are gathered, decoded and then summed. */
 export type GatheredSpec = (
   | { readonly kind: 'natural' }
   | { readonly kind: 'signs' }
@@ -16,28 +16,28 @@ export type GatheredSpec = (
   | ({ readonly kind: 'top-k' } & TopK)
 ) &
   Remembers & {
-    /** Rank 0 adds up for all, and answers in codes, too; it may remember what these lose. */
+    /** Rank 0 computes the sum and sends it back compressed, too. `error` names the array for its error feedback. */
     readonly server?: { readonly error?: string }
   }
 
-/** Codes that add up by themselves. */
+/** A codec whose codes an all-reduce can sum directly. */
 export type LowRankSpec = { readonly kind: 'low-rank' } & LowRank & Remembers
 
-/** What a codec loses may come back: e ← (g + e) − what was sent of g + e. */
+/** Error feedback: e ← (g + e) − decode(encode(g + e)). */
 interface Remembers {
-  /** Array that the Program declares for it; every rank saves its own. */
+  /** The declared array that holds e. Every rank saves its own in checkpoints. */
   readonly error?: string
 }
 
-/** Codecs of gathered codes by name. A new one is a file and a row. */
+/** The codecs with gathered codes, by name. To add one, write its file and list it here. */
 export const codecs: Readonly<Record<GatheredSpec['kind'], Codec<never>>> = { natural, signs, levels, 'top-k': topK }
 
-/** What an instruction may say of a codec. */
+/** The valid codecs, for error messages. */
 export const codecForms =
   "{ kind: 'natural' }, { kind: 'signs' }, { kind: 'levels', bits: 2, 4 or 8, top: 'length' or 'largest' }, { kind: 'top-k', share: above 0, at most 1 } " +
-  "or { kind: 'low-rank', rank: a whole number, basis: a declared array }, each with error: a declared array, or without"
+  "or { kind: 'low-rank', rank: an integer, basis: a declared array }, each optionally with error: a declared array"
 
-/** @param arrays - that the Program declares */
+/** @param arrays - The arrays that the Program declares */
 export function isCodecSpec(value: unknown, arrays: readonly string[]): value is CodecSpec {
   const { kind, error, server, ...own } = (value ?? {}) as Readonly<Record<string, unknown>>
   const isArray = (name: unknown): boolean => arrays.includes(name as string)

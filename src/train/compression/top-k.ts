@@ -2,15 +2,16 @@ import { codedFloats } from '../../kernels/coded-floats.ts'
 import type { F32, U8 } from '../../memory/dtype.ts'
 import type { Codec } from './codec.ts'
 
-/** Which share of the floats is sent. */
+/** The fraction of the floats that is sent. */
 export interface TopK {
   readonly share: number
 }
 
 /**
- * The k largest floats by magnitude with their places, 8 bytes each; of equal ones the first. What is left out is lost unless the error is remembered.
+ * Sends the k floats with the largest magnitude and their indices, 8 bytes each. Ties go to the lower index. Without error feedback, the
+ * other floats are lost.
  *
- *   codes   places, int32 │ values, float32
+ *   codes   indices, int32 │ values, float32
  *
  * @see Aji and Heafield, Sparse communication for distributed gradient descent, EMNLP 2017
  */
@@ -40,8 +41,8 @@ function parts({ buffer, byteOffset, length }: U8): { places: Int32Array; kept: 
 }
 
 /**
- * The magnitude of the `count`-th largest float, as a word, and how many floats that large are kept. Magnitudes are ordered as their bits are, so three
- * passes count them by 11, 10 and 10 bits.
+ * Returns the bit pattern of the `count`-th largest magnitude, and how many floats with that magnitude are kept. Magnitudes have the same
+ * order as their bit patterns, so this is a radix select with 11, 10 and 10 bits.
  */
 function leastKept(values: F32, count: number, scratch: Int32Array): { readonly least: number; readonly ties: number } {
   let least = 0

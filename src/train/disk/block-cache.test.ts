@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { BlockCache } from './block-cache.ts'
 import { BlockFile } from './block-file.ts'
 
-it('keeps the blocks that were used last, and writes back what has changed', () => {
+it('keeps the most recently used blocks, and writes changed blocks back', () => {
   using file = new BlockFile(tmpdir())
   const cache = new BlockCache(file, new Float32Array(2 * 3), 3)
   cache.block(0, true).fill(1)
@@ -13,7 +13,7 @@ it('keeps the blocks that were used last, and writes back what has changed', () 
   cache.block(0, false)
   expect(cache.reads).toBe(2)
   expect([...cache.block(2, false)]).toEqual([0, 0, 0])
-  // Block 1 has left, block 0 has not.
+  // Block 1 was evicted, and block 0 was not.
   cache.block(0, false)
   expect(cache.reads).toBe(3)
   expect([...cache.block(1, false)]).toEqual([2, 2, 2])
@@ -31,6 +31,8 @@ it('leaves no file behind, even while it is open', () => {
   expect(read[0]).toBe(7)
 })
 
-it('says in one line where nothing can be written', () => {
-  expect(() => new BlockFile('/no/such/folder')).toThrow(/^disk: cannot keep blocks of a table in \/no\/such\/folder — ENOENT \(TMPDIR /)
+it('throws a one-line error if the folder is not writable', () => {
+  expect(() => new BlockFile('/no/such/folder')).toThrow(
+    /^disk: cannot keep blocks of a table in \/no\/such\/folder — ENOENT \(set TMPDIR /,
+  )
 })

@@ -7,12 +7,9 @@ interface Kept {
   hasChanged: boolean
 }
 
-/**
- * The blocks of a file that were used last: as many as there is memory for. Who has not been used for longest leaves, and is written back
- * if it has changed.
- */
+/** An LRU cache for the blocks of a file. An evicted block is written back if it has changed. */
 export class BlockCache {
-  /** Blocks that came from the disk. */
+  /** The number of blocks read from disk. */
   reads = 0
   readonly #file: BlockFile
   readonly #memory: F32
@@ -20,14 +17,14 @@ export class BlockCache {
   /** Least recently used first. */
   readonly #kept = new Map<number, Kept>()
 
-  /** @param memory - Of at least one block */
+  /** @param memory - Must hold at least one block */
   constructor(file: BlockFile, memory: F32, blockLength: number) {
     this.#file = file
     this.#memory = memory
     this.#blockLength = blockLength
   }
 
-  /** The values of a block, until the next call. @param changes - The caller writes there */
+  /** The values of a block. They are valid until the next call. @param changes - Whether the caller writes to them */
   block(number: number, changes: boolean): F32 {
     const block = this.#kept.get(number) ?? this.#read(number)
     this.#kept.delete(number)

@@ -6,14 +6,14 @@ import { bytesOf } from '../../memory/bytes-of.ts'
 import type { F32 } from '../../memory/dtype.ts'
 
 /**
- * Blocks of equal size in a file that has no name: it is removed as soon as it is open, so the system takes its room back once it is
- * closed, however its process ends.
+ * A temporary file of equally sized blocks. It is unlinked as soon as it is open, so the operating system frees its space however the
+ * process ends.
  */
 export class BlockFile {
   readonly #folder: string
   #file: number | undefined
 
-  /** @throws {ConfigError} when no file can be made in the folder */
+  /** @throws {ConfigError} if no file can be created in the folder */
   constructor(folder: string) {
     this.#folder = folder
     const path = join(folder, `tutti-${randomUUID()}.blocks`)
@@ -21,7 +21,7 @@ export class BlockFile {
     this.#attempt(() => unlinkSync(path))
   }
 
-  /** What was never written is 0. */
+  /** Reads a block. Parts that were never written are 0. */
   read(block: number, into: F32): void {
     const bytes = bytesOf(into)
     const first = block * bytes.length
@@ -54,7 +54,7 @@ export class BlockFile {
     } catch (cause) {
       const reason = cause instanceof Error && 'code' in cause ? cause.code : cause
       throw new ConfigError(
-        `disk: cannot keep blocks of a table in ${this.#folder} — ${reason} (TMPDIR names another folder, on a disk with room for the tables)`,
+        `disk: cannot keep blocks of a table in ${this.#folder} — ${reason} (set TMPDIR to a folder with enough space for the tables)`,
         { path: this.#folder },
       )
     }

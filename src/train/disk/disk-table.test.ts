@@ -7,7 +7,7 @@ const [rows, width] = [23, 3]
 const spec = { rowsAtOnce: 6, rowsPerBlock: 2, blocksKept: 3 }
 const range = { name: 'table', offset: 16, length: 6 * width, shape: [6, width], decay: true, update: 'optimizer' } as const
 
-/** A table whose rows begin at 1, with a state that begins at 5. */
+/** A table whose parameters are initially 1, and whose optimiser state is 5. */
 function open(weightDecay = 0) {
   const arrays = [1, 5].map((first) => new Float32Array(64).fill(first)) as [F32, F32]
   const table = new DiskTable({ spec, rows, range, arrays, cache: new Float32Array(cacheLength(spec, range, 2)), weightDecay })
@@ -19,7 +19,7 @@ function open(weightDecay = 0) {
   return { table, arrays, all }
 }
 
-it.each(['together', 'hash'] as const)('holds what a table in memory holds, laid out %s', (by) => {
+it.each(['together', 'hash'] as const)('matches a table in memory, arranged by %s', (by) => {
   const { table, arrays, all } = open()
   const [parameters, slot] = arrays
   const { integer } = rng(4)
@@ -47,11 +47,11 @@ it.each(['together', 'hash'] as const)('holds what a table in memory holds, laid
   table.close()
 })
 
-it('a row makes up for the decay that it has missed', () => {
+it('applies the weight decay that a row has missed', () => {
   const { table, arrays, all } = open(0.5)
   for (let step = 0; step < 3; step++) {
     table.bring(Int32Array.of(7))
-    // The update itself lets the rows decay that it sees.
+    // The update itself decays the rows that are in memory.
     for (let j = 0; j < width; j++) arrays[0][16 + j] *= 1 - 0.1 * 0.5
     table.putBack(0.1)
   }

@@ -1,13 +1,12 @@
 /**
- * A rank's part of a table that lies on disk, with the state of the optimiser of its rows. In the flat arrays the table has room for the
- * rows of one step: they come there before they are read, an update changes them there as it changes anything, and then they go back.
+ * A rank's shard of an embedding table on disk, with the optimiser state of its rows. The flat arrays have room for the rows of one step.
+ * The rows are loaded there, updated like any other parameter, and then written back.
  *
  *   file          │ block 0     │ block 1     │ …          a row: │ parameters │ slot 0 │ … │
- *   cache           block 7, block 0, …                            the blocks that were used last
+ *   cache           block 7, block 0, …                            the most recently used blocks
  *   flat arrays   │ rows of this step │ other parameters │
  *
- * What an update does to rows that it does not see must follow without them: nothing, or weight decay, which a row makes up for when it
- * comes again.
+ * The optimiser must not change rows that have no gradient, except by weight decay. A row catches up on that when it is loaded again.
  * @packageDocumentation
  */
 import { tmpdir } from 'node:os'
@@ -19,31 +18,34 @@ import { BlockCache } from './block-cache.ts'
 import { BlockFile } from './block-file.ts'
 import { rowsTogether } from './rows-together.ts'
 
-/** How a table lies on disk: part of a Program. */
+/** The settings of a table on disk. They are part of the Program. */
 export interface DiskSpec {
-  /** Rows of a rank's part that one step reads, at most. */
+  /** The maximum number of rows that one step reads from a rank's shard. */
   readonly rowsAtOnce: number
   readonly rowsPerBlock: number
   /** Blocks that a rank keeps in memory. */
   readonly blocksKept: number
 }
 
-/** Elements of the cache. @param arrays - Parameters, states of the optimiser, and the best parameters where they are kept */
+/**
+ * The length of the cache, in floats. @param arrays - The number of arrays per row: parameters, optimiser state, and the best parameters
+ * with `keepBest`
+ */
 export function cacheLength({ rowsPerBlock, blocksKept }: DiskSpec, { shape }: ParameterRange, arrays: number): number {
   return blocksKept * rowsPerBlock * shape[1] * arrays
 }
 
-/** What a table is made of on one rank. */
+/** The memory and settings of a table on one rank. */
 export interface DiskTableParts {
   readonly spec: DiskSpec
-  /** Rows of this rank's part. */
+  /** The number of rows in this rank's shard. */
   readonly rows: number
-  /** Where rows of a step lie in each of the flat arrays. */
+  /** The range of each flat array that holds the rows of a step. */
   readonly range: ParameterRange
-  /** The flat arrays of which rows are kept, parameters first. What lies there now is what every row has at first. */
+  /** The flat arrays whose rows are stored, parameters first. Their current content is the initial value of every row. */
   readonly arrays: readonly F32[]
   readonly cache: F32
-  /** Of the optimiser, where it holds for this table; otherwise 0. */
+  /** The optimiser's weight decay if it applies to this table, and otherwise 0. */
   readonly weightDecay: number
 }
 
@@ -56,19 +58,19 @@ export class DiskTable {
   readonly #rowLength: number
   #file: BlockFile
   #blocks: BlockCache
-  /** The row at each place of the file, and the place of each row. */
+  /** The row at each position in the file, and the position of each row. */
   #rowAt: I32
   readonly #placeOf: I32
-  /** Places of the rows that are in the flat arrays, ascending. */
+  /** The file positions of the rows that are in the flat arrays, in ascending order. */
   #present: I32 = new Int32Array(0)
   #count = 0
-  /** Σ log(1 − rate·decay) over all steps, and what of it each row has had, by place. */
+  /** Σ log(1 − rate·decay) over all steps, and the part of it that each row has received, by position. */
   #decay = 0
   readonly #decayed: Float64Array | undefined
-  /** Rows that batches read, before rows have found their places. */
+  /** The rows that batches read, collected for {@link arrange}. */
   readonly #noted: Int32Array[] = []
 
-  /** @throws {ConfigError} when the system's folder for temporary files has no room */
+  /** @throws {ConfigError} if the folder for temporary files is full */
   constructor(parts: DiskTableParts) {
     const { rows, range, arrays, spec, cache, weightDecay } = parts
     this.#parts = parts
@@ -85,9 +87,8 @@ export class DiskTable {
   }
 
   /**
-   * Brings rows into the flat arrays.
-   * @param rows - In: rows of this part, any of them any number of times. Out: where each is among the
-   * rows of the range
+   * Loads rows into the flat arrays.
+   * @param rows - Row numbers in this shard, which may repeat. Each is replaced by the index of its row in the range.
    */
   bring(rows: Int32Array): void {
     const before = this.#blocks.reads
@@ -100,17 +101,17 @@ export class DiskTable {
     this.blockReads += this.#blocks.reads - before
   }
 
-  /** Takes the rows back that an update has changed. @param rate - of the update */
+  /** Writes the updated rows back. @param rate - The learning rate of the update */
   putBack(rate: number): void {
     const before = this.#blocks.reads
     this.#decay += Math.log1p(-rate * this.#parts.weightDecay)
-    // The last first: their blocks are still in memory, and those that come last here the next step finds there.
+    // In reverse order, because the last blocks are still cached, and the next step starts with the first ones.
     for (let n = this.#count - 1; n >= 0; n--) this.#give(this.#present[n], n)
     this.#count = 0
     this.blockReads += this.#blocks.reads - before
   }
 
-  /** Copies all rows, in the order of their numbers. @param own - The flat array whose rows they are */
+  /** Copies all rows to `into`, in row order. @param own - The flat array whose rows are copied */
   read(own: F32, into: F32): void {
     const width = this.#width
     const first = this.#parts.arrays.indexOf(own) * width
@@ -134,15 +135,15 @@ export class DiskTable {
     }
   }
 
-  /** Remembers rows that one batch reads, for {@link arrange}. */
+  /** Records the rows that one batch reads, for {@link arrange}. */
   note(rows: Int32Array): void {
     const read = new Int32Array(rows.length)
     this.#noted.push(read.slice(0, distinct(rows, read)))
   }
 
   /**
-   * Writes the file anew, before the first step: with rows together that noted batches read together, or anywhere, as a hash would have
-   * them.
+   * Rewrites the file before the first step. `together` groups the rows that the recorded batches read together, and `hash` places them
+   * randomly.
    */
   arrange(by: 'together' | 'hash'): void {
     const { rowsPerBlock } = this.#parts.spec
@@ -171,12 +172,12 @@ export class DiskTable {
     return this.#blocks.block(Math.floor(place / this.#parts.spec.rowsPerBlock), changes)
   }
 
-  /** Where in its block a row begins. */
+  /** The offset of a row in its block. */
   #startOf(place: number): number {
     return (place % this.#parts.spec.rowsPerBlock) * this.#rowLength
   }
 
-  /** What weight decay has left of a row since it was last here. */
+  /** The factor of the weight decay that a row has missed since it was last loaded. */
   #factorOf(place: number): number {
     return this.#decayed === undefined ? 1 : Math.exp(this.#decay - this.#decayed[place])
   }

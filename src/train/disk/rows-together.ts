@@ -1,12 +1,11 @@
 import type { I32 } from '../../memory/dtype.ts'
 
 /**
- * In which order rows lie in a file of blocks, so that a batch needs few of them: a greedy pass over batches. Batches are drawn from all
- * rows of the data, so two rows come together as often as each of them comes: those that most batches read fill the first blocks, and stay
- * in memory. Rows that as many batches read, mostly one, lie beside those of the same batch.
- * @see Song et al. 2022, the partition of parameters: of its aims the one that counts blocks
- * @param batches - Rows of each, every row once
- * @returns the row at each place of the file
+ * Orders the rows of a file so that a batch needs few blocks. Batches are random samples, so frequent rows occur together most often. They
+ * fill the first blocks, which stay in the cache. Rows that are equally frequent are placed next to the rows of the same batch.
+ * @see Song et al. 2022, parameter partitioning; only its objective of reading few blocks is used
+ * @param batches - The distinct rows of each batch
+ * @returns the row at each position in the file
  */
 export function rowsTogether(batches: readonly Int32Array[], rows: number): I32 {
   const readers = new Int32Array(rows)

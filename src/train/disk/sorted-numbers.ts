@@ -1,11 +1,11 @@
 import type { I32 } from '../../memory/dtype.ts'
 
-/** The array, or a larger one. */
+/** Returns `array` if it is long enough, and otherwise a new array. */
 export function roomFor(array: I32, length: number): I32 {
   return array.length < length ? new Int32Array(length) : array
 }
 
-/** Fills `into` with the different numbers, in order. @returns how many */
+/** Fills `into` with the distinct numbers in ascending order. @returns their count */
 export function distinct(numbers: Int32Array, into: I32): number {
   const sorted = into.subarray(0, numbers.length)
   sorted.set(numbers)
@@ -15,7 +15,7 @@ export function distinct(numbers: Int32Array, into: I32): number {
   return count
 }
 
-/** Place of the first number that is not below `least` in an ascending list. */
+/** The index of the first number that is at least `least`. */
 export function firstNotBelow(ascending: Int32Array, least: number): number {
   let [start, end] = [0, ascending.length]
   while (start < end) {
