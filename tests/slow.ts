@@ -26,4 +26,14 @@ export const slow = slowExcept()
 export const slowUnless = (isQuick: boolean): TestOptions => (isQuick ? {} : slow)
 
 /** Files that `npm test` does not load at all. */
-export const slowFiles: readonly string[] = ['tests/systems/features.test.ts']
+export const slowFiles: readonly string[] = [
+  'tests/cli/claims.test.ts',
+  'tests/cli/damaged-record.test.ts',
+  'tests/data/long-text.test.ts',
+  'tests/docs/commands.test.ts',
+  'tests/hosts/faults.test.ts',
+  'tests/hosts/own-rows.test.ts',
+  'tests/pack/missing-packages.test.ts',
+  'tests/systems/features.test.ts',
+  'tests/systems/real-tables.test.ts',
+]

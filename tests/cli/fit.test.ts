@@ -6,6 +6,8 @@ import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import { tutti } from './run-command.ts'
 import { runCommand, startCommand } from './start-command.ts'
+import { hasData } from '../has-data.ts'
+import { slow } from '../slow.ts'
 
 const withJson = async (...args: string[]): Promise<Awaited<ReturnType<typeof runCommand>> & { json: unknown }> => {
   const ended = await runCommand([...args, '--json'])
@@ -24,6 +26,8 @@ writeFileSync(
   people,
   table(['id', 'age', 'job', 'rich'], (row) => [`p${row}`, row % 50 === 7 ? '' : ages[row]!, jobs[row % 3]!, answers[row]!]),
 )
+
+const hasAdult = await hasData('adult')
 
 describe('tutti fit', () => {
   it('learns a table, says how well and by what, and keeps a model that predicts from another file', async () => {
@@ -66,7 +70,7 @@ describe('tutti fit', () => {
     expect((value!.data as Float32Array)[0]).toBeGreaterThan(20)
   })
 
-  it('scores on held-out rows and saves a model that has learned all rows', async () => {
+  it('scores on held-out rows and saves a model that has learned all rows', slow, async () => {
     const file = join(folder, 'points.csv')
     // A chessboard: the nearest neighbour of a field that was learned is the field itself, of any other field one of the other colour.
     const colour = (row: number): string => (((row % 20) + Math.floor(row / 20)) % 2 === 0 ? 'black' : 'white')
@@ -86,7 +90,7 @@ describe('tutti fit', () => {
     expect(await right(scored)).toBeLessThan(260)
   })
 
-  it('saves the model in another folder when its file cannot be written, and says so with code 1', async () => {
+  it('saves the model in another folder when its file cannot be written, and says so with code 1', slow, async () => {
     const out = join(folder, 'full')
     // A folder where the file should be stands for a disk without room.
     mkdirSync(join(out, 'model.safetensors', 'in-the-way'), { recursive: true })
@@ -96,7 +100,7 @@ describe('tutti fit', () => {
     expect((await runCommand(['predict', path!, people])).exitCode).toBe(0)
   })
 
-  it('keeps the old model until there is a new one, and no longer', async () => {
+  it('keeps the old model until there is a new one, and no longer', slow, async () => {
     const out = join(folder, 'over')
     const model = join(out, 'model.safetensors')
     const fit = ['fit', '--data', people, '--out', out, '--force', '--estimator']
@@ -119,7 +123,7 @@ describe('tutti fit', () => {
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/cannot write .*model\.onnx — ENOTDIR/)])
   })
 
-  it('reads a table as its flags say, and so does every model that it writes', async () => {
+  it('reads a table as its flags say, and so does every model that it writes', slow, async () => {
     const file = join(folder, 'sales.csv')
     const price = (row: number): string => (row % 9 === 4 ? 'closed' : `$${1100 + ages[row]!}`)
     writeFileSync(
@@ -142,7 +146,7 @@ describe('tutti fit', () => {
     for (const [row, value] of (await values(onnx)).entries()) expect(value).toBeCloseTo(said[row]!, 3)
   })
 
-  it('tells apart what only float64 does, where asked', async () => {
+  it('tells apart what only float64 does, where asked', slow, async () => {
     const times = join(folder, 'times.csv')
     const rest = table(['when', 'size'], (row) => [1_700_000_000 + 60 * (row % 3) + (row % 7), row % 3])
     writeFileSync(times, rest)
@@ -152,7 +156,7 @@ describe('tutti fit', () => {
     expect((await runCommand([...learn, join(folder, 'rounded')])).stderr).toContain('--dtype float64 keeps them')
   })
 
-  it('writes over the record of a fit that failed before it learned', async () => {
+  it('writes over the record of a fit that failed before it learned', slow, async () => {
     const counts = join(folder, 'counts.csv')
     writeFileSync(
       counts,
@@ -187,16 +191,17 @@ describe('tutti fit', () => {
     expect(stderr.match(/^(1 rank|fitting).*/gm)).toEqual([expect.stringContaining('needed of'), 'fitting again on all 300 rows'])
   })
 
+  const targetOfAdult: [string[], RegExp] = [
+    ['--estimator', 'ada-boost', '--data', 'adult', '--target', 'age'],
+    /--target age is for files of yours: the target of adult is income/,
+  ]
   it.each([
     [['--estimator', 'ada-bost', '--data', people], /did you mean ada-boost/],
     [['--estimator', 'linear-regression', '--data', people], /does not learn classes, which rich holds — expected one of ada-boost/],
     [['--estimator', 'ada-boost', '--data', people, '--set', 'depth=3'], /no option depth — expected .*maxDepth/],
     [['--estimator', 'ada-boost', '--data', join(folder, 'nothing.csv')], /nothing.csv/],
     [['--estimator', 'ada-boost', '--data', 'iris', '--dates', 'day'], /fit: --dates is for files of yours/],
-    [
-      ['--estimator', 'ada-boost', '--data', 'adult', '--target', 'age'],
-      /--target age is for files of yours: the target of adult is income/,
-    ],
+    ...(hasAdult ? [targetOfAdult] : []),
     [['--estimator', 'ridge', '--data', 'led-24', '--task', 'values'], /--task values is for .*: the task of led-24 is classes/],
     [['--estimator', 'ridge', '--data', 'led-24'], /ridge does not learn classes.* k-neighbors$/],
   ])('says in one line what is wrong: %s', async (given, message) => {

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { hasMpi } from '../contracts/built.ts'
 import { tutti } from './run-command.ts'
 import { runCommand, startCommand } from './start-command.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 let home: string
 
@@ -81,17 +82,21 @@ describe('tutti run', () => {
     expect(await command.ended).toBe(130)
   })
 
-  it.each(hasMpi() ? ['threads', 'mpi'] : ['threads'])('ends before the first step on %s, and leaves the folder free', async (fabric) => {
-    const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
-    const command = startCommand(args)
-    await command.says('2 ranks')
-    command.child.kill('SIGINT')
-    expect(await command.ended).toBe(130)
-    expectOneLine(command.stderr(), 'tutti: interrupted before the first step, so nothing was learned')
-    expect((await runCommand(args)).exitCode).toBe(0)
-  })
+  it.each(hasMpi() ? ['threads', 'mpi'] : ['threads'])(
+    'ends before the first step on %s, and leaves the folder free',
+    slowExcept(0),
+    async (fabric) => {
+      const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
+      const command = startCommand(args)
+      await command.says('2 ranks')
+      command.child.kill('SIGINT')
+      expect(await command.ended).toBe(130)
+      expectOneLine(command.stderr(), 'tutti: interrupted before the first step, so nothing was learned')
+      expect((await runCommand(args)).exitCode).toBe(0)
+    },
+  )
 
-  it('takes the folder of a run that was killed before its first step', async () => {
+  it('takes the folder of a run that was killed before its first step', slow, async () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
     await command.says('2 ranks')
@@ -100,7 +105,7 @@ describe('tutti run', () => {
     expect((await runCommand(['run', ...small, '--out', out])).exitCode).toBe(0)
   })
 
-  it('removes what a killed run has left, once the next one in its folder has learned something', async () => {
+  it('removes what a killed run has left, once the next one in its folder has learned something', slow, async () => {
     const out = join(home, 'run')
     expect((await runCommand(['run', ...small, '--keep-best', '--out', out])).exitCode).toBe(0)
     const command = startCommand(['run', ...endless, '--checkpoint-every-seconds', '0', '--out', out, '--force'])
@@ -130,7 +135,7 @@ describe('tutti run', () => {
     ['crash:1@60', /^tutti: .*rank 1 .*; go on with: tutti run --resume /],
     ['throw:1@60', /^tutti: .*rank 1.*; go on with: tutti run --resume /],
     ['hang:1@60', /^tutti: .*rank 1 .*; go on with: tutti run --resume /],
-  ])('ends with one line that names the rank after %s, and can be resumed', async (fault, line) => {
+  ])('ends with one line that names the rank after %s, and can be resumed', slowExcept(0), async (fault, line) => {
     const out = join(home, 'run')
     const failed = await runCommand(['run', ...endless, '--workers', '2', '--timeout-ms', '3000', '--fault', fault, '--out', out])
     expect(failed.exitCode).toBe(1)
@@ -168,7 +173,7 @@ describe('tutti run', () => {
     expectOneLine(stderr, 'cannot write to')
   })
 
-  it('scores a run of a few steps once, and does not write over its record unless told to', async () => {
+  it('scores a run of a few steps once, and does not write over its record unless told to', slow, async () => {
     const args = ['run', '--workload', 'mlp/waveform', '--rows', '600', '--steps', '3', '--out', join(home, 'run')]
     const first = await runCommand(args)
     expect(first.stderr.match(/: accuracy /g)).toHaveLength(1)
@@ -179,7 +184,7 @@ describe('tutti run', () => {
     expect((await runCommand(['run', '--resume', join(home, 'run'), '--epochs', '1'])).exitCode).toBe(0)
   })
 
-  it('does not resume with a table that has changed, unless the record is too old to know', async () => {
+  it('does not resume with a table that has changed, unless the record is too old to know', slow, async () => {
     const [table, out] = [join(home, 'table.csv'), join(home, 'run')]
     const rows = Array.from({ length: 300 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 97},${(i * 37) % 101 > 50 ? 'high' : 'low'}`)
     const write = (lines: readonly string[]) => writeFile(table, ['a,b,y', ...lines].join('\n'))
@@ -218,7 +223,7 @@ describe('tutti run', () => {
     expect(existsSync(join(home, 'run'))).toBe(false)
   })
 
-  it('takes options from a file, which flags overrule', async () => {
+  it('takes options from a file, which flags overrule', slow, async () => {
     const config = join(home, 'run.json')
     await writeFile(config, JSON.stringify({ workload: 'mlp/waveform', rows: '600', workers: 2, steps: 7, set: { allReduce: 'ring' } }))
     const { stdout, exitCode } = await runCommand(['run', '--config', config, '--steps', '3', '--out', join(home, 'run'), '--json'])
@@ -250,7 +255,7 @@ describe('tutti run', () => {
     expect(JSON.parse(stdout)).toMatchObject({ system: 'mine', systemOptions: { pause: 3 }, status: 'done' })
   })
 
-  it('says in one line what is wrong with a file that is no system', async () => {
+  it('says in one line what is wrong with a file that is no system', slow, async () => {
     const file = join(home, 'other.ts')
     await writeFile(file, 'export const value = 1')
     const { stderr, exitCode } = await runCommand(['run', '--system', file, ...small])
@@ -273,7 +278,7 @@ export const mine = defineSystem({
 `
 
 describe('tutti compare', () => {
-  it('writes a report and results, and prints the table and the verdicts', async () => {
+  it('writes a report and results, and prints the table and the verdicts', slow, async () => {
     const out = join(home, 'compare')
     const { exitCode, stdout, stderr } = await runCommand([
       'compare',
@@ -338,7 +343,7 @@ console.log(JSON.stringify({ epochs: run.summary.epochs, accuracy: run.final.tes
     expect(JSON.parse(stdout)).toMatchObject({ epochs: 2, accuracy: expect.any(Number), ranks: 1 })
   })
 
-  it.runIf(hasMpi())('runs the script once under mpirun, whose other processes serve it', async () => {
+  it.runIf(hasMpi())('runs the script once under mpirun, whose other processes serve it', slow, async () => {
     const file = join(home, 'train.ts')
     await writeFile(file, script("system: 'bsp', fabric: 'mpi', workers: 2"))
     const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))

@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest'
 import type { CompareCase, CompareProgress, CompareSpec } from '../../src/compare/compare.ts'
 import { runCommand, startCommand } from '../cli/start-command.ts'
 import { dist } from '../contracts/built.ts'
+import { slow } from '../slow.ts'
 
 const { compare, comparisonSoFar, defineSystem, loadSystem, readRun } = (await import(
   pathToFileURL(join(dist, 'index.js')).href
@@ -51,7 +52,7 @@ function isThere(pid: number): boolean {
 const pidOf = (seen: CompareProgress): number | undefined => (seen.event.type === 'begin' ? seen.event.pid : undefined)
 
 describe('memory', () => {
-  it('of a small case after a large one is that of the small one alone', async () => {
+  it('of a small case after a large one is that of the small one alone', slow, async () => {
     const large: CompareCase = { ...regression, workload: 'ols/linear', rows: 500_000 }
     const { comparison } = await watch({ cases: [large, regression] })
     const [ofLarge, after] = comparison!.rows.map((row) => row.peakBytesPerHost)
@@ -172,7 +173,7 @@ describe('a process that dies', () => {
     expect(comparison!.rows.map((row) => row.status)).toEqual(['failed', 'done'])
   })
 
-  it('before its run began is one, too', async () => {
+  it('before its run began is one, too', slow, async () => {
     const out = folder()
     await watch({ cases: [network], out })
     const kill = (progress: CompareProgress): void => {
@@ -210,7 +211,7 @@ export default defineSystem({
 })
 `
 
-  it('from a file runs in a process of its own, one that is only a value here', async () => {
+  it('from a file runs in a process of its own, one that is only a value here', slow, async () => {
     const file = join(folder(), 'mine.ts')
     writeFileSync(file, source('mine'))
     const loaded = await loadSystem(file)
@@ -234,7 +235,7 @@ export default defineSystem({
     expect(comparison!.records[0]!.ranks[0]!.pid).toBe(pids.get(1))
   })
 
-  it('whose file compares while it is loaded starts no processes without end', async () => {
+  it('whose file compares while it is loaded starts no processes without end', slow, async () => {
     const file = join(folder(), 'script.mjs')
     const entry = (name: string) => pathToFileURL(join(dist, name)).href
     writeFileSync(
@@ -273,7 +274,7 @@ describe('what cannot be', () => {
 describe('tutti compare', () => {
   const args = ['compare', '--workloads', 'ols/linear-small,mlp/waveform', '--workers', '2', '--steps', '10000000']
 
-  it('writes the report over what had ended when it is stopped, with code 130', async () => {
+  it('writes the report over what had ended when it is stopped, with code 130', slow, async () => {
     const out = folder()
     const command = startCommand([...args, '--out', out])
     await command.says('[1/2]')
@@ -287,7 +288,7 @@ describe('tutti compare', () => {
     expect(existsSync(join(out, 'results.json'))).toBe(true)
   })
 
-  it('that is killed leaves no process behind', async () => {
+  it('that is killed leaves no process behind', slow, async () => {
     const command = startCommand([...args, '--out', folder()])
     await command.says('[1/2]')
     const child = await vi.waitFor(() => {
@@ -302,7 +303,7 @@ describe('tutti compare', () => {
     await vi.waitFor(() => expect(isThere(child)).toBe(false), { timeout: 20_000 })
   })
 
-  it('ends with code 1 and a report when a run failed', async () => {
+  it('ends with code 1 and a report when a run failed', slow, async () => {
     const out = folder()
     const { exitCode, stderr } = await runCommand([
       ...['compare', '--workloads', 'mlp/waveform', '--systems', 'bsp', '--workers', '1,2', '--rows', '600', '--epochs', '1'],

@@ -10,6 +10,7 @@ import { defaultComparison, manyRuns } from './synthetic-comparison.ts'
 import { syntheticRecord } from './synthetic-record.ts'
 import type { RunRecord } from '../../src/records/record.ts'
 import { writeReport } from '../../src/compare/report/write-report.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const places = [
   '/usr/bin/chromium',
@@ -87,7 +88,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     [400, 'light'],
     [1200, 'dark'],
     [400, 'dark'],
-  ] as const)('draws every chart of every case at %i pixels, %s', async (width, scheme) => {
+  ] as const)('draws every chart of every case at %i pixels, %s', slowExcept(0), async (width, scheme) => {
     const { page, problems } = await open(defaultComparison({ repeats: 2, cores: 4 }), width, scheme)
     for (let i = 0; i < 4; i++) {
       await page.locator(`#tab-${i}`).click()
@@ -156,7 +157,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('stays in its bounds with very many runs', async () => {
+  it('stays in its bounds with very many runs', slow, async () => {
     for (const width of [1200, 400]) {
       const { page, problems } = await open(manyRuns(), width)
       const size = await page.evaluate(() => [
@@ -172,7 +173,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     }
   })
 
-  it('shows everything when printed, in light colours', async () => {
+  it('shows everything when printed, in light colours', slow, async () => {
     const { page } = await open(defaultComparison(), 1200, 'dark')
     await page.emulateMedia({ media: 'print' })
     const state = await page.evaluate(() => [

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName, LaunchOptions } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { ChecksJob } from './check-tools.ts'
+import { slowUnless } from '../slow.ts'
 
 const module = await rankModule('communicator-checks.ts')
 const mpi = hasMpi()
@@ -32,7 +33,7 @@ const cases: readonly Case[] = [
 describe('communicator', () => {
   for (const each of cases) {
     const threads = each.threadsPerProcess === undefined ? '' : `, ${each.threadsPerProcess} to a process`
-    it(`${each.fabric}, ${each.workers} ranks${threads}`, { timeout: 60_000 }, async () => {
+    it(`${each.fabric}, ${each.workers} ranks${threads}`, { ...slowUnless(each.workers === 3), timeout: 60_000 }, async () => {
       const options: LaunchOptions<ChecksJob> = { ...each, module, job: { long: 1_000_003 }, timeoutMs: 20_000 }
       const result = await fabric.launch<ChecksJob, string[]>(options)
       expect(result.error).toBeUndefined()

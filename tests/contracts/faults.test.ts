@@ -8,6 +8,7 @@ import { descendantsOf, type Running } from '../failures/processes.ts'
 import { dist, fabric, hasMpi, rankModule } from './built.ts'
 import type { FaultJob } from './fault-rank.ts'
 import { segmentsOf } from '../../src/fabric/mpi/leftovers.ts'
+import { slow, slowExcept, slowUnless } from '../slow.ts'
 
 const module = await rankModule('fault-rank.ts')
 const mpi = hasMpi()
@@ -62,7 +63,12 @@ describe('a rank that fails', () => {
       for (const [when, afterOperations] of Object.entries(moments)) {
         // One moment for each kind that costs seconds; all of them for crashes.
         if (kind !== 'crash' && when !== 'during') continue
-        it(`${name}: ${kind} ${when} the run`, { timeout: 40_000 }, async () => {
+        it(`${name}: ${kind} ${when} the run`, {
+          ...slowUnless(
+            name === 'virtual' || (name === 'threads' && kind !== 'hang') || (name === 'mpi' && kind === 'crash' && when === 'during'),
+          ),
+          timeout: 40_000,
+        }, async () => {
           const fault: FaultSpec = { rank: lost, kind, afterOperations }
           const { result, pids, saved, workers } = await run({ fabric: name, faults: [fault] })
 
@@ -88,7 +94,7 @@ describe('a rank that fails', () => {
     }
   }
 
-  it.each(mpi ? ['mpi', 'hybrid'] : [])('%s: a rank that never gets ready is named by all', { timeout: 40_000 }, async (name) => {
+  it.each(mpi ? ['mpi', 'hybrid'] : [])('%s: a rank that never gets ready is named by all', { ...slow, timeout: 40_000 }, async (name) => {
     const job = { steps, endlessPrepare: lost }
     const { result, pids } = await run({ fabric: name as FabricName, job, ...(name === 'hybrid' ? { threadsPerProcess: 1 } : {}) })
     expect(result.error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
@@ -97,34 +103,42 @@ describe('a rank that fails', () => {
     expect(pids.filter(isAlive)).toEqual([])
   })
 
-  it.each(['crash', 'throw', 'hang'] as const)('threads: %s of a rank that others meet in shared memory', async (kind) => {
-    const { result } = await run({ fabric: 'threads', job: { steps, meet: true }, faults: [{ rank: lost, kind, afterOperations: 7 }] })
-    expect(result.error?.message).toContain(`rank ${lost}`)
-    expect(result.rankErrors.map((error) => error?.details['ranks'] ?? [lost])).toEqual([[lost], [lost], [lost]])
-    // It had arrived for the eighth time before its fault: the others go on to the ninth, unless they hear of the fault before the last of them arrives.
-    expect([7, 8]).toContain(result.rankErrors[0]?.details['step'])
-  })
+  it.each(['crash', 'throw', 'hang'] as const)(
+    'threads: %s of a rank that others meet in shared memory',
+    slowExcept(0, 1),
+    async (kind) => {
+      const { result } = await run({ fabric: 'threads', job: { steps, meet: true }, faults: [{ rank: lost, kind, afterOperations: 7 }] })
+      expect(result.error?.message).toContain(`rank ${lost}`)
+      expect(result.rankErrors.map((error) => error?.details['ranks'] ?? [lost])).toEqual([[lost], [lost], [lost]])
+      // It had arrived for the eighth time before its fault: the others go on to the ninth, unless they hear of the fault before the last of them arrives.
+      expect([7, 8]).toContain(result.rankErrors[0]?.details['step'])
+    },
+  )
 
-  it.skipIf(!mpi).each(['mpi', 'hybrid'] as const)('%s: a process that is killed from outside', { timeout: 40_000 }, async (name) => {
-    let killed: readonly number[] = []
-    const { result, pids } = await run({
-      fabric: name,
-      job: { steps: 1e9 },
-      onEvent: (event, rank) => {
-        const { pid } = event as { pid?: number }
-        if (pid === undefined || rank !== 2) return
-        killed = name === 'hybrid' ? [2, 3] : [2]
-        process.kill(pid, 'SIGKILL')
-      },
-    })
-    expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
-    for (const rank of [0, 1]) expect(result.rankErrors[rank]).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
-    expect(pids.filter(isAlive)).toEqual([])
-  })
+  it.skipIf(!mpi).each(['mpi', 'hybrid'] as const)(
+    '%s: a process that is killed from outside',
+    { ...slow, timeout: 40_000 },
+    async (name) => {
+      let killed: readonly number[] = []
+      const { result, pids } = await run({
+        fabric: name,
+        job: { steps: 1e9 },
+        onEvent: (event, rank) => {
+          const { pid } = event as { pid?: number }
+          if (pid === undefined || rank !== 2) return
+          killed = name === 'hybrid' ? [2, 3] : [2]
+          process.kill(pid, 'SIGKILL')
+        },
+      })
+      expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
+      for (const rank of [0, 1]) expect(result.rankErrors[rank]).toMatchObject({ code: 'PEER_LOST', details: { ranks: killed } })
+      expect(pids.filter(isAlive)).toEqual([])
+    },
+  )
 
   it.skipIf(!mpi || process.platform !== 'linux')(
     'a process that is killed before MPI starts ends the run',
-    { timeout: 40_000 },
+    { ...slow, timeout: 40_000 },
     async () => {
       const ended = run({ fabric: 'mpi', job: { steps } })
       let started: readonly Running[] = []
@@ -143,7 +157,7 @@ describe('a rank that fails', () => {
 
   it.skipIf(!mpi || process.platform !== 'linux')(
     'an mpirun that is killed is named, and leaves no shared memory',
-    { timeout: 40_000 },
+    { ...slow, timeout: 40_000 },
     async () => {
       let segments: readonly string[] = []
       let mpirun: number | undefined
@@ -171,6 +185,7 @@ describe('a rank that fails', () => {
 
   it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
     '%s: a listener that throws is what the run fails with',
+    slowExcept(0),
     async (name) => {
       const { result, pids } = await run({
         fabric: name,
@@ -185,17 +200,17 @@ describe('a rank that fails', () => {
     },
   )
 
-  it.each(fabrics)('%s: takes a time-out without end', { timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: takes a time-out without end', { ...slow, timeout: 40_000 }, async (name) => {
     const { result } = await run({ fabric: name, timeoutMs: Number.POSITIVE_INFINITY, job: { steps: 300, stoppable: true, pauseMs: 3 } })
     expect(result.error).toBeUndefined()
   })
 
-  it('a failing prepare names its rank', async () => {
+  it('a failing prepare names its rank', slow, async () => {
     const { result } = await run({ fabric: mpi ? 'mpi' : 'threads', job: { steps, badPrepare: 0 } })
     expect(result.error).toMatchObject({ code: 'RANK_FAILED', message: 'rank 0: no data here' })
   })
 
-  it('a thread that does not come back is named and left to the end of the process', { timeout: 40_000 }, async () => {
+  it('a thread that does not come back is named and left to the end of the process', { ...slow, timeout: 40_000 }, async () => {
     const script = fileURLToPath(new URL('./stuck-driver.mjs', import.meta.url))
     const child = spawn(process.execPath, [script, dist, module.href], { stdio: ['ignore', 'pipe', 'inherit'] })
     let said = ''
@@ -211,16 +226,20 @@ describe('a rank that fails', () => {
     })
   })
 
-  it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))('%s: a slow rank only takes longer', async (name) => {
-    const { result } = await run({ fabric: name, faults: [{ rank: 1, kind: 'slow', afterOperations: 10, factor: 3 }] })
-    expect(result.error).toBeUndefined()
-    expect(result.results).toEqual([steps, steps, steps])
-  })
+  it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
+    '%s: a slow rank only takes longer',
+    slowExcept(0),
+    async (name) => {
+      const { result } = await run({ fabric: name, faults: [{ rank: 1, kind: 'slow', afterOperations: 10, factor: 3 }] })
+      expect(result.error).toBeUndefined()
+      expect(result.results).toEqual([steps, steps, steps])
+    },
+  )
 })
 
 describe('stopping', () => {
   for (const name of fabrics.filter((each) => each !== 'virtual')) {
-    it(`${name}: ranks that are asked to stop agree on the step`, { timeout: 40_000 }, async () => {
+    it(`${name}: ranks that are asked to stop agree on the step`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result } = await run({
         fabric: name,
@@ -235,7 +254,7 @@ describe('stopping', () => {
       expect(result.results[0]).toBeGreaterThan(0)
     })
 
-    it(`${name}: stopped at once`, { timeout: 40_000 }, async () => {
+    it(`${name}: stopped at once`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result, pids, saved } = await run({
         fabric: name,
@@ -260,7 +279,7 @@ describe.skipIf(!mpi)('a driver that is killed', () => {
     ['hybrid', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: busy }],
     ['mpi, ranks that hang inside MPI', { fabric: 'mpi', workers: 3, job: { steps: 1e9, endless: 1 } }],
     ['hybrid, ranks that hang inside MPI', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: { steps: 1e9, endless: 3 } }],
-  ])('leaves no process behind: %s', { timeout: 60_000 }, async (_, options) => {
+  ])('leaves no process behind: %s', { ...slowExcept(0), timeout: 60_000 }, async (_, options) => {
     const script = fileURLToPath(new URL('./killed-driver.mjs', import.meta.url))
     const args = [script, dist, module.href, JSON.stringify(options)]
     const driver = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })

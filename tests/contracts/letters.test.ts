@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { LettersJob } from './letters-rank.ts'
+import { slowExcept } from '../slow.ts'
 
 const module = await rankModule('letters-rank.ts')
 const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?: number }[] = [
@@ -18,12 +19,16 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
 ]
 
 describe('letters', () => {
-  it.each(cases)('of any length between $workers ranks that sum, $fabric', { timeout: 60_000 }, async (each) => {
-    const seeds = each.fabric === 'virtual' || each.fabric === 'threads' ? [1, 2, 3] : [4]
-    for (const seed of seeds) {
-      const result = await fabric.launch<LettersJob, string[]>({ ...each, module, job: { seed }, timeoutMs: 20_000 })
-      expect(result.error).toBeUndefined()
-      expect(result.results).toEqual(Array.from({ length: each.workers }, () => []))
-    }
-  })
+  it.each(cases)(
+    'of any length between $workers ranks that sum, $fabric',
+    { ...slowExcept(0, 1, 2, 3, 6, 9), timeout: 60_000 },
+    async (each) => {
+      const seeds = each.fabric === 'virtual' || each.fabric === 'threads' ? [1, 2, 3] : [4]
+      for (const seed of seeds) {
+        const result = await fabric.launch<LettersJob, string[]>({ ...each, module, job: { seed }, timeoutMs: 20_000 })
+        expect(result.error).toBeUndefined()
+        expect(result.results).toEqual(Array.from({ length: each.workers }, () => []))
+      }
+    },
+  )
 })

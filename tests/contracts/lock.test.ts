@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { dist, fabric, rankModule } from './built.ts'
 import type { LockJob } from './lock-rank.ts'
+import { slowExcept } from '../slow.ts'
 
 const module = await rankModule('lock-rank.ts')
 const job: LockJob = {
@@ -11,18 +12,22 @@ const job: LockJob = {
 }
 
 describe('the lock of a store', () => {
-  it.each(['crash', 'hang'] as const)('%s of the rank that has it ends the wait of the others', { timeout: 40_000 }, async (kind) => {
-    const result = await fabric.launch<LockJob, number>({
-      fabric: 'threads',
-      workers: 3,
-      module,
-      job,
-      timeoutMs: 1000,
-      faults: [{ rank: 1, kind, afterOperations: 1 }],
-    })
-    const code = kind === 'crash' ? 'PEER_LOST' : 'COLLECTIVE_TIMEOUT'
-    expect(result.error).toMatchObject({ code, details: { ranks: [1] } })
-    expect(result.error?.details).not.toHaveProperty('abandoned')
-    for (const rank of [0, 2]) expect(result.rankErrors[rank]).toMatchObject({ code, details: { ranks: [1] } })
-  })
+  it.each(['crash', 'hang'] as const)(
+    '%s of the rank that has it ends the wait of the others',
+    { ...slowExcept(0), timeout: 40_000 },
+    async (kind) => {
+      const result = await fabric.launch<LockJob, number>({
+        fabric: 'threads',
+        workers: 3,
+        module,
+        job,
+        timeoutMs: 1000,
+        faults: [{ rank: 1, kind, afterOperations: 1 }],
+      })
+      const code = kind === 'crash' ? 'PEER_LOST' : 'COLLECTIVE_TIMEOUT'
+      expect(result.error).toMatchObject({ code, details: { ranks: [1] } })
+      expect(result.error?.details).not.toHaveProperty('abandoned')
+      for (const rank of [0, 2]) expect(result.rankErrors[rank]).toMatchObject({ code, details: { ranks: [1] } })
+    },
+  )
 })

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName, FaultSpec, LaunchOptions } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { LossesJob, LossesResult } from './losses-rank.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const module = await rankModule('losses-rank.ts')
 const tasks = 30
@@ -25,7 +26,7 @@ describe('a run that may lose ranks', () => {
     ['threads', 'hang', { victim }, faults('hang'), 'no sign of life within 1500 ms'],
     ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no sign of life within 1500 ms'],
   ]
-  it.each(ways)('%s: goes on after %s', { timeout: 40_000 }, async (name, _, job, given, reason) => {
+  it.each(ways)('%s: goes on after %s', { ...slowExcept(0, 1, 2, 3, 4, 5), timeout: 40_000 }, async (name, _, job, given, reason) => {
     const result = await run(name, job, { faults: given })
     expect(result.error).toBeUndefined()
     expect(result.results).toEqual([{ sum, lost: [victim] }, undefined, undefined, undefined])
@@ -42,26 +43,34 @@ describe('a run that may lose ranks', () => {
   it.skipIf(!hasMpi()).each([
     ['mpi', 1],
     ['hybrid', 2],
-  ] as const)('%s: ends with a line that names the rank, whatever it may', { timeout: 40_000 }, async (name, threadsPerProcess) => {
-    const result = await run(name, { victim }, { faults: faults('crash'), ...(name === 'hybrid' && { threadsPerProcess }) })
-    expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [victim] } })
-    expect(result.error?.message).toMatch(/^rank 2 lost[^\n]*$/)
-  })
+  ] as const)(
+    '%s: ends with a line that names the rank, whatever it may',
+    { ...slow, timeout: 40_000 },
+    async (name, threadsPerProcess) => {
+      const result = await run(name, { victim }, { faults: faults('crash'), ...(name === 'hybrid' && { threadsPerProcess }) })
+      expect(result.error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [victim] } })
+      expect(result.error?.message).toMatch(/^rank 2 lost[^\n]*$/)
+    },
+  )
 })
 
 describe('waits for letters', () => {
   const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
-  it.each(fabrics)('%s: may last longer than the time-out while a rank has something to do', { timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: may last longer than the time-out while a rank has something to do', { ...slow, timeout: 40_000 }, async (name) => {
     const result = await run(name, { longMs: 4000 }, { mayLose: false })
     expect(result.error).toBeUndefined()
     expect(result.results[0]).toEqual({ sum, lost: [] })
   })
 
-  it.each(['virtual', ...fabrics] as const)('%s: are a deadlock when all ranks wait', { timeout: 40_000 }, async (name) => {
-    const { error } = await run(name, { forgets: true }, { mayLose: false })
-    expect(error).toMatchObject({ code: 'PROTOCOL', details: { ranks: [0, 1, 2, 3] } })
-    expect(error?.message).toMatch(
-      /deadlock: no rank can go on.*rank 0 waits for letter with tag 4.*rank 1 waits for letter with tag 2,3 from 0/,
-    )
-  })
+  it.each(['virtual', ...fabrics] as const)(
+    '%s: are a deadlock when all ranks wait',
+    { ...slowExcept(0), timeout: 40_000 },
+    async (name) => {
+      const { error } = await run(name, { forgets: true }, { mayLose: false })
+      expect(error).toMatchObject({ code: 'PROTOCOL', details: { ranks: [0, 1, 2, 3] } })
+      expect(error?.message).toMatch(
+        /deadlock: no rank can go on.*rank 0 waits for letter with tag 4.*rank 1 waits for letter with tag 2,3 from 0/,
+      )
+    },
+  )
 })

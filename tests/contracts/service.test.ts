@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName } from '../../src/fabric/index.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
 import type { ServiceJob, ServiceResult } from './service-rank.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const module = await rankModule('service-rank.ts')
 const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?: number }[] = [
@@ -15,7 +16,7 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
 ]
 
 describe('service threads', () => {
-  it.each(cases)('$fabric, $workers ranks', { timeout: 60_000 }, async (each) => {
+  it.each(cases)('$fabric, $workers ranks', { ...slowExcept(0), timeout: 60_000 }, async (each) => {
     const result = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job: { idleUntil: 0 }, timeoutMs: 20_000 })
     expect(result.error).toBeUndefined()
     const ranks = Array.from({ length: each.workers }, (_, rank) => rank)
@@ -36,7 +37,7 @@ describe('service threads', () => {
     }
   })
 
-  it.each(cases)('$fabric: a service may wait for work longer than the time-out', { timeout: 60_000 }, async (each) => {
+  it.each(cases)('$fabric: a service may wait for work longer than the time-out', { ...slow, timeout: 60_000 }, async (each) => {
     const job = { idleUntil: Date.now() + 4500 }
     const { error } = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job, timeoutMs: 2500 })
     expect(error).toBeUndefined()

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { FabricName } from '../../src/fabric/index.ts'
 import type { WireJob, WireResult } from '../hosts/wire-rank.ts'
 import { fabric, hasMpi, rankModule } from './built.ts'
+import { slowExcept } from '../slow.ts'
 
 const module = await rankModule('../hosts/wire-rank.ts')
 const job = { length: 10_000, algorithm: 'native', times: 2 } as const
@@ -10,7 +11,7 @@ describe('a shaped link', () => {
   const fabrics = [['virtual'], ['threads'], ...(hasMpi() ? [['mpi'], ['hybrid', 2], ['hybrid', 1]] : [])] as [FabricName, number?][]
   it.each(fabrics)(
     '%s: takes at least what the limits say, and counts single messages',
-    { timeout: 40_000 },
+    { ...slowExcept(0, 1), timeout: 40_000 },
     async (name, threadsPerProcess) => {
       const shape = { latencyMs: 10, bandwidthBytesPerS: 1e6 }
       const { error, results, traffic } = await fabric.launch<WireJob, WireResult>({

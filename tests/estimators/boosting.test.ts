@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest'
 import { data } from '../../dist/index.js'
 import { rng } from '../../dist/rng.js'
 import { conform } from './conformance.ts'
+import { slowExcept } from '../slow.ts'
 
 const alike = {
   subsample: 'drawn rows are others',
@@ -126,7 +127,7 @@ describe('losses of values', () => {
   const apart = (answers: Float64Array, from = truth): number =>
     answers.reduce((sum, answer, i) => sum + Math.abs(answer - from[i]!), 0) / rows
 
-  it.each([0.1, 0.5, 0.9])('learn the quantile %s, on any number of workers', async (q) => {
+  it.each([0.1, 0.5, 0.9])('learn the quantile %s, on any number of workers', slowExcept(1), async (q) => {
     const models = [
       new GradientBoostingRegressor({ loss: 'quantile', alpha: q }),
       new HistGradientBoostingRegressor({ loss: 'quantile', quantile: q }),

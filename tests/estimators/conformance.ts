@@ -9,6 +9,7 @@ import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { describe, expect, it } from 'vitest'
 import { type Estimator, type FitOptions, loadEstimator, OnnxModel, type Rows } from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
+import { slowUnless } from '../slow.ts'
 
 type Answer = ArrayLike<number> | data.Dataset
 type Answers = Answer | Promise<Answer>
@@ -84,7 +85,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         await expect((async () => ask(clone))()).rejects.toThrow(`${name}: not fitted — call fit first`)
       })
 
-      it('learns the same with three workers', async () => {
+      it('learns the same with three workers', slowUnless(name === Object.keys(cases)[0]), async () => {
         expect(distance(await ask(await learn({ workers: 3, fabric: 'threads' })), await ask(await learn()))).toBeLessThanOrEqual(
           allowed('workers'),
         )

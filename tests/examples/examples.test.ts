@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { data } from '../../dist/index.js'
+import { slowExcept, slowUnless } from '../slow.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const pages = ['README.md', 'docs/train.md', 'docs/estimators.md', 'docs/how-to/own-system.md', 'docs/how-to/own-data.md']
@@ -62,11 +63,15 @@ const examples = [
 
 describe.each(examples)('examples/$name', ({ name, needsMnist }) => {
   // Without the files the example would fetch them: no test depends on the internet.
-  it.skipIf(needsMnist && !hasMnist)('reaches its target and prints what its page shows', { timeout: longestMs }, async () => {
-    const { exitCode, stdout, stderr } = await run(name)
-    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })
-    expect(shape(stdout)).toEqual(shape(blockAfter('output', name)))
-  })
+  it.skipIf(needsMnist && !hasMnist)(
+    'reaches its target and prints what its page shows',
+    { ...slowUnless(name === 'own-table.ts'), timeout: longestMs },
+    async () => {
+      const { exitCode, stdout, stderr } = await run(name)
+      expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })
+      expect(shape(stdout)).toEqual(shape(blockAfter('output', name)))
+    },
+  )
 
   it('is at most 80 lines long', () => {
     expect(
@@ -96,7 +101,7 @@ describe('the user’s own system', () => {
     ['my-gossip.ts', 'ring-gossip', ['--workload', 'mlp/waveform', '--epochs', '1']],
     ['my-top-k.ts', 'top-k', ['--workload', 'mlp/waveform', '--epochs', '1']],
     ['my-statistic.ts', 'gd-ols', ['--steps', '3']],
-  ] as const)('%s runs from the command line', { timeout: longestMs }, async (name, system, budget) => {
+  ] as const)('%s runs from the command line', { ...slowExcept(0), timeout: longestMs }, async (name, system, budget) => {
     const args = ['run', '--system', `./examples/${name}`, ...budget, '--workers', '2', '--json']
     const out = ['--out', `runs/${system}`, '--force']
     const child = spawn(process.execPath, [join('dist', 'cli', 'main.js'), ...args, ...out], {

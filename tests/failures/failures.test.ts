@@ -12,10 +12,15 @@ import { runCommand, type StartedCommand, startCommand } from '../cli/start-comm
 import { hasMpi } from '../contracts/built.ts'
 import { descendantsOf, leftOf, type Running } from './processes.ts'
 import { drawTrial, type Failure, type Trial } from './trial.ts'
+import { hasData } from '../has-data.ts'
+import { slowExcept } from '../slow.ts'
 
 const { TRIES = '6', FIRST = '1' } = process.env
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? ['mpi', 'hybrid'] : [])]
-const trials = Array.from({ length: Number(TRIES) }, (_, i) => drawTrial(Number(FIRST) + i, fabrics))
+const hasMovielens = await hasData('movielens')
+const trials = Array.from({ length: Number(TRIES) }, (_, i) => drawTrial(Number(FIRST) + i, fabrics)).filter(
+  ({ args }) => hasMovielens || !args.includes('mf/movielens'),
+)
 
 /** How a run may end: 128 and the number of the signal if it came before there was anything to save. */
 const exitCodes: Readonly<Record<Failure, readonly number[]>> = {
@@ -61,7 +66,7 @@ function damage(out: string, choice: number): string {
   return name
 }
 
-it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { timeout: 300_000 }, async (_, trial) => {
+it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { ...slowExcept(0), timeout: 300_000 }, async (_, trial) => {
   const dir = mkdtempSync(join(tmpdir(), 'tutti-failures-'))
   const [undisturbed, out] = [join(dir, 'undisturbed'), join(dir, 'run')]
   const started = performance.now()

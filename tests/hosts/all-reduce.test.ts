@@ -10,6 +10,7 @@ import { dist, rankModule } from '../contracts/built.ts'
 import { canHaveHosts, launchOn, type WireOptions } from './launch-on.ts'
 import { type TwoHosts, twoHosts } from './two-hosts.ts'
 import type { WireResult } from './wire-rank.ts'
+import { slow } from '../slow.ts'
 
 const { readRun } = (await import(pathToFileURL(join(dist, 'index.js')).href)) as typeof import('../../src/index.ts')
 const bitsPerSecond = 100e6
@@ -41,7 +42,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     expect(results[0]?.seconds).toBeGreaterThan(0.8 * least)
   })
 
-  it('hierarchical keeps most bytes inside the hosts', { timeout: 120_000 }, async () => {
+  it('hierarchical keeps most bytes inside the hosts', { ...slow, timeout: 120_000 }, async () => {
     const length = 2 ** 18
     const { error, results, traffic } = await launch({ workers: 4, job: { length, algorithm: 'hierarchical', times: 1 }, mpirunArgs: [] })
     expect(error).toBeUndefined()
@@ -56,7 +57,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     for (let rank = 0; rank < 4; rank++) expect(across(rank)).toBe((4 * length) / 2)
   })
 
-  it('hosts from a file of mpirun, which only mpirun reads', { timeout: 120_000 }, async () => {
+  it('hosts from a file of mpirun, which only mpirun reads', { ...slow, timeout: 120_000 }, async () => {
     const { error, results } = await launch({ job: { length: 1000, algorithm: 'ring', times: 1 } }, true)
     expect(error).toBeUndefined()
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
@@ -67,7 +68,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     ['one process a host, as many ranks as slots', { workers: 4 }, [0, 0, 1, 1]],
     ['fewer ranks than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],
     ['two processes a host', { workers: 4, threadsPerProcess: 1 }, [0, 0, 1, 1]],
-  ])('hybrid: %s', { timeout: 120_000 }, async (_, options, hostOf) => {
+  ])('hybrid: %s', { ...slow, timeout: 120_000 }, async (_, options, hostOf) => {
     const { error, results, traffic } = await launch({
       fabric: 'hybrid',
       ...options,
@@ -81,13 +82,13 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     expect(traffic.every((each) => each !== undefined)).toBe(true)
   })
 
-  it('what the environment says of data sets reaches the other host', { timeout: 120_000 }, async () => {
+  it('what the environment says of data sets reaches the other host', { ...slow, timeout: 120_000 }, async () => {
     vi.stubEnv('TUTTI_DATA', '/some/folder')
     const { results } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
     expect(results.map((result) => result?.dataFolders)).toEqual(['/some/folder', '/some/folder'])
   })
 
-  it('compares workers there with one worker here', { timeout: 120_000 }, async () => {
+  it('compares workers there with one worker here', { ...slow, timeout: 120_000 }, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-hosts-'))
     const given = ['--workloads', 'ols/linear-small', '--systems', 'lin-ols', '--fabrics', 'mpi', '--workers', '1,2', '--rows', '1000']
     const wire = ['--mca', 'plm_rsh_agent', hosts.launchAgent].flatMap((arg) => ['--mpirun-arg', arg])
@@ -106,7 +107,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     ])
   })
 
-  it('hybrid: its processes are on all hosts of a file', { timeout: 120_000 }, async () => {
+  it('hybrid: its processes are on all hosts of a file', { ...slow, timeout: 120_000 }, async () => {
     const job = { length: 1000, algorithm: 'native', times: 1 } as const
     const { error, results } = await launch({ fabric: 'hybrid', workers: 4, threadsPerProcess: 2, mpirunArgs: [], job }, true)
     expect(error).toBeUndefined()

@@ -9,6 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Ended, run } from './run.ts'
+import { slow } from '../slow.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
@@ -21,6 +22,15 @@ let project: string
 let packed: readonly string[]
 
 const node = (...args: string[]): Promise<Ended> => run(process.execPath, args, project)
+
+async function install(name: string): Promise<void> {
+  const result = await run(
+    'npm',
+    ['install', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--omit=dev', name],
+    project,
+  )
+  expect(result.status, result.stderr).toBe(0)
+}
 
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tutti-pack-'))
@@ -37,11 +47,7 @@ beforeAll(async () => {
   await mkdir(project)
   // What `npm init -y` writes.
   await writeFile(join(project, 'package.json'), '{"name":"project","version":"1.0.0","main":"index.js","type":"commonjs"}')
-  const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--omit=dev']
-  // Version 29 gives tests less of Node than later ones, and many projects have it.
-  const install = ['install', ...quietly, join(home, tarball.filename), 'jest@29']
-  const result = await run('npm', install, project)
-  expect(result.status, result.stderr).toBe(0)
+  await install(join(home, tarball.filename))
 }, 600_000)
 
 afterAll(async () => {
@@ -104,29 +110,33 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect([status, stderr]).toEqual([0, ''])
   })
 
-  it('has types that strict projects accept, without types of Node and with a plain target, however they find them', async ({ expect }) => {
-    const lines = names.map((name, index) => `import * as entry${index} from '${name.replace('.', 'tutti')}'`)
-    const used = `export const entries = [${names.map((_, index) => `entry${index}`).join(', ')}]`
-    const title = `export const title: string = entry${names.indexOf('./systems')}.findSystem('bsp').title`
-    await writeFile(join(project, 'entries.ts'), [...lines, used, title].join('\n'))
-    await writeFile(join(project, 'misspelt.ts'), [lines[0], 'export const run = entry0.train({ modell: 1 })'].join('\n'))
-    const compile = (...how: string[]): Promise<Ended> => {
-      // Only older compilers find modules as Node 10 did.
-      const compiler = how.includes('node10') ? 'typescript-6' : 'typescript'
-      return node(join(root, 'node_modules', compiler, 'bin', 'tsc'), '--strict', '--noEmit', '--target', 'es2022', ...how)
-    }
-    const ofNode = ['--lib', 'es2023', '--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')]
-    const [nodenext, bundler, node10, withoutBrowser] = await Promise.all([
-      compile('--module', 'nodenext', 'entries.ts', 'misspelt.ts'),
-      // The library has been checked: what is new is how it is found.
-      compile('--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler', 'entries.ts'),
-      compile('--skipLibCheck', '--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0', 'entries.ts'),
-      compile('--module', 'nodenext', ...ofNode, 'entries.ts'),
-    ])
-    expect(nodenext.stdout.match(/^\S.*error TS.*$/gm)).toEqual([expect.stringMatching(/^misspelt\.ts/)])
-    expect(nodenext.stdout).toContain('modell')
-    expect([bundler.stdout, node10.stdout, withoutBrowser.stdout]).toEqual(['', '', ''])
-  })
+  it(
+    'has types that strict projects accept, without types of Node and with a plain target, however they find them',
+    slow,
+    async ({ expect }) => {
+      const lines = names.map((name, index) => `import * as entry${index} from '${name.replace('.', 'tutti')}'`)
+      const used = `export const entries = [${names.map((_, index) => `entry${index}`).join(', ')}]`
+      const title = `export const title: string = entry${names.indexOf('./systems')}.findSystem('bsp').title`
+      await writeFile(join(project, 'entries.ts'), [...lines, used, title].join('\n'))
+      await writeFile(join(project, 'misspelt.ts'), [lines[0], 'export const run = entry0.train({ modell: 1 })'].join('\n'))
+      const compile = (...how: string[]): Promise<Ended> => {
+        // Only older compilers find modules as Node 10 did.
+        const compiler = how.includes('node10') ? 'typescript-6' : 'typescript'
+        return node(join(root, 'node_modules', compiler, 'bin', 'tsc'), '--strict', '--noEmit', '--target', 'es2022', ...how)
+      }
+      const ofNode = ['--lib', 'es2023', '--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')]
+      const [nodenext, bundler, node10, withoutBrowser] = await Promise.all([
+        compile('--module', 'nodenext', 'entries.ts', 'misspelt.ts'),
+        // The library has been checked: what is new is how it is found.
+        compile('--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler', 'entries.ts'),
+        compile('--skipLibCheck', '--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0', 'entries.ts'),
+        compile('--module', 'nodenext', ...ofNode, 'entries.ts'),
+      ])
+      expect(nodenext.stdout.match(/^\S.*error TS.*$/gm)).toEqual([expect.stringMatching(/^misspelt\.ts/)])
+      expect(nodenext.stdout).toContain('modell')
+      expect([bundler.stdout, node10.stdout, withoutBrowser.stdout]).toEqual(['', '', ''])
+    },
+  )
 
   it('has a command that answers', async ({ expect }) => {
     expect(existsSync(bin())).toBe(true)
@@ -148,9 +158,32 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('onnx.mjs')).toEqual({ status: 0, stdout: '8.00\n', stderr: '' })
   })
 
-  it('is loaded by require in Jest, and computes there', async ({ expect }) => {
-    const file = join(root, 'tests/docs/prices.parquet')
-    const tests = `
+  it('says what to do when it was bundled', slow, async ({ expect }) => {
+    const program = "import { LinearRegression } from 'tutti'\nawait new LinearRegression().fit([[1], [2]], [1, 2])\n"
+    await writeFile(join(project, 'app.mjs'), program)
+    const common: BuildOptions = { absWorkingDir: project, entryPoints: ['app.mjs'], bundle: true, platform: 'node', format: 'esm' }
+    await build({ ...common, outfile: 'all/in/one.mjs', logLevel: 'silent' })
+    expect((await node('all/in/one.mjs')).stderr).toContain('leave tutti out of it: esbuild --external:tutti')
+    await build({ ...common, outfile: 'apart.mjs', external: ['tutti'] })
+    expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
+  })
+
+  it('runs an example as it stands', slow, async ({ expect }) => {
+    // One that needs no files from elsewhere: tests/examples runs them all.
+    await mkdir(join(project, 'examples'))
+    for (const file of ['own-table.ts', 'customers.csv']) await copyFile(join(root, 'examples', file), join(project, 'examples', file))
+    const { status, stdout, stderr } = await run(bin(), ['exec', 'examples/own-table.ts'], project)
+    expect([status, stderr]).toEqual([0, ''])
+    expect(stdout).toMatch(/^accuracy on new rows \d/m)
+    expect(existsSync(join(project, 'runs', 'own-table', 'model.onnx'))).toBe(true)
+  })
+}, 300_000)
+
+it('Jest loads the package with require, and it computes there', { ...slow, timeout: 300_000 }, async () => {
+  // Jest 29 gives tests less of Node than later versions, and many projects use it.
+  await install('jest@29')
+  const file = join(root, 'tests/docs/prices.parquet')
+  const tests = `
       const { data, fit, LinearRegression, TuttiError } = require('tutti')
       test('estimators', async () => {
         const model = await new LinearRegression().fit([[1], [2], [3]], [2, 4, 6])
@@ -164,28 +197,7 @@ describe.concurrent('a new project with the tarball installed', () => {
         const { state } = await fit({ system: 'km-lloyd', data: blobs, fabric, workers: 2 })
         expect(Object.keys(state).length).toBeGreaterThan(0)
       }, 60_000)`
-    await writeFile(join(project, 'jest.test.js'), tests)
-    const { status, stderr } = await node('node_modules/jest/bin/jest.js', 'jest.test.js')
-    expect([status, stderr]).toEqual([0, expect.stringContaining('4 passed')])
-  })
-
-  it('says what to do when it was bundled', async ({ expect }) => {
-    const program = "import { LinearRegression } from 'tutti'\nawait new LinearRegression().fit([[1], [2]], [1, 2])\n"
-    await writeFile(join(project, 'app.mjs'), program)
-    const common: BuildOptions = { absWorkingDir: project, entryPoints: ['app.mjs'], bundle: true, platform: 'node', format: 'esm' }
-    await build({ ...common, outfile: 'all/in/one.mjs', logLevel: 'silent' })
-    expect((await node('all/in/one.mjs')).stderr).toContain('leave tutti out of it: esbuild --external:tutti')
-    await build({ ...common, outfile: 'apart.mjs', external: ['tutti'] })
-    expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
-  })
-
-  it('runs an example as it stands', async ({ expect }) => {
-    // One that needs no files from elsewhere: tests/examples runs them all.
-    await mkdir(join(project, 'examples'))
-    for (const file of ['own-table.ts', 'customers.csv']) await copyFile(join(root, 'examples', file), join(project, 'examples', file))
-    const { status, stdout, stderr } = await run(bin(), ['exec', 'examples/own-table.ts'], project)
-    expect([status, stderr]).toEqual([0, ''])
-    expect(stdout).toMatch(/^accuracy on new rows \d/m)
-    expect(existsSync(join(project, 'runs', 'own-table', 'model.onnx'))).toBe(true)
-  })
-}, 300_000)
+  await writeFile(join(project, 'jest.test.js'), tests)
+  const { status, stderr } = await node('node_modules/jest/bin/jest.js', 'jest.test.js')
+  expect([status, stderr]).toEqual([0, expect.stringContaining('4 passed')])
+})

@@ -15,6 +15,7 @@ import { distance, run } from '../systems/small-run.ts'
 import growingLocal from './programs/my-system.ts'
 import gradientDescent from './programs/my-statistic.ts'
 import { buckets, server } from './programs/own-program.ts'
+import { slowExcept } from '../slow.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 
@@ -71,7 +72,7 @@ const networks: readonly (readonly [string, Partial<TrainSpec>])[] = [
 ]
 
 describe('records and checkpoints of the release', () => {
-  it.each(networks)('%s: is read, and trained to the end that an undisturbed run has', async (name, spec) => {
+  it.each(networks)('%s: is read, and trained to the end that an undisturbed run has', slowExcept(0), async (name, spec) => {
     const out = record(name)
     const read = readRun(out)
     expect(read.summary.status).toBe('interrupted')

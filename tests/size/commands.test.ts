@@ -5,6 +5,7 @@ import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { readRun } from '../../dist/index.js'
 import { runCommand } from '../cli/start-command.ts'
 import { writeSales } from './sales.ts'
+import { slow } from '../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -22,7 +23,7 @@ it('fit trains in passes if the rows exceed --memory, says so, and saves the sam
   expect(limited.stderr).toContain('more than its limit of 5.72 MiB, because Node')
 })
 
-it('fit --resume continues after a lost worker', async () => {
+it('fit --resume continues after a lost worker', slow, async () => {
   vi.stubEnv('TUTTI_SCRATCH_ABOVE', '1000')
   writeSales(join(folder, 'sales.csv'), 5000)
   const fit = 'fit --estimator hist-gradient-boosting --data sales.csv --set max-iter=8 --workers 2 --fabric threads'
@@ -37,6 +38,7 @@ it('fit --resume continues after a lost worker', async () => {
 
 it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])(
   '%s rejects a huge file by its first rows',
+  slow,
   async (command) => {
     // Only the start of the file is valid, so a command that read on would fail in another way.
     truncateSync(writeSales(join(folder, 'huge.csv'), 400_000), 2e10)
@@ -50,6 +52,7 @@ it.each(['fit --estimator random-forest', 'run --system fl-fedavg --workers 2'])
 
 it.each(['fit --estimator logistic-regression', 'fit --estimator k-means --set k=2', 'run --steps 20 --model mlp:4'])(
   '%s keeps 20 GB of zeros sparse',
+  slow,
   async (command) => {
     const line = (row: number): string => `${row % 2} ${1 + (row % 2)}:1 ${100_000 - row}:0.5\n`
     writeFileSync(join(folder, 'wide.svm'), Array.from({ length: 50_000 }, (_, row) => line(row)).join(''))

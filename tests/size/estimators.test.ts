@@ -22,6 +22,7 @@ import {
   SGDRegressor,
   TruncatedSVD,
 } from '../../dist/estimators/index.js'
+import { slow, slowUnless } from '../slow.ts'
 
 process.env['TUTTI_SCRATCH_ABOVE'] = '0'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-passes-'))
@@ -119,16 +120,20 @@ describe.each(cases)('%s', (name, make, data, wanted) => {
   const fabric = wanted === 'mpi' && !hasMpi() ? 'threads' : wanted
   const how = { workers: 2, sampleWeight, ...(name === 'lin-newton-cg' && { system: name }) }
 
-  it(`learns in passes on ${fabric} what it learns in memory, and does not load the dataset`, async () => {
-    const expected = answers(await make().fit(data, { ...how, ...here }), data)
-    const lazy = await onDisk(data)
-    const model = await make().fit(lazy, { ...how, fabric, passes: true })
-    expect(model.run_.config.options).toMatchObject({ inPasses: true })
-    expect(distance(answers(model, lazy), expected)).toBeLessThan(1e-6)
-    expect(isLazy(lazy)).toBe(true)
-  })
+  it(
+    `learns in passes on ${fabric} what it learns in memory, and does not load the dataset`,
+    slowUnless(fabric === 'virtual'),
+    async () => {
+      const expected = answers(await make().fit(data, { ...how, ...here }), data)
+      const lazy = await onDisk(data)
+      const model = await make().fit(lazy, { ...how, fabric, passes: true })
+      expect(model.run_.config.options).toMatchObject({ inPasses: true })
+      expect(distance(answers(model, lazy), expected)).toBeLessThan(1e-6)
+      expect(isLazy(lazy)).toBe(true)
+    },
+  )
 
-  it('learns from a sparse file without loading it', async () => {
+  it('learns from a sparse file without loading it', slowUnless(fabric === 'virtual'), async () => {
     const thin = data.classes ? thinClasses : thinValues
     const sparse = await sparseOnDisk(thin)
     expect(distance(answers(await make().fit(sparse, here), sparse), answers(await make().fit(thin, here), thin))).toBeLessThan(1e-6)
@@ -159,7 +164,7 @@ it('multiplies wide rows natively in passes, too', async () => {
   expect(await variances(true)).toEqual(await variances(false))
 })
 
-describe('SGD on rows that are sorted by class', () => {
+describe('SGD on rows that are sorted by class', slow, () => {
   // Two shuffled windows, and a third one that is shorter than a block.
   const sorted = sortedRows(247_100, 16)
   const make = (shuffle = true) => new SGDClassifier({ maxIter: 2, alpha: 1e-3, shuffle })
@@ -188,7 +193,7 @@ it.each([
   expect(resumed.toBytes()).toEqual((await make().fit(data, how)).toBytes())
 })
 
-describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', () => {
+describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', slow, () => {
   const how = { fabric: 'mpi', workers: 2 } as const
 
   it('SGD trains in passes', async () => {

@@ -17,6 +17,7 @@ import {
 } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { writeSales } from './sales.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-size-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -36,7 +37,7 @@ const network = {
   driver: 'onnxruntime',
 } as const
 
-describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s features', (kind) => {
+describe.skipIf(!hasMpi()).each(['dense', 'sparse'] as const)('processes with %s features', slow, (kind) => {
   it('fit the same pipeline as threads do in memory', async () => {
     const pipeline = new Pipeline(['auto', new LogisticRegression()])
     const expected = (await pipeline.fit(inMemory[kind], { workers: 2 })).toBytes()
@@ -65,6 +66,7 @@ describe('a network in passes over a sorted file', () => {
 
   it.each([...spreads, ...(hasMpi() ? [{ workers: 4, fabric: 'hybrid' } as const] : [])])(
     'is as accurate as in memory: %j',
+    slowExcept(0),
     async (spread) => {
       const expected = await train({ ...network, data: inMemory.dense })
       const run = await train({ ...spec, ...spread })
@@ -73,7 +75,7 @@ describe('a network in passes over a sorted file', () => {
     },
   )
 
-  it('resumes in the middle of a pass, with the same result', async () => {
+  it('resumes in the middle of a pass, with the same result', slow, async () => {
     const out = join(folder, 'resumed')
     await train({ ...spec, until: { steps: 123 }, out })
     const resumed = await train({ ...spec, passes: false, resume: out })
@@ -101,7 +103,7 @@ it('wrong limits are rejected with one line', async () => {
   await expect(forest.fit(onDisk.dense, { passes: true })).rejects.toThrow(/^passes: rf-dist .* cannot train in passes/)
 })
 
-it.skipIf(!hasMpi())('processes see changes to the arrays between two fits', async () => {
+it.skipIf(!hasMpi())('processes see changes to the arrays between two fits', slow, async () => {
   const features = Float32Array.from({ length: 1000 }, (_, row) => row / 8)
   const rows = data.fromArrays({ features, shape: [1000, 1], target: features.map((x) => 2 * x) })
   const slope = async () => (await new LinearRegression().fit(rows, { workers: 2, fabric: 'mpi' })).coef_[0]

@@ -10,6 +10,7 @@ import { layOutPairs } from '../../src/learners/trees/pair-site.ts'
 import { countBytes } from '../../src/train/buffers/buffers.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { asLazy, groupedRows, isLazy, resumed } from './grouped-rows.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 // Each of two workers has several windows. Column 0 holds categories, and some rows are held out.
 const classes = groupedRows(12_003, 18, (value, at) => (at % 31 === 0 ? Number.NaN : at % 18 === 0 ? Math.floor(8 * value) : value))
@@ -25,7 +26,7 @@ it.each([
   ['poisson', 'virtual', new HistGradientBoostingRegressor({ maxIter: 3, loss: 'poisson' }), values, weighted],
   ['subsample', mpi, new GradientBoostingClassifier({ nEstimators: 3, subsample: 0.5 }), classes, {}],
   ['huber', 'virtual', new GradientBoostingRegressor({ nEstimators: 3, loss: 'huber' }), values, weighted],
-] as const)('%s on %s: a lazy dataset stays lazy, and gives the same trees', async (_, fabric, estimator, data, how) => {
+] as const)('%s on %s: a lazy dataset stays lazy, and gives the same trees', slowExcept(2), async (_, fabric, estimator, data, how) => {
   const lazy = await asLazy(data)
   const expected = await estimator.clone().fit(data, { ...how, ...alone })
   await estimator.fit(lazy, { ...how, fabric, workers: 2 })
@@ -34,7 +35,7 @@ it.each([
   expect([isLazy(lazy), isLazy(data)]).toEqual([true, false])
 })
 
-it('an interrupted run in passes resumes', async () => {
+it('an interrupted run in passes resumes', slow, async () => {
   const create = () => new HistGradientBoostingRegressor({ maxIter: 30, earlyStopping: false })
   const model = await resumed((how) => create().fit(values, how))
   expect(model.toBytes()).toEqual((await create().fit(values, alone)).toBytes())

@@ -6,27 +6,28 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run, sameBits } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const backup = { system: 'backup', fabric: 'virtual', workers: 3, optimizer: momentum, reproducible: true } satisfies Partial<TrainSpec>
 const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
 
 /** One rank takes so many times as long for all that it does. */
-const slow = (rank: number, factor: number): Partial<TrainSpec> => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] })
+const slowed = (rank: number, factor: number): Partial<TrainSpec> => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] })
 /** Steps that a rank took part in. */
 const stepsOf = ({ ranks }: TrainRun, rank: number): number =>
   Object.values(ranks[rank]?.staleness ?? {}).reduce((sum, count) => sum + count, 0)
 const seconds = ({ summary }: TrainRun): number => summary.trainSeconds
 
 describe('backup workers', () => {
-  it.each(fabrics)('none to spare: the bits of bsp, on %s', { timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('none to spare: the bits of bsp, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
     const bsp = { ...backup, fabric, system: 'bsp', systemOptions: { aggregate: 'parameter-server' } }
     expect(sameBits(await run({ ...backup, fabric, systemOptions: { spare: 0 } }), await run(bsp))).toBe(true)
   })
 
-  it('a slow rank holds up bsp, and not those who can do without it', async () => {
+  it('a slow rank holds up bsp, and not those who can do without it', slow, async () => {
     const longer = async (system: string) =>
-      seconds(await run({ ...backup, system, ...slow(2, 5) })) / seconds(await run({ ...backup, system }))
+      seconds(await run({ ...backup, system, ...slowed(2, 5) })) / seconds(await run({ ...backup, system }))
     expect(await longer('bsp')).toBeGreaterThan(2)
     expect(await longer('backup')).toBeLessThan(1.3)
   })
@@ -41,23 +42,23 @@ describe('backup workers', () => {
     // 47 rows are 16, 16 and 15.
     const spec = { ...backup, data: alike, globalBatchSize: 47, model: nn.mlp([21, 16, 3]) }
     for (const rank of [0, 2]) {
-      const uneven = await run({ ...spec, ...slow(rank, 100) })
+      const uneven = await run({ ...spec, ...slowed(rank, 100) })
       expect(stepsOf(uneven, rank)).toBeLessThan(24)
       expect(distance(uneven, await run({ ...spec, system: 'bsp' }))).toBeLessThan(1e-5)
     }
   })
 
-  it.each(fabrics)('who is late goes on with the others, on %s', { timeout: 60_000 }, async (fabric) => {
-    const result = await run({ ...backup, fabric, until: { steps: 120 }, evaluateEvery: 40, ...slow(1, 20) })
+  it.each(fabrics)('who is late goes on with the others, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
+    const result = await run({ ...backup, fabric, until: { steps: 120 }, evaluateEvery: 40, ...slowed(1, 20) })
     expect(result.summary.steps).toBe(120)
     expect(stepsOf(result, 1)).toBeLessThan(120)
     const scored = result.metrics.filter(({ kind }) => kind === 'evaluation')
     expect(scored.map(({ step }) => step)).toEqual([40, 80, 120])
   })
 
-  it.each([0, 2])('rank %i is slow: stopped and resumed, it makes all steps', async (rank) => {
+  it.each([0, 2])('rank %i is slow: stopped and resumed, it makes all steps', slow, async (rank) => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-backup-'))
-    const long = { ...backup, until: { steps: 200 }, evaluateEvery: 40, checkpointEverySeconds: 1e-6, ...slow(rank, 5), out }
+    const long = { ...backup, until: { steps: 200 }, evaluateEvery: 40, checkpointEverySeconds: 1e-6, ...slowed(rank, 5), out }
     const stop = new AbortController()
     const half = await run(long, { signal: stop.signal, onEvent: ({ type }) => type === 'evaluation' && stop.abort() })
     expect(half.summary).toMatchObject({ status: 'interrupted' })

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 import { nn, optim } from '../../dist/index.js'
 import { applyUpdate, defineSystem, greedyStagesOf, trainingProgram } from '../../dist/systems/index.js'
 import { distance, run, sameBits } from './small-run.ts'
+import { slow } from '../slow.ts'
 
 const spec = {
   system: 'dgl',
@@ -41,7 +42,7 @@ it('goes on with its auxiliary classifiers, and with no others', async () => {
   await expect(other).rejects.toThrow(/was written by a Program that learns otherwise/)
 })
 
-it.each(['virtual', 'threads'] as const)('with a buffer nobody waits for a slow module: %s', async (fabric) => {
+it.each(['virtual', 'threads'] as const)('with a buffer nobody waits for a slow module: %s', slow, async (fabric) => {
   const slow = { ...spec, fabric, workers: 3, faults: [{ rank: 1, kind: 'slow', afterOperations: 0, factor: 8 }] } as const
   const buffered = await run({ ...slow, systemOptions: { buffer: 5 } })
   const messages = (from: number) =>

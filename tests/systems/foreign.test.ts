@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel } from '../../dist/index.js'
 import { distance, run, spreadSystems } from './small-run.ts'
+import { slowExcept } from '../slow.ts'
 
 // Written by PyTorch: 14 × 14 pixels.
 const foreign = loadModel(fileURLToPath(new URL('../golden/onnx-residual-20.onnx', import.meta.url)))
@@ -21,7 +22,7 @@ const bands = data.fromArrays({ features: pixels, shape: [240, 1, 14, 14], targe
 const spec = { model: tuned, data: bands, validation: 0.2, until: { steps: 160 }, evaluateEvery: 160, fabric: 'virtual' } as const
 const alone = await run({ ...spec, system: 'solo' })
 
-describe.each(spreadSystems)('%s %o', (system, systemOptions) => {
+describe.each(spreadSystems)('%s %o', slowExcept(0), (system, systemOptions) => {
   it('learns the new classes, and keeps what is frozen', async () => {
     const spread = await run({ ...spec, system, systemOptions, workers: 2 })
     expect(spread.final.validationAccuracy).toBeGreaterThan(0.8)

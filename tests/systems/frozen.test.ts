@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { loadModel, nn, optim, summarizeRun, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance, perceptron, run, sameBits } from './small-run.ts'
+import { slowExcept } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-frozen-'))
 const deep = nn.mlp([21, 64, 64, 3])
@@ -23,7 +24,7 @@ const systems = [
   ['asp', {}],
 ] as const
 
-describe.each(systems)('%s %o', (system, systemOptions) => {
+describe.each(systems)('%s %o', slowExcept(0), (system, systemOptions) => {
   const spec = { system, systemOptions, workers: 2, optimizer: optim.adam({ learningRate: 0.01 }) } satisfies Partial<TrainSpec>
 
   it('sends what is trained', async () => {

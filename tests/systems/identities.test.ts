@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { optim } from '../../dist/index.js'
 import { distance, run, sameBits, spreadSystems } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 
@@ -14,7 +15,7 @@ describe('one rank is serial SGD', () => {
 })
 
 describe('N ranks equal one process with the same global batch', () => {
-  it.each([2, 3, 4, 8])('bsp on %i virtual ranks, to 1e-5', async (workers) => {
+  it.each([2, 3, 4, 8])('bsp on %i virtual ranks, to 1e-5', slowExcept(0), async (workers) => {
     const serial = await run({ system: 'solo', optimizer: momentum, until: { steps: 100 } })
     const many = await run({ system: 'bsp', fabric: 'virtual', workers, optimizer: momentum, until: { steps: 100 } })
     expect(distance(many, serial)).toBeLessThan(1e-5)
@@ -37,11 +38,15 @@ describe('N ranks equal one process with the same global batch', () => {
 })
 
 describe('bsp does not depend on how the sum is made', () => {
-  it.each(['ring', 'halving-doubling', 'tree', 'hierarchical'] as const)('%s equals native to rounding', async (allReduce) => {
-    const native = await run({ system: 'bsp', fabric: 'virtual', workers: 3, optimizer: momentum })
-    const other = await run({ system: 'bsp', systemOptions: { allReduce }, fabric: 'virtual', workers: 3, optimizer: momentum })
-    expect(distance(other, native)).toBeLessThan(1e-6)
-  })
+  it.each(['ring', 'halving-doubling', 'tree', 'hierarchical'] as const)(
+    '%s equals native to rounding',
+    slowExcept(0),
+    async (allReduce) => {
+      const native = await run({ system: 'bsp', fabric: 'virtual', workers: 3, optimizer: momentum })
+      const other = await run({ system: 'bsp', systemOptions: { allReduce }, fabric: 'virtual', workers: 3, optimizer: momentum })
+      expect(distance(other, native)).toBeLessThan(1e-6)
+    },
+  )
 
   it('the parameter server equals the all-reduce; with a fixed order to the bit', async () => {
     const reduce = await run({ system: 'bsp', fabric: 'threads', workers: 3, optimizer: momentum })
@@ -55,14 +60,18 @@ describe('bsp does not depend on how the sum is made', () => {
     expect(sameBits(server, reduce)).toBe(true)
   })
 
-  it('overlap changes when, not what: where a link is limited threads beside the ranks sum, else that depends on the cores', async () => {
-    const many = { fabric: 'threads', workers: 2, optimizer: momentum } as const
-    const together = await run({ ...many, system: 'bsp' })
-    for (const network of [undefined, { latencyMs: 0.01 }]) {
-      const overlapped = await run({ ...many, system: 'hvd', systemOptions: { bucketBytes: 1024 }, ...(network && { network }) })
-      expect(sameBits(overlapped, together)).toBe(true)
-    }
-  })
+  it(
+    'overlap changes when, not what: where a link is limited threads beside the ranks sum, else that depends on the cores',
+    slow,
+    async () => {
+      const many = { fabric: 'threads', workers: 2, optimizer: momentum } as const
+      const together = await run({ ...many, system: 'bsp' })
+      for (const network of [undefined, { latencyMs: 0.01 }]) {
+        const overlapped = await run({ ...many, system: 'hvd', systemOptions: { bucketBytes: 1024 }, ...(network && { network }) })
+        expect(sameBits(overlapped, together)).toBe(true)
+      }
+    },
+  )
 })
 
 describe('neighbours of bsp', () => {
@@ -96,7 +105,7 @@ describe('neighbours of bsp', () => {
     }
   })
 
-  it('diloco scores the model that it hands over, wherever a run ends', async () => {
+  it('diloco scores the model that it hands over, wherever a run ends', slow, async () => {
     for (const steps of [24, 26]) {
       const spec = { fabric: 'virtual', workers: 3, until: { steps }, evaluateEvery: steps } as const
       const { final, metrics } = await run({ ...spec, system: 'diloco', systemOptions: { innerSteps: 6 } })

@@ -7,8 +7,12 @@ import { nn, optim, schedule, train, type TrainSpec } from '../../dist/index.js'
 import { runWorkload } from '../../dist/workloads/run.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run, waveform } from './small-run.ts'
+import { hasData } from '../has-data.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
+
+const hasMnist = await hasData('mnist')
 
 describe('lars', () => {
   it('is the optimiser lars on a batch that grows with the ranks, with a rise and a square fall', async () => {
@@ -31,7 +35,7 @@ describe('lars', () => {
     expect(distance(own, written)).toBeLessThan(1e-6)
   })
 
-  it('learns from batches with which a rate that grows with them is far too high', async () => {
+  it('learns from batches with which a rate that grows with them is far too high', slow, async () => {
     const spec = { fabric: 'virtual', driver: 'onnxruntime', globalBatchSize: 20, until: { epochs: 20 }, evaluateEvery: 40 } as const
     const accuracy = async (system: string, workers: number) =>
       (await run({ ...spec, system, workers, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) })).final['testAccuracy'] as number
@@ -54,14 +58,14 @@ describe('sblast', () => {
   } as const satisfies TrainSpec
   const learn = (more: Partial<TrainSpec>) => train({ ...spec, system: 'sblast', ...more })
 
-  it.each(fabrics)('on %s is L-BFGS on one rank, whoever does which portion', async (fabric) => {
+  it.each(fabrics)('on %s is L-BFGS on one rank, whoever does which portion', slowExcept(0), async (fabric) => {
     const central = await train({ ...spec, system: 'solo', workers: 1 })
     const spread = await learn({ fabric, workers: 3, systemOptions: { portions: 20 } })
     expect(spread.final.loss! / central.final.loss!).toBeCloseTo(1, 4)
     expect(distance(spread, central)).toBeLessThan(1e-3)
   })
 
-  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also when a rank is slow or lost', async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also when a rank is slow or lost', slow, async (fabric) => {
     const alone = await learn({ fabric: 'virtual', workers: 1 })
     for (const fault of [
       { kind: 'slow', afterOperations: 0, factor: 8 },
@@ -77,7 +81,7 @@ describe('sblast', () => {
     )
   })
 
-  it('takes a quarter as long on four replicas, and little longer than it must where one is slow', async () => {
+  it.runIf(hasMnist)('takes a quarter as long on four replicas, and little longer than it must where one is slow', slow, async () => {
     const trial = { system: 'sblast', fabric: 'virtual', rows: 2400, until: { steps: 3 } } as const
     const secondsOf = async (workers: number, more: Pick<TrainSpec, 'faults' | 'systemOptions'> = {}) =>
       (await runWorkload('mlp/mnist', { ...trial, workers, ...more })).summary.trainSeconds
@@ -90,7 +94,7 @@ describe('sblast', () => {
     expect(await secondsOf(5, { faults, systemOptions: { portions: 4 } })).toBeGreaterThan((1.5 * alone) / 3.25)
   })
 
-  it('goes on in the middle of a line search', async () => {
+  it('goes on in the middle of a line search', slow, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-sblast-'))
     const whole = await learn({ fabric: 'virtual', workers: 3 })
     await learn({ fabric: 'virtual', workers: 3, out, until: { steps: 7 } })

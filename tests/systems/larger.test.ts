@@ -6,6 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run } from './small-run.ts'
+import { slow } from '../slow.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-larger-'))
 const rows = await data.load('waveform-21', { rows: 96, testRows: 1501 })
@@ -68,7 +69,7 @@ it('keeps the best model from where it goes on, when none was kept before', asyn
   expect(best?.step).toBe(22)
 })
 
-describe.skipIf(!hasMpi())('on MPI', () => {
+describe.skipIf(!hasMpi())('on MPI', slow, () => {
   const peaks = async (system: string, width: number): Promise<readonly number[]> => {
     const model = wide(width, 8, nn.init.constant(1 / width))
     const optimizer = optim.adam({ learningRate: 1e-4 })

@@ -7,6 +7,8 @@ import { fit as learn, nn, optim, type RunEvent, type RunOptions, train, type Tr
 import { runWorkload } from '../../dist/workloads/run.js'
 import grid, { numbersOf } from './grid-system.ts'
 import { distance, perceptron, waveform } from './small-run.ts'
+import { hasData } from '../has-data.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 /** What peers have after their averages, by rank. */
 async function averaged(workers: number, systemOptions: Readonly<Record<string, number>>): Promise<number[][]> {
@@ -23,18 +25,20 @@ function meanOf(workers: number, weight: (rank: number) => number): number[] {
 
 const far = (a: readonly number[], b: readonly number[]): number => Math.max(...a.map((value, i) => Math.abs(value - (b[i] as number))))
 
+const hasMnist = await hasData('mnist')
+
 describe('a grid of peers', () => {
   it.each([
     [4, 2],
     [9, 2],
     [8, 3],
-  ])('of %i has the exact mean after %i rounds, and not before', async (workers, axes) => {
+  ])('of %i has the exact mean after %i rounds, and not before', slowExcept(0), async (workers, axes) => {
     const mean = meanOf(workers, () => 1)
     for (const peer of await averaged(workers, { axes, rounds: axes })) expect(far(peer, mean)).toBeLessThan(1e-6)
     for (const peer of await averaged(workers, { axes, rounds: axes - 1 })) expect(far(peer, mean)).toBeGreaterThan(0.001)
   })
 
-  it.each([2, 5, 9, 11])('of %i, full or not, gives rank 0 the mean of all at last, by their weights', async (workers) => {
+  it.each([2, 5, 9, 11])('of %i, full or not, gives rank 0 the mean of all at last, by their weights', slowExcept(0), async (workers) => {
     const mean = meanOf(workers, (rank) => rank + 1)
     for (const axes of [2, 3]) expect(far((await averaged(workers, { axes }))[0] as number[], mean)).toBeLessThan(1e-6)
   })
@@ -46,19 +50,19 @@ const mosh = (spec: Partial<TrainSpec> & Pick<TrainSpec, 'until'>, options?: Run
 const accuracy = ({ final }: TrainRun): number => final['testAccuracy'] as number
 
 describe('mosh', () => {
-  it.each([4, 9])('takes the step of one rank where %i peers see all rows', async (workers) => {
+  it.each([4, 9])('takes the step of one rank where %i peers see all rows', slowExcept(0), async (workers) => {
     const step = { globalBatchSize: waveform.rows, until: { steps: 1 }, optimizer: optim.sgd({ learningRate: 0.5 }) }
     expect(distance(await mosh({ ...step, workers }), await train({ ...whole, ...step, system: 'solo' }))).toBeLessThan(1e-6)
   })
 
-  it('learns the same on threads as on virtual, momentum included', async () => {
+  it('learns the same on threads as on virtual, momentum included', slow, async () => {
     const spec = { until: { steps: 200 }, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) }
     const [virtual, threads] = [await mosh(spec), await mosh({ ...spec, fabric: 'threads' })]
     expect(threads.model.values).toEqual(virtual.model.values)
     expect(accuracy(virtual)).toBeGreaterThan(0.75)
   })
 
-  it.each(['virtual', 'threads'] as const)('goes on and learns without ranks that are lost, on %s', async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('goes on and learns without ranks that are lost, on %s', slowExcept(0), async (fabric) => {
     const faults = [
       { rank: 1, kind: 'crash', afterOperations: 20 },
       { rank: 3, kind: 'crash', afterOperations: 45 },
@@ -69,14 +73,14 @@ describe('mosh', () => {
     expect(accuracy(run)).toBeGreaterThan(0.75)
   })
 
-  it('ends for all when it is good enough, also for a peer that has lost its way to rank 0', async () => {
+  it('ends for all when it is good enough, also for a peer that has lost its way to rank 0', slow, async () => {
     const faults = [1, 2].map((rank) => ({ rank, kind: 'crash', afterOperations: 20 }) as const)
     const { summary } = await mosh({ faults, until: { steps: 1e6, metric: 0.7 } })
     expect(summary.status).toBe('done')
     expect(summary.steps).toBeLessThan(2000)
   })
 
-  it('that is stopped has the mean of all, and goes on from it', async () => {
+  it('that is stopped has the mean of all, and goes on from it', slow, async () => {
     const [out, stop] = [mkdtempSync(join(tmpdir(), 'tutti-mosh-')), new AbortController()]
     const onEvent = (event: RunEvent): void => void (event.type === 'step' && event.step >= 16 && stop.abort())
     const half = await mosh({ fabric: 'threads', out, until: { steps: 1e5 } }, { signal: stop.signal, onEvent })
@@ -98,7 +102,7 @@ describe('mosh', () => {
     }
   })
 
-  it('learns handwritten digits', async () => {
+  it.runIf(hasMnist)('learns handwritten digits', slow, async () => {
     const { summary } = await runWorkload('mlp/mnist', { system: 'mosh', workers: 4, fabric: 'virtual', rows: 4000, until: { epochs: 3 } })
     expect(summary.finalMetric).toBeGreaterThan(0.85)
   })

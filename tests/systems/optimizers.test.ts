@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, schedule } from '../../dist/index.js'
 import { distance, run } from './small-run.ts'
+import { slowExcept } from '../slow.ts'
 
 const rules = {
   adagrad: optim.adagrad({ learningRate: 0.05, initialAccumulator: 0.1 }),
@@ -11,7 +12,7 @@ const rules = {
   lamb: optim.lamb({ learningRate: 0.01 }),
 } as const
 
-describe.each(Object.entries(rules))('%s', (name, optimizer) => {
+describe.each(Object.entries(rules))('%s', slowExcept(0), (name, optimizer) => {
   const looksAtLayers = name === 'lars' || name === 'lamb'
 
   it('on two ranks equals one process with two micro-batches', async () => {

@@ -18,6 +18,7 @@ import gradientDescent from '../../examples/my-statistic.ts'
 import { runCommand } from '../cli/start-command.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { run } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
 const rows = await data.load('linear', { rows: 2000, testRows: 0, dims: 6 })
@@ -61,7 +62,7 @@ async function lineOf(promise: Promise<unknown>): Promise<string> {
 describe('a classical system of the user’s', () => {
   const maxSteps = 25
 
-  it.each(fabrics)('by value learns the same on %s as on one worker', async (fabric) => {
+  it.each(fabrics)('by value learns the same on %s as on one worker', slowExcept(0), async (fabric) => {
     const alone = await learn({ system: gradientDescent, data: rows, maxSteps })
     const many = await learn({ system: gradientDescent, data: rows, maxSteps, fabric, workers: 2 })
     const exact = await learn({ system: 'lin-ols', data: rows })
@@ -74,7 +75,7 @@ describe('a classical system of the user’s', () => {
     }
   })
 
-  it.each(['counts.mjs', 'counts.ts'])('is loaded from a file, %s', async (name) => {
+  it.each(['counts.mjs', 'counts.ts'])('is loaded from a file, %s', slowExcept(1), async (name) => {
     const path = system(`export const counts = defineStatisticSystem(${counting('counts')})`, name)
     const { state } = await learn({ system: await loadSystem(path), data: rows, workers: 3 })
     expect([...state['total']!.values]).toEqual([2000])
@@ -89,7 +90,7 @@ describe('a classical system of the user’s', () => {
     expect(resumed.state['coef']!.values).toEqual(whole.state['coef']!.values)
   })
 
-  it('is compared with those of the package', async () => {
+  it('is compared with those of the package', slow, async () => {
     const { rows: table } = await compare({
       systems: ['lin-ols', gradientDescent],
       workloads: ['ols/linear-small'],
@@ -107,7 +108,7 @@ describe('a classical system of the user’s', () => {
     ])
   })
 
-  it.each(fabrics)('runs from the command line on %s', async (fabric) => {
+  it.each(fabrics)('runs from the command line on %s', slowExcept(1), async (fabric) => {
     const args = ['--steps', '3', '--rows', '1000', '--workers', '2', '--fabric', fabric, '--set', 'rate=0.5', '--out', folder(), '--json']
     const { stdout, stderr, exitCode } = await runCommand(['run', '--system', file, ...args])
     expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 })

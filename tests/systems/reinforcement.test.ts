@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, loadModel, nn, train } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'agents-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -22,15 +23,19 @@ describe.each([
   ['rl-apex', ['virtual', 'threads', 'mpi']],
   ['rl-a3c', ['virtual', 'threads']],
 ] as const)('%s', (system, fabrics) => {
-  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))('learns to act on %s', async (fabric) => {
-    const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
-    expect(returnOf(run)).toBeGreaterThanOrEqual(150)
-    await using policy = run.policy
-    // Towards where the pole falls.
-    expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
-  })
+  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))(
+    'learns to act on %s',
+    slowExcept(0),
+    async (fabric) => {
+      const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
+      expect(returnOf(run)).toBeGreaterThanOrEqual(150)
+      await using policy = run.policy
+      // Towards where the pole falls.
+      expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
+    },
+  )
 
-  it('goes on where it was stopped', async () => {
+  it('goes on where it was stopped', slow, async () => {
     const spec = { system, out: join(folder, system), until: { steps: 3000 } }
     const stop = new AbortController()
     const onEvent = ({ type }: { type: string }): void => void (type === 'evaluation' && stop.abort())
@@ -42,7 +47,7 @@ describe.each([
     expect(loadModel(spec.out).model.parameters.length).toBe(second.policy.model.model.parameters.length)
   })
 
-  it('that is good enough learns no more, until it is to be better', async () => {
+  it('that is good enough learns no more, until it is to be better', slow, async () => {
     const out = join(folder, `${system}-ended`)
     const spec = { system, environment: 'cart-pole', evaluateEvery: 500, out } as const
     const ended = await learn({ ...spec, until: { return: 30 } })
@@ -55,14 +60,14 @@ describe.each([
   })
 })
 
-it('rl-impala finds the way that only its newest policy could walk, with actors far behind', async () => {
+it('rl-impala finds the way that only its newest policy could walk, with actors far behind', slow, async () => {
   const systemOptions = { ahead: 1000, unroll: 8, batch: 4, learningRate: 2e-3 }
   const spec = { system: 'rl-impala', workers: 9, until: { steps: 8000 } }
   expect(returnOf(await learn({ ...spec, systemOptions }))).toBeGreaterThan(0.9)
   expect(returnOf(await learn({ ...spec, systemOptions: { ...systemOptions, correction: 'none' } }))).toBeLessThan(0.5)
 })
 
-it('rl-a3c: what four workers learn, each has learned', async () => {
+it('rl-a3c: what four workers learn, each has learned', slow, async () => {
   const spec = { system: 'rl-a3c', environment: 'cart-pole', evaluateEvery: 4000, until: { steps: 200_000, return: 300 } }
   const [alone, four] = [await learn({ ...spec, workers: 1 }), await learn({ ...spec, workers: 4 })]
   expect(four.summary.trainSeconds).toBeLessThan(0.6 * alone.summary.trainSeconds)

@@ -8,6 +8,7 @@ import ringGossip from '../../examples/my-gossip.ts'
 import topK from '../../examples/my-top-k.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, flat, run as runOn, sameBits } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const optimizer = optim.sgd({ learningRate: 0.1 })
 const run = (spec: Partial<TrainSpec>) => runOn({ optimizer, fabric: 'virtual', workers: 2, driver: 'onnxruntime', ...spec })
@@ -66,9 +67,13 @@ describe('DOWNPOUR', () => {
 })
 
 describe('natural compression', () => {
-  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))('has the same bits on %s as on virtual', async (fabric) => {
-    expect(sameBits(await run({ system: 'natc', fabric }), await run({ system: 'natc' }))).toBe(true)
-  })
+  it.each(hasMpi() ? (['threads', 'mpi'] as const) : (['threads'] as const))(
+    'has the same bits on %s as on virtual',
+    slow,
+    async (fabric) => {
+      expect(sameBits(await run({ system: 'natc', fabric }), await run({ system: 'natc' }))).toBe(true)
+    },
+  )
 
   it('sends 9 bits of 32, and is near the sum of what it codes', async () => {
     const [coded, whole] = [await run({ system: 'natc' }), await run({ system: 'bsp' })]
@@ -149,7 +154,7 @@ it.each([
   ['bidir', 'bidir'],
   ['pwr', 'pwr'],
   ['a system of one’s own with a codec that remembers', topK],
-])('%s goes on after an interruption with the same bits', async (_, system) => {
+])('%s goes on after an interruption with the same bits', slowExcept(0), async (_, system) => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-replicas-'))
   // Steps enough for the stop to come before the last one, on a busy machine as well.
   const spec = { system, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }), until: { steps: 200 }, evaluateEvery: 20, workers: 2 }

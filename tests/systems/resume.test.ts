@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, readRun, type TrainSpec, train } from '../../dist/index.js'
 import { distance, perceptron, run, sameBits, waveform } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const optimizer = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-resume-'))
@@ -39,7 +40,7 @@ describe('stop and resume', () => {
     ['bsp', 2],
     ['hvd', 2],
     ['local', 2],
-  ] as const)('%s gives the same bits as without the stop', async (system, workers) => {
+  ] as const)('%s gives the same bits as without the stop', slowExcept(0), async (system, workers) => {
     // Long enough that the stop comes before the end on a busy machine, too.
     const long = { system, workers, until: { steps: 1000 } } as const
     const whole = await run({ ...spec, ...long })
@@ -96,7 +97,7 @@ describe('stop and resume', () => {
     ['bsp', 2, {}],
     ['local', 2, {}],
     ['bsp', 2, { aggregate: 'parameter-server' }],
-  ] as const)('%s on %i: a language model goes on with what its batches carry', async (system, workers, systemOptions) => {
+  ] as const)('%s on %i: a language model goes on with what its batches carry', slowExcept(0), async (system, workers, systemOptions) => {
     const fabric = system === 'local' ? 'virtual' : 'threads'
     const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, system, workers, systemOptions, fabric } as const
     const whole = await run(reader)
@@ -106,7 +107,7 @@ describe('stop and resume', () => {
     expect(sameBits(resumed, whole)).toBe(true)
   })
 
-  it('a language model re-shards what its batches carry', async () => {
+  it('a language model re-shards what its batches carry', slow, async () => {
     const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, until: { steps: 60 } }
     const out = await interrupted({ ...reader, system: 'bsp', workers: 3 })
     const resumed = await run({ ...reader, system: 'bsp', workers: 2, fabric: 'virtual', out, resume: out })
@@ -120,7 +121,7 @@ describe('stop and resume', () => {
     expect(sameBits(await run({ ...spec, ...server, out, resume: out }), whole)).toBe(true)
   })
 
-  it('bsp re-shards to another number of ranks; replicas that differ are refused', async () => {
+  it('bsp re-shards to another number of ranks; replicas that differ are refused', slow, async () => {
     const out = await interrupted({ system: 'bsp', workers: 2 })
     const resumed = await run({ ...spec, system: 'bsp', workers: 3, out, resume: out })
     expect(resumed.summary.steps).toBe(200)
@@ -231,6 +232,7 @@ describe('one folder, several runs', () => {
 describe('a rank is lost', () => {
   it.each(['throw', 'crash', 'hang'] as const)(
     '%s: one error names the rank, and the run goes on from the last committed step',
+    slowExcept(0),
     async (kind) => {
       const out = folder()
       const failing = run({ ...spec, system: 'bsp', workers: 2, out, timeoutMs: 8000, faults: [{ rank: 1, kind, afterOperations: 60 }] })

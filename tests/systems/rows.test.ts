@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, type FitRun, type FitSpec, KMeans, nn, optim, train } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const blobs = await data.load('blobs', { rows: 300, testRows: 0, dims: 3, classes: 4, noise: 0.4 })
 const line = await data.load('linear', { rows: 300, testRows: 0, dims: 4 })
@@ -92,6 +93,7 @@ describe('k-means takes rows of text as they are', async () => {
 
   it.each([['virtual', 1], ['virtual', 3], ...(hasMpi() ? ([['mpi', 2]] as const) : [])] as const)(
     'on %s × %i',
+    slowExcept(0, 1),
     async (fabric, workers) => {
       expect(data.sparseOf(sparse.features)).toBeDefined()
       for (const how of [{}, { sampleWeight, partition: { kind: 'iid' } as const }]) {
@@ -116,17 +118,21 @@ describe('rows are dealt out as in train', () => {
     { kind: 'dirichlet', alpha: 0.2 },
   ]
 
-  it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('k-means on %s finds the same for all of them', async (fabric) => {
-    const alone = await new KMeans(init).fit(blobs)
-    for (const partition of fabric === 'mpi' ? partitions.slice(2, 4) : partitions) {
-      const spread = { fabric, workers: 3, partition }
-      const model = await new KMeans(init).fit(blobs, spread)
-      expectClose([...model.clusterCenters_], [...alone.clusterCenters_], 1e-6)
-      expect(model.labels_).toEqual(alone.labels_)
-    }
-  })
+  it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
+    'k-means on %s finds the same for all of them',
+    slowExcept(0),
+    async (fabric) => {
+      const alone = await new KMeans(init).fit(blobs)
+      for (const partition of fabric === 'mpi' ? partitions.slice(2, 4) : partitions) {
+        const spread = { fabric, workers: 3, partition }
+        const model = await new KMeans(init).fit(blobs, spread)
+        expectClose([...model.clusterCenters_], [...alone.clusterCenters_], 1e-6)
+        expect(model.labels_).toEqual(alone.labels_)
+      }
+    },
+  )
 
-  it.runIf(hasMpi())('a network learns the same bits where each process has only its own rows', async () => {
+  it.runIf(hasMpi())('a network learns the same bits where each process has only its own rows', slow, async () => {
     const scored = await data.load('blobs', { rows: 100, testRows: 50, dims: 3, classes: 4 })
     const how = {
       model: nn.mlp([3, 4, 4]),

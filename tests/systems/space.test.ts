@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim } from '../../dist/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { distance, run } from './small-run.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const rows = 60
 const waves = (rowShape: readonly number[]) => {
@@ -48,7 +49,7 @@ const onImages = { ...shared, model: images, data: waves([1, 16, 8]) } as const
 describe.each([
   ['volumes', onVolumes],
   ['images', onImages],
-] as const)('oyama on %s', (_, spec) => {
+] as const)('oyama on %s', slowExcept(1), (_, spec) => {
   const serial = run({ ...spec, system: 'solo' })
 
   it.each([
@@ -59,7 +60,7 @@ describe.each([
     expect(distance(await run(spread), await serial)).toBeLessThan(1e-5)
   })
 
-  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('and so they do on %s', async (fabric) => {
+  it.each(['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('and so they do on %s', slow, async (fabric) => {
     expect(distance(await run({ ...spec, system: 'oyama', fabric, workers: 2 }), await serial)).toBeLessThan(1e-5)
   })
 
@@ -79,7 +80,7 @@ it('neighbours send each other the planes that windows see of the other slab, an
   expect(sent).toBe(4 * (first + 2 * others) * onVolumes.globalBatchSize * length.until.steps)
 })
 
-it('batch norms see all slabs of an image', async () => {
+it('batch norms see all slabs of an image', slow, async () => {
   const model = nn.model('normed', { image: [1, 16, 8] }, ({ image }) => {
     const first = nn.relu(nn.batchNorm(nn.conv2d(image, 6, 3, { padding: 1 })))
     return nn.dense(nn.flatten(nn.maxPool(nn.batchNorm(nn.conv2d(first, 4, 3, { padding: 1 })), 2)), 3)

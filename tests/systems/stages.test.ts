@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance, run, sameBits } from './small-run.ts'
 import { type Recursion, stalePerceptron } from './stale-perceptron.ts'
+import { slow } from '../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const virtual = { fabric: 'virtual', driver: 'onnxruntime', optimizer: momentum } as const
@@ -84,7 +85,7 @@ it.each(['fdg', 'gpipe'])('%s goes on from between two evaluations for as many s
   expect(metrics.filter(({ kind, step }) => kind === 'evaluation' && step > 6).map(({ step }) => step)).toEqual([8, 12, 16, 17])
 })
 
-it('gpipe has the bits of one process with as many micro-batches, and sends no gradients', async () => {
+it('gpipe has the bits of one process with as many micro-batches, and sends no gradients', slow, async () => {
   const tied = nn.model('tied', { tokens: { shape: [8], dtype: 'int32' } }, ({ tokens }) => {
     const weight = nn.parameter(tokens, 'letters', [12, 16], { init: nn.init.normal(0.1) })
     const hidden = nn.dropout(nn.tanh(nn.dense(nn.embedding(tokens, 12, 16, { weight }), 16)), 0.1)
@@ -103,7 +104,7 @@ it('gpipe has the bits of one process with as many micro-batches, and sends no g
   }
 })
 
-it('tp is one process to 1e-5 after 100 steps with momentum, with two sums a pair of layers', async () => {
+it('tp is one process to 1e-5 after 100 steps with momentum, with two sums a pair of layers', slow, async () => {
   const steps = 100
   const long = { ...onText, until: { steps }, evaluateEvery: steps }
   const shared = await run({ ...long, system: 'tp', workers: 2 })

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { TrainRun } from '../../dist/index.js'
 import { run } from './small-run.ts'
+import { slow } from '../slow.ts'
 
 const systems = [
   ['asp', { servers: 2 }],
@@ -27,7 +28,7 @@ function storeLinks({ traffic }: TrainRun) {
 
 describe('the traffic of a parameter server', () => {
   const others = hasMpi() ? (['virtual', 'mpi'] as const) : (['virtual'] as const)
-  it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { timeout: 60_000 }, async (system, systemOptions) => {
+  it.each(systems)(`%s: the same on threads, ${others.join(' and ')}`, { ...slow, timeout: 60_000 }, async (system, systemOptions) => {
     const links = storeLinks(await run({ system, systemOptions, fabric: 'threads', workers: 3 }))
     const owners = Math.min(systemOptions.servers, 3)
     for (let owner = 0; owner < owners; owner++) {
@@ -53,7 +54,7 @@ describe('the traffic of a parameter server', () => {
     expect(slow.train - fast.train).toBeGreaterThan((1.9 * slow.bytes) / 1e5)
   })
 
-  it('takes its time on threads where the links are shaped', async () => {
+  it('takes its time on threads where the links are shaped', slow, async () => {
     const { ranks } = await run({ system: 'asp', fabric: 'threads', workers: 2, network: { latencyMs: 3 } })
     expect(Math.min(...ranks.map((rank) => rank.trainSeconds))).toBeGreaterThan(24 * 2 * 3e-3)
   })
