@@ -1,6 +1,6 @@
 /**
- * How ranks talk: `launch` runs a rank module on every rank of a fabric (`virtual`, `threads`, `mpi`, `hybrid`), a {@link Communicator} carries their
- * sends, receives and collectives.
+ * Communication between workers. `launch` runs a rank module on every rank of a fabric (`virtual`, `threads`, `mpi`, `hybrid`).
+ * A {@link Communicator} provides send, receive and collectives.
  * @packageDocumentation
  */
 export type {

@@ -1,9 +1,9 @@
 import type { LinkShape } from './launch.ts'
 
-/** Share of a link's rate that is left for data. The rest are the headers of Ethernet, IP and TCP, and acknowledgements. */
+/** The fraction of a link's bandwidth that carries data. The rest is Ethernet, IP and TCP headers, and acknowledgements. */
 const dataShare = 0.94
 
-/** What a message costs on a link of a simulated network: seconds for the message, and for each of its bytes. Without limits both are 0. */
+/** The cost of a message on a simulated network, in seconds per message and per byte. Both are 0 without limits. */
 export function linkCosts({ latencyMs = 0, bandwidthBytesPerS = Number.POSITIVE_INFINITY }: LinkShape): {
   readonly latencySeconds: number
   readonly secondsPerByte: number

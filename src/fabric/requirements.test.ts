@@ -10,9 +10,9 @@ afterEach(() => {
   process.env['PATH'] = path
 })
 
-describe('which MPI is there', () => {
+describe('detection of MPI', () => {
   it.each(['Open MPI v4.1.4', 'mpirun (Open MPI) 4.1.6', 'Open MPI v4.0.3', 'Open MPI v5.0.1', 'mpirun (Open MPI) 5.0.3'])(
-    'takes %s',
+    'accepts %s',
     (version) => {
       expect(() => refuseOtherMpi(version)).not.toThrow()
     },
@@ -24,14 +24,14 @@ describe('which MPI is there', () => {
     ['Open MPI v3.1.6', 'got Open MPI 3'],
     ['mpirun (Open MPI) 6.0.0', 'got Open MPI 6'],
     ['Intel(R) MPI Library', 'got Intel(R) MPI Library'],
-  ])('refuses %s in one line', (version, got) => {
+  ])('rejects %s with a one-line error', (version, got) => {
     expect(() => refuseOtherMpi(version)).toThrow(
       expect.objectContaining({ code: 'TRANSPORT', message: expect.stringMatching(/^mpi: [^\n]+$/) }),
     )
     expect(() => refuseOtherMpi(version)).toThrow(got)
   })
 
-  it.skipIf(process.platform === 'win32')('takes the library beside the first mpirun, through links', () => {
+  it.skipIf(process.platform === 'win32')('finds the library of the first mpirun, through symbolic links', () => {
     const root = realpathSync(mkdtempSync(join(tmpdir(), 'tutti-mpi-')))
     const library = join(root, 'a/lib', process.platform === 'darwin' ? 'libmpi.40.dylib' : 'libmpi.so.40')
     try {
@@ -51,7 +51,7 @@ describe('which MPI is there', () => {
     expect(twoInstallations('mpirun (Open MPI) 4.1.4', 'Open MPI v5.0.11')).toEqual([expect.stringMatching('got 4.1.4 and 5.0.11$')])
   })
 
-  it('says how to get mpirun where there is none', async () => {
+  it('tells the user how to install a missing mpirun', async () => {
     process.env['PATH'] = '/nonexistent'
     await expect(mpirunVersion()).rejects.toMatchObject({
       code: 'TRANSPORT',

@@ -6,15 +6,15 @@ import { TransportError } from '../errors.ts'
 const execute = promisify(execFile)
 const probeMs = 10_000
 
-/** What is there for `mpi` and `hybrid`; what is missing says how to get it. */
+/** The software that `mpi` and `hybrid` need. The problem texts explain how to install missing parts. */
 export interface FabricRequirements {
   /** First line of `mpirun --version`. */
   readonly mpirun: string | undefined
-  /** What the library says of itself: `Open MPI v4.1.4`. */
+  /** The version that the library reports, such as `Open MPI v4.1.4`. */
   readonly libmpi: string | undefined
   /** Why `mpi` and `hybrid` cannot be used; undefined when they can. */
   readonly mpiProblem: string | undefined
-  /** Network namespaces can be made (root and `ip`): several hosts on one machine. */
+  /** Whether network namespaces can simulate several hosts on this machine. They need root and `ip`. */
   readonly namespaces: boolean
   readonly namespacesProblem: string | undefined
 }
@@ -35,16 +35,16 @@ export async function fabricRequirements(): Promise<FabricRequirements> {
   return { mpirun, libmpi, mpiProblem: problems[0], namespaces: namespacesProblem === undefined, namespacesProblem }
 }
 
-/** What is wrong when mpirun and the library are of different versions. */
+/** Returns a problem if mpirun and the library have different versions. */
 export function twoInstallations(mpirun: string, libmpi: string): readonly string[] {
   const [program, library] = [mpirun, libmpi].map((text) => /\d+\.\d+\.\d+/.exec(text)?.[0])
   if (program === library) return []
-  return [`mpi: mpirun and libmpi are of two installations — expected one version, got ${program} and ${library}`]
+  return [`mpi: mpirun and libmpi belong to different installations — expected one version, got ${program} and ${library}`]
 }
 
 /**
  * First line of `mpirun --version`.
- * @throws {TransportError} when there is none, or it is not Open MPI 4 or 5.
+ * @throws {TransportError} if mpirun is missing, or is not Open MPI 4 or 5.
  */
 export async function mpirunVersion(): Promise<string> {
   let text: string
@@ -52,7 +52,11 @@ export async function mpirunVersion(): Promise<string> {
     const { stdout } = await execute('mpirun', ['--version'], { timeout: probeMs })
     text = stdout
   } catch (cause) {
-    throw new TransportError('mpi: no mpirun — expected Open MPI 4 or 5 on the path, got none (apt-get install openmpi-bin)', {}, cause)
+    throw new TransportError(
+      'mpi: mpirun not found — expected Open MPI 4 or 5 on the PATH (install it with: apt-get install openmpi-bin)',
+      {},
+      cause,
+    )
   }
   const { refuseOtherMpi } = await import('./mpi/bindings.ts')
   const line = text.split('\n')[0]?.trim() ?? ''

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DTypeError, MemoryError, ShapeError } from '../errors.ts'
-import type { ReduceOp } from '../fabric/communicator.ts'
+import type { ReduceOp } from '../memory/dtype.ts'
 import type { ArrayOf, DType } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { word } from '../rng.ts'

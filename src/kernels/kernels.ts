@@ -7,7 +7,7 @@
  * products, `lloyd` and `gram` accumulate in float64, in an order of their own.
  * @packageDocumentation
  */
-import type { ReduceOp } from '../fabric/communicator.ts'
+import type { ReduceOp } from '../memory/dtype.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 
 /** Rows of a data set, as their reader or their owner stored them. Kernels read float32 and bytes; others, and scaled float32, are read by plain loops, which take longer. */

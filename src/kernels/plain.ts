@@ -3,7 +3,7 @@
  * rounded to float32 after every operation, as lanes round, so that both give the same bits.
  * @packageDocumentation
  */
-import type { ReduceOp } from '../fabric/communicator.ts'
+import type { ReduceOp } from '../memory/dtype.ts'
 import { philoxBlock } from '../rng.ts'
 import { refuseRow, requireRange, requireRoom, requireRowUses, requireRows, requireSameKind, requireSameLength } from './checks.ts'
 import type { Kernels } from './kernels.ts'

@@ -1,4 +1,4 @@
-import type { ReduceOp } from '../fabric/communicator.ts'
+import type { ReduceOp } from '../memory/dtype.ts'
 import type { DType } from '../memory/dtype.ts'
 import type { KernelExports } from './exports.ts'
 

@@ -1,17 +1,17 @@
 /**
- * The one edge to native code under `memory/`: a plain `ArrayBuffer` over the bytes of a shared Wasm memory.
- * ONNX Runtime and other native callers refuse a SharedArrayBuffer; this buffer aliases the same pages, so that they work in place.
+ * Creates a plain `ArrayBuffer` over the bytes of a shared Wasm memory.
+ * ONNX Runtime and other native libraries reject a SharedArrayBuffer. The alias uses the same pages, so they can work without a copy.
  * @packageDocumentation
  */
 import { koffi } from './koffi.ts'
 
-/** The buffers of this thread by address. As long as one is there, so is its memory, and no other has its address. */
+/** This thread's aliases, by address. An alias keeps its memory alive, so no other memory can have that address meanwhile. */
 const aliases = new Map<bigint, WeakRef<ArrayBuffer>>()
 
 /**
- * A plain `ArrayBuffer` over all bytes of `memory`: the same one as long as somebody holds it, since each counts as memory of its own to the garbage collector.
- * The buffer keeps the memory alive (a view on freed pages would crash the process), so views stay valid as long as somebody holds them.
- * `Atomics` must not be used on it (only on `memory.buffer`), and it must never be posted to another thread, which would copy it.
+ * Returns a plain `ArrayBuffer` over all bytes of `memory`. It is cached, because the garbage collector counts each alias as extra memory.
+ * The buffer keeps the memory alive, because a view on freed pages would crash the process.
+ * Use `Atomics` only on `memory.buffer`. Never post the alias to another thread, because that would copy it.
  *
  * @param memory - Shared and never grown, at most 4 GiB.
  */

@@ -11,7 +11,7 @@ const byteFactors: Readonly<Record<string, number>> = {
   tib: 2 ** 40,
 }
 
-/** Reads a size such as `4096`, `512mb` or `2GiB`. Undefined for any other text. */
+/** Parses a size such as `4096`, `512mb` or `2GiB`. Returns undefined for any other text. */
 export function bytesInText(text: string): number | undefined {
   const [, count, unit = ''] = /^(\d+(?:\.\d+)?)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? []
   return count !== undefined && Object.hasOwn(byteFactors, unit) ? Math.round(Number(count) * byteFactors[unit]!) : undefined

@@ -4,10 +4,10 @@ export type F64 = Float64Array<ArrayBuffer>
 export type I32 = Int32Array<ArrayBuffer>
 export type U8 = Uint8Array<ArrayBuffer>
 
-/** Element kinds that live in memory. `bool` is one byte, 0 or 1. int64 exists only as casts in the ONNX lowering. */
+/** The element types of arrays. `bool` is one byte, 0 or 1. int64 appears only in casts when a graph is converted to ONNX. */
 export type DType = 'float32' | 'float64' | 'int32' | 'uint8' | 'bool'
 
-/** The typed array of each element kind. */
+/** The typed array of each element type. */
 export interface ArrayOf {
   float32: F32
   float64: F64
@@ -16,8 +16,11 @@ export interface ArrayOf {
   bool: U8
 }
 
-/** A typed array of any element kind. */
+/** A typed array of any element type. */
 export type NumericArray = ArrayOf[DType]
+
+/** The element-wise reductions that all fabrics and kernels support. */
+export type ReduceOp = 'sum' | 'max' | 'min'
 
 const constructors = {
   float32: Float32Array,
@@ -32,12 +35,12 @@ export function bytesPerElement(dtype: DType): number {
   return constructors[dtype].BYTES_PER_ELEMENT
 }
 
-/** The typed-array class of an element kind. */
+/** The typed-array class of an element type. */
 export function arrayConstructor<D extends DType>(dtype: D): (typeof constructors)[D] {
   return constructors[dtype]
 }
 
-/** The element kind of a typed array (`uint8` for bytes: `bool` cannot be told apart). */
+/** The element type of a typed array. Byte arrays give `uint8`, because `bool` uses the same class. */
 export function dtypeOf(array: ArrayBufferView): DType {
   if (array instanceof Float32Array) return 'float32'
   if (array instanceof Float64Array) return 'float64'

@@ -1,13 +1,13 @@
 import type { DType } from './dtype.ts'
 import { bytesPerElement } from './dtype.ts'
 
-/** Where an array lies: what crosses threads in its place, never a view (posting a view would copy the whole segment). */
+/** Refers to an array in a segment. Threads post handles instead of views, because posting a view would copy the whole segment. */
 export interface Handle {
   /** `Segment.id`. */
   readonly segment: string
   /** From the start of the segment; a multiple of the element size. */
   readonly byteOffset: number
-  /** Elements. */
+  /** Number of elements. */
   readonly length: number
   readonly dtype: DType
 }
@@ -20,7 +20,7 @@ export function alignedBytes(bytes: number): number {
   return Math.ceil(bytes / alignmentBytes) * alignmentBytes
 }
 
-/** Bytes that an allocation of `length` elements takes out of a segment, alignment included: what a caller sums to size one. */
+/** Bytes that `length` elements take in a segment, including alignment. Add these up to get the size of a segment. */
 export function allocationBytes(dtype: DType, length: number): number {
   return alignedBytes(length * bytesPerElement(dtype))
 }

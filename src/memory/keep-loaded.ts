@@ -1,6 +1,9 @@
 import { koffi } from './koffi.ts'
 
-/** Keeps a native library that has been loaded until the process ends: threads that outlive it would still call it, at the latest when they end. */
+/**
+ * Keeps a native library loaded until the process ends. Otherwise threads could still call it after it was unloaded, at least when they
+ * exit.
+ */
 export function keepLoaded(file: string): void {
   const nowAndNeverDelete: Partial<Record<NodeJS.Platform, number>> = { linux: 0x1002, darwin: 0x82 }
   const flags = nowAndNeverDelete[process.platform]

@@ -8,13 +8,13 @@ function files(table: Record<string, string>) {
   return (path: string) => table[path]
 }
 
-test('without control groups the figures are those of the system', () => {
+test('machineMemory reports the whole machine if there are no control groups', () => {
   const memory = machineMemory(files({}))
   expect(memory.totalBytes).toBeGreaterThan(memory.freeBytes)
   expect(memory.freeBytes).toBeGreaterThan(0)
 })
 
-test('the tightest limit among the ancestors holds, and file caches count as free', () => {
+test('the lowest limit of all ancestor groups applies, and file caches count as free', () => {
   const memory = machineMemory(
     files({
       '/proc/self/cgroup': '0::/user/job\n',
@@ -28,7 +28,7 @@ test('the tightest limit among the ancestors holds, and file caches count as fre
   expect(memory).toEqual({ totalBytes: gib / 16, freeBytes: gib / 16 - gib / 64 })
 })
 
-test('version 1 groups are honoured, also when the container hides the own path', () => {
+test('version 1 groups apply, even if the container hides the path of the process', () => {
   const memory = machineMemory(
     files({
       '/proc/self/cgroup': '12:cpu,cpuacct:/docker/abc\n4:memory:/docker/abc\n',
@@ -40,11 +40,11 @@ test('version 1 groups are honoured, also when the container hides the own path'
   expect(memory).toEqual({ totalBytes: gib / 16, freeBytes: 0 })
 })
 
-test('what cannot fit is refused in one line with figures', () => {
+test('requireMemory throws one line with the needed and free bytes', () => {
   const memory = { totalBytes: 8 * gib, freeBytes: 2 * gib }
   requireMemory(2 * gib, 'a run that just fits', memory)
-  const attempt = () => requireMemory(3 * gib, '4 ranks of vgg-a', memory)
-  expect(attempt).toThrow(/4 ranks of vgg-a does not fit — expected at most 2\.00 GiB \(free of 8\.00 GiB\), got a need of 3\.00 GiB/)
+  const attempt = () => requireMemory(3 * gib, '4 workers with vgg-a', memory)
+  expect(attempt).toThrow(/not enough memory for 4 workers with vgg-a — expected at most 2\.00 GiB \(free of 8\.00 GiB\), got 3\.00 GiB/)
   try {
     attempt()
   } catch (error) {
@@ -52,7 +52,7 @@ test('what cannot fit is refused in one line with figures', () => {
   }
 })
 
-test('sizes read as people write them', () => {
+test('formatBytes prints three digits and a binary unit', () => {
   expect([0, 1023, 1024, 15 * 1024, 2.5 * gib, 900 * gib].map(formatBytes)).toEqual([
     '0 B',
     '1023 B',

@@ -3,20 +3,20 @@ import { freemem, platform, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { MemoryError } from '../errors.ts'
 
-/** Memory of this machine as this process may use it, in bytes. */
+/** The memory of this machine that this process may use, in bytes. */
 export interface MachineMemory {
-  /** Installed, or the container's limit where that is less. */
+  /** The installed memory, or the container's limit if that is lower. */
   readonly totalBytes: number
-  /** What can be had without swapping: caches that the system gives back count as free. */
+  /** Available without swapping. Caches that the operating system can release count as free. */
   readonly freeBytes: number
 }
 
-/** How this process finds files below `/proc` and `/sys`: replaced in tests by a table. */
+/** Reads a file below `/proc` or `/sys`. Tests replace it with a table. */
 export type ReadText = (path: string) => string | undefined
 
 /**
- * Free and total memory, honouring the limits of control groups (version 1 and 2, of every ancestor), since a container's process sees the
- * whole machine in `os.freemem()` and is killed long before it reaches that.
+ * Returns free and total memory within the limits of all ancestor control groups (version 1 and 2).
+ * In a container, `os.freemem()` reports the whole machine, but the process is killed long before it uses that much.
  */
 export function machineMemory(read: ReadText = readText): MachineMemory {
   let totalBytes = totalmem()
@@ -28,20 +28,20 @@ export function machineMemory(read: ReadText = readText): MachineMemory {
   return { totalBytes, freeBytes }
 }
 
-/** Those who keep memory for later, each by what gives it back. */
+/** Callbacks that release memory which is only kept for reuse. */
 const keepers = new Set<() => void>()
 
-/** @param giveBack - Is called when memory that is only kept for later is needed now */
+/** Registers a callback that releases memory kept for reuse. It is called when memory runs short. */
 export function giveBackOnDemand(giveBack: () => void): void {
   keepers.add(giveBack)
 }
 
-/** Gives back what this thread keeps for later, so that other threads and processes can have it. */
+/** Releases the memory that this thread keeps for reuse, so that other threads and processes can have it. */
 export function giveBackMemory(): void {
   for (const giveBack of keepers) giveBack()
 }
 
-/** {@link machineMemory} for who needs so many bytes: where less is free, what is only kept for later is given back first. */
+/** Like {@link machineMemory}, but first releases memory kept for reuse if less than `needBytes` is free. */
 export function memoryFor(needBytes: number, measure: () => MachineMemory = machineMemory): MachineMemory {
   const memory = measure()
   if (needBytes <= memory.freeBytes || keepers.size === 0) return memory
@@ -49,30 +49,30 @@ export function memoryFor(needBytes: number, measure: () => MachineMemory = mach
   return measure()
 }
 
-/** What takes less can be had without a look: it costs some hundred microseconds. */
+/** Smaller requests are not checked, because a check takes a few hundred microseconds. */
 const smallBytes = 2 ** 25
 
 /**
- * Refuses with figures what cannot fit, before anything is allocated.
+ * Checks that enough memory is free, before anything is allocated.
  *
- * @param needBytes - Of all ranks of this machine together.
- * @param what - What needs it: `3 ranks of lenet-5`.
- * @param given - What there is, where that is known.
- * @param mend - What would make it fit.
- * @throws {MemoryError} when less is free.
+ * @param needBytes - The total for all workers on this machine.
+ * @param what - The subject of the error message, such as `3 workers with lenet-5`.
+ * @param given - The available memory, if the caller has measured it already.
+ * @param advice - Tells the user how to need less memory.
+ * @throws {MemoryError} if less is free.
  */
 export function requireMemory(
   needBytes: number,
   what: string,
   given?: MachineMemory,
-  mend = 'use fewer ranks, a smaller batch or fewer rows',
+  advice = 'use fewer workers, a smaller batch or fewer rows',
 ): void {
   if (given === undefined && needBytes <= smallBytes) return
   const memory = given ?? memoryFor(needBytes)
   if (needBytes <= memory.freeBytes) return
   throw new MemoryError(
-    `memory: ${what} does not fit — expected at most ${formatBytes(memory.freeBytes)} (free of ${formatBytes(memory.totalBytes)}), ` +
-      `got a need of ${formatBytes(needBytes)} (${mend})`,
+    `memory: not enough memory for ${what} — expected at most ${formatBytes(memory.freeBytes)} (free of ${formatBytes(memory.totalBytes)}), ` +
+      `got ${formatBytes(needBytes)} (${advice})`,
     {
       what,
       askedBytes: needBytes,
@@ -84,24 +84,24 @@ export function requireMemory(
 }
 
 /**
- * {@link requireMemory} for rows that are about to be read or made.
- * @param what - `linear, 20,000,000 rows × 50`
- * @param slack - How many times what is free the need may seem to be, where it is only estimated (default 1).
- * @throws {MemoryError} when less is free.
+ * {@link requireMemory} for rows that are about to be read or generated.
+ * @param what - Such as `linear, 20,000,000 rows × 50`.
+ * @param slack - If `needBytes` is only an estimate, it may exceed the free memory by this factor (default: 1).
+ * @throws {MemoryError} if less is free.
  */
 export function requireRowMemory(needBytes: number, what: string, slack = 1): void {
   if (needBytes <= smallBytes) return
   const memory = memoryFor(needBytes / slack)
-  if (needBytes > slack * memory.freeBytes) requireMemory(needBytes, what, memory, 'ask for fewer rows with the option rows')
+  if (needBytes > slack * memory.freeBytes) requireMemory(needBytes, what, memory, 'set the option rows to use fewer rows')
 }
 
-/** As the command line takes it, rounded down to two digits or three: `5.2M`, `740k`, `12`. */
+/** Formats a count as the command line accepts it, rounded down to two or three digits: `5.2M`, `740k`, `12`. */
 export function shortCount(count: number): string {
   const [size, unit] = count >= 1e6 ? [1e6, 'M'] : count >= 1e3 ? [1e3, 'k'] : [1, '']
   return `${count < 10 * size && size > 1 ? Math.floor((10 * count) / size) / 10 : Math.floor(count / size)}${unit}`
 }
 
-/** `1.5 GiB`: three digits, binary units. */
+/** Formats a size with three digits and a binary unit, such as `1.50 GiB`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
   let value = bytes
@@ -120,7 +120,7 @@ interface MemoryGroup {
 }
 
 function systemFreeBytes(): number {
-  // Darwin's figure leaves out what is inactive and can be had at once; half of the memory is the safer guess of the two.
+  // On macOS, `freemem()` leaves out inactive memory, which is available at once. So assume that at least half of the memory is free.
   return platform() === 'darwin' ? Math.max(freemem(), totalmem() / 2) : freemem()
 }
 
@@ -160,7 +160,7 @@ function group(limit: string | undefined, usage: string | undefined, stat: strin
   return [{ limitBytes, usedBytes: Math.max(0, usageBytes - Number(cache?.[1] ?? 0)) }]
 }
 
-/** The text of a file, undefined where it cannot be read. */
+/** Returns the text of a file, or undefined if it cannot be read. */
 export function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')

@@ -1,6 +1,6 @@
 import { koffi } from './koffi.ts'
 
-/** What tutti sets where the environment says nothing. Libraries read it once, when they are loaded. */
+/** The variables that tutti sets unless the user has. Native libraries read them once, when they are loaded. */
 const ownVariables = [
   'GOMP_SPINCOUNT',
   'OMPI_MCA_btl_tcp_if_exclude',
@@ -10,14 +10,16 @@ const ownVariables = [
   'UCX_MEM_EVENTS',
 ] as const
 
-/** Tells native code of this process what its environment does not say already. (It does not see a worker's `process.env`, which is a copy.) */
+/**
+ * Sets environment variables for native code, unless they are set already. A thread's `process.env` is a copy that native code cannot see.
+ */
 export function tellNativeCode(settings: Readonly<Partial<Record<(typeof ownVariables)[number], string>>>): void {
   if (process.platform === 'win32') return
   const set = koffi.load(null).func('int setenv(const char *name, const char *value, int overwrite)')
   for (const [name, value] of Object.entries(settings)) set(name, value, 0)
 }
 
-/** The environment as whoever started this process, and its program, have made it. */
+/** The environment of this process without the variables that tutti sets. */
 export function givenEnvironment(): NodeJS.ProcessEnv {
   const given = { ...process.env }
   for (const name of ownVariables) delete given[name]

@@ -3,8 +3,8 @@ import { buildSync } from 'esbuild'
 import { expect, test } from 'vitest'
 import { onceAProcess, processState } from './once-a-process.ts'
 
-// Marks as done what is not: this file is a process of its own.
-test('of threads that come at once, one does it and the others wait; one that fails leaves it to the next; older threads keep off', async () => {
+// This file needs its own process, because it marks the process-wide action as done without doing it.
+test('one thread runs the action while the others wait; the next retries after a failure; threads started earlier skip it', async () => {
   const entryPoints = ['src/memory/once-a-process.ts']
   const library = buildSync({ entryPoints, bundle: true, write: false, platform: 'node', format: 'cjs' }).outputFiles[0]!.text
   const counts = new Int32Array(new SharedArrayBuffer(12))

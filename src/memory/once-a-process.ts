@@ -2,12 +2,12 @@ import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worke
 
 const key = 'tutti: shared arena'
 const [open, busy, done] = [0, 1, 2]
-/** A thread that was ended while it was at it is not waited for longer than this, in ms. */
+/** Maximum time to wait for another thread, in ms. That thread may have been terminated in the middle of `act`. */
 const patienceMs = 2000
 
 /**
- * Does `act` unless a thread of this process has; threads that come meanwhile wait for it. When it throws, the next one tries again.
- * @returns Whether it is done. False without a try in a thread that was started before the main thread knew of this: nobody can tell there.
+ * Runs `act` once per process. Threads that call this meanwhile wait for it. If `act` throws, the next caller tries again.
+ * @returns Whether `act` has run. Threads that started before the main thread created the shared state return false without trying.
  */
 export function onceAProcess(act: () => void): boolean {
   const state = processState()
@@ -29,7 +29,7 @@ export function onceAProcess(act: () => void): boolean {
   return true
 }
 
-/** One word for all threads. The main thread makes it, and Node hands it on to every thread that is started after that. */
+/** One int32 that all threads share. The main thread creates it, and Node passes it to every thread that starts later. */
 export function processState(): Int32Array<SharedArrayBuffer> | undefined {
   if (isMainThread && getEnvironmentData(key) === undefined) setEnvironmentData(key, new SharedArrayBuffer(4) as never)
   const memory = getEnvironmentData(key) as unknown as SharedArrayBuffer | undefined

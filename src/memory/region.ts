@@ -4,8 +4,8 @@ import { allocationBytes } from './handle.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * A stretch of a segment that one rank fills front to back: ranks that make the same calls get the same offsets, so the plan can add up
- * what a rank needs before it starts. Arrays are 64-byte aligned and zero until written.
+ * A range of a segment that one worker fills from front to back. Arrays are aligned to 64 bytes and start as zeros.
+ * Workers that make the same calls get the same offsets, so the size of a region can be computed before the worker starts.
  */
 export class Region {
   readonly segment: Segment
@@ -25,15 +25,15 @@ export class Region {
     return this.#used
   }
 
-  /** @throws {MemoryError} with asked, used and free bytes; {@link ShapeError} when `length` is no number of elements. */
+  /** @throws {MemoryError} if the array does not fit; {@link ShapeError} if `length` is not a non-negative integer. */
   allocate<D extends DType>(dtype: D, length: number, label: string): ArrayOf[D] {
     if (!Number.isSafeInteger(length) || length < 0)
-      throw new ShapeError(`${this.label}: cannot allocate ${label} — expected a whole number of elements, got ${length}`)
+      throw new ShapeError(`${this.label}: cannot allocate ${label} — expected a non-negative integer length, got ${length}`)
     const askedBytes = allocationBytes(dtype, length)
     const freeBytes = this.sizeBytes - this.#used
     if (askedBytes > freeBytes) {
       throw new MemoryError(
-        `${this.label}: no room for ${label} — asked ${askedBytes} bytes, used ${this.#used}, free ${freeBytes} (the plan of this run is too small)`,
+        `${this.label}: no room for ${label} — asked ${askedBytes} bytes, used ${this.#used}, free ${freeBytes} (the memory layout of this run is too small)`,
         { askedBytes, usedBytes: this.#used, freeBytes },
       )
     }

@@ -1,24 +1,25 @@
 /**
- * Memory of a run that has ended, for the next one: pages that were touched before take a tenth of the time of new ones. What no run takes is given back to
- * the system at once: the garbage collector does not see how much hangs on it, and may leave it there for minutes.
+ * Keeps the memory of a finished run for the next run, because used pages are ten times as fast to access as new ones.
+ * Memory that is not reused is returned to the operating system explicitly. The garbage collector does not know its size, and may keep it
+ * for minutes.
  * @packageDocumentation
  */
 import { koffi } from './koffi.ts'
 import { giveBackOnDemand } from './machine.ts'
 
-/** How long it is kept, in ms. */
+/** How long memory is kept, in ms. */
 const restMs = 5000
-/** Pages of 64 KiB: smaller memory is not worth keeping, and no more than the second number is kept in all. */
+/** In pages of 64 KiB: the smallest memory that is worth keeping, and the limit for all kept memory together. */
 const [fewestPages, mostPages] = [2 ** 4, 2 ** 14]
 
 const largePages = 2 ** 9
 
-/** The oldest first. */
+/** The kept memories, oldest first. */
 const resting = new Map<WebAssembly.Memory, NodeJS.Timeout>()
 
 const pagesOf = (memory: WebAssembly.Memory): number => memory.buffer.byteLength / 2 ** 16
 
-/** Keeps the memory for a while; what was kept before goes where there is no room for both. Nobody may use it any more. */
+/** Keeps `memory` for a while, and releases older memory if the limit is exceeded. The caller must not use it any more. */
 export function restMemory(memory: WebAssembly.Memory): void {
   let pages = pagesOf(memory)
   if (pages < fewestPages) return
@@ -34,11 +35,11 @@ export function restMemory(memory: WebAssembly.Memory): void {
   giveBackOnDemand(giveBackAll)
 }
 
-/** Memory of so many pages or somewhat more, with whatever it holds. */
+/** Returns a kept memory of `pages` pages or up to 25% more. It still has its old contents. */
 export function takeMemory(pages: number): WebAssembly.Memory | undefined {
   const memory = [...resting.keys()].find((each) => pagesOf(each) >= pages && pagesOf(each) <= 1.25 * pages)
   if (memory) wake(memory)
-  // The rows of the last run must not lie beside those of a large new one.
+  // Release the rows of the last run before a large new run allocates its own.
   else if (pages > largePages) giveBackAll()
   return memory
 }
@@ -52,7 +53,7 @@ function wake(memory: WebAssembly.Memory): void {
   resting.delete(memory)
 }
 
-/** What `madvise` is told on Linux, so that pages go and read as 0 from then on. */
+/** `MADV_DONTNEED` on Linux: frees the pages, which read as 0 afterwards. */
 const dontNeed = 4
 let advise: ((address: bigint, bytes: number, advice: number) => number) | undefined
 

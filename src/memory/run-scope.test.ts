@@ -6,7 +6,7 @@ const closeable = () => {
   return it
 }
 
-test('what a run opens is closed with it, also when it fails, and nothing else', async () => {
+test('inRunScope closes exactly what the run opened, even if the run fails', async () => {
   const [before, first, second, after] = [closeable(), closeable(), closeable(), closeable()]
   closedWithRun(before)
   await inRunScope(async () => void closedWithRun(first))

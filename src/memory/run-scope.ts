@@ -1,6 +1,6 @@
 /**
- * What a rank opens in native code, closed when its run is over, however it ended: the thread stays for the next run. Other threads have no run, and close
- * what they open themselves.
+ * Closes the native resources of a worker when its run ends or fails, because the thread is reused for the next run.
+ * Threads that are not workers have no run, and must close their resources themselves.
  * @packageDocumentation
  */
 
@@ -10,7 +10,7 @@ interface Closeable {
 
 let opened: Closeable[] | undefined
 
-/** Runs one run of this thread, and closes what it has opened. */
+/** Calls `run`, then closes everything that it passed to {@link closedWithRun}. */
 export async function inRunScope(run: () => Promise<void>): Promise<void> {
   const own: Closeable[] = []
   opened = own
@@ -22,7 +22,7 @@ export async function inRunScope(run: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Marks what is closed with the run of this thread, if it has one. */
+/** Closes `what` at the end of this thread's run, if there is one. */
 export function closedWithRun<T extends Closeable>(what: T): T {
   opened?.push(what)
   return what

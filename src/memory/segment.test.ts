@@ -35,12 +35,12 @@ test('allocations are zero, aligned to 64 bytes, disjoint and outside the reserv
   )
 })
 
-test('an allocation that does not fit says what was asked, used and free', () => {
+test('an allocation that does not fit reports the requested, used and free bytes', () => {
   using segment = Segment.create(65536, 'model')
   segment.allocate('float32', 1000, 'weights')
   const attempt = () => segment.allocate('float64', 100_000, 'gradients')
   expect(attempt).toThrow(MemoryError)
-  expect(attempt).toThrow(/"model".*"gradients".*126976 free bytes, got 800000 asked with 4032 of 131008 used/)
+  expect(attempt).toThrow(/"model".*"gradients".*126976 free bytes, got a request for 800000 with 4032 of 131008 used/)
   try {
     attempt()
   } catch (error) {
@@ -50,14 +50,14 @@ test('an allocation that does not fit says what was asked, used and free', () =>
   expect(() => segment.allocate('uint8', 1)).toThrow(MemoryError)
 })
 
-test('sizes that no segment can have are refused', () => {
+test('invalid sizes are rejected', () => {
   expect(() => Segment.create(maximumSegmentBytes + 1, 'huge')).toThrow(/"huge".*expected 0 to 4294901696 bytes/)
   expect(() => Segment.create(Number.NaN, 'nothing')).toThrow(MemoryError)
   using segment = Segment.create(1, 'small')
-  expect(() => segment.allocate('float32', 1.5)).toThrow(/whole number/)
+  expect(() => segment.allocate('float32', 1.5)).toThrow(/non-negative integer/)
 })
 
-test('the largest segment is made and written at its end', () => {
+test('the largest segment can be created and written at its end', () => {
   using segment = Segment.create(maximumSegmentBytes, 'largest')
   const last = segment.view({ segment: segment.id, byteOffset: 2 ** 32 - 72, length: 1, dtype: 'float64' })
   last[0] = 7
@@ -78,7 +78,7 @@ test('the alias is a plain ArrayBuffer over the shared bytes, the same one at ev
   expect(array[5]).toBe(42)
 })
 
-test('handles name arrays and parts of arrays', () => {
+test('handles refer to arrays and to slices of arrays', () => {
   using segment = Segment.create(4096, 'handles')
   using other = Segment.create(4096, 'other')
   const array = segment.allocate('float32', 100)
@@ -94,7 +94,7 @@ test('handles name arrays and parts of arrays', () => {
   expect(() => other.handleOf(new Float32Array(1))).toThrow(/on the heap/)
   expect(() => segment.view({ ...handle, length: 1e6 })).toThrow(MemoryError)
   expect(() => segment.view({ ...handle, byteOffset: 0 })).toThrow(MemoryError)
-  expect(() => segment.shared(slice(segment.handleOf(segment.allocate('uint8', 8)), 1, 4))).toThrow(/whole int32 words/)
+  expect(() => segment.shared(slice(segment.handleOf(segment.allocate('uint8', 8)), 1, 4))).toThrow(/multiples of 4/)
 })
 
 test('closing is idempotent, stops allocation and leaves views valid', () => {
@@ -152,7 +152,7 @@ test('worker threads see the same bytes through their own alias, and may not all
   expect(report.refused).toMatch(/attached only/)
 })
 
-test('memory that a segment leaves is used again, as good as new', () => {
+test('renew reuses the memory of an earlier segment, and zeroes it', () => {
   const left = Segment.create(2 ** 25, 'left')
   const full = left.allocate('uint8', 2 ** 24).fill(7)
   left.rest()
@@ -163,13 +163,13 @@ test('memory that a segment leaves is used again, as good as new', () => {
   const empty = next.allocate('uint8', 2 ** 24)
   expect(empty.byteOffset).toBe(full.byteOffset)
   expect(empty.every((byte) => byte === 0)).toBe(true)
-  // It is left once, and not for much less.
+  // The memory is reused only once, and not for a much smaller segment.
   expect(Segment.renew(2 ** 25, 'another').memory).not.toBe(left.memory)
   next.rest()
   expect(Segment.renew(2 ** 24, 'smaller').memory).not.toBe(left.memory)
 })
 
-test('memory of several segments waits for the next of their sizes, up to 1 GiB together', () => {
+test('up to 1 GiB of memory is kept for later segments of the same sizes', () => {
   const [small, large] = [Segment.create(2 ** 21, 'small'), Segment.create(2 ** 29, 'large')]
   for (const each of [large, small]) each.rest()
   expect(Segment.renew(2 ** 21, 'next').memory).toBe(small.memory)
@@ -179,7 +179,7 @@ test('memory of several segments waits for the next of their sizes, up to 1 GiB 
   expect(Segment.renew(2 ** 29, 'next').memory).not.toBe(large.memory)
 })
 
-test.runIf(process.platform === 'linux')('memory that is kept for another segment is given back to who needs it', () => {
+test.runIf(process.platform === 'linux')('kept memory is released when memory runs short', () => {
   const left = Segment.create(2 ** 25, 'left')
   const bytes = left.allocate('uint8', 2 ** 24).fill(7)
   left.rest()
@@ -191,7 +191,7 @@ test.runIf(process.platform === 'linux')('memory that is kept for another segmen
   expect(Segment.renew(2 ** 25, 'next').memory).not.toBe(left.memory)
 })
 
-test.runIf(process.platform === 'linux')('memory that is not kept for another segment goes back to the system', () => {
+test.runIf(process.platform === 'linux')('memory that is too large to keep is returned to the operating system', () => {
   const large = Segment.create(2 ** 30, 'too large to be kept')
   const bytes = large.allocate('uint8', 2 ** 16).fill(7)
   large.rest()

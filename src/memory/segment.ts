@@ -1,12 +1,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * A segment is one shared `WebAssembly.Memory`, created with initial = maximum and never grown: pages cost nothing until they are touched,
- * every worker thread sees them, Wasm kernels and `Atomics` work on them, and an aliased plain `ArrayBuffer` (one per thread) gives them to
- * ONNX Runtime, MPI and oneDNN without a copy.
+ * A segment is one shared `WebAssembly.Memory` of fixed size. Its pages cost nothing until they are used. All threads see them, and Wasm
+ * kernels and `Atomics` work on them. ONNX Runtime, MPI and oneDNN access them without a copy, through an aliased plain `ArrayBuffer` (one
+ * per thread).
  *
- * Layout: `[0, 64 KiB)` is reserved (null, the kernels' constants, and the word that counts what is allocated), then bump allocation in
- * steps of 64 bytes; the last 64 bytes stay free. Nothing is freed one by one: what belongs together gets a segment of its own and goes
- * with it.
+ * Layout: `[0, 64 KiB)` is reserved for null, the kernels' constants and the allocation counter. Arrays follow by bump allocation in steps
+ * of 64 bytes. The last 64 bytes stay free. Single arrays are never freed, so give arrays with the same lifetime their own segment.
  * @packageDocumentation
  */
 import { MemoryError, ShapeError } from '../errors.ts'
@@ -19,14 +18,14 @@ import { restMemory, takeMemory } from './resting-memory.ts'
 
 export type { Handle } from './handle.ts'
 
-/** `WebAssembly.Memory`. Programs without the types of browsers do not have that name. */
+/** `WebAssembly.Memory`, for programs that are compiled without the DOM types. */
 export type SharedMemory = typeof globalThis extends {
   readonly WebAssembly: { readonly Memory: new (...descriptor: never[]) => infer Memory }
 }
   ? Memory
   : object
 
-/** What another thread needs to attach: can be posted, and shares the memory instead of copying it. */
+/** Lets another thread attach to a segment. Posting it shares the memory instead of copying it. */
 export interface SegmentRef {
   readonly id: string
   readonly label: string
@@ -35,11 +34,11 @@ export interface SegmentRef {
 
 const pageBytes = 65536
 const maximumPages = 65536
-/** Bytes at the start of every segment that no allocation gets. */
+/** Bytes at the start of every segment that are never allocated. */
 const reservedBytes = pageBytes
-/** Bytes at the end of every segment that no allocation gets: SIMD kernels may load a whole vector at an array's last element. */
+/** Bytes at the end of every segment that are never allocated, because SIMD kernels may load a full vector at an array's last element. */
 const slackBytes = alignmentBytes
-/** Word of the reserved part that holds the bump pointer, in steps of `alignmentBytes` (4 GiB fit). The kernels' constants lie above it. */
+/** Index of the int32 that holds the bump pointer, in units of `alignmentBytes` so that 4 GiB fit. The kernels' constants come after it. */
 const usedWord = 4
 
 /** The most bytes that one segment can hold (wasm32 and `ArrayBuffer` end at 4 GiB). */
@@ -51,20 +50,20 @@ const collected = new FinalizationRegistry<string>((id) => {
   if (attached.get(id)?.deref() === undefined) attached.delete(id)
 })
 
-/** A block of memory that all threads of the process share. Make one with {@link Segment.create}, elsewhere with {@link Segment.attach}. */
+/** A block of memory that all threads share. One thread calls {@link Segment.create}, the others {@link Segment.attach}. */
 export class Segment {
   readonly id: string
-  /** What it is for, in error messages. */
+  /** The name of the segment in error messages. */
   readonly label: string
-  /** Bytes that can be allocated: what was asked for, or somewhat more, since memory comes in pages of 64 KiB. */
+  /** Bytes that can be allocated: the requested size, rounded up to pages of 64 KiB. */
   readonly sizeBytes: number
   readonly memory: SharedMemory
-  /** The alias of this thread. Arrays on it are what the rest of the library exchanges. */
+  /** This thread's alias of the memory. The rest of the library works with arrays on this buffer. */
   readonly buffer: ArrayBuffer
   readonly #creator: boolean
   readonly #header: Int32Array<SharedArrayBuffer>
   #closed = false
-  /** Whether its memory may hold something. */
+  /** Whether the memory was reused, and may not be zero. */
   #isUsed = false
 
   private constructor(ref: SegmentRef, creator: boolean) {
@@ -82,10 +81,10 @@ export class Segment {
   }
 
   /**
-   * A new segment with room for `sizeBytes`, all zero. The room is address space: memory is used as pages are touched.
+   * Creates a zeroed segment for `sizeBytes`. This only reserves address space: a page takes memory when it is first used.
    *
-   * @param sizeBytes - Sum of {@link allocationBytes} of what will be allocated, at most {@link maximumSegmentBytes}.
-   * @throws {MemoryError} when it is larger than a segment can be, or the system has no address space left.
+   * @param sizeBytes - The sum of {@link allocationBytes} over all arrays, at most {@link maximumSegmentBytes}.
+   * @throws {MemoryError} if the size is too large, or the operating system has no address space left.
    */
   static create(sizeBytes: number, label: string): Segment {
     if (!(sizeBytes >= 0 && sizeBytes <= maximumSegmentBytes)) {
@@ -98,7 +97,7 @@ export class Segment {
     return new Segment({ id: globalThis.crypto.randomUUID(), label, memory: sharedMemory(pagesOf(sizeBytes), sizeBytes, label) }, true)
   }
 
-  /** The same, in memory that another segment has left by {@link Segment.rest}, if there is some of that size. */
+  /** Like {@link Segment.create}, but reuses memory of a similar size that {@link Segment.rest} has kept, if there is any. */
   static renew(sizeBytes: number, label: string): Segment {
     const memory = takeMemory(pagesOf(sizeBytes))
     if (memory === undefined) return Segment.create(sizeBytes, label)
@@ -108,36 +107,36 @@ export class Segment {
     return segment
   }
 
-  /** The segment behind `ref` in this thread: the same object however often it is called, and the creator's own in its thread. */
+  /** Returns the segment of `ref` in this thread. Repeated calls return the same object, also in the thread that created it. */
   static attach(ref: SegmentRef): Segment {
     return attached.get(ref.id)?.deref() ?? new Segment(ref, false)
   }
 
-  /** The segment in which `array` lies, or undefined when it lies on the ordinary heap. */
+  /** The segment that contains `array`, or undefined for an array on the heap. */
   static of(array: ArrayBufferView): Segment | undefined {
     return byBuffer.get(array.buffer)
   }
 
-  /** Bytes allocated so far, by the creator, as every thread sees it. */
+  /** Bytes allocated so far. All threads see the same value. */
   get usedBytes(): number {
     return Atomics.load(this.#header, usedWord) * alignmentBytes
   }
 
-  /** What to post to another thread. */
+  /** Post this to another thread, which passes it to {@link Segment.attach}. */
   get ref(): SegmentRef {
     return { id: this.id, label: this.label, memory: this.memory }
   }
 
   /**
-   * A zeroed array at the next multiple of 64 bytes. Only the thread that created the segment allocates; the others get a {@link Handle}.
+   * Allocates a zeroed array, aligned to 64 bytes. Only the thread that created the segment may allocate; the others get a {@link Handle}.
    *
-   * @param length - Elements.
-   * @param zeroed - False for an array that is written whole before it is read.
-   * @throws {MemoryError} with `askedBytes`, `usedBytes` and `freeBytes` when it does not fit.
+   * @param length - Number of elements.
+   * @param zeroed - Pass false if the array is completely written before it is read.
+   * @throws {MemoryError} with `askedBytes`, `usedBytes` and `freeBytes` if the array does not fit.
    */
   allocate<D extends DType>(dtype: D, length: number, label = 'array', zeroed = true): ArrayOf[D] {
     if (!Number.isSafeInteger(length) || length < 0) {
-      throw new ShapeError(`segment "${this.label}": cannot allocate "${label}" — expected a whole number of elements, got ${length}`)
+      throw new ShapeError(`segment "${this.label}": cannot allocate "${label}" — expected a non-negative integer length, got ${length}`)
     }
     if (!this.#creator || this.#closed) {
       const why = this.#closed ? 'the segment is closed' : 'this thread is attached only'
@@ -151,7 +150,7 @@ export class Segment {
     const used = this.usedBytes
     if (asked > this.sizeBytes - used) {
       throw new MemoryError(
-        `segment "${this.label}": no room for "${label}" — expected at most ${this.sizeBytes - used} free bytes, got ${asked} asked with ` +
+        `segment "${this.label}": no room for "${label}" — expected at most ${this.sizeBytes - used} free bytes, got a request for ${asked} with ` +
           `${used} of ${this.sizeBytes} used (make the segment larger)`,
         this.#figures(asked, label),
       )
@@ -163,8 +162,8 @@ export class Segment {
   }
 
   /**
-   * The array that `handle` names, on this thread's alias.
-   * @throws {MemoryError} when the handle is of another segment or reaches past the end.
+   * Returns the array that `handle` refers to, on this thread's alias.
+   * @throws {MemoryError} if the handle belongs to another segment or reaches past the end.
    */
   view<D extends DType>(handle: Handle & { dtype: D }): ArrayOf[D] {
     this.#check(handle)
@@ -172,9 +171,9 @@ export class Segment {
   }
 
   /**
-   * What to post in place of `array`.
+   * Returns a handle that can be posted to another thread instead of `array`.
    * @param dtype - Needed for `bool` only, which shares its array class with `uint8`.
-   * @throws {MemoryError} when it does not lie in this segment.
+   * @throws {MemoryError} if the array is not in this segment.
    */
   handleOf(array: NumericArray, dtype: DType = dtypeOf(array)): Handle {
     if (array.buffer !== this.buffer) {
@@ -187,23 +186,23 @@ export class Segment {
   }
 
   /**
-   * The same bytes as int32 words on the shared buffer itself, which is where `Atomics` (wait and notify too) work.
-   * @throws {MemoryError} as {@link view}; {@link ShapeError} when the handle is not of whole aligned words.
+   * Returns the bytes of `handle` as int32 on the shared buffer, which `Atomics` needs (including wait and notify).
+   * @throws {MemoryError} as {@link view}; {@link ShapeError} if the offset or size is not a multiple of 4 bytes.
    */
   shared(handle: Handle): Int32Array<SharedArrayBuffer> {
     this.#check(handle)
     const bytes = handle.length * bytesPerElement(handle.dtype)
     if (handle.byteOffset % 4 !== 0 || bytes % 4 !== 0) {
       throw new ShapeError(
-        `segment "${this.label}": no words for atomics — expected whole int32 words, got ${bytes} bytes at ${handle.byteOffset}`,
+        `segment "${this.label}": cannot use Atomics — expected an offset and size that are multiples of 4, got ${bytes} bytes at ${handle.byteOffset}`,
       )
     }
     return new Int32Array(sharedBuffer(this.memory), handle.byteOffset, bytes / 4)
   }
 
   /**
-   * Lets go of the segment in this thread: nothing more can be allocated. Views that somebody still
-   * holds stay valid; the memory goes when the last one in any thread is gone. Idempotent; called by the owner only.
+   * Closes the segment in this thread, so that nothing more can be allocated. Existing views stay valid, and the memory is freed after the
+   * last view in any thread. Only the owner calls this; further calls do nothing.
    */
   close(): void {
     if (this.#closed) return
@@ -211,7 +210,7 @@ export class Segment {
     if (attached.get(this.id)?.deref() === this) attached.delete(this.id)
   }
 
-  /** Closes it, and leaves its memory to the next segment: for an owner who knows that no thread looks at it any more. */
+  /** Closes the segment and keeps its memory for {@link Segment.renew}. Call this only if no thread uses the memory any more. */
   rest(): void {
     if (this.#closed) return
     this.close()

@@ -11,7 +11,7 @@ import { exchange, type Link } from './link.ts'
 
 const nothing = new Uint8Array(0)
 
-/** Ends when every rank has started it. */
+/** Ends when every rank has started the barrier. */
 export function* disseminationBarrier(link: Link): Steps {
   const { rank, size } = link
   for (let distance = 1; distance < size; distance *= 2) {

@@ -1,6 +1,6 @@
 import { type BlockLengths, blockRange } from '../communicator.ts'
 
-/** Block `[start, end)` of `rank` when `length` elements are cut over `size` ranks: into `lengths`, or by the block rule. */
+/** The block `[start, end)` of `rank` when `length` elements are divided among `size` ranks, by `lengths` or else by `blockRange`. */
 export function blockOf(length: number, size: number, rank: number, lengths?: BlockLengths): { start: number; end: number } {
   if (lengths === undefined) return blockRange(length, size, rank)
   let start = 0
@@ -8,10 +8,10 @@ export function blockOf(length: number, size: number, rank: number, lengths?: Bl
   return { start, end: start + (lengths[rank] as number) }
 }
 
-/** Slices begin at multiples of this many elements: no two ranks write the same cache line. */
+/** Slices begin at multiples of this many elements, so that no two ranks write the same cache line. */
 const sliceStep = 16
 
-/** Elements `[start, end)` that `rank` works on where all ranks write to the same memory. */
+/** The elements `[start, end)` that `rank` processes when all ranks write to the same memory. */
 export function sliceOf(length: number, size: number, rank: number): { start: number; end: number } {
   const steps = blockRange(Math.ceil(length / sliceStep), size, rank)
   return { start: Math.min(length, steps.start * sliceStep), end: Math.min(length, steps.end * sliceStep) }

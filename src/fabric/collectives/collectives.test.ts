@@ -33,7 +33,7 @@ describe('all-reduce schedules', () => {
     delays: fc.array(fc.double({ min: 0, max: 1e-3, noNaN: true }), { minLength: 1, maxLength: 9 }),
   }
 
-  it.each(allReduceAlgorithms)('%s is the plain fold for any size, length and order of arrival', async (algorithm) => {
+  it.each(allReduceAlgorithms)('%s equals a plain reduction for any size, length and order of arrival', async (algorithm) => {
     await fc.assert(
       fc.asyncProperty(fc.record(cases), fc.constantFrom('sum', 'max', 'min'), async ({ size, length, perHost, delays }, op) => {
         const hostOf = Array.from({ length: size }, (_, rank) => Math.floor(rank / perHost))
@@ -53,7 +53,7 @@ describe('all-reduce schedules', () => {
     )
   })
 
-  it.each(allReduceAlgorithms)('%s sends what the formula says', async (algorithm) => {
+  it.each(allReduceAlgorithms)('%s sends the bytes and messages of its cost formula', async (algorithm) => {
     for (const [size, perHost] of [
       [2, 2],
       [4, 4],
@@ -79,7 +79,7 @@ describe('all-reduce schedules', () => {
     }
   })
 
-  it('takes as many rounds as the formula says when a message costs its latency only', async () => {
+  it('takes the rounds of the cost formula if messages have latency only', async () => {
     for (const size of [2, 4, 8]) {
       for (const algorithm of ['ring', 'halving-doubling', 'tree'] as const) {
         const operation: CollectiveOperation = { kind: 'allReduce', op: 'sum', algorithm, data: new Float32Array(64) }
@@ -97,7 +97,7 @@ describe('all-reduce schedules', () => {
 })
 
 describe('the other collectives', () => {
-  it('place blocks by the block rule for any size, length and root', async () => {
+  it('divide arrays by blockRange for any size, length and root', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 0, max: 30 }), fc.nat(), async (size, length, at) => {
         const root = at % size
@@ -122,7 +122,7 @@ describe('the other collectives', () => {
     )
   })
 
-  it('cut into blocks of any lengths, by memory and by messages, and send what the formula says', async () => {
+  it('accept blocks of any lengths, in shared memory and by messages, and match the cost formula', async () => {
     const cuts = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 7 })
     await fc.assert(
       fc.asyncProperty(cuts, fc.constantFrom('sum', 'max', 'min'), fc.boolean(), async (lengths, op, native) => {
@@ -155,7 +155,7 @@ describe('the other collectives', () => {
     )
   })
 
-  it('send nothing, and name no link, with one rank alone', async () => {
+  it('send nothing and report no link if there is only one rank', async () => {
     const { traffic } = await runInProcess(1, function* (comm): RankTask {
       const [data, into] = [new Float32Array(6), new Float32Array(6)]
       yield comm.start({ kind: 'barrier' })

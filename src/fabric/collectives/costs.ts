@@ -1,6 +1,6 @@
 /**
- * What each collective sends, by formula (table 0.1 of the survey's conventions; n bytes, p ranks). Schedules are counted message by message
- * and must agree with it; a transport's own collectives, whose messages nobody sees, are booked by it.
+ * Cost formulas of the collectives, for n bytes and p ranks. Schedules are counted message by message, and must match these formulas.
+ * The messages of a fabric's native collectives cannot be observed, so their traffic is taken from the formulas.
  *
  *   kind            algorithm             rounds               bytes sent by a rank
  *   allReduce       ring                  2(p−1)               2n(p−1)/p
@@ -23,15 +23,15 @@ import { blockOf } from './blocks.ts'
 import { groupByHost } from './hierarchical.ts'
 import { upTo } from '../../up-to.ts'
 
-/** What one rank sends in one collective. */
+/** The traffic of one rank in one collective. */
 export interface PlannedTraffic {
-  /** The algorithm that the figures are those of. */
+  /** The algorithm whose formula was used. */
   readonly algorithm: string
   readonly rounds: number
   readonly sends: readonly { readonly to: number; readonly bytes: number; readonly messages: number }[]
 }
 
-/** The formula's figures for one rank of a group. Ranks to which nothing is sent are not named. */
+/** Computes the traffic of one rank from the formula. Leaves out ranks that it sends nothing to. */
 export function plannedTraffic(operation: CollectiveOperation, rank: number, size: number, hostOf: readonly number[]): PlannedTraffic {
   const planned = formula(operation, rank, size, hostOf)
   return { ...planned, sends: planned.sends.filter((send) => send.messages > 0) }
@@ -107,7 +107,7 @@ function plannedAllReduce(
     const folded = size > core ? 2 : 0
     if (rank >= core)
       return { algorithm, rounds: 2 * Math.log2(core) + folded, sends: [{ to: rank - core, bytes: data.byteLength, messages: 1 }] }
-    // Halves of odd lengths differ by an element: the figures are those of an even cut.
+    // Halves of an odd length differ by one element. The formula assumes equal halves.
     const sends = Array.from({ length: Math.log2(core) }, (_, k) => ({
       to: rank ^ (2 ** k),
       bytes: (2 * data.byteLength * 2 ** k) / core,
@@ -134,7 +134,7 @@ function plannedAllReduce(
   return { algorithm: 'ring', rounds: 2 * (size - 1), sends: [{ to: right, bytes, messages: 2 * (size - 1) }] }
 }
 
-/** Chunks r+shift, r+shift−1, …: all but one. */
+/** Bytes of the chunks r+shift, r+shift−1, …, which are all chunks but one. */
 function ringBytes(
   data: { readonly length: number; readonly byteLength: number; readonly BYTES_PER_ELEMENT: number },
   rank: number,

@@ -12,7 +12,7 @@ import { blockRange } from '../communicator.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
 import { all, exchange, type Link, part, startRecv, startSend } from './link.ts'
 
-/** `into` of the root = the blocks of all ranks in rank order. */
+/** Fills the root's `into` with the blocks of all ranks, in rank order. */
 export function* gatherToRoot(link: Link, data: NumericArray, into: NumericArray | undefined, root: number): Steps {
   if (link.rank !== root) {
     yield* all(startSend(link, data, root))
@@ -26,7 +26,7 @@ export function* gatherToRoot(link: Link, data: NumericArray, into: NumericArray
   )
 }
 
-/** `into` of every rank = its block of `data` of the root. */
+/** Fills each rank's `into` with its block of the root's `data`. */
 export function* scatterFromRoot(link: Link, data: NumericArray | undefined, into: NumericArray, root: number): Steps {
   if (link.rank !== root) {
     yield* all(startRecv(link, into, root))

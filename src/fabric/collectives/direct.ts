@@ -1,14 +1,14 @@
 /**
- * Collectives where every rank sees every buffer (threads, virtual): each rank does its share with plain copies and folds, nothing is sent.
+ * Collectives for ranks that can access all buffers (threads, virtual). Each rank copies and reduces directly, without messages.
  *
- *   allReduce, p = 3: rank r folds slice r of all buffers in rank order and writes it back to all of them
+ *   allReduce, p = 3: rank r reduces slice r of all buffers in rank order and writes it back to all of them
  *
  *              slice 0   slice 1   slice 2
- *   rank 0     ███████   .......   .......        Σ = ((x₀ + x₁) + x₂): the same left fold for every element,
- *   rank 1     .......   ███████   .......        so the result is the same whichever rank made it
+ *   rank 0     ███████   .......   .......        Σ = ((x₀ + x₁) + x₂): the same order for every element,
+ *   rank 1     .......   ███████   .......        so the result does not depend on which rank computes it
  *   rank 2     .......   .......   ███████
  *
- * A share only touches its own slice or the caller's own array, so the shares of one collective may run at the same time.
+ * Each rank writes only its own slice or its own array, so all ranks can work at the same time.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
@@ -21,14 +21,14 @@ import { part } from './link.ts'
 /** The arrays that the ranks passed. */
 export interface Passed {
   data(rank: number): NumericArray
-  /** Folds elements `[start, end)` of the arrays of two ranks into both, where that can be done at once. */
+  /** Reduces elements `[start, end)` of two ranks and writes the result to both, if one kernel can do that. */
   foldBoth?(op: ReduceOp, start: number, end: number): void
 }
 
-/** Elements folded at a time over all ranks, so that what was just written is still in the cache: 32 KiB of float32. */
+/** Elements to reduce at a time over all ranks (32 KiB of float32), so that the partial result stays in the cache. */
 const tileLength = 8192
 
-/** Rank `rank`'s share of a collective over `size` ranks. All ranks must have arrived before, and none may go on before all shares are done. */
+/** Does the work of `rank` in a collective. All ranks must have arrived, and none may continue until all have done their work. */
 export function directShare(operation: CollectiveOperation, rank: number, size: number, passed: Passed): void {
   switch (operation.kind) {
     case 'barrier':
@@ -79,7 +79,7 @@ export function directShare(operation: CollectiveOperation, rank: number, size: 
   }
 }
 
-/** Folds slice `rank` of all buffers in rank order and writes it to the buffers of `targets` (all when undefined). */
+/** Reduces slice `rank` of all buffers in rank order, and writes it to the buffers of `targets` (default: all). */
 function foldSlice(op: ReduceOp, length: number, rank: number, size: number, passed: Passed, targets: readonly number[] | undefined): void {
   const { start, end } = sliceOf(length, size, rank)
   if (start === end || size === 1) return

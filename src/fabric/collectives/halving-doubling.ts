@@ -3,15 +3,15 @@
  *
  *   p = 4: what rank 0 holds of the sum, and its partner (rank xor distance)
  *
- *   halving    distance 2   ████████ → ████....   send the upper half to 2, fold its lower half
- *              distance 1   ████.... → ██......   send the second quarter to 1, fold its first
+ *   halving    distance 2   ████████ → ████....   send the upper half to 2, add its lower half
+ *              distance 1   ████.... → ██......   send the second quarter to 1, add its first
  *   doubling   distance 1   ██...... → ████....   exchange finished quarters with 1
  *              distance 2   ████.... → ████████   exchange finished halves with 2
  *
- *   p = 6 = 4 + 2: ranks 4 and 5 first fold their whole array onto 0 and 1, and get the result at the end.
+ *   p = 6 = 4 + 2: ranks 4 and 5 first add their whole array to those of 0 and 1, and get the result at the end.
  *
- * p = 2^q: 2q rounds, 2n(p−1)/p bytes sent per rank; otherwise 2 more rounds, and n bytes more on the folded ranks and on their partners.
- * Each element is folded at one place and then only copied, so all ranks hold the same bits.
+ * p = 2^q: 2q rounds, 2n(p−1)/p bytes sent per rank; otherwise 2 more rounds, and n bytes more on the extra ranks and on their partners.
+ * Each element is reduced by one rank and then only copied, so all ranks hold the same bits.
  * @see Thakur, Rabenseifner & Gropp, "Optimization of collective communication operations in MPICH", Int. J. High Perform. Comput. Appl. 19 (2005)
  * @packageDocumentation
  */
@@ -20,7 +20,7 @@ import type { ReduceOp } from '../communicator.ts'
 import type { Steps } from '../core/progress.ts'
 import { all, exchange, exchangeFold, fold, type Link, part, startRecv, startSend } from './link.ts'
 
-/** `data[i]` = fold over the ranks, in place on every rank. */
+/** Reduces `data` over all ranks, in place on every rank. */
 export function* halvingDoublingAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
   const { rank, size } = link
   const core = 2 ** Math.floor(Math.log2(size))
@@ -32,7 +32,7 @@ export function* halvingDoublingAllReduce(link: Link, data: NumericArray, op: Re
   const folded = rank + core < size ? rank + core : undefined
   if (folded !== undefined) yield* fold(link, op, data, folded)
 
-  // [start, end) is what this rank still has to sum; `cuts` remembers it for the way back.
+  // This rank still has to reduce [start, end). `cuts` records the ranges for the doubling phase.
   let start = 0
   let end = data.length
   const cuts: { start: number; middle: number; end: number }[] = []

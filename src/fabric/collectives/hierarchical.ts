@@ -1,5 +1,5 @@
 /**
- * All-reduce in two levels, for hosts whose ranks share memory: little goes over the wire between the hosts.
+ * All-reduce in two levels, for hosts whose ranks share memory. This reduces the traffic between hosts.
  *
  *   g ranks on each of q hosts (g = 2, q = 2)          hosts with different numbers of ranks
  *
@@ -10,7 +10,7 @@
  *   3  all-gather inside each host
  *
  * Equal hosts: 2(g−1) + 2(q−1) rounds; sent per rank 2n(g−1)/g inside and 2(n/g)(q−1)/q between the hosts.
- * Every element is folded along one fixed path and then only copied, so all ranks hold the same bits.
+ * Every element is reduced along one fixed path and then only copied, so all ranks hold the same bits.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
@@ -20,7 +20,7 @@ import { type Link, part } from './link.ts'
 import { ringAllGather, ringAllReduce, ringReduceScatter } from './ring.ts'
 import { treeBroadcast, treeReduce } from './tree.ts'
 
-/** `data[i]` = fold over the ranks, in place on every rank. */
+/** Reduces `data` over all ranks, in place on every rank. */
 export function* hierarchicalAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
   const hosts = groupByHost(link.hostOf)
   const mine = hosts.find((ranks) => ranks.includes(link.rank)) as number[]
@@ -61,7 +61,7 @@ export function groupByHost(hostOf: readonly number[]): number[][] {
   return [...hosts.values()]
 }
 
-/** The same link among some of its ranks. */
+/** Restricts a link to some of its ranks. */
 function subLink(link: Link, ranks: readonly number[]): Link {
   return {
     rank: ranks.indexOf(link.rank),

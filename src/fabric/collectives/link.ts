@@ -1,8 +1,8 @@
 /**
- * What a schedule is written against: sends and receives between the ranks of one collective, scratch memory, and folding. A schedule is a
- * generator that yields the requests it waits for, so the same file runs on every transport and on the virtual clock.
+ * The interface that schedules use: send and receive between the ranks of one collective, scratch memory, and reduction.
+ * A schedule implements a collective as a generator that yields the requests it waits for. So it runs on every fabric, including `virtual`.
  *
- * Arrays longer than a piece travel as several messages in order; sender and receiver cut alike.
+ * Arrays longer than `pieceBytes` are sent as several messages, in order. Sender and receiver split them in the same way.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
@@ -25,19 +25,19 @@ export interface Link {
   copy(from: NumericArray, into: NumericArray): void
 }
 
-/** The part `[start, end)` of an array, of the same class. */
+/** A subarray `[start, end)` that keeps the type of `array`. */
 export function part<A extends NumericArray>(array: A, start: number, end: number): A {
   return array.subarray(start, end) as A
 }
 
-/** The pieces in which an array travels; an empty array is one empty message. */
+/** Splits an array into messages. An empty array is one empty message. */
 function* pieces<A extends NumericArray>(array: A, pieceBytes: number): Generator<A> {
   const length = Math.max(1, Math.floor(pieceBytes / array.BYTES_PER_ELEMENT))
   if (array.length <= length) yield array
   else for (let start = 0; start < array.length; start += length) yield part(array, start, Math.min(array.length, start + length))
 }
 
-/** Starts sending `data`; the result is to be waited for with {@link all}. */
+/** Starts sending `data`. Wait for the result with {@link all}. */
 export function startSend(link: Link, data: NumericArray, to: number): Waitable[] {
   return Array.from(pieces(data, link.pieceBytes), (piece) => link.send(piece, to))
 }
@@ -47,7 +47,6 @@ export function startRecv(link: Link, into: NumericArray, from: number): Waitabl
   return Array.from(pieces(into, link.pieceBytes), (piece) => link.recv(piece, from))
 }
 
-/** Waits for all of them. */
 export function* all(waitables: readonly Waitable[]): Steps {
   for (const waitable of waitables) yield waitable
 }
@@ -60,7 +59,7 @@ export function* exchange(link: Link, data: NumericArray, to: number, into: Nume
   yield* all(sending)
 }
 
-/** Sends `data` (if any) to `to` while what arrives from `from` is folded into `target`: received (op) own. Two pieces are on the way at once. */
+/** Sends `data`, if any, to `to`, and meanwhile reduces the array from `from` into `target`: received (op) own. */
 export function* exchangeFold(
   link: Link,
   op: ReduceOp,
@@ -74,11 +73,11 @@ export function* exchangeFold(
   yield* all(sending)
 }
 
-/** Folds what arrives from `from` into `target`. */
+/** Reduces the array that `from` sends into `target`. Two messages are in flight at a time. */
 export function* fold(link: Link, op: ReduceOp, target: NumericArray, from: number): Steps {
   const cut = [...pieces(target, link.pieceBytes)]
   const longest = (cut[0] as NumericArray).length
-  // The second buffer keeps the wire busy: with one, the fold and the next message would take turns.
+  // With a second buffer, the next message can arrive while the current one is reduced.
   const scratch = cut.slice(0, 2).map(() => link.take(target, longest))
   try {
     const start = (index: number): { into: NumericArray; waitable: Waitable } => {

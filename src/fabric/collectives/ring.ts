@@ -6,7 +6,7 @@
  *            reduce-scatter      all-gather
  *   step      0   1   2           0   1   2
  *   rank 0    0   3   2           1   0   3        after the first half rank r owns the finished chunk r+1;
- *   rank 1    1   0   3           2   1   0        the second half hands the finished chunks round
+ *   rank 1    1   0   3           2   1   0        the second half passes the finished chunks on
  *   rank 2    2   1   0           3   2   1
  *   rank 3    3   2   1           0   3   2
  *
@@ -21,20 +21,20 @@ import type { Steps } from '../core/progress.ts'
 import { blockOf } from './blocks.ts'
 import { exchange, exchangeFold, type Link, part } from './link.ts'
 
-/** `data[i]` = fold over the ranks, in place on every rank. */
+/** Reduces `data` over all ranks, in place on every rank. */
 export function* ringAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
   yield* reduceHalf(link, data, op, 0)
   yield* gatherHalf(link, data, 1)
 }
 
-/** `into` = this rank's block of the fold; `data` is scratch afterwards. */
+/** Writes this rank's block of the reduction to `into`. Overwrites `data`. */
 export function* ringReduceScatter(link: Link, data: NumericArray, into: NumericArray, op: ReduceOp, lengths?: BlockLengths): Steps {
-  // Shifted by one against the all-reduce, so that rank r ends with chunk r.
+  // Shifted by one compared with the all-reduce, so that rank r ends with chunk r.
   yield* reduceHalf(link, data, op, -1, lengths)
   link.copy(chunk(link, data, link.rank, lengths), into)
 }
 
-/** `into` = the blocks of all ranks in rank order; `data` is this rank's (it may lie in its place in `into`). */
+/** Fills `into` with the blocks of all ranks, in rank order. `data` is this rank's block, and may already be its part of `into`. */
 export function* ringAllGather(link: Link, data: NumericArray, into: NumericArray, lengths?: BlockLengths): Steps {
   link.copy(data, chunk(link, into, link.rank, lengths))
   yield* gatherHalf(link, into, 0, lengths)

@@ -9,7 +9,7 @@ import type { Link } from './link.ts'
 import { ringAllGather, ringAllReduce, ringReduceScatter } from './ring.ts'
 import { treeAllReduce, treeBroadcast, treeReduce } from './tree.ts'
 
-/** All-reduce schedules by name. `native` stands for the ring where a transport has no all-reduce of its own. */
+/** All-reduce schedules by name. `native` means the ring on fabrics that have no all-reduce of their own. */
 export const allReduceSchedules = {
   native: ringAllReduce,
   ring: ringAllReduce,

@@ -8,7 +8,7 @@
  *   k = 2    4→0
  *
  * Reduce and broadcast: ⌈log₂ p⌉ rounds; a rank sends n bytes once (reduce), the root of a broadcast up to n⌈log₂ p⌉.
- * All-reduce = reduce to rank 0, then broadcast: the sum is made at one place, so all ranks hold the same bits.
+ * All-reduce = reduce to rank 0, then broadcast. One rank computes the sum, so all ranks hold the same bits.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
@@ -16,7 +16,7 @@ import type { ReduceOp } from '../communicator.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
 import { all, fold, type Link, startRecv, startSend } from './link.ts'
 
-/** Folds into `data` of the root; `data` of the other ranks is partly folded afterwards. */
+/** Reduces into the root's `data`. The `data` of other ranks contains partial results afterwards. */
 export function* treeReduce(link: Link, data: NumericArray, op: ReduceOp, root: number): Steps {
   const { size } = link
   const place = (link.rank - root + size) % size
@@ -29,7 +29,7 @@ export function* treeReduce(link: Link, data: NumericArray, op: ReduceOp, root: 
   }
 }
 
-/** `data` of the root arrives in `data` of every rank. */
+/** Copies the root's `data` to `data` of every rank. */
 export function* treeBroadcast(link: Link, data: NumericArray, root: number): Steps {
   const { size } = link
   const place = (link.rank - root + size) % size
@@ -43,7 +43,7 @@ export function* treeBroadcast(link: Link, data: NumericArray, root: number): St
   yield* all(sending)
 }
 
-/** `data[i]` = fold over the ranks, in place on every rank. */
+/** Reduces `data` over all ranks, in place on every rank. */
 export function* treeAllReduce(link: Link, data: NumericArray, op: ReduceOp): Steps {
   yield* treeReduce(link, data, op, 0)
   yield* treeBroadcast(link, data, 0)

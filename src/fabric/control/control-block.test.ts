@@ -16,7 +16,7 @@ function lane(control: ControlBlock, index: number): Lane {
 }
 
 describe('control block', () => {
-  it('keeps its parts apart for any number of lanes', () => {
+  it('has no overlapping parts for any number of lanes', () => {
     for (const numLanes of [1, 2, 3, 16, 17, 64]) {
       const layout = controlLayout(numLanes)
       const starts = [layout.lane(0), layout.group(0)]
@@ -28,7 +28,7 @@ describe('control block', () => {
     }
   })
 
-  it('shows what a lane waits for, until it does not', () => {
+  it('shows what a lane waits for until the wait ends', () => {
     const control = block(3)
     const own = lane(control, 1)
     own.begin({ label: 'allReduce #7', missing: () => [2, 0] }, 500)
@@ -56,11 +56,11 @@ describe('control block', () => {
     expect(control.reason).toMatchObject({ code: 'PEER_LOST', details: { ranks: [3] } })
   })
 
-  it('leaves it to the watchdog who is late where a wait cannot say for whom', () => {
+  it('leaves the timeout to the watchdog if a wait cannot name the missing ranks', () => {
     expect(lane(block(2), 0).timedOut({ label: 'pull' }, 500)).toBeUndefined()
   })
 
-  it('blames the end of a chain of waits', () => {
+  it('reports the rank at the end of a chain of waits', () => {
     const control = block(4)
     const lanes = [0, 1, 2, 3].map((index) => lane(control, index))
     lanes[1]?.begin({ label: 'recv from 2 tag 0', missing: () => [2] }, 1000)
@@ -69,7 +69,7 @@ describe('control block', () => {
     expect(error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [3] } })
   })
 
-  it('sees that a rank which is waited for has ended', () => {
+  it('detects that an awaited rank has ended', () => {
     const control = block(2)
     const own = lane(control, 0)
     const subject = { label: 'barrier #0', missing: () => [1] }
@@ -78,7 +78,7 @@ describe('control block', () => {
     expect(own.lost(subject)).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
   })
 
-  it('lends scratch in the segment and takes it back', () => {
+  it('hands out scratch arrays in the segment, and reuses returned ones', () => {
     const control = block(1)
     const own = lane(control, 0)
     const like = new Float32Array(0)

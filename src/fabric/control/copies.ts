@@ -2,7 +2,7 @@ import { type DType, dtypeOf, type NumericArray } from '../../memory/dtype.ts'
 import type { ControlBlock } from './control-block.ts'
 import { copyBytes, numCopies } from './control-layout.ts'
 
-/** Tells whether all ranks are done with the collective of a number. */
+/** Reports whether all ranks have finished the collective with a given number. */
 export interface Reader {
   hasEnded(number: number): boolean
 }
@@ -30,7 +30,7 @@ export class Copies {
     return reader === undefined || reader.hasEnded(this.#numbers[this.#place] as number)
   }
 
-  /** Copies `data` for the collective `number` of `reader`. @returns where the copy lies in the segment */
+  /** Copies `data` for the collective `number` of `reader`. @returns the byte offset of the copy in the segment */
   add(data: NumericArray, reader: Reader, number: number): number {
     const place = this.#place
     this.#place = (place + 1) % numCopies

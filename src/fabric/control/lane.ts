@@ -8,15 +8,15 @@ import { lane as word, laneState, numPieces, pieceBytes } from './control-layout
 import { Polling } from './polling.ts'
 import { upTo } from '../../up-to.ts'
 
-/** How a process's lanes are numbered in the world. */
+/** Maps the lanes of a process to world ranks. */
 export interface LanePlacement {
-  /** World rank of each lane's rank: lane l and its service lane share it. */
+  /** The world rank of each lane. A rank thread and its service thread have the same rank. */
   readonly rankOf: readonly number[]
-  /** Lanes that are rank threads come first. */
+  /** Number of rank threads. Their lanes come first. */
   readonly localRanks: number
 }
 
-/** One thread's place in the control block: how it waits, what it shows, and its scratch memory. */
+/** One thread's part of the control block: its waits, its status and its scratch memory. */
 export class Lane implements Parker, Workspace {
   readonly index: number
   readonly control: ControlBlock
@@ -27,7 +27,7 @@ export class Lane implements Parker, Workspace {
   readonly #placement: LanePlacement
   readonly #words: Int32Array<SharedArrayBuffer>
   readonly #at: number
-  /** Whether a time-out is decided in this thread, which sees who is missing, or by the driver's watchdog. */
+  /** Whether this thread reports its own timeouts, because it can see the missing ranks. Otherwise the driver's watchdog does. */
   readonly #decides: boolean
   readonly #free: number[] = upTo(numPieces)
   readonly #taken = new Map<number, number>()
@@ -54,7 +54,7 @@ export class Lane implements Parker, Workspace {
     return this.#placement.rankOf[lane] as number
   }
 
-  /** Counts an operation; throws what the run was cancelled with. */
+  /** Counts an operation. Throws the reason if the run was cancelled. */
   beginOperation(): void {
     const at = this.#at + word.operations
     this.#words[at] = (this.#words[at] as number) + 1
@@ -65,7 +65,7 @@ export class Lane implements Parker, Workspace {
     return this.#polling.goesOn(polls)
   }
 
-  /** Whoever changes something after this rings, and what was changed before is seen by the poll that follows. */
+  /** Announces a sleep. Threads that change something after this ring the doorbell, and the next poll sees all earlier changes. */
   ticket(): number {
     Atomics.store(this.#words, this.#at + word.sleepy, 1)
     return Atomics.load(this.#words, this.#at + word.doorbell)
@@ -81,13 +81,13 @@ export class Lane implements Parker, Workspace {
     if (this.control.cancelled) throw this.control.reason
     if (this.control.isLost(this.index)) {
       const rank = this.worldRank(this.index)
-      throw new PeerLostError(`rank ${rank} is back too late — expected a sign of life within its time-out, got none (raise timeoutMs)`, {
+      throw new PeerLostError(`rank ${rank} responded too late — expected a response within the timeout, got none (raise timeoutMs)`, {
         ranks: [rank],
       })
     }
   }
 
-  /** A sign of life: the rank's program goes on. */
+  /** Shows the watchdog that the rank's program makes progress. */
   turn(): void {
     const at = this.#at + word.turns
     this.#words[at] = ((this.#words[at] as number) + 1) | 0
@@ -98,40 +98,40 @@ export class Lane implements Parker, Workspace {
   }
 
   end(): void {
-    // Nobody waits for these: plain writes are seen soon enough.
+    // No thread waits for these words, so plain writes are enough.
     this.#words[this.#at + word.sleepy] = 0
     this.#words[this.#at + word.state] = laneState.running
   }
 
   timedOut(subject: WaitSubject, timeoutMs: number): TuttiError | undefined {
     const missing = subject.missing?.() ?? []
-    // A wait on shared memory cannot say for whom: the watchdog sees all ranks at one moment.
+    // A wait on shared memory cannot name the missing ranks. The watchdog can, because it sees all ranks at once.
     if (!this.#decides || missing.length === 0) return undefined
     const error = timeoutError(subject, timeoutMs, this.#culprits(missing))
     return new CollectiveTimeoutError(error.message, { ...error.details, step: this.control.stepOf(this.index) })
   }
 
-  /** A rank that has ended its program will never arrive. */
+  /** Returns an error if an awaited rank has ended its program, because it will never arrive. */
   lost(subject: WaitSubject): TuttiError | undefined {
     const ended = (subject.missing?.() ?? []).filter((rank) => {
       const lane = this.#placement.rankOf.indexOf(rank)
       if (lane < 0 || this.index >= this.#placement.localRanks) return false
-      // Whoever waits for letters is told of a lost rank by letter.
+      // A rank that waits for byte messages learns about lost ranks from a `lostTag` message instead.
       if (this.control.isLost(lane)) return subject.patient !== 'work'
       return this.control.stateOf(lane) === laneState.ended
     })
     if (ended.length === 0) return undefined
-    // What it did last may have become visible after it was looked at: only a second look counts.
+    // The last write of an ended rank may have become visible after the first check, so check again.
     const still = new Set(subject.missing?.() ?? [])
     const ranks = ended.filter((rank) => still.has(rank))
     if (ranks.length === 0) return undefined
     return new PeerLostError(
-      `${subject.label}: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} ended before — expected all ranks to take part, got the end of their program`,
+      `${subject.label}: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} ended too early — expected all workers to take part, got the end of their program`,
       { ranks, waitingFor: subject.label, step: this.control.stepOf(this.index) },
     )
   }
 
-  /** Follows the chain of waits: a rank that itself waits for another is not the one to blame. */
+  /** Follows the chain of waits to its end, because a rank that waits for another is not the cause of the delay. */
   #culprits(missing: readonly number[]): readonly number[] {
     const seen = new Set<number>()
     let blamed = [...missing]

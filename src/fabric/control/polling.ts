@@ -1,13 +1,13 @@
 import { koffi } from '../../memory/koffi.ts'
 import { raisePriority } from './priority.ts'
 
-/** Polls between two offers of the core to other programs. */
+/** Number of polls between two offers of the core to other programs. */
 const pollsPerOffer = 256
-/** A core that comes back later than this was used by another program, in ms. */
+/** If the thread gets its core back later than this, in ms, another program has used it. */
 const usedMs = 0.05
-/** After this time, more than one program has used it, so the thread shares the core with programs of its own session. */
+/** A longer delay, in ms, means that several programs ran. The thread then shares the core with programs of its own Linux session. */
 const longMs = 5
-/** After so many of these, the thread offers nothing any more. */
+/** After this many long delays, the thread stops offering its core. */
 const mostDelays = 5
 
 let offer: (() => number) | undefined
@@ -32,7 +32,7 @@ export class Polling {
   readonly #spins: number
   #delays = 0
 
-  /** @param spins - Most polls */
+  /** @param spins - Maximum number of polls */
   constructor(spins: number) {
     this.#spins = spins
   }

@@ -21,7 +21,7 @@ describe('headers', () => {
     ['element kind', { kind: 'allReduce', data: new Int32Array(8), op: 'sum' }],
     ['algorithm', { kind: 'allReduce', data: data(8), op: 'sum', algorithm: 'tree' }],
     ['kind', { kind: 'barrier' }],
-  ] as const)('name the rank with another %s', (_, odd) => {
+  ] as const)('identify the rank with a different %s', (_, odd) => {
     const usual = { kind: 'allReduce', data: data(8), op: 'sum' } as const
     const error = check([usual, odd, usual])
     expect(error?.details['ranks']).toEqual([1])
@@ -38,21 +38,21 @@ describe('headers', () => {
     expect(check(gather([2, 1, 2]))?.code).toBe('PROTOCOL')
   })
 
-  it('compare fingerprints, in any length', () => {
+  it('compare fingerprints of any length', () => {
     const words = new Int32Array(3 * headerWords)
     for (const [rank, text] of ['a'.repeat(1000), 'a'.repeat(1000), 'a'.repeat(999)].entries())
       writeAgreeHeader(text, words, rank * headerWords)
     expect(disagreement(words, 3, headerWords, 0)?.details['ranks']).toEqual([2])
   })
 
-  it('say what they are', () => {
+  it('are described by describeHeader', () => {
     expect(describeHeader(headers([{ kind: 'allReduce', data: data(8), op: 'sum', algorithm: 'ring' }]))).toBe(
       'allReduce sum float32[8] ring',
     )
     expect(describeHeader(headers([{ kind: 'broadcast', data: data(8), root: 2 }]))).toBe('broadcast float32[8] root 2')
   })
 
-  it('blame the few, and among equals those after the first', () => {
+  it('minority returns the ranks with a less common value, and keeps the first value on a tie', () => {
     expect(minority(['a', 'b', 'b'])).toEqual([0])
     expect(minority(['a', 'b'])).toEqual([1])
     expect(minority(['a', 'a'])).toEqual([])

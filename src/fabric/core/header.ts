@@ -1,12 +1,12 @@
 /**
- * The fixed-shape description of one collective that ranks compare before they exchange anything. MPI itself does not notice a
- * disagreement: other counts return success on one rank, other operations return wrong numbers on both.
+ * A fixed-size description of a collective, which ranks compare before they send data. MPI does not detect a mismatch: with different
+ * counts, one rank still succeeds, and with different operations, both get wrong numbers.
  *
  *   word   0      1      2   3          4     5       6
  *          kind   dtype  op  algorithm  root  length  block
  *
- * `length` is the n of the block rule and −1 where a rank cannot know it (gather and scatter away from the root); `block` is what this rank
- * brings or takes and is compared with `blockRange(n, p, rank)` then. Where ranks name the lengths of all blocks, it is their fingerprint.
+ * `length` is the total n, or −1 if the rank cannot know it (gather and scatter, except on the root). `block` is then the length of this
+ * rank's block, and is compared with `blockRange(n, p, rank)`. If the operation has `lengths`, `block` is their hash.
  * @packageDocumentation
  */
 import { ProtocolError } from '../../errors.ts'
@@ -47,12 +47,12 @@ export function writeHeader(operation: CollectiveOperation, into: Int32Array, at
   writeWord(into, at + 6, blockOf(operation))
 }
 
-/** A word that others look at meanwhile. Most stay as they are, and writing one takes its cache line away from them each time. */
+/** Writes a word only if it changes. Other ranks poll these words, and every write invalidates their cache line. */
 export function writeWord(into: Int32Array, at: number, value: number): void {
   if (into[at] !== value) into[at] = value
 }
 
-/** Header of `agree`: the fingerprint's hash stands where the length does. */
+/** Writes the header of `agree`. The hash of the fingerprint replaces `length` and `block`. */
 export function writeAgreeHeader(fingerprint: string, into: Int32Array, at = 0): void {
   into.fill(-1, at, at + headerWords)
   into[at] = kinds.indexOf('agree')
@@ -66,7 +66,7 @@ export function writeSplitHeader(into: Int32Array, at = 0): void {
   into[at] = kinds.indexOf('split')
 }
 
-/** FNV-1a over UTF-16 units, from two different starts. */
+/** FNV-1a over UTF-16 code units, with `start` as the offset basis. */
 function hash(text: string, start: number): number {
   let value = start
   for (let index = 0; index < text.length; index++) value = Math.imul(value ^ text.charCodeAt(index), 0x01000193)
@@ -100,20 +100,22 @@ function blockOf(operation: CollectiveOperation): number {
   return lengths === undefined ? -1 : hash(lengths.join(), 0x811c9dc5)
 }
 
-/** True when the headers of two ranks (at word offsets `a` and `b`) are equal; blocks of rooted operations, which differ, are checked by {@link disagreement}. */
+/**
+ * Whether the headers at word offsets `a` and `b` are equal. {@link disagreement} checks the blocks of gather and scatter, which differ.
+ */
 export function sameHeader(words: Int32Array, a: number, b: number): boolean {
   for (let word = 0; word < headerWords; word++) if (words[a + word] !== words[b + word]) return false
   return true
 }
 
-/** Gather and scatter: the root knows the length, the others their block, so equal words alone prove nothing. */
+/** Whether equal headers are not enough. In gather and scatter, only the root knows the length, and the others know their block. */
 export function needsBlocks(words: Int32Array, at: number): boolean {
   const kind = kinds[words[at] as number]
   return kind === 'gather' || kind === 'scatter' || kind === 'agree'
 }
 
 /**
- * What is wrong with the headers of all ranks, `stride` words apart, or undefined.
+ * Compares the headers of all ranks, which are `stride` words apart. Returns an error if they do not match.
  * @param number - Sequence number of the collective on this communicator, for the message.
  */
 export function disagreement(words: Int32Array, size: number, stride: number, number: number): ProtocolError | undefined {
@@ -162,9 +164,9 @@ function sameButLength(words: Int32Array, at: number): boolean {
   return true
 }
 
-/** `allReduce sum float32[1024] ring`. */
+/** Describes a header, such as `allReduce sum float32[1024] ring`. */
 export function describeHeader(words: Int32Array, at = 0): string {
-  const kind = kinds[words[at] as number] ?? 'nothing known'
+  const kind = kinds[words[at] as number] ?? 'unknown operation'
   const dtype = dtypes[words[at + 1] as number]
   const parts: string[] = [kind]
   const op = ops[words[at + 2] as number]
@@ -178,7 +180,7 @@ export function describeHeader(words: Int32Array, at = 0): string {
   return parts.join(' ')
 }
 
-/** Ranks whose value is not the most common one; among equally common ones that of the lowest rank stands. */
+/** The ranks whose value is not the most common one. On a tie, the value of the lowest rank counts as most common. */
 export function minority(values: readonly string[]): number[] {
   const counts = new Map<string, number>()
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)

@@ -7,8 +7,9 @@ import type { BlockLengths, Operation } from '../communicator.ts'
 export const tagLimit = 2 ** 20
 
 /**
- * Refuses what cannot be right whatever the other ranks do.
- * @throws {ShapeError} for a wrong length, rank or tag; {@link DTypeError} for elements that cannot be reduced or differ between the two arrays.
+ * Rejects an operation that is invalid regardless of what the other ranks do.
+ * @throws {ShapeError} for a wrong length, rank or tag; {@link DTypeError} for elements that cannot be reduced or differ between the two
+ * arrays.
  */
 export function validateOperation(operation: Operation, rank: number, size: number): void {
   switch (operation.kind) {
@@ -69,7 +70,7 @@ function validateBlock(kind: string, block: NumericArray, whole: NumericArray, r
   const { start, end } = blockOf(whole.length, size, rank, lengths)
   if (block.length !== end - start) {
     throw new ShapeError(
-      `${kind}: rank ${rank} has a block of another length — expected ${end - start} of ${whole.length} elements over ${size} ranks, got ${block.length} (${lengths === undefined ? 'cut with blockRange' : 'see `lengths`'})`,
+      `${kind}: wrong block length on rank ${rank} — expected ${end - start} of ${whole.length} elements over ${size} ranks, got ${block.length} (${lengths === undefined ? 'split the array with blockRange' : 'see `lengths`'})`,
     )
   }
 }
@@ -78,22 +79,22 @@ function validateLengths(kind: string, lengths: BlockLengths, length: number, si
   const sum = lengths.reduce((total, each) => total + (Number.isInteger(each) && each >= 0 ? each : Number.NaN), 0)
   if (lengths.length === size && sum === length) return
   throw new ShapeError(
-    `${kind}: lengths do not fit — expected ${size} whole numbers that sum to ${length}, got ${lengths.length} with the sum ${sum}`,
+    `${kind}: invalid lengths — expected ${size} integers that sum to ${length}, got ${lengths.length} with the sum ${sum}`,
   )
 }
 
 function validateAllToAll(data: NumericArray, into: NumericArray, size: number): void {
   if (dtypeOf(data) !== dtypeOf(into)) throw mixed('allToAll', data, into)
   if (data.length !== into.length || data.length % size !== 0) {
-    throw new ShapeError(`allToAll: lengths do not fit — expected two equal multiples of ${size}, got ${data.length} and ${into.length}`)
+    throw new ShapeError(`allToAll: invalid lengths — expected two equal multiples of ${size}, got ${data.length} and ${into.length}`)
   }
 }
 
 function mixed(kind: string, a: NumericArray, b: NumericArray): DTypeError {
-  return new DTypeError(`${kind}: two element kinds — expected one, got ${dtypeOf(a)} and ${dtypeOf(b)}`)
+  return new DTypeError(`${kind}: the arrays have different element types — expected one type, got ${dtypeOf(a)} and ${dtypeOf(b)}`)
 }
 
-/** Bytes of the array that decides what an operation costs. */
+/** Size in bytes of the array that determines the cost of an operation. */
 export function operationBytes(operation: Operation): number {
   switch (operation.kind) {
     case 'barrier':

@@ -1,6 +1,6 @@
 import type { U8 } from '../../memory/dtype.ts'
 
-/** A piece of the outbox that is in use, between its neighbours. */
+/** A used range of the outbox, in a doubly linked list. */
 export interface Place {
   readonly start: number
   readonly end: number
@@ -11,9 +11,9 @@ export interface Place {
 const alignment = 64
 
 /**
- * Where letters lie until they are taken. Places are given back in any order, so that a letter that nobody takes for long keeps only its own bytes:
+ * Stores messages until they are collected. Ranges are freed in any order, so a message that stays long blocks only its own bytes:
  *
- *   edge ⇄ [letter to 1] ⇄ free ⇄ [letter to 3][letter to 1] ⇄ free ⇄ edge        the search goes on behind the last one
+ *   edge ⇄ [message to 1] ⇄ free ⇄ [message to 3][message to 1] ⇄ free ⇄ edge        the search continues after the newest one
  */
 export class Outbox {
   readonly bytes: U8
@@ -33,7 +33,7 @@ export class Outbox {
     return this.#edge.after === this.#edge
   }
 
-  /** A free place for `length` bytes, or undefined while there is none. */
+  /** Reserves `length` bytes. Returns undefined if there is no room. */
   take(length: number): Place | undefined {
     const needed = Math.ceil(length / alignment) * alignment
     let before = this.#last

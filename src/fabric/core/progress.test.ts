@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { TuttiError } from '../../errors.ts'
 import { moved, type Parker, Progress, type Steps, timeoutError } from './progress.ts'
 
-/** A thread that never sleeps: `onSleep` is what happens meanwhile. */
+/** A parker that calls `onSleep` instead of sleeping. */
 function parker(onSleep: () => void = () => {}): Parker & { sleeps: number } {
   const self = {
     sleeps: 0,
@@ -42,7 +42,7 @@ describe('progress', () => {
     expect(progress.active).toBe(0)
   })
 
-  it('does not sleep when a later task has freed an earlier one', () => {
+  it('does not sleep if a later task has unblocked an earlier one', () => {
     const thread = parker()
     const progress = new Progress(thread, 1000)
     let ready = false
@@ -64,7 +64,7 @@ describe('progress', () => {
     expect(thread.sleeps).toBe(0)
   })
 
-  it('throws what a task failed with, in wait and in test, and lets generators clean up', () => {
+  it('rethrows the error of a task in wait and in test, and lets generators clean up', () => {
     const progress = new Progress(parker(), 1000)
     let cleaned = false
     const failing = progress.spawn(
@@ -104,7 +104,7 @@ describe('progress', () => {
     let ended = false
     const progress = new Progress(
       parker(() => {
-        // As after Ctrl-Z and fg: the clock has gone on.
+        // The clock jumps, as after Ctrl-Z and fg.
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1300)
         ended = true
       }),
@@ -132,7 +132,7 @@ describe('progress', () => {
     )
   })
 
-  it('brings collectives to their end before a native call, but not a plain receive', () => {
+  it('settle finishes collectives before a native call, but not a plain receive', () => {
     let steps = 0
     const progress = new Progress(parker(), 1000)
     progress.spawn(

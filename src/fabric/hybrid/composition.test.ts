@@ -20,22 +20,22 @@ function links(operation: CollectiveOperation, numProcesses: number, perProcess 
   return sent
 }
 
-describe('what a composed collective sends', () => {
-  it('allReduce: to the first of each process, a ring of the firsts, and back', () => {
+describe('the traffic of a composed collective', () => {
+  it('allReduce sends to the first thread of each process, around a ring of those threads, and back', () => {
     const operation: CollectiveOperation = { kind: 'allReduce', data, op: 'sum' }
     expect(links(operation, 2)).toEqual({ '1→0': bytes, '3→2': bytes, '0→2': bytes, '2→0': bytes, '0→1': bytes, '2→3': bytes })
     const planned = [0, 1].map((local) => plannedComposition(operation, { process: 1, numProcesses: 2, perProcess: 2 }, local))
-    // One round in, two between, one out, for those that only wait as well.
+    // One round inside, two between the processes, one inside. Ranks that only wait count them too.
     expect(planned.map(({ rounds }) => rounds)).toEqual([4, 4])
     expect(planned[0]?.algorithm).toBe('ring between processes')
   })
 
-  it('broadcast and reduce cross from process to process, whatever thread the root is', () => {
+  it('broadcast and reduce send between first threads, whichever thread is the root', () => {
     expect(links({ kind: 'broadcast', data, root: 3 }, 2)).toEqual({ '3→2': bytes, '2→0': bytes, '0→1': bytes })
     expect(links({ kind: 'reduce', data, op: 'sum', root: 1 }, 2)).toEqual({ '1→0': bytes, '3→2': bytes, '2→0': bytes, '0→1': bytes })
   })
 
-  it('is that of the processes alone where each has one rank', () => {
+  it('equals the traffic between processes if each has one rank', () => {
     const { algorithm, sends } = plannedComposition(
       { kind: 'allReduce', data, op: 'sum' },
       { process: 0, numProcesses: 4, perProcess: 1 },

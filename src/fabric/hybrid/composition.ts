@@ -1,11 +1,11 @@
 /**
- * Collectives of all ranks as three parts: inside each process, between the processes, inside again. All threads of a process take part in the
+ * Splits a collective of all ranks into three parts: inside each process, between the processes, inside again. All threads of a process take part in the
  * first and the last; the first thread of each does the middle.
  *
  *   barrier     barrier                      barrier                  barrier
  *   broadcast   root's process: root → all   root's process → others  other processes: first → all
- *   reduce      fold to the first            reduce to root's process root's process: first → all (others' data is left over anyway)
- *   allReduce   fold to the first            allReduce                first → all
+ *   reduce      reduce to the first          reduce to root's process root's process: first → all (others' data is unspecified)
+ *   allReduce   reduce to the first          allReduce                first → all
  *
  * @packageDocumentation
  */
@@ -15,14 +15,14 @@ import { moved, type Steps } from '../core/progress.ts'
 import type { MpiChannel } from '../mpi/mpi-channel.ts'
 import type { ThreadChannel } from '../threads/thread-channel.ts'
 
-/** What a process does before, between the processes, and after. */
+/** The collectives that run inside a process first, then between the processes, then inside again. */
 interface Parts {
   readonly before?: CollectiveOperation | undefined
   readonly between: CollectiveOperation
   readonly after?: CollectiveOperation | undefined
 }
 
-/** A process among equal ones, each with the same number of ranks in a row. */
+/** The position of a process. All processes have the same number of consecutive ranks. */
 export interface ProcessPlace {
   readonly process: number
   readonly numProcesses: number
@@ -65,8 +65,8 @@ export function partsOf(operation: CollectiveOperation, { process, perProcess }:
 }
 
 /**
- * What local rank `local` of a process sends in all parts. Inside a process memory carries it, and the formulas count what messages in its place
- * would come to, as on `threads`.
+ * The traffic of local rank `local` in all three parts. Inside a process, the formulas count the messages that shared memory replaces, as
+ * on `threads`.
  */
 export function plannedComposition(operation: CollectiveOperation, place: ProcessPlace, local: number): PlannedTraffic {
   const { process, numProcesses, perProcess } = place
@@ -74,7 +74,7 @@ export function plannedComposition(operation: CollectiveOperation, place: Proces
   const inside = (part: CollectiveOperation | undefined): PlannedTraffic | undefined =>
     part && ranked(plannedTraffic(part, local, perProcess, []), (to) => process * perProcess + to)
   const middle = ranked(plannedTraffic(between, process, numProcesses, []), (to) => to * perProcess)
-  // The others wait for the first thread's rounds.
+  // The other threads wait for the first thread, so its rounds count for them too.
   const parts = [inside(before), local === 0 ? middle : { ...middle, sends: [] }, inside(after)].filter((part) => part !== undefined)
   return {
     algorithm: perProcess === 1 ? middle.algorithm : `${middle.algorithm} between processes`,
@@ -88,8 +88,8 @@ function ranked(planned: PlannedTraffic, rankOf: (to: number) => number): Planne
 }
 
 /**
- * Runs the parts. The collectives of both sides are numbered in the order in which operations were started, but only once their headers agree:
- * an operation on which ranks disagree takes no numbers anywhere.
+ * Runs the three parts. The inner and outer collectives are numbered in the order in which the operations started.
+ * An operation gets its numbers only after the header check, so one on which ranks disagree uses none.
  */
 export class Composition {
   readonly #inside: ThreadChannel
@@ -107,12 +107,12 @@ export class Composition {
     this.#place = place
   }
 
-  /** What this rank sends. */
+  /** The traffic of this rank. */
   planned(operation: CollectiveOperation): PlannedTraffic {
     return plannedComposition(operation, this.#place, this.#inside.rank)
   }
 
-  /** The steps of `operation`, after those of `check` (if any), which throw when ranks disagree. */
+  /** Runs `check`, if given, and then `operation`. The check throws if ranks disagree. */
   start(operation: CollectiveOperation, check: Steps | undefined): Steps {
     return this.#inTurn(this.#tickets++, operation, check)
   }

@@ -2,21 +2,21 @@ import type { Request } from '../communicator.ts'
 import type { Progress } from '../core/progress.ts'
 import type { RankTask } from '../launch.ts'
 
-/** Between two looks for letters while a promise is awaited, in ms. */
+/** Interval between polls for byte messages while a promise is awaited, in ms. */
 const lettersMs = 2
 
 /** The thread that a rank runs on. */
 export interface RankThread {
   readonly progress: Progress
-  /** A sign of life. */
+  /** Shows the watchdog that the rank makes progress. */
   turn(): void
-  /** @throws what the run was cancelled with. */
+  /** @throws the reason if the run was cancelled. */
   check(): void
 }
 
 /**
- * Runs a rank's generator on a thread that may block: requests are waited for, promises awaited. What they fail with is thrown into the
- * generator, so that its `finally` blocks run.
+ * Runs a rank's generator on a thread that may block. Waits for requests and awaits promises. Their errors are thrown into the generator,
+ * so that its `finally` blocks run.
  */
 export async function driveTask<R>(task: RankTask<R>, thread: RankThread): Promise<R> {
   let next = task.next(undefined)
@@ -39,7 +39,7 @@ export async function driveTask<R>(task: RankTask<R>, thread: RankThread): Promi
   return next.value
 }
 
-/** Letters are taken in meanwhile. */
+/** Awaits `promise`, and collects byte messages meanwhile. */
 async function listening(promise: Promise<unknown>, thread: RankThread): Promise<unknown> {
   const timer = setInterval(() => {
     thread.turn()

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { FrameReader, frame } from './frames.ts'
 
 describe('frames', () => {
-  it('come out as they went in, however the stream is cut', () => {
+  it('are read back unchanged, however the stream is split', () => {
     fc.assert(
       fc.property(fc.array(fc.anything({ maxDepth: 1 })), fc.array(fc.integer({ min: 1, max: 20 })), (values, cuts) => {
         const bytes = Buffer.concat(values.map(frame))
@@ -20,12 +20,12 @@ describe('frames', () => {
     )
   })
 
-  it('refuse more than the limit', () => {
+  it('are rejected if they exceed the limit', () => {
     const reader = new FrameReader(() => {}, 10)
     expect(() => reader.push(frame('a text that is longer than that'))).toThrow(RangeError)
   })
 
-  it('give back what follows when they are stopped', () => {
+  it('stop returns the unread bytes', () => {
     const out: unknown[] = []
     const reader: FrameReader = new FrameReader((value) => {
       out.push(value)

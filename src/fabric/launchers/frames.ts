@@ -1,26 +1,26 @@
 /**
- * Frames on a byte stream: a length as u32 little-endian, then v8-serialised data. Used on the connections of control threads, and for the job on
- * the standard input of the first process.
+ * Packets on a byte stream: a length as u32 little-endian, then v8-serialised data. Control threads use them on their connections, and the
+ * first process reads its job in this format from standard input.
  * @packageDocumentation
  */
 import { Buffer } from 'node:buffer'
 import { deserialize, serialize } from 'node:v8'
 
 const headBytes = 4
-/** Frames beyond this are a mistake or an attack, not a message. */
+/** The largest length that the header can hold. */
 const maxFrameBytes = 2 ** 32 - 1
 
-/** One frame. */
+/** Encodes a value as one packet. */
 export function frame(value: unknown): Buffer {
   const body = serialize(value)
-  if (body.length > maxFrameBytes) throw new RangeError(`frame of ${body.length} bytes`)
+  if (body.length > maxFrameBytes) throw new RangeError(`packet too large — expected at most ${maxFrameBytes} bytes, got ${body.length}`)
   const bytes = Buffer.allocUnsafe(headBytes + body.length)
   bytes.writeUInt32LE(body.length, 0)
   body.copy(bytes, headBytes)
   return bytes
 }
 
-/** Puts frames together again. */
+/** Decodes packets from the chunks of a stream. */
 export class FrameReader {
   readonly #onFrame: (value: unknown) => void
   readonly #limit: number
@@ -29,13 +29,13 @@ export class FrameReader {
   #wanted: number | undefined
   #stopped = false
 
-  /** @param limit - Largest frame that is accepted, in bytes. */
+  /** @param limit - Largest packet that is accepted, in bytes. */
   constructor(onFrame: (value: unknown) => void, limit = maxFrameBytes) {
     this.#onFrame = onFrame
     this.#limit = limit
   }
 
-  /** @throws {RangeError} when a frame is longer than the limit. */
+  /** @throws {RangeError} if a packet is longer than the limit. */
   push(chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#size += chunk.length
@@ -43,7 +43,8 @@ export class FrameReader {
       if (this.#wanted === undefined) {
         if (this.#size < headBytes) return
         this.#wanted = this.#take(headBytes).readUInt32LE(0)
-        if (this.#wanted > this.#limit) throw new RangeError(`frame of ${this.#wanted} bytes, at most ${this.#limit} expected`)
+        if (this.#wanted > this.#limit)
+          throw new RangeError(`packet too large — expected at most ${this.#limit} bytes, got ${this.#wanted}`)
       }
       if (this.#size < this.#wanted) return
       const body = this.#take(this.#wanted)
@@ -53,7 +54,7 @@ export class FrameReader {
     }
   }
 
-  /** Stops after the present frame and gives back what has not been read. */
+  /** Stops after the current packet, and returns the unread bytes. */
   stop(): Buffer {
     this.#stopped = true
     return this.#take(this.#size)

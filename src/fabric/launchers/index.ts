@@ -3,14 +3,14 @@ import { fabricNames, type Launch, type LaunchOptions, type LaunchResult } from 
 import { parseHosts, requireSlots } from '../mpi/host-list.ts'
 
 /**
- * Runs a rank module on every rank of a fabric and reports how it ended. Resolves (it does not reject) when ranks fail: see
- * {@link LaunchResult.error}; by then every thread and process that it started has ended.
+ * Runs a rank module on every rank of a fabric. Resolves after all its threads and processes have ended.
+ * If ranks fail, it does not reject, but sets {@link LaunchResult.error}.
  *
- * @throws {ConfigError} when the options cannot be; {@link TransportError} when the fabric is not there (no mpirun, another MPI).
+ * @throws {ConfigError} for invalid options; {@link TransportError} if the fabric is not available (no mpirun, or an unsupported MPI).
  */
 export const launch: Launch = async <Job, Result>(given: LaunchOptions<Job>): Promise<LaunchResult<Result>> => {
   checkLaunch(given)
-  // Timers and the words that threads share end at 2³¹ ms.
+  // Timers and the int32 words that threads share hold at most 2³¹ − 1 ms.
   const options = { ...given, timeoutMs: Math.min(given.timeoutMs ?? defaultTimeoutMs, 0x7fffffff) }
   if (options.fabric === 'virtual' || options.fabric === 'threads') {
     const { launchLocal } = await import('./launch-local.ts')
@@ -22,22 +22,22 @@ export const launch: Launch = async <Job, Result>(given: LaunchOptions<Job>): Pr
 }
 
 const defaultTimeoutMs = 60_000
-/** Most ranks of `threads` and of one process of `hybrid`. */
+/** Maximum number of ranks on `threads`, and per process on `hybrid`. */
 const maxThreads = 128
 
-/** What of a launch can be refused before it starts. */
+/** The launch options that can be checked in advance. */
 export type CheckedOptions = Pick<
   LaunchOptions<unknown>,
   'fabric' | 'workers' | 'threadsPerProcess' | 'hosts' | 'mpirunArgs' | 'faults' | 'timeoutMs'
 >
 
-/** Checks options without starting anything. @throws {ConfigError} when they cannot be. */
+/** Checks options without starting anything. @throws {ConfigError} if they are invalid. */
 export function checkLaunch(options: CheckedOptions): void {
   const { fabric, workers, threadsPerProcess, faults = [], timeoutMs } = options
   if (!fabricNames.includes(fabric))
     throw new ConfigError(`launch: unknown fabric — expected ${fabricNames.join(', ')}, got ${String(fabric)}`)
   if (!Number.isInteger(workers) || workers < 1)
-    throw new ConfigError(`launch: wrong number of workers — expected a whole number from 1, got ${workers}`)
+    throw new ConfigError(`launch: wrong number of workers — expected a positive integer, got ${workers}`)
   if (fabric === 'threads' && workers > maxThreads) {
     throw new ConfigError(`launch: too many threads — expected at most ${maxThreads}, got ${workers} (use \`mpi\` or \`hybrid\`)`)
   }
@@ -48,7 +48,7 @@ export function checkLaunch(options: CheckedOptions): void {
   }
   if (fabric === 'hybrid' && threadsPerProcess !== undefined && (threadsPerProcess < 1 || workers % threadsPerProcess !== 0)) {
     throw new ConfigError(
-      `launch: workers do not fit the processes — expected a multiple of threadsPerProcess ${threadsPerProcess}, got ${workers}`,
+      `launch: workers cannot be divided among processes — expected a multiple of threadsPerProcess ${threadsPerProcess}, got ${workers}`,
     )
   }
   const { hosts, mpirunArgs } = options
@@ -60,6 +60,6 @@ export function checkLaunch(options: CheckedOptions): void {
   if (timeoutMs !== undefined && !(timeoutMs > 0)) throw new ConfigError(`launch: wrong timeoutMs — expected more than 0, got ${timeoutMs}`)
   for (const fault of faults) {
     if (fault.rank >= workers || fault.rank < 0)
-      throw new ConfigError(`launch: fault on no rank — expected a rank from 0 to ${workers - 1}, got ${fault.rank}`)
+      throw new ConfigError(`launch: invalid rank for a fault — expected a rank from 0 to ${workers - 1}, got ${fault.rank}`)
   }
 }

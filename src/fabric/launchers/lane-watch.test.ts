@@ -4,7 +4,7 @@ import { ControlBlock } from '../control/control-block.ts'
 import { controlLayout } from '../control/control-layout.ts'
 import { LaneWatch } from './lane-watch.ts'
 
-it('measures the present wait, and the silence after it, without the time in which the process was stopped', () => {
+it('measures the current wait and the idle time after it, without the time in which the process was suspended', () => {
   const { sizeBytes } = controlLayout(1)
   const segment = Segment.create(sizeBytes, 'watch test')
   const control = new ControlBlock(segment, segment.allocate('uint8', sizeBytes, 'control').byteOffset, 1)

@@ -1,16 +1,16 @@
 import type { ControlBlock } from '../control/control-block.ts'
 import type { RankStatus } from './messages.ts'
 
-/** Between two looks; beyond it this process was stopped for a while (Ctrl-Z), which is neither waiting nor silence. */
+/** A longer gap between two calls of `look` means that the process was suspended (Ctrl-Z). Such time is not counted. */
 const longestPauseMs = 2000
 
-/** Something that stays the same for a while. */
+/** A value, and the time since which it has not changed. */
 interface Unchanged {
   value: number
   since: number
 }
 
-/** How long each thread of a process has been in the wait that it is in, and since when its program has not gone on. */
+/** Measures for each thread of a process how long its current wait has lasted, and how long it has made no progress. */
 export class LaneWatch {
   readonly #control: ControlBlock
   readonly #ranks: readonly number[]
@@ -24,7 +24,7 @@ export class LaneWatch {
     this.#lookedAt = now
   }
 
-  /** The state of all threads. To be asked every few hundred milliseconds. */
+  /** Returns the status of all threads. Call it every few hundred milliseconds. */
   look(now = performance.now()): RankStatus[] {
     const paused = now - this.#lookedAt > longestPauseMs ? now - this.#lookedAt : 0
     this.#lookedAt = now
@@ -32,12 +32,12 @@ export class LaneWatch {
     return Array.from({ length: this.#control.numLanes }, (_, lane): RankStatus => {
       const status = this.#control.status(lane)
       const waits = sinceWhen(this.#waits, lane, status.waits, now, paused)
-      // Silence begins after the last wait.
+      // `quietMs` starts at the end of the last wait.
       const quiet = status.state === 'running' || status.state === 'hanging'
       const turns = sinceWhen(this.#turns, lane, quiet ? status.turns + status.operations + status.step : Number.NaN, now, paused)
       return {
         ...status,
-        // What a lost rank does concerns nobody any more.
+        // A lost rank counts as ended, whatever its thread still does.
         state: this.#control.isLost(lane) ? 'ended' : status.state,
         rank: ranks[lane % ranks.length] as number,
         service: lane >= ranks.length,

@@ -2,15 +2,15 @@ import { koffi } from '../../memory/koffi.ts'
 
 const cleanups = new Set<() => void>()
 
-/** Has {@link exitNow} call `cleanup` first. @returns what takes that back */
+/** Makes {@link exitNow} call `cleanup` first. @returns a function that cancels this */
 export function beforeExitNow(cleanup: () => void): () => void {
   cleanups.add(cleanup)
   return () => cleanups.delete(cleanup)
 }
 
 /**
- * Ends the process at once with libc's `_exit`: no exit handlers, which would wait for threads that are stuck in native code. The last resort,
- * after everything has been said.
+ * Ends the process at once with libc's `_exit`. This skips exit handlers, which would wait for threads that are stuck in native code.
+ * Use it as a last resort, after all output is written.
  */
 export function exitNow(code: number): never {
   for (const cleanup of cleanups) cleanup()
@@ -18,7 +18,7 @@ export function exitNow(code: number): never {
     const name = process.platform === 'darwin' ? 'libSystem.B.dylib' : 'libc.so.6'
     if (process.platform !== 'win32') koffi.load(name).func('_exit', 'void', ['int'])(code)
   } catch {
-    // No such library: SIGKILL loses the code but ends the process all the same.
+    // libc was not found. SIGKILL also ends the process, but loses the exit code.
     process.kill(process.pid, 'SIGKILL')
   }
   process.exit(code)

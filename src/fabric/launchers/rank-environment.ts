@@ -7,7 +7,7 @@ import type { ControlBlock } from '../control/control-block.ts'
 import type { RankEnvironment, Transfer } from '../launch.ts'
 import type { BeginMessage, FromThread } from './messages.ts'
 
-/** The parts of an environment in which the transports differ. */
+/** The parts of an environment that differ between fabrics. */
 export interface EnvironmentParts {
   readonly comm: Communicator
   readonly mailbox: Communicator | undefined
@@ -35,7 +35,7 @@ export function rankEnvironment(
   const segments = Object.fromEntries(Object.entries(begin.segments).map(([label, ref]) => [label, Segment.attach(ref)]))
   const allocate = <D extends DType>(region: Region, dtype: D, length: number, label: string): ArrayOf[D] => {
     const array = region.allocate(dtype, length, label)
-    // The control thread learns where things lie, so that it can save them when this thread no longer can.
+    // Tell the control thread where the array is, so that it can save the array if this thread no longer can.
     post({ type: 'allocated', rank, label, shared: region === shared, handle: segment.handleOf(array, dtype) })
     return array
   }

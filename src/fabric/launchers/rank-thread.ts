@@ -1,6 +1,6 @@
 /**
- * Entry of every worker thread of the fabric: rank threads, service threads, and the one thread of `virtual`. Waits for messages of its control
- * thread between runs; during a run it blocks wherever its rank does.
+ * The entry point of all fabric threads: rank threads, service threads and the single thread of `virtual`.
+ * Between runs, the thread waits for messages from its control thread. During a run, it blocks whenever its rank waits.
  * @packageDocumentation
  */
 import { setFlagsFromString } from 'node:v8'

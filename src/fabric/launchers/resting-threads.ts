@@ -5,19 +5,19 @@ import { processState } from '../../memory/once-a-process.ts'
 import type { Segment } from '../../memory/segment.ts'
 import type { ToThread } from './messages.ts'
 
-/** How long a thread rests before it ends, in ms. */
+/** How long an idle thread is kept, in ms. */
 const restMs = 5000
-/** A thread that has seen more memory than this holds it until it is told to tidy. */
+/** After a run with more memory than this, the thread is told to run the garbage collector. */
 const muchBytes = 2 ** 26
 
-/** Threads that have served a run and wait for the next: to load the package anew takes longer than many runs. */
+/** Idle threads that wait for the next run. Loading the package in a new thread takes longer than many runs do. */
 const resting = new Map<Worker, NodeJS.Timeout>()
-/** The settings with which each was started: it keeps a copy. */
+/** The environment variables that each thread started with. A thread keeps its own copy. */
 const settings = new WeakMap<Worker, string>()
 
-/** A worker thread of the fabric: one that rests, if there is one, else a new one. */
+/** Returns an idle thread if there is one, and otherwise starts a new one. */
 export function startThread(): Worker {
-  // Threads that are started from now on know of each other.
+  // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
   processState()
   const wanted = JSON.stringify(givenEnvironment())
   for (const worker of resting.keys()) {
@@ -25,13 +25,17 @@ export function startThread(): Worker {
     wake(worker)
     return worker
   }
-  // Without the flags of this process: loaders of a development tool have no business in a rank.
+  // Do not pass on the flags of this process, because the loaders of development tools must not run in a rank.
   const worker = new Worker(new URL('./rank-thread.js', import.meta.url), { execArgv: [] })
   settings.set(worker, wanted)
   return worker
 }
 
-/** Lets a thread in which nothing runs any more wait for another run. @param seen - Memory of its last one. @returns false where enough do */
+/**
+ * Keeps an idle thread for another run.
+ * @param seen - The segments of its last run.
+ * @returns false if enough threads are kept already
+ */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
   if (resting.size >= availableParallelism()) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
@@ -41,7 +45,7 @@ export function restThread(worker: Worker, seen: readonly (Segment | undefined)[
     worker.postMessage({ type: 'exit' })
   }, restMs).unref()
   resting.set(worker, timer)
-  // Nobody waits for it: neither the end of the program nor whoever would hear of its errors.
+  // An idle thread must not keep the program alive, and its errors are ignored.
   worker.unref()
   worker.on('error', forget).on('exit', forget)
   return true

@@ -6,7 +6,7 @@ import { type ProcessLink, Run } from './run.ts'
 
 const module = new URL('file:///none')
 
-/** A run of three ranks in one process, and what the process is told. */
+/** Starts a run of three ranks in one process, and records the messages to that process. */
 function start(options: { onEvent?: () => void } = {}) {
   const told: DownMessage['type'][] = []
   const run = new Run<number>({ fabric: 'threads', workers: 3, module, job: undefined, ...options }, 3, 1)
@@ -28,7 +28,7 @@ describe('the error of a run', () => {
     expect(run.error).toMatchObject({ code: 'RANK_FAILED', message: 'rank 1: no data', details: { ranks: [1] } })
   })
 
-  it('is the loss if the lost rank says nothing', async () => {
+  it('is the loss if the lost rank reports no error', async () => {
     const { run, failed } = start()
     failed(2, lost(1))
     expect(run.error).toBeUndefined()
@@ -45,7 +45,7 @@ describe('a run that is stopped', () => {
     expect(told).toContain('fail')
   })
 
-  it('asks its ranks to stop after that', () => {
+  it('asks its ranks to stop after the first step', () => {
     const { run, link, told } = start({ onEvent: () => {} })
     run.receive(link, { type: 'event', rank: 0, bytes: serialize('a step') })
     run.stop()

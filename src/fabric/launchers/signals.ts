@@ -1,7 +1,7 @@
 import type { LaunchOptions } from '../launch.ts'
 import type { Run } from './run.ts'
 
-/** Passes the caller's signals on to the run; returns what stops listening. */
+/** Forwards the caller's signals to the run. Returns a function that stops listening. */
 export function listenToSignals(options: LaunchOptions<unknown>, run: Run<unknown>): () => void {
   const { signal, stopAtOnce } = options
   const stop = (): void => run.stop()

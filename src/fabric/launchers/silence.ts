@@ -1,4 +1,4 @@
-/** Silence is believed after a second look, in ms. */
+/** Extra time to read pending data before silence is reported, in ms. */
 const secondLookMs = 1000
 
 /** Notices when the other end of a connection stops sending. */

@@ -2,9 +2,9 @@ import { availableParallelism } from 'node:os'
 import type { ProcessSpec } from './messages.ts'
 
 /**
- * Polls before a thread sleeps, because being woken takes longer than most waits. On memory that is about a millisecond; each poll of MPI takes far
- * longer. Where this run has more threads than cores, they sleep almost at once. On a machine that is busy with other programs, polling ends early
- * (`Polling`).
+ * How often a thread polls before it sleeps. It polls because waking up takes longer than most waits.
+ * On shared memory, the polls take about a millisecond in total; each poll of MPI takes far longer. With more threads than cores, threads
+ * sleep almost at once. If other programs keep the machine busy, `Polling` stops early.
  */
 export function spinsFor(threadsOnHost: number, transport: ProcessSpec['transport']): number {
   if (threadsOnHost > availableParallelism()) return 20

@@ -1,19 +1,19 @@
 import type { ErrorCode, ErrorJSON } from '../../errors.ts'
 
-/** Errors that are about the run as a whole: every rank records the same. */
+/** Errors that concern the whole run, so every rank records the same one. */
 const shared: ReadonlySet<ErrorCode> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT', 'PROTOCOL', 'ABORT'])
 
-/** What the other ranks are told when `rank` failed with `error`. */
+/** The error that the other ranks receive when `rank` has failed with `error`. */
 export function spreadError(error: ErrorJSON, rank: number): ErrorJSON {
   if (shared.has(error.code)) return { ...error, details: { ranks: [rank], ...withoutOwn(error.details) } }
   return {
     code: 'PEER_LOST',
-    message: `rank ${rank} failed — expected all ranks to run to the end, got: ${error.message}`,
+    message: `rank ${rank} failed — expected all workers to finish, got: ${error.message}`,
     details: { ranks: [rank], cause: error.code },
   }
 }
 
-/** The error of the run: the first cause, with the rank in its message, and its host if that is another one than the driver's. */
+/** The error of the run. Adds the rank to the message of the first cause, and its host if that is not the driver's host. */
 export function causeError(error: ErrorJSON, rank: number, host?: string): ErrorJSON {
   const isOfAll = (shared.has(error.code) && error.details['ranks'] !== undefined) || error.code === 'CHECKPOINT'
   const named = isOfAll || error.message.startsWith(`rank ${rank}`)
@@ -22,7 +22,7 @@ export function causeError(error: ErrorJSON, rank: number, host?: string): Error
   return { code: error.code, message: named ? error.message : `${who}: ${error.message}`, details }
 }
 
-/** Details that are those of the rank that recorded the error. */
+/** Removes the details that describe the reporting rank. */
 function withoutOwn(details: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const { rank: _rank, step: _step, ...rest } = details
   return rest

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import type { RankUsage } from './messages.ts'
 
-/** What runs before this one have cost, on a thread that serves several. */
+/** The CPU seconds of earlier runs on this thread. */
 let before = { thread: 0, process: 0 }
 
-/** A run has ended on the calling thread: the next one does not pay for it. */
+/** Marks the end of a run on this thread, so that its CPU time does not count for the next run. */
 export function closeUsage(): void {
   before = { thread: threadSeconds() ?? 0, process: processSeconds() }
 }
@@ -16,9 +16,9 @@ function processSeconds(): number {
 }
 
 /**
- * What a run has cost on the calling thread: its own CPU seconds where the system tells (Linux), those of its process otherwise, and the peak
- * resident bytes of its process.
- * @param whole - Count the CPU of the whole process (a rank that has its process to itself).
+ * The CPU seconds of the current run, and the peak resident bytes of the process. CPU time is per thread on Linux, and otherwise per
+ * process.
+ * @param whole - Count the CPU time of the whole process, for a rank that is alone in it.
  */
 export function usageNow(whole: boolean): RankUsage {
   const seconds = whole ? undefined : threadSeconds()
@@ -34,12 +34,12 @@ function threadSeconds(): number | undefined {
   return scheduled(0)
 }
 
-/** Seconds in which the calling thread could have gone on and had no core, because other programs had them all; 0 where the system does not tell. */
+/** Seconds that this thread was runnable but had no core, because other programs used all of them. 0 if the system does not report it. */
 export function queuedSeconds(): number {
   return scheduled(1) ?? 0
 }
 
-/** Of the thread that reads: seconds on a core (field 0) or waiting for one (field 1). */
+/** Seconds that this thread ran on a core (field 0) or waited for one (field 1). */
 function scheduled(field: 0 | 1): number | undefined {
   try {
     const nanoseconds = Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[field])
@@ -49,13 +49,13 @@ function scheduled(field: 0 | 1): number | undefined {
   }
 }
 
-/** Most memory of this process since its program was loaded: `maxRSS` of a child process starts at what its parent had when it was forked. */
+/** The peak memory of this process since it loaded its program. Avoids `maxRSS`, which a forked process inherits from its parent. */
 export function peakBytes(): number {
   try {
     const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]
     if (kibibytes !== undefined) return Number(kibibytes) * 1024
   } catch {
-    // There is no such file but on Linux.
+    // Only Linux has this file.
   }
   return process.resourceUsage().maxRSS * 1024
 }

@@ -41,19 +41,19 @@ describe('watchdog', () => {
     expect(verdict?.details['ranks']).toEqual([2])
   })
 
-  it('blames the rank whose process has fallen silent, whatever it said last', () => {
+  it('blames the rank whose process stopped reporting, whatever its last status was', () => {
     const watchdog = new Watchdog(3, undefined)
     watchdog.look([status(1, { waitingMs: 0 })], 1000)
     const verdict = watchdog.look([status(2, { state: 'running', waitingMs: 0 }), status(0)], 9000)
     expect(verdict?.details['ranks']).toEqual([1])
   })
 
-  it('calls a rank that has ended lost', () => {
+  it('reports a rank that has ended as lost', () => {
     const verdict = new Watchdog(2, undefined).look([status(1, { state: 'ended', waitingMs: 0 }), status(0)])
     expect(verdict).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
   })
 
-  it('lets a rank wait for work as long as another one has something to do', () => {
+  it('lets a rank wait for work while another rank is busy', () => {
     const watchdog = new Watchdog(3, undefined)
     const waiting = [status(0, { patient: 'work', label: 'letter with tag 5' }), status(2, { patient: 'work', label: 'letter' })]
     expect(watchdog.look([status(1, { state: 'running', waitingMs: 0 }), ...waiting])).toBeUndefined()
@@ -65,7 +65,7 @@ describe('watchdog', () => {
     })
   })
 
-  it('lets a rank that has done its steps wait for as long as others take theirs', () => {
+  it('lets a rank that has finished its steps wait while others make progress', () => {
     const watchdog = new Watchdog(3, undefined)
     const done = status(0, { patient: 'steps' })
     const busy = (quietMs: number) => status(1, { state: 'running', waitingMs: 0, quietMs })
@@ -73,7 +73,7 @@ describe('watchdog', () => {
     expect(watchdog.look([busy(2000), done])).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [1] } })
   })
 
-  it('is patient until the time-out, and tells of long waits before', () => {
+  it('reports long waits as stalls, and fails only after the timeout', () => {
     const stalls: Stall[] = []
     const watchdog = new Watchdog(2, (stall) => stalls.push(stall))
     expect(

@@ -1,9 +1,9 @@
 /**
- * Compares what all ranks are doing. A rank that has waited for longer than its time-out did so for somebody: the ranks that do not wait, or
- * those whose count of operations is behind.
+ * Finds the cause of a timeout by comparing the status of all ranks. It blames the ranks that do not wait, or else those that have
+ * started fewer operations.
  *
  *   rank   state     operations   waiting
- *   0      waiting   512          61 s      allReduce #512        ┐ time-out: blame 2, which computes (or hangs)
+ *   0      waiting   512          61 s      allReduce #512        ┐ timeout: blame 2, which computes (or hangs)
  *   1      waiting   512          61 s      allReduce #512        │
  *   2      running   511           0        "forward step 511"    ┘
  *
@@ -14,7 +14,7 @@ import type { Stall } from '../launch.ts'
 import type { RankStatus } from './messages.ts'
 import { upTo } from '../../up-to.ts'
 
-/** A rank whose process has not said anything for this long is the first to be blamed, in ms (it says something every 200). */
+/** A rank whose process has not reported for this long is blamed first, in ms. Processes report every 200 ms. */
 const silentMs = 2500
 /** How often a stall is reported again, in ms of waiting. */
 const repeatMs = 5000
@@ -24,7 +24,7 @@ export class Watchdog {
   readonly #worldSize: number
   readonly #onStall: ((stall: Stall) => void) | undefined
   readonly #last = new Map<number, RankStatus>()
-  /** When each rank was last heard of, in ms. */
+  /** The time of each rank's last report, in ms. */
   readonly #heard = new Map<number, number>()
   readonly #told = new Map<number, number>()
 
@@ -33,7 +33,7 @@ export class Watchdog {
     this.#onStall = onStall
   }
 
-  /** Takes in new statuses; returns the error of the run when a rank has waited too long. */
+  /** Records new statuses. Returns the error of the run if a rank has waited too long. */
   look(statuses: readonly RankStatus[], now = performance.now()): ErrorJSON | undefined {
     for (const status of statuses) {
       if (status.service) continue
@@ -49,7 +49,7 @@ export class Watchdog {
       }
       if (status.patient === 'steps' && this.#anyGetsOn(status)) continue
       this.#tell(status)
-      // A rank that sees by itself who is missing decides at its time-out; this is for those that are blocked in a native call.
+      // A rank that can see the missing ranks reports its own timeout. This check is for ranks that are blocked in a native call.
       if (tooLong(status)) return this.#verdict(status, now)
     }
     return undefined
@@ -69,18 +69,18 @@ export class Watchdog {
     })
   }
 
-  /** Whether another rank has done something within the time-out. */
+  /** Whether another rank has made progress within the timeout. */
   #anyGetsOn({ rank, timeoutMs }: RankStatus): boolean {
     const isStill = ({ state, waitingMs, quietMs }: RankStatus) => state === 'ended' || Math.max(waitingMs, quietMs) > timeoutMs
     return [...this.#last.values()].some((other) => other.rank !== rank && !isStill(other))
   }
 
-  /** Who waits for work may do so as long as anybody has something to do: not when all wait, nor for a rank that hangs. */
+  /** A rank may wait for work while any other rank is busy. Returns an error if all ranks wait, or if one hangs. */
   #hopeless(status: RankStatus): ErrorJSON | undefined {
     const all = Array.from({ length: this.#worldSize }, (_, rank) => this.#last.get(rank))
     const hanging = all.flatMap((each) => (each?.state === 'hanging' && each.quietMs > each.timeoutMs + graceMs ? [each.rank] : []))
     if (hanging.length > 0) {
-      const message = `${status.label}: no answer — expected one within ${status.timeoutMs} ms, got none: rank ${hanging.join(', ')} hangs`
+      const message = `${status.label}: timed out — expected a response within ${status.timeoutMs} ms, got none because rank ${hanging.join(', ')} hangs`
       return { code: 'COLLECTIVE_TIMEOUT', message, details: { ranks: hanging, timeoutMs: status.timeoutMs, waitingFor: status.label } }
     }
     const waiting = all.filter((each) => each?.state === 'waiting') as RankStatus[]
@@ -90,7 +90,7 @@ export class Watchdog {
     if (waiting.length > mostTold) told.push(`${waiting.length - mostTold} more wait`)
     return {
       code: 'PROTOCOL',
-      message: `deadlock: no rank can go on — expected somebody to write, got: ${told.join(', ')}`,
+      message: `deadlock: all workers are waiting — expected a worker to send, got: ${told.join(', ')}`,
       details: { ranks: waiting.map(({ rank }) => rank), timeoutMs: status.timeoutMs },
     }
   }
@@ -102,15 +102,15 @@ export class Watchdog {
     const who =
       ranks.length === 0
         ? 'all ranks wait for each other'
-        : `rank${plural} ${ranks.join(', ')} ${ended ? 'ended before' : 'did not arrive'}`
+        : `rank${plural} ${ranks.join(', ')} ${ended ? 'ended too early' : 'did not arrive'}`
     const doing = ranks.flatMap((rank) => {
       const text = this.#last.get(rank)?.text
       return text === undefined || text === '' ? [] : [`rank ${rank}: ${text}`]
     })
-    const last = doing.length === 0 ? '' : `; last words of ${doing.join(', ')}`
+    const last = doing.length === 0 ? '' : `; last status of ${doing.join(', ')}`
     return {
       code: ended ? 'PEER_LOST' : 'COLLECTIVE_TIMEOUT',
-      message: `${status.label}: no answer — expected all ranks within ${status.timeoutMs} ms, got none on rank ${status.rank}: ${who}${last} (a rank hangs, or timeoutMs is too short)`,
+      message: `${status.label}: timed out — expected all workers within ${status.timeoutMs} ms, got no response on rank ${status.rank}: ${who}${last} (check whether a worker hangs, or raise timeoutMs)`,
       details: { ranks, timeoutMs: status.timeoutMs, waitingFor: status.label },
     }
   }
@@ -130,9 +130,9 @@ export class Watchdog {
   }
 }
 
-/** Beyond the time-out, so that a rank that can name the missing ones does so itself. */
+/** Extra time after the timeout, so that a rank that can name the missing ranks reports first. */
 const graceMs = 500
-/** Most ranks of a deadlock whose waits are told one by one. */
+/** Maximum number of ranks that a deadlock error lists. */
 const mostTold = 8
 
 function tooLong({ waitingMs, timeoutMs }: RankStatus): boolean {

@@ -7,19 +7,19 @@ import type { ProcessLink, Run } from '../launchers/run.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
 import { ownNetworks } from './interfaces.ts'
 
-/** A connection that has not shown the token may send no more than this. */
+/** Maximum bytes that a connection may send before it has presented the token. */
 const helloBytes = 65_536
 /** All processes must have connected within this time, in ms. */
 const startMs = 90_000
 /**
- * A process that sends nothing for this long is lost, in ms: its host is gone, or it is stopped. While it reads its data it may be blocked, so only the
- * probes that the system sends on an idle connection count until then.
+ * A process that sends nothing for this long is lost, in ms, because its host is down or it is suspended.
+ * A process may block while it loads its data, so until then only TCP keepalive applies.
  */
 const silentMs = 30_000
-/** Between two signs of life to each process that has its data, in ms. */
+/** Interval between heartbeats to each process that has loaded its data, in ms. */
 const aliveEveryMs = 5000
 
-/** Where control threads connect to: one connection for each process of the run. */
+/** The server that control threads connect to, with one connection per process of the run. */
 export class DriverServer {
   readonly token: string
   readonly #run: Run<unknown>
@@ -74,7 +74,7 @@ export class DriverServer {
     if (ranks.length === 0) return
     this.#run.fail({
       code: 'COLLECTIVE_TIMEOUT',
-      message: `launch: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} did not start — expected a connection within ${startMs / 1000} s, got none (are the hosts reachable, is the port open?)`,
+      message: `launch: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} did not start — expected a connection within ${startMs / 1000} s, got none (check that the hosts are reachable and the port is open)`,
       details: { ranks },
     })
   }
@@ -87,7 +87,7 @@ export class DriverServer {
     let silence: SilenceWatch | undefined
     const silent = (): void => {
       if (link !== undefined)
-        this.#run.gone(link, `no sign of life ${link.host === undefined ? '' : `from host ${link.host} `}for ${silentMs / 1000} s`)
+        this.#run.gone(link, `no response ${link.host === undefined ? '' : `from host ${link.host} `}for ${silentMs / 1000} s`)
       socket.destroy()
     }
     let reader = new FrameReader((value) => {
@@ -123,7 +123,7 @@ export class DriverServer {
         socket.destroy()
       }
     })
-    // A connection that ends without a message from the worker has lost its network path.
+    // These two errors mean that the network path to the worker is lost.
     socket.on('error', ({ code }: NodeJS.ErrnoException) => (code === 'ETIMEDOUT' || code === 'EHOSTUNREACH' ? silent() : socket.destroy()))
     socket.on('close', () => {
       this.#sockets.delete(socket)
@@ -140,7 +140,7 @@ function sameToken(a: string, b: string): boolean {
   return timingSafeEqual(digest(a), digest(b))
 }
 
-/** Addresses at which ranks of other hosts can reach this one; the loopback last, for those on this host. */
+/** The addresses at which other hosts can reach this one. The loopback comes last, for ranks on this host. */
 export function ownAddresses(everywhere: boolean): string[] {
   if (!everywhere) return ['127.0.0.1']
   const { outside, bridges } = ownNetworks()

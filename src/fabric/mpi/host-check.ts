@@ -7,20 +7,20 @@ import { fileURLToPath } from 'node:url'
 import type { ProbedHost, Reached } from './host-probe.ts'
 import type { Network } from './interfaces.ts'
 
-/** A probe must answer within this time, in ms: ssh to a host that is down gives up before. */
+/** Maximum time for a probe to respond, in ms. ssh gives up earlier on a host that is down. */
 const answerMs = 10_000
-/** A probe may take this long to end what was left on its host, in ms. */
+/** Maximum time for a probe to end leftover processes on its host, in ms. */
 const leaveMs = 3000
 
 /** How mpirun reaches other hosts. */
 export interface HostCheckOptions {
   readonly names: readonly string[]
   readonly mpirunArgs: readonly string[]
-  /** On the command line of the daemons of this run. */
+  /** A token on the command line of this run's daemons. */
   readonly mark: string
 }
 
-/** Starts a program on one node of the allocation, beside what runs there. */
+/** Starts a program on one node of the allocation, alongside the running jobs. */
 const inSlurm = ['srun', '--overlap', '--nodes=1', '--ntasks=1', '--mpi=none', '--quiet', `--immediate=${answerMs / 2000}`] as const
 
 interface Probe {
@@ -31,7 +31,10 @@ interface Probe {
   complaint: string
 }
 
-/** Finds out why a run on several hosts does not start: starts a small program on each of them, as mpirun would, and lets them connect to each other. */
+/**
+ * Finds out why a run on several hosts does not start. Like mpirun, it starts a small probe on each host, and the probes connect to each
+ * other.
+ */
 export class HostCheck {
   readonly #options: HostCheckOptions
   readonly #probes: Probe[] = []
@@ -41,13 +44,13 @@ export class HostCheck {
     this.#options = options
   }
 
-  /** One line that says what is wrong and what to do; undefined if nothing is. */
+  /** Returns one line with the problem and its fix, or undefined if the hosts work. */
   problem(): Promise<string | undefined> {
     this.#problem ??= this.#look()
     return this.#problem
   }
 
-  /** Ends the daemons of the run that are left on the hosts, as far as these have been looked at. */
+  /** Ends the run's leftover daemons on the hosts that were probed. */
   async end(): Promise<void> {
     await Promise.all(
       this.#probes.map(async ({ child }) => {
@@ -65,7 +68,7 @@ export class HostCheck {
     const silent = this.#probes.find((_, host) => found[host] === undefined)
     // Slurm may also be too busy to start another program.
     if (silent !== undefined) return this.#usesSlurm ? undefined : this.#unreachable(silent)
-    // Two names may be those of one machine: its addresses are no mistake then.
+    // Two names may refer to one machine. Equal addresses are not an error then.
     const machines = found.map((host) => JSON.stringify(host?.networks))
     const isFirst = (_: unknown, at: number): boolean => machines.indexOf(machines[at] as string) === at
     const probes = this.#probes.filter(isFirst)
@@ -100,7 +103,7 @@ export class HostCheck {
     return probe
   }
 
-  /** In an allocation of Slurm, mpirun starts its daemons by srun, unless it is told to use a remote shell. */
+  /** In a Slurm allocation, mpirun starts its daemons with srun, unless a remote shell is configured. */
   get #usesSlurm(): boolean {
     return (
       process.env['SLURM_JOB_ID'] !== undefined && this.#parameter('plm_rsh_agent') === undefined && this.#parameter('plm') === undefined
@@ -117,7 +120,7 @@ export class HostCheck {
     return at < 0 ? process.env[`OMPI_MCA_${name}`] : this.#options.mpirunArgs[at + 1]
   }
 
-  /** Whether Open MPI sends over this network, as far as the user has chosen some. */
+  /** Whether Open MPI uses this network, given the interfaces that the user has included or excluded. */
   #isUsed(network: Network): boolean {
     const included = this.#parameter('btl_tcp_if_include')
     const excluded = this.#parameter('btl_tcp_if_exclude')
@@ -129,11 +132,11 @@ export class HostCheck {
     const said = complaint.split('\n').map((line) => line.trim())
     const why = said.find((line) => /error|denied|refused|not found|no such/i.test(line)) ?? said.findLast((line) => line !== '')
     const got = why ?? `no answer within ${answerMs / 1000} s`
-    // ssh itself ends with 255, and otherwise with the code of the program on the other host.
+    // ssh exits with 255 if it fails itself, and otherwise with the code of the remote program.
     const isMissing = child.exitCode !== null && child.exitCode !== 255
     return isMissing
       ? `hosts: ${name} cannot run tutti — expected Node and this package at the same paths as here, got: ${got} (install them there, or use a shared folder)`
-      : `hosts: ${name} cannot be reached — expected ssh to work without a question, got: ${got} (try: ssh ${name} true)`
+      : `hosts: ${name} cannot be reached — expected ssh to work without a prompt, got: ${got} (try: ssh ${name} true)`
   }
 }
 
@@ -143,7 +146,7 @@ async function isThisHost(name: string): Promise<boolean> {
   return Object.values(networkInterfaces()).some((entries) => entries?.some((entry) => entry.address === address))
 }
 
-/** The next line of a probe; undefined if it has ended, or is late. */
+/** The next line from a probe, or undefined if the probe has ended or timed out. */
 async function answerOf({ lines }: Probe): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<undefined>((resolve) => {
@@ -169,18 +172,18 @@ function blocked(names: readonly string[], hosts: readonly ProbedHost[], reached
     for (const [index, addresses] of ofOthers.entries()) {
       const to = index < from ? index : index + 1
       const shared = addresses.filter(({ isShared }) => isShared)
-      // Between two networks, one way is enough.
+      // If the hosts share no network, one working address is enough.
       const failed = shared.length > 0 ? shared : addresses.every(({ fault }) => fault !== undefined) ? addresses : []
       const first = failed.find(({ fault }) => fault !== undefined)
       if (first === undefined) continue
-      const mend = ['open these ports in the firewall', choose(hosts, first.address)].filter(Boolean).join(', or ')
-      return `hosts: ${names[from]} cannot connect to ${names[to]} at ${first.address}, port ${hosts[to]?.port} — expected TCP between all hosts on all ports from 1024, got: ${first.fault} (${mend})`
+      const advice = ['open these ports in the firewall', choose(hosts, first.address)].filter(Boolean).join(', or ')
+      return `hosts: ${names[from]} cannot connect to ${names[to]} at ${first.address}, port ${hosts[to]?.port} — expected TCP between all hosts on all ports from 1024, got: ${first.fault} (${advice})`
     }
   }
   return undefined
 }
 
-/** How to choose a network that all hosts have, and in which `address` is not; undefined if there is none. */
+/** Advice on choosing a network that all hosts share and that does not contain `address`. Undefined if there is none. */
 function choose(hosts: readonly ProbedHost[], address: string): string | undefined {
   const common = hosts[0]?.networks
     .map(({ cidr }) => networkOf(cidr))

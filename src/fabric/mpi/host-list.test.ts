@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { leavesThisHost, numberOfHosts, parseHosts, processHosts, requireSlots } from './host-list.ts'
 
 describe('a host list', () => {
-  it('is names, with or without a number', () => {
+  it('consists of names with optional slots', () => {
     expect(parseHosts(['a', 'b.example:12', '10.0.0.1:*', '+n0'])).toEqual([
       { name: 'a', slots: 1 },
       { name: 'b.example', slots: 12 },
@@ -11,11 +11,11 @@ describe('a host list', () => {
     ])
   })
 
-  it.each([['a:'], ['a:0'], ['a:x'], ['a b'], ['a,b'], ['']])('refuses %j', (host) => {
+  it.each([['a:'], ['a:0'], ['a:x'], ['a b'], ['a,b'], ['']])('rejects %j', (host) => {
     expect(() => parseHosts([host])).toThrow(/^hosts: not a host/)
   })
 
-  it('refuses an empty one', () => {
+  it('must not be empty', () => {
     expect(() => parseHosts([])).toThrow(/empty/)
   })
 
@@ -49,7 +49,7 @@ describe('slots', () => {
   })
 })
 
-describe('where processes go', () => {
+describe('leavesThisHost', () => {
   it.each([
     [undefined, [], {}, false],
     [['a'], [], {}, true],
@@ -61,7 +61,7 @@ describe('where processes go', () => {
     [undefined, [], { SLURM_JOB_ID: '7', SLURM_JOB_NUM_NODES: '1' }, false],
     [undefined, [], { PBS_NODEFILE: '/var/spool/nodes' }, true],
     [undefined, [], { OMPI_MCA_orte_default_hostfile: 'hosts' }, true],
-  ])('hosts %j, arguments %j, %j: elsewhere is %j', (hosts, args, env, expected) => {
+  ])('hosts %j, arguments %j, environment %j: %j', (hosts, args, env, expected) => {
     expect(leavesThisHost(hosts, args, env)).toBe(expected)
   })
 })
@@ -70,6 +70,6 @@ it.each([
   [['a:8', 'b:8', 'c'], {}, 3],
   [undefined, { SLURM_JOB_ID: '7', SLURM_JOB_NUM_NODES: '4' }, 4],
   [[], {}, 1],
-])('hosts %j in %j are %i', (hosts, env, expected) => {
+])('numberOfHosts of %j in environment %j is %i', (hosts, env, expected) => {
   expect(numberOfHosts(hosts, env)).toBe(expected)
 })

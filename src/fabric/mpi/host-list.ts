@@ -3,12 +3,12 @@ import { ConfigError } from '../../errors.ts'
 /** A host as `mpirun --host` takes it. */
 export interface HostEntry {
   readonly name: string
-  /** Ranks that it may have: 1 when nothing is said, `all` for `name:*` (as many as mpirun finds there). */
+  /** Maximum number of ranks (default: 1). `all`, written `name:*`, means as many as mpirun finds on the host. */
   readonly slots: number | 'all'
 }
 
 /**
- * Takes `name`, `name:8` and `name:*` apart.
+ * Parses `name`, `name:8` and `name:*`.
  * @throws {ConfigError} for anything else, and for an empty list.
  */
 export function parseHosts(hosts: readonly string[]): readonly HostEntry[] {
@@ -22,8 +22,8 @@ export function parseHosts(hosts: readonly string[]): readonly HostEntry[] {
 }
 
 /**
- * The host list of `hybrid` for mpirun, which counts processes where ours counts ranks. Where all hosts have as many slots, processes are shared out evenly:
- * mpirun itself would fill one host before it goes on to the next.
+ * Converts the host list of `hybrid`, which counts ranks, to one for mpirun, which counts processes.
+ * If all hosts have equal slots, the processes are divided evenly, because mpirun would fill one host before it uses the next.
  */
 export function processHosts(hosts: readonly string[], numProcesses: number, ranksPerProcess: number): readonly string[] {
   const entries = parseHosts(hosts)
@@ -54,7 +54,7 @@ export function requireSlots(
   )
 }
 
-/** How many hosts a run has: those of the list, or of the job of Slurm in which it starts; 1 where neither is known. */
+/** The number of hosts in the list, or else in the current Slurm job, or else 1. */
 export function numberOfHosts(hosts: readonly string[] | undefined, env: NodeJS.ProcessEnv = process.env): number {
   if (hosts !== undefined && hosts.length > 0) return hosts.length
   return env['SLURM_JOB_ID'] === undefined ? 1 : Number(env['SLURM_JOB_NUM_NODES'] ?? env['SLURM_NNODES'] ?? 1)
@@ -65,8 +65,8 @@ const hostOptions = /^-{1,2}(host|hostfile|machinefile|default-hostfile|app)$|^-
 const hostParameters = /^(orte_default_hostfile|rmaps_rank_file_path|orte_rankfile)$/
 
 /**
- * Whether mpirun will start processes on other machines than this one: a host list, options of mpirun that name hosts, or an allocation that it
- * finds by itself (Slurm, PBS, LSF, Grid Engine).
+ * Whether mpirun will start processes on other machines. It does so with a host list, with options that name hosts, or in an allocation
+ * that it detects (Slurm, PBS, LSF, Grid Engine).
  */
 export function leavesThisHost(
   hosts: readonly string[] | undefined,

@@ -1,5 +1,5 @@
 /**
- * Runs on each host of a run that does not start: `node host-probe.js MARK`. It speaks JSON, one line each, with the driver (host-check.ts).
+ * Runs on each host of a run that does not start: `node host-probe.js MARK`. It exchanges lines of JSON with the driver (host-check.ts).
  *
  *   probe ── its networks and its port ──▶ driver
  *         ◀── the other hosts ────────────
@@ -28,11 +28,11 @@ export interface Reached {
   readonly address: string
   /** Both hosts are in the network of this address, so Open MPI will use it. */
   readonly isShared: boolean
-  /** Why it does not. */
+  /** The reason if the address cannot be reached. */
   readonly fault?: string
 }
 
-/** A host that drops packets does not answer at all. */
+/** Connection timeout in ms, because a host that drops packets never responds. */
 const connectMs = 3000
 
 const { outside } = ownNetworks()

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
 
-/** A network of this machine, with its address there. */
+/** A network interface of this machine. */
 export interface Network {
   /** Name of the interface, such as `eth0`. */
   readonly name: string
@@ -9,12 +9,12 @@ export interface Network {
   readonly cidr: string
 }
 
-/** Bridges that Docker, Podman, libvirt and LXC make for containers and virtual machines of this machine alone. */
+/** Local bridges that Docker, Podman, libvirt and LXC create for containers and virtual machines. */
 const bridge = /^(docker|podman|cni-podman|virbr|lxcbr|lxdbr|incusbr)\d+$|^br-[0-9a-f]{12}$/
 
 /**
- * The IPv4 networks of this machine, without the loopback. Bridges of containers are apart: every host has one with the same address, so other hosts
- * cannot be reached there.
+ * The IPv4 networks of this machine, without the loopback. Container bridges are listed separately. They have the same address on every
+ * host, so they cannot reach other hosts.
  */
 export function ownNetworks(): { readonly outside: readonly Network[]; readonly bridges: readonly Network[] } {
   const all = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>

@@ -5,7 +5,7 @@ import type { RunSpec } from '../launchers/messages.ts'
 /** How ranks find their processes and the driver. */
 export interface JobPlace {
   readonly ranksPerProcess: number
-  /** Processes that take part; a waiting world may have more. */
+  /** The number of processes that take part. A resident world may have more. */
   readonly numProcesses: number
   /** Where the driver listens, in the order in which to try. */
   readonly addresses: readonly string[]
@@ -14,15 +14,15 @@ export interface JobPlace {
   readonly token: string
 }
 
-/** What goes down the standard input to the first process, and by broadcast to all. */
+/** The job, which the first process reads from standard input and broadcasts to the others. */
 export interface JobFrame extends JobPlace {
   readonly run: RunSpec
   readonly transport: 'mpi' | 'hybrid'
-  /** In a waiting world only; processes of `launch` are told on their command line. */
+  /** Only used in a resident world. Processes that `launch` starts get the module on their command line. */
   readonly moduleUrl: string
 }
 
-/** What the processes of a run are sent. */
+/** Builds the job for the processes of a run. */
 export function jobFrame(options: LaunchOptions<unknown>, place: JobPlace): JobFrame {
   const { workers, timeoutMs = 60_000, shape, faults, fabric, module } = options
   return {

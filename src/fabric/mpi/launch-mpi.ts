@@ -16,22 +16,22 @@ import { Mpirun } from './mpirun.ts'
 import { namedHosts } from './named-hosts.ts'
 import { residentWorld } from './resident.ts'
 
-/** Hosts whose processes have not connected by then are looked at, in ms. */
+/** If processes have not connected after this time, in ms, their hosts are checked. */
 const lateMs = 10_000
-/** From the end of the run to the end of mpirun, in ms: a shorter time for a user who has interrupted the run. */
+/** Time for mpirun to exit after the run has ended, in ms. It is shorter if the user has interrupted the run. */
 const leaveMs = { finished: 4000, interrupted: 300 } as const
-/** Processes of a failed run have this long to go by themselves, in ms. Those of an aborted run have nothing to save. */
+/** Time for the processes of a failed run to exit by themselves, in ms. An aborted run has nothing to save. */
 const patienceMs = { failed: 5000, aborted: 300 } as const
-/** Connections of a process that has just been lost are given this long to bring their last words, in ms. */
+/** Time to read the last messages from open connections after mpirun has exited, in ms. */
 const lastWordsMs = 2500
 
-/** A process of a rank takes more than this before it has anything to learn from. */
+/** A lower bound for the memory of one process before it loads any data. */
 const processBytes = 50e6
 const fewerProcesses = 'use fewer workers, several threads in each process with the fabric hybrid, or more hosts'
 
-/** Runs all ranks as processes of mpirun (`mpi`: one rank each, `hybrid`: several threads each), or in the world that already waits. */
+/** Runs the ranks under mpirun, or in the resident world if there is one. `mpi` has one rank per process, and `hybrid` several. */
 export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promise<LaunchResult<Result>> {
-  // Its processes look at what is free, and cannot ask for what this one keeps.
+  // The new processes check the free memory, and cannot make this process release what it keeps for reuse.
   giveBackMemory()
   const ranksPerProcess = options.fabric === 'hybrid' ? threadsOf(options) : 1
   const numProcesses = options.workers / ranksPerProcess
@@ -66,7 +66,7 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   })
   const forget = listenToSignals(options, run)
   try {
-    // Stays open: when it closes, the first process knows that the driver is gone.
+    // Standard input stays open, because the first process takes its closing as the end of the driver.
     mpirun.child.stdin?.write(frame(serialize(job)))
     const stuck = run.failed.then(() => endStuck(run, server, mpirun))
     await Promise.race([run.ended, stuck, mpirun.exited.then((how) => afterExit(run, server, mpirun, how, check))])
@@ -83,28 +83,28 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
   return result.error && mpirun.death !== undefined ? { ...result, error: diedWith(result.error, mpirun.death) } : result
 }
 
-/** Ranks that were lost because mpirun was. */
+/** Rewrites the error of lost ranks if the cause is that mpirun died. */
 function diedWith(error: ErrorJSON, death: string): ErrorJSON {
   if (error.code !== 'PEER_LOST') return error
-  const message = `mpirun ended and all ranks with it — expected it to run as long as they do, got: ${death}`
+  const message = `mpirun ended and all workers with it — expected it to run until they finish, got: ${death}`
   return { ...error, message, details: { ...error.details, mpirun: death } }
 }
 
-/** A failed run whose processes do not go by themselves is ended by mpirun. Processes that have not connected cannot know. */
+/** Kills mpirun if the processes of a failed run do not exit. Those that have not connected cannot know of the failure. */
 async function endStuck(run: Run<unknown>, server: DriverServer, mpirun: Mpirun): Promise<void> {
   const patience = run.error?.code === 'ABORT' ? patienceMs.aborted : patienceMs.failed
   if (!(await run.endsWithin(server.connected > 0 ? patience : 0))) await mpirun.end(0)
 }
 
-/** Ends a run that has not started, if its hosts cannot run it. */
+/** Fails a run that has not started if the host check finds a problem. */
 async function failByHosts(run: Run<unknown>, check: HostCheck | undefined): Promise<void> {
   if (run.unattached.length === 0 || run.error !== undefined) return
   const problem = await check?.problem()
-  // It may have started meanwhile, over another network than the one at fault.
+  // The run may have started meanwhile, over a different network.
   if (problem !== undefined && run.unattached.length > 0) run.fail(new TransportError(problem).toJSON())
 }
 
-/** mpirun has ended: what is still connected says its last words, what never connected never will. */
+/** After mpirun has exited, reads the last messages of connected processes and stops waiting for the others. */
 async function afterExit(
   run: Run<unknown>,
   server: DriverServer,
@@ -117,20 +117,20 @@ async function afterExit(
   if (!run.complete && run.error === undefined) {
     const said = mpirun.complaint === '' ? '' : `: ${mpirun.complaint}`
     const error = new TransportError(
-      `mpirun: could not run the ranks — expected all processes to start, got ${how}${said} (tutti doctor shows what is missing)`,
+      `mpirun: could not start the workers — expected all processes to start, got ${how}${said} (tutti doctor shows what is missing)`,
     )
     run.fail(error.toJSON())
   }
   run.giveUp()
 }
 
-/** Rank threads in each process of `hybrid`: as asked, or all workers over the hosts. */
+/** Rank threads per process on `hybrid` (default: workers divided by hosts). */
 function threadsOf(options: LaunchOptions<unknown>): number {
   const { workers, hosts, threadsPerProcess } = options
   const numHosts = numberOfHosts(hosts)
   const threads = threadsPerProcess ?? workers / numHosts
   if (Number.isInteger(threads) && workers % threads === 0) return threads
   throw new ConfigError(
-    `launch: workers do not fit the hosts — expected a multiple of ${numHosts}, got ${workers} (give threadsPerProcess)`,
+    `launch: workers cannot be divided among hosts — expected a multiple of ${numHosts}, got ${workers} (set threadsPerProcess)`,
   )
 }

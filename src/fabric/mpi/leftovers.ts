@@ -2,15 +2,15 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Between two looks, in ms. Open MPI ends a process about a second after its mpirun. */
+/** Interval between checks, in ms. Open MPI ends a process about a second after its mpirun. */
 const lookMs = 200
 const segment = /\/dev\/shm\/(?:vader|sm)_segment\.\S+/g
 /** The folder of one mpirun, as Open MPI 4 and 5 name it. */
 const sessionFolder = /\/ompi\.[^/]+\/pid\.\d+$|\/ompi\.\d+$/
 
 /**
- * Removes what a killed mpirun can no longer remove: the segments of memory that this process has open, and the folder of the session. Whoever has
- * them open keeps them until its end, which is near. Returns the timer.
+ * If mpirun is killed, removes what it would have removed: this process's shared-memory files, and the session folder.
+ * Processes that have them open can use them until they exit. Returns the timer.
  */
 export function removeLeftoversOfMpirun(): NodeJS.Timeout {
   const mpirun = process.ppid
@@ -25,20 +25,20 @@ export function removeLeftoversOfMpirun(): NodeJS.Timeout {
   return timer.unref()
 }
 
-/** Open MPI's segments among what a process has open; `maps` is its file of that name in `/proc`. */
+/** The shared-memory files of Open MPI that a process has mapped. `maps` is the path of its `/proc/PID/maps`. */
 export function segmentsOf(maps: string): ReadonlySet<string> {
   return new Set(process.platform === 'linux' ? readFileSync(maps, 'utf8').match(segment) : [])
 }
 
 /**
- * Kills mpirun and all processes that it has started on this machine, such as ranks, or the ssh to a host that no longer answers. Also removes their shared memory and
- * their temporary files. The daemons on other hosts end when they lose their connection to mpirun.
+ * Kills mpirun and all processes that it has started on this machine, such as ranks, or the ssh to a host that no longer responds. Also
+ * removes their shared memory and temporary files. The daemons on other hosts end when they lose their connection to mpirun.
  * @param session - The process id of mpirun, which leads its own session.
  */
 export function endSession(session: number): void {
   const left = new Set(segmentsOf('/proc/self/maps'))
   endWhere((folder) => {
-    // The name of the program is in parentheses; then follow state, parent, group and session.
+    // The program name is in parentheses. State, parent, group and session follow it.
     const [, , , own] = readFileSync(`${folder}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')
@@ -55,8 +55,9 @@ export function endSession(session: number): void {
 }
 
 /**
- * Ends mpirun and the other ranks of this machine when the driver is gone, because mpirun itself would take up to four seconds. One process does it for all: two could
- * kill each other before they have removed the files. On other hosts the parent is a daemon of Open MPI, which ends with mpirun.
+ * Ends mpirun and the other ranks of this machine after the driver has ended, because mpirun itself would take up to four seconds. Only one
+ * process does this, because two could kill each other before they have removed the files. On other hosts, the parent is a daemon of Open
+ * MPI, which ends with mpirun.
  */
 export function endOrphans(): void {
   if (process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0') endSession(process.ppid)
@@ -67,10 +68,10 @@ export function endMarked(mark: string): void {
   endWhere((folder) => readFileSync(`${folder}/cmdline`, 'utf8').includes(`${daemonMark}\0${mark}`), 'SIGTERM')
 }
 
-/** A parameter that Open MPI does not know. It passes those of this form on to its daemons, so they can be told from others. */
+/** A parameter that Open MPI does not know. It passes parameters of this form on to its daemons, which identifies them. */
 export const daemonMark = 'oob_tutti_run'
 
-/** @param test - Gets the folder of a process in `/proc` */
+/** @param test - Receives the `/proc` folder of each process */
 function endWhere(test: (folder: string) => boolean, signal: NodeJS.Signals): void {
   if (process.platform !== 'linux') return
   for (const pid of readdirSync('/proc')) {
@@ -78,7 +79,7 @@ function endWhere(test: (folder: string) => boolean, signal: NodeJS.Signals): vo
     try {
       if (test(`/proc/${pid}`)) process.kill(Number(pid), signal)
     } catch {
-      // It has ended meanwhile.
+      // The process has ended meanwhile.
     }
   }
 }

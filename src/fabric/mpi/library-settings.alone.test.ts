@@ -5,10 +5,10 @@ import { settleLibraries } from './library-settings.ts'
 const readsOf: Partial<Record<string, number>> = { x64: 310, arm64: 270 }
 const systemCall = process.platform === 'linux' ? readsOf[process.arch] : undefined
 
-/** Has the kernel refuse `process_vm_readv` to this thread from now on, as containers do. */
+/** Makes the kernel deny `process_vm_readv` to this thread from now on, as containers do. */
 function refuseReading(number: number): void {
   const [noNewPrivileges, seccomp, filterMode] = [38, 22, 2]
-  // load the number of the call; if it is that one, go on, else skip one; return EPERM; allow
+  // Load the system call number; skip one instruction unless it is `number`; return EPERM; allow.
   const filter = [0x20, 0, 0x15 | (1 << 24), number, 0x06, 0x00050001, 0x06, 0x7fff0000]
   const instructions = Uint32Array.from(filter)
   const program = BigUint64Array.of(BigInt(filter.length / 2), BigInt(koffi.address(instructions)))
@@ -17,7 +17,7 @@ function refuseReading(number: number): void {
   expect(control(seccomp, filterMode, program, 0, 0)).toBe(0)
 }
 
-test.skipIf(systemCall === undefined)('Open MPI copies otherwise only where reading other processes is refused', () => {
+test.skipIf(systemCall === undefined)('the single-copy mechanism of Open MPI is turned off only if process_vm_readv is denied', () => {
   const get = koffi.load(null).func('const char *getenv(const char *name)')
   const mechanism = (): unknown => {
     settleLibraries()

@@ -3,11 +3,11 @@ import { tellNativeCode } from '../../memory/native-environment.ts'
 import { ownNetworks } from './interfaces.ts'
 
 /**
- * Settings that Open MPI and its parts read from the environment when they are loaded and when MPI starts. What the environment says already stays.
+ * Sets environment variables that Open MPI and its libraries read when they are loaded and initialised. The user's settings take priority.
  *
- * - UCX watches memory by rewriting functions of the C library, and tries them out: a process with other threads may crash then.
- * - Open MPI would try to reach other hosts through the bridges of containers, which have the same address on every host, and hang.
- * - Open MPI 4 copies between processes with `process_vm_readv`. Where a container refuses that, it would print a line for each message.
+ * - UCX tracks memory by patching and testing functions of the C library, which can crash a process that has other threads.
+ * - Open MPI would try to reach other hosts through container bridges, which have the same address on every host, and hang.
+ * - Open MPI 4 copies between processes with `process_vm_readv`. If a container denies that, it prints a line for each message.
  */
 export function settleLibraries(): void {
   tellNativeCode({
@@ -17,14 +17,14 @@ export function settleLibraries(): void {
   })
 }
 
-/** Open MPI refuses to be told both what to include and what to exclude. The first two entries are its own default. */
+/** Open MPI rejects an include list together with an exclude list. The first two entries are its own default. */
 function withoutBridges(): { OMPI_MCA_btl_tcp_if_exclude?: string } {
   const { bridges } = ownNetworks()
   if (bridges.length === 0 || process.env['OMPI_MCA_btl_tcp_if_include'] !== undefined) return {}
   return { OMPI_MCA_btl_tcp_if_exclude: ['127.0.0.1/8', 'sppp', ...bridges.map(({ name }) => name)].join(',') }
 }
 
-/** Asks for no bytes of this process itself: only a filter of system calls refuses that. */
+/** Reads zero bytes from this process itself, which fails only if a system call filter denies it. */
 function mayReadProcesses(): boolean {
   if (process.platform !== 'linux') return true
   const read = koffi.load(null).func('process_vm_readv', 'long', ['int', 'void *', 'ulong', 'void *', 'ulong', 'ulong'])

@@ -9,7 +9,7 @@ const maxCount = 0x7fffffff
 /** The element count as MPI takes it. @throws {ShapeError} beyond 2³¹−1 elements. */
 export function countOf(array: NumericArray): number {
   if (array.length > maxCount) {
-    throw new ShapeError(`mpi: array too long for one call — expected at most ${maxCount} elements, got ${array.length} (cut it)`)
+    throw new ShapeError(`mpi: array too long for one call — expected at most ${maxCount} elements, got ${array.length} (split the array)`)
   }
   return array.length
 }
@@ -26,7 +26,7 @@ export function blocksOf(length: number, size: number, lengths?: BlockLengths): 
   return { counts, starts }
 }
 
-/** Whether two arrays share bytes: MPI forbids that between its two buffers and wants MPI_IN_PLACE. */
+/** Whether two arrays share bytes. MPI forbids that for its two buffers, and requires MPI_IN_PLACE instead. */
 export function overlap(a: NumericArray, b: NumericArray): boolean {
   if (a.buffer !== b.buffer) return false
   return a.byteOffset < b.byteOffset + b.byteLength && b.byteOffset < a.byteOffset + a.byteLength

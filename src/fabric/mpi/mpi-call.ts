@@ -1,5 +1,5 @@
 /**
- * From an operation to the arguments of the MPI call that does it. The non-blocking form of each call takes the same arguments and a request.
+ * Translates an operation into an MPI call. The non-blocking form of each call takes the same arguments plus a request.
  * @packageDocumentation
  */
 import { type DType, dtypeOf, type NumericArray } from '../../memory/dtype.ts'
@@ -9,12 +9,12 @@ import { part } from '../collectives/link.ts'
 import type { CallName, Memory, Mpi, Pointer } from './bindings.ts'
 import { blocksOf, countOf, overlap } from './mpi-buffers.ts'
 
-/** Blocking call, its non-blocking twin, and the arguments up to the request. */
+/** The blocking and non-blocking MPI functions, and their arguments without the request. */
 export interface PreparedCall {
   readonly blocking: CallName
   readonly started: CallName
   readonly args: readonly (Memory | number)[]
-  /** What is left to do once the call has completed. */
+  /** Runs after the call has completed. */
   readonly after?: () => void
 }
 
@@ -92,7 +92,7 @@ function reduceScatter(
 ): PreparedCall {
   const { data, into, op, lengths } = operation
   const { counts } = blocksOf(data.length, size, lengths)
-  // `data` is scratch, but MPI would still refuse a block that lies in it.
+  // `data` may be overwritten, but MPI still rejects an output that overlaps it.
   const inside = overlap(data, into)
   const target = inside ? new (into.constructor as new (length: number) => NumericArray)(into.length) : into
   const args = [data, target, counts, type, mpi.ops[op], comm]

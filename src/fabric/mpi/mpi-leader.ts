@@ -1,6 +1,6 @@
 /**
- * What only the first rank thread of an MPI process does: it starts and ends MPI, brings the job to every process, and makes the communicators
- * that the other threads of its process use.
+ * The duties of the first rank thread of an MPI process. It initialises and finalises MPI, broadcasts the job, and creates the
+ * communicators for all threads of its process.
  * @packageDocumentation
  */
 import { Buffer } from 'node:buffer'
@@ -12,14 +12,14 @@ import { minority } from '../core/header.ts'
 import type { CommsMessage, FromThread, JoinMessage, MpiComms, MpiPair, MpiWorld } from '../launchers/messages.ts'
 import { loadMpi, type Mpi, type Pointer } from './bindings.ts'
 
-/** Between two looks for a job, in ms: a process that waits for work must not eat a core. */
+/** Interval between polls for a job, in ms. An idle process must not occupy a core. */
 const napMs = 2
 const identityBytes = 256
 const maxChunk = 2 ** 30
 
 let mpi: Mpi | undefined
 let world: MpiWorld | undefined
-/** Communicators of the present run. */
+/** The communicators of the current run. */
 const made: Pointer[] = []
 
 /** Joins the world, or makes the communicators of a run. */
@@ -49,7 +49,7 @@ export async function mpiLeader(message: JoinMessage | CommsMessage, post: (mess
   } else post({ type: 'comms', comms: { main: { data: 0n, headers: 0n }, service: undefined, lanes: [], serviceLanes: [], mailbox: [] } })
 }
 
-/** Ends MPI, where this thread started it: all processes come here together. */
+/** Finalises MPI if this thread initialised it. All processes must call this together. */
 export function leaveMpi(): void {
   if (mpi === undefined) return
   for (const comm of made.splice(0)) mpi.free(comm)
@@ -71,8 +71,8 @@ function lookAround(native: Mpi): MpiWorld {
 }
 
 /**
- * What two processes have in common when they share a machine: its name and its network. MPI's own answer (`MPI_Comm_split_type`) goes by host names
- * alone and gives different answers to different ranks where hosts (containers, namespaces) share a name.
+ * Identifies a machine by its name and its network namespace. `MPI_Comm_split_type` uses host names only, and gives ranks inconsistent
+ * results if hosts (containers, namespaces) share a name.
  */
 function machineIdentity(): string {
   try {
@@ -82,7 +82,7 @@ function machineIdentity(): string {
   }
 }
 
-/** The job of process `root` reaches all. Waits with naps, not inside MPI. */
+/** Broadcasts the job from process `root`. Sleeps between polls instead of blocking inside MPI. */
 async function bringJob(native: Mpi, here: MpiWorld, job: Uint8Array | undefined, root: number): Promise<Uint8Array> {
   const length = Float64Array.of(job?.length ?? 0)
   const request = new BigUint64Array(1)

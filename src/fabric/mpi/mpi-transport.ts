@@ -15,7 +15,7 @@ import { upTo } from '../../up-to.ts'
 
 type MpiSpec = TransportSpec & { readonly kind: 'mpi' | 'hybrid' }
 
-/** The communicators of one thread of an MPI process. Its first rank thread has started MPI and made the handles. */
+/** Builds the communicators of one thread of an MPI process, from the handles that the first rank thread has created. */
 export function mpiTransport(
   begin: BeginMessage,
   transport: MpiSpec,
@@ -59,7 +59,7 @@ function hybridChannel(begin: BeginMessage, transport: MpiSpec, mpi: Mpi, lane: 
   const inside = new ThreadChannel(lane, mailbox, threadGroup(begin, service))
   const numProcesses = seats.length / ranksPerProcess
   const processes = upTo(numProcesses)
-  // Headers are compared among all ranks before: between the processes they need not be again.
+  // `agreed` is true, because all ranks compare their headers before the processes communicate.
   const group = {
     comms: pairOf(comms, service),
     rank: own.process,

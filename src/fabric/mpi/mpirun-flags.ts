@@ -1,38 +1,42 @@
 import { availableParallelism } from 'node:os'
 
-/** What decides mpirun's flags. */
+/** The inputs of {@link mpirunFlags}. */
 export interface MpirunFlags {
   readonly numProcesses: number
   readonly threadsPerProcess: number
-  /** Host list as mpirun takes it; this machine when absent. */
+  /** The hosts in mpirun's format (default: this machine). */
   readonly hosts?: readonly string[] | undefined
   /** First line of `mpirun --version`. */
   readonly version?: string
 }
 
 /**
- * Open MPI 4: time from the end of a lost rank to SIGTERM for the others, and from there to SIGKILL, in s. The default of 1 s is less than the survivors may take to save
- * (launchers/process-host.ts: 1.9 s). More than needed delays the end of a failed run, because mpirun waits for it.
+ * Open MPI 4: time from the loss of a rank to SIGTERM for the others, and from then to SIGKILL, in s. The default of 1 s is too short,
+ * because survivors may need 1.9 s to save (launchers/process-host.ts). A longer time would delay the end of a failed run, because mpirun
+ * waits for it.
  */
 const killSeconds = 2
 
 /**
- * How the daemons of Open MPI notice that the other host is gone, in s: probes start after 40 s without traffic, and six fail, five seconds apart. The
- * driver notices it after 30 s (driver-server.ts) and can name the rank, so it must come first. On the host that is cut off, all processes end then.
+ * TCP keepalive for the daemons of Open MPI, in s: probes start after 40 s without traffic, and six must fail, 5 s apart. Then all
+ * processes on the unreachable host end. The driver must notice first, after 30 s (driver-server.ts), because it can name the rank.
  */
 const probes = { time: 40, intvl: 5, probes: 6 }
 
 /**
- * Gives survivors of a lost rank time to save. Open MPI 5 kills them after 0.5 s, which cannot be changed, so it is told not to end them at all: they lose their
- * connection to the driver, or are told by it, and end by themselves.
+ * Gives the surviving ranks time to save after a rank is lost. Open MPI 5 would kill them after a fixed 0.5 s, so it is told not to end
+ * them at all. They exit by themselves when the driver tells them to, or when they lose their connection to it.
  */
 function survivalFlags(version: string): string[] {
   return Number(/\d+/.exec(version)) < 5 ? ['--mca', 'odls_base_sigkill_timeout', String(killSeconds)] : ['--runtime-options', 'continuous']
 }
 
 /**
- * mpirun's flags: no binding (it would put a rank's threads on one core), yielding where ranks share cores (a rank that waits inside MPI would take
- * half of another's compute), time for survivors of a lost rank to save, probes of silent hosts, oversubscription on one machine, root where we are root.
+ * Returns the flags for mpirun:
+ * - No binding, because it would put all threads of a rank on one core.
+ * - Yielding if ranks share cores, because a rank that waits inside MPI would take half of another rank's core.
+ * - Time for survivors of a lost rank to save, and keepalive probes for silent hosts.
+ * - Oversubscription on one machine, and permission to run as root if the user is root.
  */
 export function mpirunFlags({ numProcesses, threadsPerProcess, hosts, version = '4.1' }: MpirunFlags): string[] {
   const crowded = (numProcesses * threadsPerProcess) / (hosts?.length ?? 1) >= availableParallelism()

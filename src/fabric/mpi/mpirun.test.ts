@@ -8,7 +8,7 @@ import { mpirunFlags } from './mpirun-flags.ts'
 const dir = mkdtempSync(join(tmpdir(), 'tutti-mpirun-'))
 const options = { numProcesses: 1, threadsPerProcess: 1, moduleUrl: 'file:///none', extraArgs: [] }
 
-/** What stands for mpirun. */
+/** Installs a shell script as mpirun. */
 function script(text: string): void {
   mkdirSync(dir, { recursive: true })
   writeFileSync(join(dir, 'mpirun'), `#!/bin/sh\n${text}\n`)
@@ -24,7 +24,7 @@ afterEach(() => {
 })
 
 describe('mpirun', () => {
-  it('passes all output of ranks on to standard error, unfinished lines too', async () => {
+  it('forwards all output of ranks to standard error, including unfinished lines', async () => {
     script('printf "from a rank"\nprintf "first line\\nlast words" >&2')
     const errors: string[] = []
     const out = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
@@ -41,7 +41,7 @@ describe('mpirun', () => {
     ['a signal', 'kill -9 $$', 'SIGKILL'],
     ['no death of its own where survivors ended with their code', 'exit 1', undefined],
     ['no death of its own where a rank was the first', `echo ${'-'.repeat(40)} >&2\necho "rank 0 exited" >&2\nexit 137`, undefined],
-  ])('knows %s', async (_, text, death) => {
+  ])('detects %s', async (_, text, death) => {
     script(text)
     vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const mpirun = new Mpirun(options)
@@ -49,14 +49,14 @@ describe('mpirun', () => {
     expect(mpirun.death).toBe(death)
   })
 
-  it('gives survivors longer than they may take to save', () => {
+  it('gives survivors enough time to save', () => {
     const flags = mpirunFlags({ numProcesses: 2, threadsPerProcess: 1 })
     const seconds = Number(flags[flags.indexOf('odls_base_sigkill_timeout') + 1])
     expect(flags).toContain('odls_base_sigkill_timeout')
     expect(seconds).toBeGreaterThanOrEqual(2)
   })
 
-  it('tells Open MPI 5 to leave survivors alone, because it has no such time', () => {
+  it('tells Open MPI 5 not to kill survivors, because its delay cannot be set', () => {
     const flags = mpirunFlags({ numProcesses: 2, threadsPerProcess: 1, version: 'mpirun (Open MPI) 5.0.11' })
     expect(flags.join(' ')).toContain('--runtime-options continuous')
     expect(flags).not.toContain('odls_base_sigkill_timeout')

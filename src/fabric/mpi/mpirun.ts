@@ -4,11 +4,11 @@ import { beforeExitNow } from '../launchers/native-exit.ts'
 import { endSession } from './leftovers.ts'
 import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'
 
-/** What mpirun is asked to start. */
+/** Options of {@link Mpirun}. */
 export interface MpirunOptions extends MpirunFlags {
   readonly moduleUrl: string
   readonly extraArgs: readonly string[]
-  /** Whether a process has connected: what is said before is shown only then, because it belongs to the error otherwise (default: yes). */
+  /** Whether a process has connected (default: yes). Output is held back until then, because it may belong to a start-up error. */
   readonly hasStarted?: () => boolean
 }
 
@@ -19,12 +19,12 @@ function mpirunArguments(options: MpirunOptions): string[] {
   return [...flags, ...extraArgs, process.execPath, entry, '--module', moduleUrl]
 }
 
-/** Options of mpirun that say where processes go. */
+/** Options of mpirun that control the placement of processes. */
 const placing = /^--?(map-by|rank-by|npernode|pernode|N|ppr|bynode|byslot|rf|rankfile)$/
 
 /**
- * In an allocation, mpirun fills the first host before it uses the next. It counts processes, not threads, so all processes of a hybrid run would start there.
- * With a host list, {@link MpirunFlags.hosts} says how many each host gets.
+ * In an allocation, mpirun fills the first host before it uses the next. It counts processes, not threads, so all processes of a hybrid run
+ * would start there. With a host list, {@link MpirunFlags.hosts} sets the number per host.
  */
 function placed({ hosts, threadsPerProcess, extraArgs }: MpirunOptions): string[] {
   if (hosts !== undefined || threadsPerProcess === 1 || extraArgs.some((arg) => placing.test(arg))) return []
@@ -37,13 +37,13 @@ function exported(extraArgs: readonly string[]): string[] {
   return names.filter((name) => !extraArgs.some((arg) => arg.split('=')[0] === name)).flatMap((name) => ['-x', name])
 }
 
-/** Processes end with it when their run has failed (process-control.ts). */
+/** The exit code of processes whose run has failed (process-control.ts). */
 const survivorsExitCode = 1
-/** mpirun's own notices stand between lines of dashes. */
+/** mpirun prints its own notices between lines of dashes. */
 const rule = /^-{20,}$/
-/** From the end of mpirun to the end of its pipes, in ms. */
+/** Time to wait for the pipes to close after mpirun has exited, in ms. */
 const drainMs = 500
-/** Most of its messages that are kept. */
+/** Maximum size of the output that is kept for error messages. */
 const keptBytes = 16_384
 
 /** A running mpirun in a process group of its own, so that Ctrl-C on the terminal reaches the driver first. */
@@ -51,7 +51,7 @@ export class Mpirun {
   readonly child: ChildProcess
   /** Resolves with the exit code (or signal) when it has ended. */
   readonly exited: Promise<string>
-  /** Stop passing on what ranks and mpirun print: a failure has been reported already. */
+  /** Stops forwarding the output of the ranks and of mpirun, because a failure has been reported already. */
   quiet = false
   #notices = ''
   #hasNotice = false
@@ -69,7 +69,7 @@ export class Mpirun {
     this.child = spawn('mpirun', mpirunArguments(options), { detached: true, stdio: ['pipe', 'pipe', 'pipe'] })
     this.exited = new Promise((resolve) => {
       this.child.on('error', (error) => resolve(error.message))
-      // A remote shell to a host that is cut off outlives mpirun and holds its pipes open: what it has said by then is all.
+      // A remote shell to an unreachable host outlives mpirun and keeps its pipes open, so wait at most `drainMs`.
       this.child.on('exit', (code, signal) => {
         const how = signal ?? `code ${code}`
         this.#how = how
@@ -79,25 +79,25 @@ export class Mpirun {
     })
     this.#forget = beforeExitNow(() => this.#kill())
     this.child.stdin?.on('error', () => {})
-    // The command's own standard output is its result (--json): what ranks print is not part of it.
+    // Forward the ranks' output to standard error, because standard output is reserved for the command's result (--json).
     this.child.stdout?.on('data', (chunk: Buffer) => {
       if (!this.quiet) process.stderr.write(chunk)
     })
     this.child.stderr?.setEncoding('utf8').on('data', (chunk: string) => this.#errors(chunk))
-    // What was said last may have no end of line.
+    // The last line may have no newline.
     this.child.stderr?.on('close', () => {
       if (this.#line !== '') this.#errors('\n')
       this.#show()
     })
   }
 
-  /** What mpirun and the ranks said on standard error, in one line. */
+  /** The standard error of mpirun and the ranks, as one line. */
   get complaint(): string {
     return (
       this.#notices
         .replaceAll(/-{20,}/g, ' ')
         .replaceAll(/\s+/g, ' ')
-        // Open MPI lists all that may be wrong on a host, whatever it is.
+        // Remove Open MPI's generic list of possible causes.
         .replace(/ This usually is caused by:.*/, '')
         .trim()
         .slice(0, 600)
@@ -105,8 +105,8 @@ export class Mpirun {
   }
 
   /**
-   * How mpirun ended and what it wrote last, if it was the first to end. Undefined if it was told to end, if it has reported a rank that ended before, or if it has the
-   * exit code of survivors, because Open MPI 5 reports no lost rank.
+   * How mpirun ended and its last line, if it ended before the ranks. Undefined if it was killed from here, or if it reported a lost rank.
+   * Also undefined for the exit code of survivors, because Open MPI 5 does not report lost ranks.
    */
   get death(): string | undefined {
     if (this.#how === undefined || this.#isKilled || this.#hasNotice || this.#how === `code ${survivorsExitCode}`) return undefined
@@ -115,8 +115,8 @@ export class Mpirun {
   }
 
   /**
-   * Waits for the end of mpirun, at most `graceMs`, and then kills it with all its ranks: SIGTERM would take it up to four seconds. Afterwards nothing of it keeps
-   * this process alive.
+   * Waits at most `graceMs` for mpirun to exit, and then kills it with all its ranks. SIGTERM would take up to four seconds.
+   * Afterwards, none of its handles keeps this process alive.
    */
   async end(graceMs: number): Promise<void> {
     if (graceMs > 0) await this.#within(graceMs)
@@ -143,7 +143,7 @@ export class Mpirun {
     clearTimeout(timer)
   }
 
-  /** Passes ranks' output on and keeps mpirun's notices for the error message. */
+  /** Forwards the output of ranks, and keeps mpirun's notices for the error message. */
   #errors(chunk: string): void {
     this.#line += chunk
     const lines = this.#line.split('\n')

@@ -5,7 +5,7 @@ const hostOption = /^-{1,2}host$|^-H$/
 const fileOption = /^-{1,2}(hostfile|machinefile|default-hostfile)$|^orte_default_hostfile$/
 
 /**
- * Names of the hosts on which mpirun will start processes: those of a host list, of mpirun's own options and files, or of a Slurm allocation; none where nothing names them.
+ * The hosts on which mpirun will start processes, from the host list, mpirun's options and host files, or a Slurm allocation. May be empty.
  */
 export function namedHosts(
   hosts: readonly string[] | undefined,
@@ -23,7 +23,7 @@ export function namedHosts(
 
 const withoutSlots = (host: string): string => host.replace(/:.*/, '')
 
-/** A line is `[user@]name [slots=2]`, or `^name` for a host to leave out. mpirun says what is wrong with a file that cannot be read. */
+/** Reads a host file. A line is `[user@]name [slots=2]`, or `^name` to exclude a host. mpirun itself reports an unreadable file. */
 function hostsInFile(path: string): string[] {
   try {
     const lines = readFileSync(path, 'utf8').replaceAll(/#.*/g, '').split('\n')

@@ -1,13 +1,11 @@
 /**
- * The control thread of one MPI process during a run: it connects to the driver, hosts the rank threads, and ends the process whatever state they
- * are in.
+ * The control thread of one MPI process during a run. It connects to the driver, hosts the rank threads, and ends the process in any state.
  *
- *   driver gone (connection or standard input closed,
- *   or silent for minutes: this host is cut off)         _exit: nothing to report to
- *   SIGTERM from mpirun, another rank has died           the driver's word comes first
- *   SIGTERM without such a word                          says that its ranks are lost, then the same as told to fail
- *   told to fail                                         survivors record, `onPeerLost`, _exit (MPI cannot be left in order any more)
- *
+ *   the connection or standard input closes,           _exit, because there is no driver to report to
+ *   or the driver is silent for minutes
+ *   SIGTERM from mpirun, after another rank has died   the driver's `fail` message arrives first
+ *   SIGTERM without that message                       report the own ranks as lost, then continue as for `fail`
+ *   `fail` from the driver                             report errors, `onPeerLost`, _exit (MPI can no longer be finalised)
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -22,7 +20,6 @@ import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, UpMessa
 import { exitNow } from '../launchers/native-exit.ts'
 import { ProcessHost } from '../launchers/process-host.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
-import { packageVersion } from '../package-version.ts'
 import { abandonStart } from './abandon-start.ts'
 import type { JobFrame } from './job-frame.ts'
 import { removeLeftoversOfMpirun } from './leftovers.ts'
@@ -30,27 +27,27 @@ import { removeLeftoversOfMpirun } from './leftovers.ts'
 const connectMs = 5000
 const longestTimerMs = 2 ** 31 - 1
 /**
- * Without a sign of life of the driver for this long it is gone, with its host or the way to it, in ms. Longer than a look into another window
- * with the command stopped (Ctrl-Z) takes. The driver sends such signs once this process has its data.
+ * The driver counts as lost after this time without a heartbeat, in ms. It is long, so that a user can suspend the command for a while
+ * (Ctrl-Z). The driver sends heartbeats once this process has loaded its data.
  */
 const cutOffMs = 300_000
-/** Between SIGTERM and acting on it without the driver's word, in ms; mpirun kills 2 s after it. */
+/** After SIGTERM, how long to wait for the driver's `fail` message, in ms. mpirun sends SIGKILL 2 s later. */
 const termMs = 50
 
 /** How a process takes part in runs. */
 export interface ControlOptions {
   /** The first rank thread stays for the next run. */
   readonly keepLeader: boolean
-  /** End the process after a failed run (false where the driver lives in it). */
+  /** End the process after a failed run. False if the driver runs in this process. */
   readonly exitOnFailure: boolean
-  /** Folders (URLs) from which rank modules may be loaded; anything when absent, because the command line named the module. */
+  /** The folders (URLs) from which rank modules may be loaded. Undefined allows any, because the command line named the module. */
   readonly folders?: readonly string[]
   onConnected?(): void
   /** Called before the process ends because the driver is gone. */
   onDriverGone?(): void
 }
 
-/** Runs one job in this process. Resolves when it has ended well; after a failure the process ends here. */
+/** Runs one job in this process, and resolves on success. After a failure, the process exits here. */
 export async function controlRun(
   leader: Worker,
   world: MpiWorld,
@@ -79,7 +76,7 @@ export async function controlRun(
   let told = false
   const up = (message: UpMessage): void => {
     if (message.type === 'failed' || message.type === 'lost') failed = true
-    // A host that is cut off never sees the connection close.
+    // A host that loses its network never sees the connection close.
     if (message.type === 'prepared') silence = watchSilence(cutOffMs, driverGone)
     socket.write(frame(message))
   }
@@ -126,7 +123,7 @@ export async function controlRun(
   }
   process.on('SIGTERM', onTerm)
 
-  // Told to fail by the driver otherwise. A prepare that never ends must not keep a failed run from ending.
+  // If the module is not allowed, the driver sends `fail`. The race lets a failed run end even if `prepare` never returns.
   await Promise.all([host.closed, allowed ? Promise.race([host.start(), host.closed]) : undefined])
   process.off('SIGTERM', onTerm)
   socket.off('close', driverGone)
@@ -147,7 +144,7 @@ function makeComms(leader: Worker, request: CommsMessage, timeoutMs: number): Pr
       leader.off('message', listen)
       reject(
         new CollectiveTimeoutError(
-          `launch: not all processes are ready — expected them within ${timeoutMs} ms (one does not get through prepare, or timeoutMs is too short)`,
+          `launch: not all processes are ready — expected them within ${timeoutMs} ms (check whether one hangs in prepare, or raise timeoutMs)`,
           { timeoutMs },
         ),
       )
@@ -196,9 +193,22 @@ function open(host: string, port: number): Promise<Socket> {
   })
 }
 
-/** What all processes must have in common before the first step. */
+/** A text that must be the same in all processes before the first step. */
 function identityOf(job: JobFrame, jobBytes: Uint8Array): string {
   const short = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex').slice(0, 12)
   const module = job.moduleUrl.startsWith('file:') ? short(readFileSync(fileURLToPath(job.moduleUrl))) : job.moduleUrl
   return `tutti ${packageVersion()}, Node ${process.version}, rank module ${module}, job ${short(jobBytes)}`
+}
+
+/** Version of this package, from the nearest package.json above this file. */
+function packageVersion(): string {
+  for (let directory = new URL('.', import.meta.url); ; directory = new URL('..', directory)) {
+    try {
+      const found = JSON.parse(readFileSync(new URL('package.json', directory), 'utf8')) as { version?: string }
+      if (found.version !== undefined) return found.version
+    } catch {
+      // Try the parent folder.
+    }
+    if (directory.pathname === '/' || directory.href === new URL('..', directory).href) return 'unknown'
+  }
 }

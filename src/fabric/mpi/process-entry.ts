@@ -1,6 +1,6 @@
 /**
- * Entry of every process that mpirun starts: `node process-entry.js --module <file URL>`. The job comes down the standard input of the first
- * process and by broadcast to the others; the rank module is named on the command line only.
+ * The entry point of every process that mpirun starts: `node process-entry.js --module <file URL>`. The first process reads the job from
+ * standard input and broadcasts it. The rank module is taken from the command line only.
  * @packageDocumentation
  */
 import type { Buffer } from 'node:buffer'
@@ -27,7 +27,9 @@ const first = process.env['OMPI_COMM_WORLD_RANK'] === '0'
 const job = first ? await readJob() : undefined
 const leader = startThread()
 const endWatch = watchSiblings(() =>
-  abandonStart('a process of the run ended before MPI had started — expected all of them (was it killed, or is there too little memory?)'),
+  abandonStart(
+    'a process of the run ended before MPI had started — expected all of them (check whether it was killed or ran out of memory)',
+  ),
 )
 const onError = (error: Error): void => abandonStart(error.message)
 leader.on('error', onError)
@@ -46,7 +48,7 @@ const spec = deserialize(joined.job) as JobFrame
 await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
   keepLeader: false,
   exitOnFailure: true,
-  // From here on the connection tells whether the driver lives; mpirun closes the standard input when any rank has died.
+  // From now on, only the connection shows whether the driver is alive, because mpirun closes standard input when any rank dies.
   onConnected: () => {
     connected = true
     endWatch()
@@ -55,7 +57,7 @@ await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
 })
 process.exit(0)
 
-/** The one frame of the standard input. When it closes before this process is connected, the driver is gone. */
+/** Reads the job from standard input. If the input closes before this process has connected, the driver has ended. */
 function readJob(): Promise<Uint8Array> {
   return new Promise((resolve) => {
     const reader = new FrameReader((value) => resolve(value as Uint8Array))

@@ -7,6 +7,6 @@ it.each([
   ['mpirun, whose daemons srun has started', { SLURM_STEP_NUM_TASKS: '4', OMPI_COMM_WORLD_SIZE: '1' }, 1],
   ['the script of a job', { SLURM_NTASKS: '4', SLURM_PROCID: '0' }, 1],
   ['a machine without Slurm', {}, 1],
-])('tasks that know nothing of each other, started by %s', (_, env, tasks) => {
+])('unconnectedTasks counts the tasks started by %s', (_, env, tasks) => {
   expect(unconnectedTasks(env)).toBe(tasks)
 })

@@ -1,11 +1,12 @@
 /**
- * A world that is already there: `mpirun -n 8 tutti exec script.ts` (or srun) starts all processes; the first one runs the user's script, the others
+ * A resident world is a set of MPI processes that the user has started.
+ * `mpirun -n 8 tutti exec script.ts` (or srun) starts all processes; the first one runs the user's script, the others
  * wait for jobs. `launch({ fabric: 'mpi' })` in the script then uses this world instead of starting another.
  *
  *   process 0   script ── launch ─▶ job ─ broadcast ─▶ ranks run ─▶ result ── launch … ── end: empty job, MPI_Finalize
  *   process k   waiting ───────────────▶ joins ──────▶ rank k runs ─▶ waiting ─────────── leaves
  *
- * Rank modules are loaded only from the package itself and from the folders that whoever started the processes has allowed.
+ * Rank modules are loaded only from the package itself and from the folders that the user has allowed.
  * @packageDocumentation
  */
 import { randomBytes } from 'node:crypto'
@@ -22,14 +23,14 @@ import { DriverServer, ownAddresses } from './driver-server.ts'
 import { type JobFrame, jobFrame } from './job-frame.ts'
 import { controlRun } from './process-control.ts'
 
-/** Processes of a failed run have this long to go by themselves, in ms. */
+/** Time for the processes of a failed run to exit by themselves, in ms. */
 const patienceMs = 5000
 
 type Joined = Extract<FromThread, { type: 'joined' }>
 
 let current: ResidentWorld | undefined
 
-/** The world in which this process is the first, if there is one. */
+/** The resident world, if this process is the first of one. */
 export function residentWorld(): ResidentWorld | undefined {
   return current
 }
@@ -40,21 +41,18 @@ export function startedByMpi(env: NodeJS.ProcessEnv = process.env): boolean {
   return size !== undefined && Number(size) > 1
 }
 
-/**
- * How many tasks srun has started that know nothing of each other, because it was not told to connect them; 1 where this is not so. Each of them would run
- * the whole script.
- */
+/** The number of tasks that srun has started without connecting them through MPI, or else 1. Each such task would run the whole script. */
 export function unconnectedTasks(env: NodeJS.ProcessEnv = process.env): number {
   const isConnected = env['OMPI_COMM_WORLD_SIZE'] !== undefined || env['PMIX_RANK'] !== undefined
   return isConnected ? 1 : Number(env['SLURM_STEP_NUM_TASKS'] ?? 1)
 }
 
 /**
- * Joins the world of the processes that were started together. The first process runs `script` and then ends the world; the others serve its launches
- * and never return.
+ * Joins the processes that were started together. The first process runs `script` and then ends the world. The others run its jobs and
+ * never return.
  *
  * @param allowed - Folders (file URLs ending in `/`) whose rank modules may be loaded, besides this package.
- * @throws {TransportError} when MPI cannot be started.
+ * @throws {TransportError} if MPI cannot be started.
  */
 export async function withResidentWorld<R>(script: () => Promise<R>, allowed: readonly URL[] = []): Promise<R> {
   const leader = startThread()
@@ -71,7 +69,7 @@ export async function withResidentWorld<R>(script: () => Promise<R>, allowed: re
   }
 }
 
-/** A process that is not the first: one job after the other, until an empty one. */
+/** Runs jobs until an empty one arrives. All processes but the first do this. */
 async function serve(leader: Worker, folders: readonly string[]): Promise<never> {
   for (;;) {
     const { world, job: bytes } = await join(leader, undefined).catch((error: unknown) => {
@@ -86,7 +84,7 @@ async function serve(leader: Worker, folders: readonly string[]): Promise<never>
   process.exit(0)
 }
 
-/** The first process's side. */
+/** The resident world, as the first process sees it. */
 export class ResidentWorld {
   readonly #leader: Worker
   readonly #folders: readonly string[]
@@ -101,7 +99,7 @@ export class ResidentWorld {
   async launch<Job, Result>(options: LaunchOptions<Job>, numProcesses: number, ranksPerProcess: number): Promise<LaunchResult<Result>> {
     const size = Number(process.env['OMPI_COMM_WORLD_SIZE'] ?? process.env['SLURM_NTASKS'])
     if (this.#broken)
-      throw new TransportError('mpi: the world has lost ranks — expected all processes of mpirun, got a failed run before (start it again)')
+      throw new TransportError('mpi: an earlier run has failed — expected all processes of mpirun to be alive (start mpirun again)')
     if (numProcesses > size) {
       throw new ConfigError(
         `launch: not enough processes — expected at least ${numProcesses}, got ${size} from mpirun or srun (start more, or ask for fewer workers)`,
@@ -118,7 +116,7 @@ export class ResidentWorld {
         exitOnFailure: false,
         folders: this.#folders,
       })
-      // A process that cannot end by itself cannot be ended from here: mpirun or Slurm does it when this one ends.
+      // This process cannot kill a stuck one. mpirun or Slurm does that when this process exits.
       const stuck = run.failed.then(async () => {
         if (!(await run.endsWithin(patienceMs))) run.giveUp()
       })
@@ -128,14 +126,14 @@ export class ResidentWorld {
       forget()
       server.close()
     }
-    // Survivors of a failed run cannot leave MPI in order: their world ends with it.
+    // MPI cannot be finalised or used again after a failed run.
     this.#broken = run.error !== undefined
-    // mpirun asks this process to end as well; the script gets what time is left until it is killed.
+    // mpirun also sends SIGTERM to this process. Ignore it, so that the script can run until SIGKILL.
     if (this.#broken) process.on('SIGTERM', () => {})
     return run.result()
   }
 
-  /** Sends the other processes away and leaves MPI. After a failed run this process can only be ended. */
+  /** Tells the other processes to exit, and finalises MPI. After a failed run, this process exits without finalising. */
   async close(): Promise<void> {
     if (this.#broken) {
       this.#leader.unref()
@@ -147,7 +145,7 @@ export class ResidentWorld {
   }
 }
 
-/** Brings a job to all processes, or waits for one. */
+/** Broadcasts a job to all processes, or waits for one. */
 function join(leader: Worker, job: Uint8Array | undefined): Promise<Joined> {
   return new Promise((resolve, reject) => {
     const end = (): void => {
@@ -170,7 +168,7 @@ function join(leader: Worker, job: Uint8Array | undefined): Promise<Joined> {
   })
 }
 
-/** The first rank thread leaves MPI together with those of the other processes. */
+/** Lets the first rank thread finalise MPI, together with those of the other processes. */
 function leave(leader: Worker): Promise<void> {
   return new Promise((resolve) => {
     leader.on('exit', () => resolve())

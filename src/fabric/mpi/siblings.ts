@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** Between two looks, in ms. */
+/** Interval between checks, in ms. */
 const lookMs = 500
-/** All processes have been started by then, on a busy machine, too, in ms. */
+/** All processes have started after this time, in ms, even on a busy machine. */
 const startedMs = 10_000
 
 /**
- * Calls `onLost` when a process is gone that the same daemon of Open MPI 5 has started on this machine. Until MPI has started, nobody else would notice: the others wait
- * for it inside `MPI_Init`, because the daemon was told to leave them alone (mpirun-flags.ts). Open MPI 4 ends them.
- * @returns what ends the watch
+ * Calls `onLost` if another process of the same Open MPI 5 daemon ends. Otherwise the remaining processes would wait for it inside
+ * `MPI_Init`, because the daemon is told not to end them (mpirun-flags.ts). Open MPI 4 does end them.
+ * @returns a function that stops watching
  */
 export function watchSiblings(onLost: () => void): () => void {
   const count = Number(process.env['OMPI_COMM_WORLD_LOCAL_SIZE'])
@@ -24,12 +24,12 @@ export function watchSiblings(onLost: () => void): () => void {
   return () => clearInterval(timer)
 }
 
-/** How many processes the parent of this one has, with this one. */
+/** The number of children of this process's parent, including this process. */
 function siblings(): number {
   const own = String(process.ppid)
   return readdirSync('/proc').filter((name) => {
     if (!/^\d+$/.test(name)) return false
-    // After the name of the program, in parentheses, follow state and parent.
+    // The program name is in parentheses. State and parent follow it.
     const [state, parent] = textOf(name, 'stat')
       .replace(/^.*\) /s, '')
       .split(' ')

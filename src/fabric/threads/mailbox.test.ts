@@ -34,7 +34,7 @@ function lanes() {
   return { sender, receiver, other, number, close: () => segment.close() }
 }
 
-/** Goes on as far as it can now. */
+/** Advances `steps` until it has to wait. */
 function go(steps: Steps): boolean {
   for (;;) {
     const { done, value } = steps.next()
@@ -44,8 +44,8 @@ function go(steps: Steps): boolean {
 }
 
 /**
- * Runs `scene` again and again: each time `meanwhile` happens right after another one of the looks at shared memory that `watched` takes, as if
- * another thread had been that quick.
+ * Runs `scene` once for each read of shared memory in `watched`. Each time, `meanwhile` runs right after a different read, as another
+ * thread could.
  */
 function atEveryLook(scene: (watched: (act: () => void) => void, meanwhile: (act: () => void) => void) => void): void {
   for (let at = 0, looks = 1; at < looks; at++) {
@@ -75,11 +75,11 @@ function atEveryLook(scene: (watched: (act: () => void) => void, meanwhile: (act
   }
 }
 
-describe('a mailbox, whatever other threads do between two looks', () => {
-  it('hands over messages of one tag in the order in which they were sent', () => {
+describe('a mailbox, whatever other threads do between two reads', () => {
+  it('delivers the messages of one tag in order', () => {
     atEveryLook((watched, meanwhile) => {
       const { sender, receiver, other, number, close } = lanes()
-      // The first slot gets free while the receiver looks, and a later message goes there.
+      // The first slot is freed while the receiver searches, and a later message takes it.
       const first = sender.send(number(0), 2, tag, 0)
       go(first)
       go(sender.send(number(1), 1, tag, 0))
@@ -96,7 +96,7 @@ describe('a mailbox, whatever other threads do between two looks', () => {
     })
   })
 
-  it('does not take a message that is not yet posted, in a slot that was another one’s', () => {
+  it('does not take a message from a reused slot before it is posted', () => {
     atEveryLook((watched, meanwhile) => {
       const { sender, receiver, other, number, close } = lanes()
       const first = sender.send(number(0), 2, tag, 0)
@@ -105,7 +105,7 @@ describe('a mailbox, whatever other threads do between two looks', () => {
       meanwhile(() => {
         go(other.recv(number(0), 0, tag, 0))
         go(first)
-        // The sender has written what the message is, and gets no further.
+        // The sender stops after it has written the description of the message.
         Atomics.add = (() => {
           throw new Error('not yet')
         }) as typeof add

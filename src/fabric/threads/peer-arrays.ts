@@ -10,13 +10,13 @@ import { slot } from '../control/control-layout.ts'
 import { copy, fold } from '../core/fold.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 
-/** What the ranks of a group have passed to a collective, found by the words that they have published. */
+/** The arrays that the ranks of a group have passed to a collective, located by the offsets that they published. */
 export class PeerArrays {
   readonly #control: ControlBlock
   readonly #size: number
   readonly #views = new Map<number, NumericArray>()
 
-  /** @param size - Ranks of the group */
+  /** @param size - Number of ranks in the group */
   constructor(control: ControlBlock, size: number) {
     this.#control = control
     this.#size = size
@@ -37,7 +37,7 @@ export class PeerArrays {
     }
   }
 
-  /** Reduces what all ranks have passed into `into`, in the order of the ranks. */
+  /** Reduces the arrays of all ranks into `into`, in rank order. */
   reduceInto(into: NumericArray, op: ReduceOp, slotOf: (rank: number) => number): void {
     const { words, segment } = this.#control
     const dtype = dtypeOf(into)
@@ -63,7 +63,7 @@ export class PeerArrays {
     return operation.kind === 'barrier' ? 0 : operation.data.length
   }
 
-  /** Views are kept: a training step passes the same arrays each time. */
+  /** Views are cached, because a training step passes the same arrays each time. */
   #view(dtype: DType, byteOffset: number, length: number): NumericArray {
     const known = this.#views.get(byteOffset)
     if (known !== undefined && known.length === length && dtypeOf(known) === dtype) return known

@@ -1,7 +1,7 @@
 import { groupHead, groupHeadWords, maxGroups } from '../control/control-layout.ts'
 import type { Lane } from '../control/lane.ts'
 
-/** What a group of threads shares: its place in the group table, and its members as lanes. */
+/** A group of threads: its entry in the group table, and the lanes of its members. */
 export interface ThreadGroup {
   readonly index: number
   readonly generation: number
@@ -11,7 +11,7 @@ export interface ThreadGroup {
   readonly hostOf: readonly number[]
 }
 
-/** The groups of the rank threads and of the service threads come first and are never given back. */
+/** The groups of the rank threads and of the service threads come first, and are never freed. */
 export const firstSplitGroup = 2
 
 /** First word of a group in the table. */

@@ -22,13 +22,13 @@ export function threadGroup(begin: BeginMessage, service: boolean): ThreadGroup 
   }
 }
 
-/** The communicator of one thread of a process whose ranks are the world. */
+/** The communicator of one thread, if all ranks are in its process. */
 export function threadCommunicator(begin: BeginMessage, lane: Lane, traffic: TrafficCounter): Communicator {
   const channel = new ThreadChannel(lane, new Mailbox(lane), threadGroup(begin, begin.role === 'service'))
   return new GroupCommunicator(shaped(channel, begin), traffic, begin.run.timeoutMs)
 }
 
-/** The channel, slowed down where the run asks for it. */
+/** Wraps the channel in a simulated network if the run has a `shape`. */
 export function shaped(channel: Channel, begin: BeginMessage): Channel {
   return begin.run.shape === undefined ? channel : new ShapedChannel(channel, begin.run.shape)
 }

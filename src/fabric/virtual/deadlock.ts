@@ -4,7 +4,7 @@ import { VirtualEvent } from './virtual-event.ts'
 
 /** Label of the request that an injected hang waits for. */
 export const hangLabel = 'hang (injected)'
-/** Most ranks whose waits are told one by one. */
+/** Maximum number of waiting ranks that the error lists. */
 const mostTold = 16
 
 /** A rank that has not ended, and what it waits for. */
@@ -13,9 +13,9 @@ export interface Waiting {
   readonly waitingFor: unknown
 }
 
-/** Why no rank can go on: one that the others wait for has ended, or hangs, or all wait for each other. */
+/** The error for a run in which no rank can continue: an awaited rank has ended or hangs, or all ranks wait for each other. */
 export function deadlock(waiting: readonly Waiting[], hasEnded: (rank: number) => boolean): TuttiError {
-  const labelOf = ({ waitingFor }: Waiting): string => (waitingFor as Request | undefined)?.label ?? 'nothing that it names'
+  const labelOf = ({ waitingFor }: Waiting): string => (waitingFor as Request | undefined)?.label ?? 'an unnamed request'
   const lines = waiting.slice(0, mostTold).map((each) => `rank ${each.rank} waits for ${labelOf(each)}`)
   if (waiting.length > mostTold) lines.push(`${waiting.length - mostTold} more wait`)
   const text = lines.join(', ')
@@ -23,12 +23,12 @@ export function deadlock(waiting: readonly Waiting[], hasEnded: (rank: number) =
   const gone = [...missing].filter(hasEnded).sort((a, b) => a - b)
   const hanging = waiting.filter((each) => labelOf(each) === hangLabel).map(({ rank }) => rank)
   if (gone.length > 0)
-    return new PeerLostError(`rank ${gone.join(', ')} ended before the others — expected all ranks to take part, got: ${text}`, {
+    return new PeerLostError(`rank ${gone.join(', ')} ended before the others — expected all workers to take part, got: ${text}`, {
       ranks: gone,
     })
   if (hanging.length > 0)
-    return new CollectiveTimeoutError(`rank ${hanging.join(', ')} hangs — expected an answer, got: ${text}`, { ranks: hanging })
-  return new ProtocolError(`deadlock: no rank can go on — expected matching operations, got: ${text}`, {
+    return new CollectiveTimeoutError(`rank ${hanging.join(', ')} hangs — expected a response, got: ${text}`, { ranks: hanging })
+  return new ProtocolError(`deadlock: all workers are waiting — expected matching operations, got: ${text}`, {
     ranks: waiting.map(({ rank }) => rank),
   })
 }

@@ -13,18 +13,18 @@ export interface InProcessOptions {
   readonly costs?: VirtualCosts
   /** Rank → host (default: all on one). */
   readonly hostOf?: readonly number[]
-  /** False: collectives are schedules of messages (default true: the transport's own). */
+  /** If false, collectives run as schedules of messages instead of natively (default: true). */
   readonly native?: boolean
 }
 
-/** What {@link runInProcess} gives back: how each rank ended, its counters, and when it ended in virtual seconds. */
+/** For each rank: its outcome, its traffic, and its end time in virtual seconds. */
 export interface InProcessResult {
   readonly outcomes: readonly VirtualOutcome[]
   readonly traffic: readonly TrafficCounter[]
   readonly endedAt: readonly number[]
 }
 
-/** Runs one generator per rank in the calling thread, on virtual clocks: schedules and simulations without a worker thread. */
+/** Runs one generator per rank on virtual clocks in the calling thread. Use it for simulations that need no worker thread. */
 export async function runInProcess(
   size: number,
   rank: (comm: Communicator, world: VirtualWorld) => RankTask<unknown>,

@@ -1,12 +1,12 @@
 import { Heap } from '../../heap.ts'
 
-/** Something that can go on at a time. */
+/** A process that can resume at a given time. */
 export interface Queued {
   readonly rank: number
   readonly age: number
-  /** When it can go on; undefined while it cannot. */
+  /** The time at which it can resume, or undefined while it waits. */
   readyAt: number | undefined
-  /** Number of its place in the queue: earlier places no longer count. */
+  /** The number of its newest queue entry. Older entries are ignored. */
   place: number
   readonly ended: boolean
 }
@@ -23,11 +23,11 @@ function earlier(a: Place<Queued>, b: Place<Queued>): boolean {
   return one.rank === other.rank ? one.age < other.age : one.rank < other.rank
 }
 
-/** Who goes on next: the least (time, rank, age). Places that were given up are left in the heap and passed over. */
+/** A priority queue by (time, rank, age). Outdated entries stay in the heap and are skipped. */
 export class Queue<Q extends Queued> {
   readonly #heap = new Heap<Place<Q>>(earlier)
 
-  /** Adds it at its `readyAt`; an earlier place of its own no longer counts. */
+  /** Adds a process at its `readyAt`, which replaces its earlier entry. */
   add(queued: Q): void {
     this.#heap.push({ queued, time: queued.readyAt as number, place: ++queued.place })
   }

@@ -1,7 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import type { Request } from '../communicator.ts'
 
-/** Says whether a time has come for whoever asks. */
+/** Reports whether the calling process has reached a time. */
 export interface Clock {
   reached(time: number | undefined): boolean
 }
@@ -10,9 +10,9 @@ export interface Clock {
 export class VirtualEvent implements Request {
   readonly label: string
   readonly missing: (() => readonly number[]) | undefined
-  /** Where the virtual seconds that a rank waits for it are counted. */
+  /** Receives the virtual seconds that a rank waits for this event. */
   waited: ((seconds: number) => void) | undefined
-  /** When it happened; undefined as long as it has not. */
+  /** The time of the event, or undefined until it is known. */
   doneAt: number | undefined
   error: unknown
   /** Called once it has happened. */

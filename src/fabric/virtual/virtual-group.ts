@@ -1,5 +1,5 @@
 /**
- * What the ranks of a group on `virtual` share: messages on their way, meetings for collectives, and when each rank's ports are free.
+ * The state that the ranks of a group share on `virtual`: messages in flight, pending collectives, and the times at which ports are free.
  * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
@@ -8,11 +8,11 @@ import type { Transfer } from '../launch.ts'
 import { VirtualEvent } from './virtual-event.ts'
 import type { VirtualWorld } from './virtual-world.ts'
 
-/** What a message costs. */
+/** The cost of a message. */
 export interface VirtualCosts {
   readonly latencySeconds: number
   readonly secondsPerByte: number
-  /** The same of the transport's own collectives, where they are no messages: threads add up in place. */
+  /** The costs of native collectives if they differ, for example because threads reduce in place without messages. */
   readonly collectives?: Pick<VirtualCosts, 'latencySeconds' | 'secondsPerByte'>
 }
 
@@ -25,10 +25,10 @@ export interface Posted {
   readonly event: VirtualEvent
 }
 
-/** A message that nobody has received yet. */
+/** A message that has not been received yet. */
 export interface Sent extends Posted {
   readonly from: number
-  /** When it is there, if the ports are free; nobody is told of it before. */
+  /** The arrival time if the ports are free. The receiver cannot see the message earlier. */
   readonly arrives: number
 }
 
@@ -41,22 +41,22 @@ export interface Meeting {
   latest: number
 }
 
-/** What all ends of a group share. */
+/** The state that all channels of a group share. */
 export class VirtualGroup {
   readonly world: VirtualWorld
   readonly worldRanks: readonly number[]
   readonly hostOf: readonly number[]
   readonly costs: VirtualCosts
   readonly ports: VirtualPorts
-  /** Messages that nobody has received yet, by receiver and tag, in the order in which they were posted. */
+  /** Pending messages by receiver and tag, in the order in which they were posted. */
   readonly sends = new Map<string, Sent[]>()
   /** Receives that wait for their message, by sender, receiver and tag. */
   readonly recvs = new Map<string, Posted[]>()
-  /** Ranks that wait for a message from anybody, by receiver and tag. */
+  /** Ranks that wait for a message from any sender, by receiver and tag. */
   readonly awaited = new Map<string, VirtualEvent>()
   readonly meetings = new Map<number, Meeting>()
   readonly children = new Map<string, VirtualGroup>()
-  /** Whether messages carry anything: a simulation only wants to know how long they take. */
+  /** Whether data is really copied. A simulation needs only the times. */
   readonly moves: boolean
 
   constructor(
@@ -76,7 +76,7 @@ export class VirtualGroup {
     world.whenLost.push((rank) => this.#forget(rank))
   }
 
-  /** What was sent to a rank that is lost arrives nowhere; whoever waits for a message from anybody looks again. */
+  /** Drops the messages to a lost rank, and wakes the ranks that wait for a message from any sender. */
   #forget(rank: number): void {
     const { now } = this.world
     const to = this.worldRanks.indexOf(rank)
@@ -95,7 +95,7 @@ export class VirtualGroup {
     return this.world.lost.length > 0 && this.world.lost.includes(this.worldRanks[rank] as number)
   }
 
-  /** Leaves a message that nobody has asked for yet. */
+  /** Stores a message that has no matching receive yet. */
   post(posted: Posted, from: number, to: number, tag: number): void {
     const { latencySeconds, secondsPerByte } = this.costs
     const arrives = posted.time + latencySeconds + posted.data.byteLength * secondsPerByte
@@ -105,12 +105,12 @@ export class VirtualGroup {
     this.awaited.delete(key)
   }
 
-  /** The first message for a rank that nobody has received yet. */
+  /** The first pending message for a rank. */
   first(to: number, tag: number): Sent | undefined {
     return this.sends.get(`${to} ${tag}`)?.[0]
   }
 
-  /** Takes the first one from a certain rank. */
+  /** Removes and returns the first pending message from rank `from`. */
   take(from: number, to: number, tag: number): Sent | undefined {
     const key = `${to} ${tag}`
     const queue = this.sends.get(key)
@@ -120,7 +120,9 @@ export class VirtualGroup {
     return queue.splice(at, 1)[0]
   }
 
-  /** Messages that leave now, without their data; what a rank sends itself takes no time. Happens when the last one arrives. */
+  /**
+   * Simulates messages that leave now, without data. The event happens when the last one arrives. Messages to the sender itself are free.
+   */
   carry(transfers: readonly Transfer[], label: string): VirtualEvent {
     const { now } = this.world
     const leaving = transfers.filter(({ from, to }) => from !== to)
@@ -131,15 +133,15 @@ export class VirtualGroup {
 }
 
 /**
- * When each rank's port is free again. A port sends and receives in turns: two ranks that exchange arrays over TCP with MPI take twice as long as one that
- * sends its array to the other. (Measured with Open MPI 4 on a link of 100 Mbit/s each way.)
+ * Tracks when each rank's port is free. A port cannot send and receive at once, because with MPI over TCP an exchange of arrays takes twice
+ * as long as a one-way transfer (measured with Open MPI 4 on a link of 100 Mbit/s each way).
  */
 export class VirtualPorts {
   readonly #out = new Map<number, number>()
   readonly #in = new Map<number, number>()
   readonly #both = new Map<number, number>()
 
-  /** Books a message; returns when it arrives. */
+  /** Reserves the ports for a message, and returns its arrival time. */
   carry(from: number, to: number, bytes: number, posted: number, costs: VirtualCosts): number {
     const seconds = bytes * costs.secondsPerByte
     const { latencySeconds } = costs
@@ -152,7 +154,7 @@ export class VirtualPorts {
     return Math.max(received, inTurns + latencySeconds)
   }
 
-  /** Books a collective, for which all ports of its ranks are needed at once; returns when it has ended. */
+  /** Reserves all ports of `ranks` at once for a collective, and returns its end time. */
   share(ranks: readonly number[], seconds: number, posted: number): number {
     const ports = [this.#out, this.#in, this.#both]
     const free = ranks.flatMap((rank) => ports.map((port) => port.get(rank) ?? 0))
@@ -162,7 +164,7 @@ export class VirtualPorts {
   }
 }
 
-/** Uses a port for so long, from `posted` or as soon as it is free; returns until when. */
+/** Reserves a port for `seconds`, from `posted` or as soon as it is free. Returns the end time. */
 function book(port: Map<number, number>, rank: number, posted: number, seconds: number): number {
   const ends = Math.max(posted, port.get(rank) ?? 0) + seconds
   port.set(rank, ends)

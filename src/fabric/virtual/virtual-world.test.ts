@@ -7,7 +7,7 @@ import { VirtualWorld } from './virtual-world.ts'
 const costs = { latencySeconds: 1, secondsPerByte: 0.25 }
 
 describe('virtual clocks', () => {
-  it('carry a message for its latency and its bytes', async () => {
+  it('delay a message by its latency and its bytes', async () => {
     const { endedAt } = await runInProcess(
       2,
       function* (comm, world): RankTask {
@@ -21,7 +21,7 @@ describe('virtual clocks', () => {
     expect(endedAt).toEqual([12, 12])
   })
 
-  it('let communication run behind computation', async () => {
+  it('let communication overlap with computation', async () => {
     const { endedAt } = await runInProcess(
       2,
       function* (comm, world): RankTask {
@@ -34,7 +34,7 @@ describe('virtual clocks', () => {
     expect(endedAt).toEqual([100, 100])
   })
 
-  it('make messages of one rank follow each other on its way out', async () => {
+  it('send the messages of one rank one after another', async () => {
     const { endedAt } = await runInProcess(
       3,
       function* (comm): RankTask {
@@ -59,11 +59,11 @@ describe('virtual clocks', () => {
       },
       { costs },
     )
-    // 4 s for each direction, and 1 s on the way.
+    // 4 s for each direction, and 1 s of latency.
     expect(endedAt).toEqual([9, 9])
   })
 
-  it('stand still while their thread does other things, which can end the run', async () => {
+  it('pause for takeTurn, which can end the run', async () => {
     const world = new VirtualWorld()
     const endless = (function* (): RankTask {
       for (;;) yield world.until('nothing', () => true)
@@ -93,7 +93,7 @@ describe('virtual clocks', () => {
     expect(await once()).toEqual(first)
   })
 
-  it('wake a condition at the time of whoever made it true', async () => {
+  it('resume a waiting rank at the time of the rank that made its condition true', async () => {
     let open = false
     const { endedAt } = await runInProcess(2, function* (comm, world): RankTask {
       if (comm.rank === 0) yield world.until('open', () => open)
@@ -106,7 +106,7 @@ describe('virtual clocks', () => {
     expect(endedAt).toEqual([3, 3])
   })
 
-  it('ask again who yields nothing, after each step of another one', async () => {
+  it('resume a rank that yields undefined after each step of another rank', async () => {
     let open = false
     const { endedAt } = await runInProcess(2, function* (comm, world): RankTask {
       if (comm.rank === 0) while (!open) yield undefined as never
@@ -119,7 +119,7 @@ describe('virtual clocks', () => {
     expect(endedAt).toEqual([3, 3])
   })
 
-  it('stand still while a rank awaits a promise', async () => {
+  it('do not advance while a rank awaits a promise', async () => {
     const { outcomes, endedAt } = await runInProcess(2, function* (): RankTask<unknown> {
       return yield Promise.resolve(7)
     })
@@ -128,10 +128,10 @@ describe('virtual clocks', () => {
   })
 })
 
-describe('ranks that cannot go on', () => {
+describe('ranks that cannot continue', () => {
   const codeOf = (error: unknown) => (error as TuttiError | undefined)?.code
 
-  it('are a deadlock at once, naming who waits for what', async () => {
+  it('fail at once with a deadlock error that lists their waits', async () => {
     const { outcomes } = await runInProcess(2, function* (comm): RankTask {
       yield comm.start({ kind: 'recv', into: new Float32Array(1), from: 1 - comm.rank, tag: 5 })
     })
@@ -139,7 +139,7 @@ describe('ranks that cannot go on', () => {
     expect((outcomes[0]!.error as Error).message).toContain('rank 0 waits for recv from 1 tag 5, rank 1 waits for recv from 0 tag 5')
   })
 
-  it('are one too when a rank asks again and again in vain', async () => {
+  it('also deadlock if a rank polls forever', async () => {
     const { outcomes } = await runInProcess(2, function* (comm): RankTask {
       if (comm.rank === 0) for (;;) yield undefined as never
       yield comm.start({ kind: 'barrier' })
@@ -147,7 +147,7 @@ describe('ranks that cannot go on', () => {
     expect(outcomes.map((outcome) => codeOf(outcome.error))).toEqual(['PROTOCOL', 'PROTOCOL'])
   })
 
-  it('name the rank that has ended before', async () => {
+  it('name the rank that ended too early', async () => {
     const { outcomes } = await runInProcess(3, function* (comm): RankTask {
       if (comm.rank !== 2) yield comm.start({ kind: 'barrier' })
     })
@@ -155,7 +155,7 @@ describe('ranks that cannot go on', () => {
     expect((outcomes[0]!.error as TuttiError).details['ranks']).toEqual([2])
   })
 
-  it('get told when another one throws', async () => {
+  it('get an error if another rank throws', async () => {
     const { outcomes } = await runInProcess(2, function* (comm): RankTask {
       if (comm.rank === 1) throw new Error('boom')
       yield comm.start({ kind: 'barrier' })
@@ -173,7 +173,7 @@ describe('ranks that cannot go on', () => {
   })
 })
 
-it('a thousand ranks write to their neighbours', { timeout: 60_000 }, async () => {
+it('a thousand ranks send messages to their neighbours', { timeout: 60_000 }, async () => {
   const [size, rounds] = [1000, 2]
   const { outcomes, traffic } = await runInProcess(size, function* (comm): RankTask<number> {
     const post = comm.openPost(new Uint8Array(1024))

@@ -3,7 +3,7 @@ import type { BlockLengths, LinkTraffic } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import type { PhaseCounter, TrafficCounter } from './counting.ts'
 
-/** The formula's figures for one kind of call, looked up once: the next call with the same shape only adds them. */
+/** The cached traffic of one shape of collective. Later calls with the same shape only add these numbers. */
 export interface Booking {
   readonly operation: {
     readonly kind: string
@@ -17,13 +17,13 @@ export interface Booking {
   readonly sends: readonly { readonly link: LinkTraffic; readonly bytes: number; readonly messages: number }[]
 }
 
-/** Who calls: a rank of a group, and the group's ranks in the world. */
+/** The calling rank and its group. */
 export interface Caller {
   readonly rank: number
   readonly size: number
   readonly hostOf: readonly number[]
   worldRank(rank: number): number
-  /** In place of the table's figures. */
+  /** Replaces the formulas of collectives/costs.ts. */
   planned?(operation: CollectiveOperation): PlannedTraffic
 }
 
@@ -68,7 +68,7 @@ function lengthsOf(operation: CollectiveOperation): BlockLengths | undefined {
   return 'lengths' in operation ? operation.lengths : undefined
 }
 
-/** Adds one call; returns where its waiting goes. */
+/** Counts one call. Returns the callback for its waiting time. */
 export function book(booking: Booking, bytes: number): ((seconds: number) => void) | undefined {
   for (const send of booking.sends) {
     send.link.bytes += send.bytes

@@ -12,7 +12,7 @@ describe('traffic', () => {
       if (comm.rank === 0) yield comm.start({ kind: 'send', data, to: 2, tag: 1 })
       if (comm.rank === 2) yield comm.start({ kind: 'recv', into: data, from: 0, tag: 1 })
     })
-    // Both forms come to the ring's 2n(p−1)/p = 32 bytes in 4 messages.
+    // Both forms count the ring's 2n(p−1)/p = 32 bytes in 4 messages.
     expect(traffic[0]?.links).toEqual([
       { from: 0, to: 1, phase: 'gradients', bytes: 64, messages: 8 },
       { from: 0, to: 2, phase: 'send', bytes: 24, messages: 1 },
@@ -21,7 +21,7 @@ describe('traffic', () => {
     expect(traffic[2]?.phases['recv']).toMatchObject({ rounds: 1, operations: 1 })
   })
 
-  it('names world ranks in groups of some of them', async () => {
+  it('uses world ranks in subgroups', async () => {
     const { traffic } = await runInProcess(4, function* (comm): RankTask {
       const request = comm.startSplit(comm.rank % 2, 0)
       yield request

@@ -1,9 +1,9 @@
 /**
- * Counts what a rank sends and how long it waits, per link and phase. Messages of schedules and of send/recv are counted one by one on the
- * sending side; collectives of a transport's own are booked by formula (collectives/costs.ts) under the algorithm named there.
+ * Counts what a rank sends and how long it waits, per link and phase. The sender counts each message of send/recv and of schedules. Native
+ * collectives are counted by the formulas in collectives/costs.ts.
  *
- * Waiting is timed for every operation from 64 KiB on; of smaller ones each sixteenth, counted sixteenfold, because reading the clock
- * twice costs a good part of a small collective.
+ * Waiting is timed for every operation of at least 64 KiB. Of smaller ones, every 16th is timed and counts 16 times, because reading the
+ * clock twice is a large part of a small collective.
  * @packageDocumentation
  */
 import type { LinkTraffic, PhaseTraffic, TrafficCounters } from '../communicator.ts'
@@ -12,7 +12,7 @@ import type { LinkTraffic, PhaseTraffic, TrafficCounters } from '../communicator
 const sampledBytes = 65536
 const sampleEvery = 16
 
-/** The counters of one rank; all communicators that were made from one another share it. Ranks are world ranks. */
+/** The counters of one rank, shared by a communicator and those derived from it. Ranks are world ranks. */
 export class TrafficCounter implements TrafficCounters {
   readonly #links = new Map<string, LinkTraffic>()
   readonly #phases = new Map<string, PhaseCounter>()
@@ -46,7 +46,7 @@ export class TrafficCounter implements TrafficCounters {
     return counter
   }
 
-  /** Plain data: what a rank reports at its end. */
+  /** The counters as plain data, which a rank reports at its end. */
   toJSON(): TrafficCounters {
     return { links: this.links.map((link) => ({ ...link })), phases: this.phases }
   }
@@ -60,7 +60,7 @@ export class PhaseCounter {
   algorithm: string | undefined
   #sampled = 0
 
-  /** An operation begins. Returns where its waiting goes, or undefined when this one is not timed. */
+  /** Counts an operation. Returns the callback for its waiting time, or undefined if it is not timed. */
   begin(rounds: number, bytes: number): ((seconds: number) => void) | undefined {
     this.operations++
     this.rounds += rounds

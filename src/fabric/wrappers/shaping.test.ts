@@ -3,7 +3,7 @@ import type { Channel } from '../core/channel.ts'
 import { ShapedChannel } from './shaping.ts'
 
 describe('a shaped channel', () => {
-  it('lets messages leave in the order in which they were posted, whichever is looked at first', () => {
+  it('sends messages in the order in which they were posted, whichever is polled first', () => {
     const left: number[] = []
     const inner = {
       rank: 0,
@@ -16,7 +16,7 @@ describe('a shaped channel', () => {
     for (const send of sends) send.next()
     const due = performance.now() + 5
     while (performance.now() < due);
-    // All are due now; the later ones are asked before the first.
+    // All are due now. Poll the later ones first.
     for (const index of [2, 1, 0]) sends[index]?.next()
     while (left.length < 3) for (const send of sends) send.next()
     expect(left).toEqual([0, 1, 2])

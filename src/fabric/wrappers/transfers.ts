@@ -3,7 +3,7 @@ import type { LinkShape, Transfer } from '../launch.ts'
 import { linkCosts } from '../link-costs.ts'
 import type { TrafficCounter } from './counting.ts'
 
-/** Counts messages under `phase` as their two ends would; returns where the waiting for them goes. */
+/** Counts transfers under `phase`, as both sender and receiver would. Returns the callback for the waiting time. */
 export function bookTransfers(
   traffic: TrafficCounter,
   transfers: readonly Transfer[],
@@ -16,7 +16,7 @@ export function bookTransfers(
   }
   const counter = traffic.phase(phase)
   const ends = 2 * transfers.length
-  // They are on the way together: one wait for all.
+  // The transfers run at the same time, so there is one wait for all.
   counter.operations += ends - 1
   return counter.begin(
     ends,
@@ -24,7 +24,7 @@ export function bookTransfers(
   )
 }
 
-/** Lasts as long as a link of this shape needs for the messages that leave their rank. */
+/** Waits for as long as a link of this shape needs for the messages between different ranks. */
 export function* lasting(transfers: readonly Transfer[], shape: LinkShape): Steps {
   const leaving = transfers.filter(({ from, to }) => from !== to)
   if (leaving.length === 0) return
