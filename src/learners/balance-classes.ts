@@ -1,4 +1,4 @@
-/** Multiplies weights of rows so that all classes that are there weigh the same together. */
+/** Scales the row weights so that every class that occurs has the same total weight. */
 export function balanceClasses(weights: Float64Array, labels: ArrayLike<number>, classes: number): void {
   const sums = new Float64Array(classes)
   for (let i = 0; i < weights.length; i++) sums[labels[i]] += weights[i]

@@ -2,13 +2,13 @@ import type { DesignRows } from '../kernels/linear.ts'
 import type { F32, F64 } from '../memory/dtype.ts'
 import type { PlacedRows } from '../train/rows/batch-source.ts'
 
-/** Rows [start, end) as models know them, as float32. See {@link rowsAs}. */
+/** The normalised rows [start, end) as float32. See {@link rowsAs}. */
 export function floatRows(data: PlacedRows, start: number, end: number, into?: F32): F32 {
   return rowsAs(Float32Array, data, start, end, into)
 }
 
 /**
- * Rows [start, end) as models know them, in an array of type `Kind`. Rows that are stored like this are not copied.
+ * The normalised rows [start, end) in an array of type `Kind`. Rows that are already stored like this are not copied.
  * @param into - Array for the copy (default: a new one)
  */
 export function rowsAs<Values extends F32 | F64>(
@@ -25,7 +25,7 @@ export function rowsAs<Values extends F32 | F64>(
   return values
 }
 
-/** Rows as kernels of linear models read them, where they lie so: sparse ones, and others that are floats by themselves. */
+/** The rows for the kernels of linear models, if they need no copy: sparse rows, or floats without normalisation. */
 export function rowsInPlace({ features, sparse, width, scale, shift }: PlacedRows): DesignRows | undefined {
   if (sparse) return { ...sparse, width }
   const isPlain = scale === 1 && shift === 0 && (features instanceof Float32Array || features instanceof Float64Array)

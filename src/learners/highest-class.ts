@@ -1,6 +1,6 @@
 import type { I32 } from '../memory/dtype.ts'
 
-/** argmax over the columns of each row of `scores` `[n, classes]`; ties to the lowest class. */
+/** The argmax of each row of `scores` `[n, classes]`. The lowest class wins a tie. */
 export function highestClass(scores: Float64Array, classes: number): I32 {
   const highest = new Int32Array(scores.length / classes)
   for (let row = 0; row < highest.length; row++) {

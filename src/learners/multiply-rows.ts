@@ -10,11 +10,11 @@ import { workbench } from './workbench.ts'
 const blockBytes = 2 ** 21
 
 /**
- * (x − origin)·Wᵀ + b of every row as models know it, float64 `[rows, k]`; sparse rows stay sparse.
+ * Computes (x − origin)·Wᵀ + b for every normalised row, as float64 `[rows, k]`. Sparse rows stay sparse.
  * @param weights - W, `[k, width]`
  * @param offsets - b, `[k]`
- * @param origin - `[width]` (default 0)
- * @param answers - Where they go, `[rows, k]` (default: a new array)
+ * @param origin - `[width]` (default: 0)
+ * @param answers - Receives the result, `[rows, k]` (default: a new array)
  */
 export function multiplyRows(
   data: Pick<Dataset, 'features' | 'rows' | 'normalize'>,
@@ -56,7 +56,7 @@ export function multiplyRows(
   factors.offsets.set(offsets)
   for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.weights[j * padded(k) + o] = weights[o * width + j]
   for (let j = 0; j < width; j++) memory.origin[j] = (origin?.[j] ?? 0) - normalize.shift
-  // Of sparse rows the kernel sees what is not 0: their origin goes into the offsets.
+  // The kernel sees only the non-zero values of sparse rows, so their origin goes into the offsets.
   if (sparse) for (let o = 0; o < k; o++) for (let j = 0; j < width; j++) factors.offsets[o] -= weights[o * width + j] * memory.origin[j]
   const kernels = productKernels({ features: memory.features, sparse: memory.sparse, width, scale: normalize.scale })
   for (let first = 0; first < rows; first += step) {

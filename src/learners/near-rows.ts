@@ -5,7 +5,7 @@ import type { F32 } from '../memory/dtype.ts'
 import type { PlacedRows } from '../train/rows/batch-source.ts'
 
 /**
- * Some rows as float32, less the origin of their columns and without the shift of their data set: distances do not depend on either, and time stamps keep their digits.
+ * Copies rows as float32, minus `origin` and without the dataset's shift. Neither changes distances, and timestamps keep their precision.
  * Returns the part of `into` that was filled.
  */
 export function nearRows(

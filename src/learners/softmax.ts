@@ -1,4 +1,4 @@
-/** Scores of each row as shares that add up to 1, in place: e^s / Σ e^s. @param scores - `[rows, classes]` */
+/** Converts each row of scores to probabilities, in place: e^s / Σ e^s. @param scores - `[rows, classes]` */
 export function softmax(scores: Float64Array, classes: number): Float64Array {
   for (let first = 0; first < scores.length; first += classes) {
     let most = Number.NEGATIVE_INFINITY

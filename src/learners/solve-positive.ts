@@ -1,8 +1,8 @@
 /**
- * Solves a·x = b in place of each b, by a Cholesky factorisation.
- * @param a - Symmetric and positive semidefinite `[size, size]`, of which the lower triangle is read; overwritten
- * @param least - Share of its diagonal element that a pivot has at least: where rows depend on each other, it is set to this
- * @returns whether no pivot was smaller
+ * Solves a·x = b for each b in `all`, in place, by a Cholesky factorisation.
+ * @param a - Symmetric and positive semidefinite, `[size, size]`. Only the lower triangle is read, and it is overwritten.
+ * @param least - The smallest pivot, as a fraction of its diagonal element. Smaller pivots, from dependent rows, are raised to it.
+ * @returns false if a pivot was raised
  */
 export function solvePositive(a: Float64Array, size: number, all: readonly Float64Array[], least: number): boolean {
   let isPositive = true

@@ -4,7 +4,9 @@ import { type Allocate, countBytes } from '../memory/allocate.ts'
 
 let held: { readonly segment: Segment; readonly byteOffset: number; readonly sizeBytes: number } | undefined
 
-/** Arrays for kernels, for one piece of work of the calling thread without a wait in it: the next one finds them as they were left, and overwrites them. */
+/**
+ * Scratch arrays for kernels, for one synchronous task of the calling thread. They are not zeroed, and the next call reuses their memory.
+ */
 export function workbench<Memory>(layOut: (allocate: Allocate) => Memory): Memory {
   const sizeBytes = countBytes(layOut)
   if (held === undefined || held.sizeBytes < sizeBytes) {

@@ -7,14 +7,16 @@ import { denseValues, tensorBlocks, valueReader } from '../../data/disk/blocks.t
 import { sparseOf, widthOf } from '../../data/sparse.ts'
 import { type ClassScores, negativeCount, priorOf, scoresOfVariances } from './class-scores.ts'
 
-/** As the options of `nb-sums`. */
+/** The same options as `nb-sums`. */
 interface BlockOptions {
   readonly smoothing: number
   readonly prior: ArrayLike<number>
   readonly sampleWeight?: ArrayLike<number> | undefined
 }
 
-/** Updates means and variances by Welford's method. As in scikit-learn, each block is smoothed by a share of its own largest variance. */
+/**
+ * Updates means and variances by Welford's method. As in scikit-learn, each block is smoothed by a fraction of that block's largest variance.
+ */
 export function addMeasures(data: Dataset, before: ClassScores | undefined, { smoothing, prior, sampleWeight }: BlockOptions): ClassScores {
   const [d, classes] = [widthOf(data), data.classes!.length]
   const { scale, shift } = data.normalize
@@ -52,7 +54,7 @@ export function addMeasures(data: Dataset, before: ClassScores | undefined, { sm
   return scoresOfVariances(counts, center, variances, prior)
 }
 
-/** Adds counts. The earlier ones are exp(slope) · totals, so `before` must have its totals. @throws {DataError} for a value below 0 */
+/** Adds counts. The earlier counts are exp(slope) · totals, so `before` must have `totals`. @throws {DataError} for a negative value */
 export function addCounts(data: Dataset, before: ClassScores | undefined, options: BlockOptions, fitPrior: boolean): ClassScores {
   const [d, classes] = [widthOf(data), data.classes!.length]
   const { scale, shift } = data.normalize
@@ -61,7 +63,7 @@ export function addCounts(data: Dataset, before: ClassScores | undefined, option
   const oldTotals = before?.totals ?? new Float64Array(classes).fill(options.smoothing * d)
   const oldSlope = before?.slope ?? new Float64Array(classes * d).fill(-Math.log(d))
   const totals = oldTotals.slice()
-  // It holds the counts of the block first.
+  // `slope` first holds the counts of the block.
   const slope = new Float64Array(classes * d)
   for (const { first, block } of tensorBlocks(data.features)) {
     const sparse = sparseOf(block)

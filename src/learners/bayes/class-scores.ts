@@ -5,11 +5,11 @@ import type { State } from '../../train/roles/role.ts'
 import type { ClassMoments } from '../moments/class-moments.ts'
 
 /**
- * What naive Bayes learned: the logarithm of a class's probability, up to what all classes share, is a sum over columns,
- * offset + Σ_j slope·x_j − curve·(x_j − center)². Normal columns have no slope, counts no curve: such arrays are empty.
+ * A naive Bayes model. Up to a constant, the log probability of a class is offset + Σ_j slope·x_j − curve·(x_j − center)².
+ * `slope` is empty for Gaussian features. `center` and `curve` are empty for counts.
  */
 export interface ClassScores {
-  /** Share of each class, and what its rows weigh, `[classes]`. */
+  /** The prior probability and the total row weight of each class, `[classes]`. */
   readonly prior: Float64Array
   readonly counts: Float64Array
   readonly offset: Float64Array
@@ -39,7 +39,7 @@ export function classScoresFrom(state: State): ClassScores {
   return Object.fromEntries(arraysIn(state).map((name) => [name, state[name].values])) as unknown as ClassScores
 }
 
-/** Shares of the classes: as given, all alike, or as the rows have them. */
+/** The class priors: as given, from the row counts, or uniform. */
 export function priorOf(counts: Float64Array, given: ArrayLike<number>, fromRows: boolean): Float64Array {
   const all = counts.reduce((a, b) => a + b, 0)
   return counts.map((count, c) => given[c] ?? (fromRows ? count / all : 1 / counts.length))
@@ -59,7 +59,7 @@ export function largestVariance({ all, squares }: ClassMoments): number {
   return largest
 }
 
-/** Columns that are normal within a class. @param smoothing - Added to all variances */
+/** The model for Gaussian features. @param smoothing - Added to all variances */
 export function normalScores({ all, squares }: ClassMoments, smoothing: number, given: ArrayLike<number>): ClassScores {
   const d = squares.length / all.length
   const counts = Float64Array.from(all, ({ weight }) => weight)
@@ -71,7 +71,7 @@ export function normalScores({ all, squares }: ClassMoments, smoothing: number, 
   return scoresOfVariances(counts, center, variances, given)
 }
 
-/** Normal columns by their means and smoothed variances, both `[classes, d]`. */
+/** The Gaussian model from means and smoothed variances, both `[classes, d]`. */
 export function scoresOfVariances(
   counts: Float64Array,
   center: Float64Array,
@@ -80,7 +80,7 @@ export function scoresOfVariances(
 ): ClassScores {
   const d = center.length / counts.length
   const prior = priorOf(counts, given, true)
-  // Where all columns are constant, none says anything.
+  // Avoid a division by 0 if all columns are constant.
   const variances = smoothed.map((variance) => Math.max(variance, 1e-300))
   return {
     prior,
@@ -96,7 +96,7 @@ export function scoresOfVariances(
   }
 }
 
-/** Columns that count. @param alpha - Added to the count of every column */
+/** The multinomial model, for features that are counts. @param alpha - Added to the count of every column */
 export function countScores({ all }: ClassMoments, alpha: number, given: ArrayLike<number>, fitPrior: boolean): ClassScores {
   const counts = Float64Array.from(all, ({ weight }) => weight)
   const prior = priorOf(counts, given, fitPrior)
@@ -114,12 +114,12 @@ export function countScores({ all }: ClassMoments, alpha: number, given: ArrayLi
   }
 }
 
-/** The error for a count below 0. */
+/** The error for a negative count. */
 export function negativeCount(value: number): DataError {
-  return new DataError(`nb-sums: the rows cannot be counted — expected numbers from 0 on, got ${value} (use GaussianNB)`)
+  return new DataError(`nb-sums: a count is negative — expected values of at least 0, got ${value} (use GaussianNB)`)
 }
 
-/** Mean score of the rows at their own classes, by what was summed of them. */
+/** The mean score of the rows for their true classes, computed from the class moments. */
 export function meanScore({ offset, slope, center, curve }: ClassScores, { all, squares }: ClassMoments): number {
   let [sum, weights] = [0, 0]
   for (const [c, { weight, mean }] of all.entries()) {
@@ -155,7 +155,7 @@ export function curvedScores({ offset, center, curve }: ClassScores, x: Float64A
   return scores
 }
 
-/** If a row of zeros is further from a class, corrections to its score lose too many digits. */
+/** If a row of zeros is further than this from a class, corrections to its score lose too much precision. */
 const farFromZeros = 1e6
 
 /** {@link curvedScores} of sparse rows: the score of a row of zeros, corrected for each entry. Undefined if that would not be accurate. */
@@ -180,7 +180,7 @@ export function sparseScores({ offset, center, curve }: ClassScores, { starts, c
   return scores
 }
 
-/** The class whose score is the highest for a row so far away that its squares are no numbers. */
+/** The class with the highest score for a row that is so far away that its squares overflow. */
 function nearestClass(center: Float64Array, curve: Float64Array, row: Float64Array, classes: number): number {
   const size = row.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const sums = Array.from({ length: classes }, (_, c) =>

@@ -19,7 +19,7 @@ const [mostBytes, mostRows] = [2 ** 24, 2 ** 18]
 /** Reading a gap of this size between two rows costs about as much as another system call. */
 const gapBytes = 2 ** 14
 
-/** Room for the rows of a sweep; empty unless the run is in passes. */
+/** Allocates the rows of one sweep. The array is empty unless the run reads its rows from the disk. */
 export function layOutAhead(
   { rows, width, worldSize, windowRows, featureDtype = 'float32' }: RoleShape,
   batchRows: number,
@@ -29,7 +29,7 @@ export function layOutAhead(
   return allocate(featureDtype, windowRows ? (batchRows + Math.floor(ofAll / worldSize)) * width : 0, 'rows of the next batches')
 }
 
-/** Yields the places in `into` of one batch after the other. @param drawNext - Returns the numbers of own rows in the next batch */
+/** Yields the range in `into` of each batch. @param drawNext - Returns the numbers of this worker's rows in the next batch */
 export function* batchesAhead(window: RowWindow, into: Features, drawNext: () => Int32Array): Generator<RowRange, never> {
   let next = drawNext()
   // The first sweeps are short, because many runs end after a few steps.

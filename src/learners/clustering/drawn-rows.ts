@@ -1,5 +1,5 @@
 /**
- * Rows drawn from those of all ranks, each as often as it counts: the same ones for any number of ranks, of which each has its own.
+ * Samples rows from all workers in proportion to their weights. The sample does not depend on the number of workers.
  * @packageDocumentation
  */
 import type { F64, I32 } from '../../memory/dtype.ts'
@@ -9,15 +9,15 @@ import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { seedCentres, seedSparseCentres } from './seed-centres.ts'
 
-/** Some of the rows of a draw. */
+/** One worker's part of a sample. */
 export interface Drawn {
-  /** Which of the draws they are, rising. */
+  /** The positions of these rows in the sample, ascending. */
   readonly places: I32
-  /** Their numbers. */
+  /** The row numbers. */
   readonly rows: I32
 }
 
-/** How this rank finds its rows of a draw. @returns a function of a number of its own (a step), and how many rows all ranks draw */
+/** Returns a function that finds this worker's part of a sample. `step` selects the sample, and `count` is its size over all workers. */
 export function drawing({
   data,
   range,
@@ -38,7 +38,7 @@ export function drawing({
     blocks.slice(0, rank).reduce((sum, { weight }) => sum + weight, 0),
   ]
   const here = blocks[rank].weight
-  /** The row on whose weight a number falls. */
+  /** The row whose interval of cumulative weight contains `target`. */
   const rowAt = (target: number): number => {
     if (!weights) return Math.floor(target)
     let [first, last] = [0, ends.length - 1]
@@ -66,13 +66,13 @@ export function drawing({
 
 const groupRows = 32
 
-/** Stream of the draws. */
+/** The random stream for sampling. */
 const drawStream = 7
 
-/** Where centres start, the same on all ranks, and what columns are counted from. */
+/** The initial centres, which are the same on all workers, and the origin of the columns. */
 export interface Start {
   readonly origin: F64
-  /** `[k, d]`, less the origin. */
+  /** `[k, d]`, relative to the origin. */
   readonly centres: F64
 }
 
@@ -80,7 +80,7 @@ type StartingSite = Pick<Site, 'data' | 'range' | 'blocks' | 'rank' | 'seed' | '
 
 const sampleSize = (rows: number, k: number): number => Math.min(rows, Math.max(2000, 3 * k))
 
-/** Centres as given with the job (`initialCenters`), or by k-means++ on some rows of all ranks. One exchange. */
+/** Takes the centres from `initialCenters`, or runs k-means++ on a sample from all workers. Needs one all-reduce. */
 export function* startingCentres(site: StartingSite, k: number): Task<Start> {
   const { data, width: d, options, rows: n } = site
   const count = sampleSize(n, k)

@@ -1,7 +1,8 @@
 import type { F64 } from '../../memory/dtype.ts'
 
 /**
- * Median of the centres `[k, d]` in each column, as an origin for distances. Unlike a mean, it stays near time stamps if the centre of an outlier is 0.
+ * The median of the centres `[k, d]` in each column, as an origin for distances. Unlike a mean, it stays near timestamps if one centre is
+ * 0.
  * @param far - The origin is 0 unless the median is `far` times as far from 0 as from the nearest other centre (default: 10000)
  */
 export function middleOf(centres: ArrayLike<number>, k: number, d: number, far = 10_000): F64 {

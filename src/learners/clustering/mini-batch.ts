@@ -16,7 +16,7 @@ import { addSparseRow, SparseCentres } from './sparse-centres.ts'
 
 /** The arrays for one batch. */
 export interface BatchMemory {
-  /** k·d sums of rows, k counts, and a place for the inertia. */
+  /** k·d sums of rows, k counts, and one element for the inertia. */
   readonly statistic: F64
   readonly labels: I32
   /** For the kernels of dense rows. */
@@ -27,7 +27,7 @@ export interface BatchMemory {
   readonly scratch: U8
 }
 
-/** Room for a batch of at most `batchRows` rows. */
+/** Allocates the arrays for a batch of at most `batchRows` rows. */
 export function layOutBatch(
   { k, width, batchRows, isSparse }: { readonly k: number; readonly width: number; readonly batchRows: number; readonly isSparse: boolean },
   allocate: Allocate,
@@ -44,7 +44,7 @@ export function layOutBatch(
   }
 }
 
-/** Rows that are sparse or dense, as the memory was laid out. */
+/** Sparse or dense rows, matching `isSparse` of {@link layOutBatch}. */
 export type BatchRows = Pick<PlacedRows, 'features' | 'sparse' | 'scale'>
 
 /** Assigns rows to centres. */
@@ -122,7 +122,7 @@ function sparseBatches({ statistic, labels }: BatchMemory, { origin, centres }: 
   }
 }
 
-/** Moves each centre to the mean of all rows that it has ever had. @param seen - Their number for each centre, which grows by the batch */
+/** Moves each centre to the mean of all rows ever assigned to it. @param seen - The count of these rows per centre, which is updated */
 export function moveCentres(centres: Float64Array, seen: Float64Array, statistic: Float64Array): void {
   const d = centres.length / seen.length
   for (let c = 0; c < seen.length; c++) {

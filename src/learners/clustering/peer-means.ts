@@ -1,6 +1,6 @@
 /**
- * What the members of the peer-to-peer k-means family share: memory, options, and Lloyd's step with centres that are a peer's own. What tells them apart is over
- * whom a peer adds up.
+ * The common parts of the peer-to-peer k-means systems: memory, options, and Lloyd's step with a worker's own centres.
+ * The systems differ in which workers' sums they combine.
  * @packageDocumentation
  */
 import type { RowSurvey } from '../../kernels/kernels.ts'
@@ -11,14 +11,14 @@ import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { seedCentres } from './seed-centres.ts'
 import { shifted } from './shifted.ts'
 
-/** Options that every member has. */
+/** The options of all peer-to-peer k-means systems. */
 export interface MeansOptions {
   readonly k: number
-  /** γ: a peer is done when no centre moves farther. */
+  /** γ: a worker is done when no centre moves further than this. */
   readonly tolerance: number
 }
 
-/** Arrays of one rank beside its rows. */
+/** The arrays that a worker needs besides its rows. */
 export interface MeansMemory {
   readonly centers: F32
   readonly sums: F64
@@ -31,7 +31,7 @@ export interface MeansMemory {
 type Options = MeansOptions & Readonly<Record<string, unknown>>
 type MeansSite = Site<MeansMemory, Options>
 
-/** For `layOut` of every member. */
+/** The `layOut` of all peer-to-peer k-means systems. */
 export function layOutMeans({ rows, width, ownRows, options: { k } }: RoleShape<Options>, allocate: Allocate): MeansMemory {
   return {
     centers: allocate('float32', k * width, 'centres'),
@@ -43,7 +43,7 @@ export function layOutMeans({ rows, width, ownRows, options: { k } }: RoleShape<
   }
 }
 
-/** k-means on one peer. */
+/** k-means on one worker. */
 export class PeerMeans {
   readonly #site: MeansSite
   #survey: RowSurvey | undefined
@@ -54,7 +54,7 @@ export class PeerMeans {
     this.k = site.options.k
   }
 
-  /** Centres that the run goes on from, that were given with the job, or that this peer draws by k-means++. */
+  /** The initial centres: from a checkpoint, from `initialCenters`, or by k-means++ on this worker's rows. */
   get start(): Float32Array {
     const { resumed, options } = this.#site
     const given = resumed?.['centers']?.values ?? (options['initialCenters'] as ArrayLike<number> | undefined)
@@ -67,7 +67,7 @@ export class PeerMeans {
     return this.#site.memory.centers
   }
 
-  /** `[k·d sums | k counts | inertia]` of own rows at the present centres. */
+  /** Assigns this worker's rows to the current centres. Returns `[k·d sums | k counts | inertia]`. */
   assign(): F64 {
     const { data, range, kernels, memory, width: d } = this.#site
     const { centers, sums, counts, labels, scratch } = memory
@@ -80,7 +80,7 @@ export class PeerMeans {
     return Float64Array.of(...sums, ...counts, inertia)
   }
 
-  /** Moves the centres to the means of what was merged; clusters without rows stay. @returns the longest way that one of them went */
+  /** Moves the centres to the means of the merged sums; empty clusters stay. @returns the largest distance that a centre moved */
   move(merged: Float64Array): number {
     const { width: d } = this.#site
     let longest = 0
@@ -98,7 +98,7 @@ export class PeerMeans {
     return longest
   }
 
-  /** The inertia of all rows, as the rows that were merged let expect it. */
+  /** The inertia of all rows, extrapolated from the merged ones. */
   inertia(merged: Float64Array): number {
     const counts = merged.subarray(this.k * this.#site.width, -1)
     return ((merged.at(-1) as number) * this.#site.rows) / counts.reduce((sum, count) => sum + count, 0)
@@ -113,7 +113,7 @@ export class PeerMeans {
     }
   }
 
-  /** Centres, and the cluster of every row of this peer by its own centres. */
+  /** This worker's centres, and the cluster of each of its rows. */
   result(): { state: State; ofRows: { labels: Int32Array } } {
     this.assign()
     const { start, end } = this.#site.range
@@ -121,7 +121,7 @@ export class PeerMeans {
   }
 }
 
-/** Numbers as a letter, and back. */
+/** `toBytes` and `toNumbers` convert numbers to a byte message and back. */
 export const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array => new Uint8Array(buffer, byteOffset, byteLength)
 export const toNumbers = (bytes: Uint8Array): F64 => new Float64Array(bytes.slice().buffer)
 

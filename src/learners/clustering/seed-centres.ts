@@ -4,12 +4,11 @@ import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Site } from '../../train/roles/role.ts'
 import { addSparseRow, type ScaledRows, SparseCentres } from './sparse-centres.ts'
 
-/** Most rows that are looked at, or three for each cluster: with fifty clusters there are still forty of each. */
+/** Size of the sample, unless three rows per cluster are more. With fifty clusters, it still has forty rows of each. */
 const mostRows = 2000
 
 /**
- * k-means++ on a rank's own rows, at most 2,000 of them: each centre is a row drawn with a chance that grows with the square of its distance from those that
- * are chosen.
+ * k-means++ on a sample of a worker's own rows. Each centre is a row, drawn in proportion to its squared distance from the earlier centres.
  * @returns `[k, width]`
  * @see Arthur, Vassilvitskii, "k-means++: The Advantages of Careful Seeding", SODA 2007
  */

@@ -14,7 +14,7 @@ export interface ScaledRows extends SparseRows {
 export class SparseCentres {
   readonly #k: number
   readonly #origin: Float64Array
-  /** Centres less the origin, `[d, k]`, so that the k factors of an entry are neighbours. */
+  /** The centres minus the origin, `[d, k]`, so that the k factors of an entry are contiguous. */
   readonly #byColumn: Float64Array
   /** |m|² − |origin|² */
   readonly #offsets: Float64Array
@@ -23,7 +23,7 @@ export class SparseCentres {
   readonly #errors: Float64Array
   readonly #products: Float64Array
 
-  /** @param origin - A point near the centres, which preserves the digits of time stamps (default: 0) */
+  /** @param origin - A point near the centres, which preserves the precision of timestamps (default: 0) */
   constructor(k: number, d: number, origin: Float64Array = new Float64Array(d)) {
     this.#k = k
     this.#origin = origin

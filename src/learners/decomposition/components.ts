@@ -3,7 +3,7 @@ import type { Mean } from '../moments/merged-mean.ts'
 import { largestEigen } from './largest-eigen.ts'
 import { type Eigen, type EigenMemory, symmetricEigen } from './symmetric-eigen.ts'
 
-/** Directions in which rows spread most, `[k, d]`, each of length 1, and what rows are worth along them: z = (x − center)·v / scale. */
+/** The directions of largest variance, as unit vectors `[k, d]`. A row is projected by z = (x − center)·v / scale. */
 export interface Components {
   readonly components: Float64Array
   readonly center: Float64Array
@@ -12,28 +12,28 @@ export interface Components {
   readonly singularValues: Float64Array
   /** Variance of the rows along each direction. */
   readonly variances: Float64Array
-  /** Of all columns together. */
+  /** The sum of the variances of all columns. */
   readonly totalVariance: number
   readonly mean: Float64Array
-  /** What the rows weigh. */
+  /** The total weight of the rows. */
   readonly weight: number
   /** Present after `PCA.partialFit`, which continues from them. */
   readonly runningSums?: Float64Array
 }
 
-/** What was found: directions and Σ w·((x − center)·v)² along each. */
+/** The directions, and Σ w·((x − center)·v)² along each. */
 interface Found {
   readonly vectors: Float64Array
   readonly squares: ArrayLike<number>
-  /** Σ w·((x − m)·v)² along each, where that is not the same. */
+  /** Σ w·((x − m)·v)² along each direction, if it differs from `squares`. */
   readonly inner?: ArrayLike<number>
   /** Σ w·|x − m|² */
   readonly spread: number
 }
 
 /**
- * Components as scikit-learn states them: about the mean variances are those of a sample, about 0 those of all rows.
- * @param options - `center`: rows are counted from their mean; `whiten`: to variance 1
+ * Builds components with scikit-learn's conventions: sample variances (n − 1) for centred rows, and otherwise population variances.
+ * @param options - `center`: the mean is subtracted from the rows; `whiten`: projections are scaled to variance 1
  */
 export function asComponents(
   { vectors, squares, inner = squares, spread }: Found,
@@ -56,8 +56,8 @@ export function asComponents(
 }
 
 /**
- * How many components are wanted: a number of them, below 1 as many as keep that share of the variance, or 0 for all.
- * @param squares - Falling
+ * The number of components to keep. `wanted` is a count, a fraction of the variance (below 1), or 0 for all.
+ * @param squares - In descending order
  */
 export function countOf(wanted: number, squares: ArrayLike<number>, spread: number): number {
   if (wanted === 0) return squares.length
@@ -67,21 +67,18 @@ export function countOf(wanted: number, squares: ArrayLike<number>, spread: numb
   return Math.max(1, count)
 }
 
-/**
- * The directions that are wanted, by {@link countOf}, of the products of `d` columns in `memory.matrix`: the largest eigenvalues and their
- * vectors.
- */
+/** The largest eigenvalues and eigenvectors of the `[d, d]` scatter matrix in `memory.matrix`. {@link countOf} decides how many. */
 export function findDirections(memory: EigenMemory, d: number, wanted: number, spread: number): Eigen {
   const some = wanted >= 1 ? largestEigen(memory, d, Math.min(wanted, d)) : undefined
   return some ?? symmetricEigen(memory, d, (found) => countOf(wanted, found, spread))
 }
 
-/** Share of the variance that the components keep. */
+/** The fraction of the variance that the components explain. */
 export function keptShare({ variances, totalVariance }: Components): number {
   return totalVariance > 0 ? variances.reduce((a, b) => a + b, 0) / totalVariance : 1
 }
 
-/** Arrays that make components, in a state or a file. */
+/** The names of the arrays that store components in a state or a file. */
 export const componentArrays = ['components', 'center', 'scales', 'singularValues', 'variances', 'mean', 'totals'] as const
 
 export function stateOfComponents({ components, totalVariance, weight, ...rest }: Components): State {

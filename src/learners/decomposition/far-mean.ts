@@ -2,19 +2,20 @@ import type { F64 } from '../../memory/dtype.ts'
 import { findDirections } from './components.ts'
 import type { Eigen, EigenMemory } from './symmetric-eigen.ts'
 
-/** What was found of rows that are counted from 0: also Σ w·((x − m)·v)² along each direction. */
+/** Eigenvectors of uncentred rows, with Σ w·((x − m)·v)² along each direction. */
 export interface FromZero extends Eigen {
   readonly inner: Float64Array
 }
 
-/** How many times Σ w·|x − m|² the mean weighs before its direction is taken out first. */
+/** If w·|m|² exceeds Σ w·|x − m|² by this factor, the direction of the mean is found first. */
 const far = 1e4
 
 /**
- * The largest eigenvectors of S + w·mmᵀ, the products of rows that are counted from 0. Where the mean m is far from 0, as that of time stamps, it fills all digits of this
- * matrix. Then the first vector, which is nearly m/|m|, is found by itself, and the others from what is left of S and m beside it.
- * @param memory - Whose `matrix` is S, `[d, d]`, lower triangle
- * @param wanted - How many components
+ * The largest eigenvectors of S + w·mmᵀ, the scatter matrix of uncentred rows. If the mean m is far from 0, as for timestamps, it uses up
+ * the precision of this matrix. Then the first vector, which is nearly m/|m|, is found separately, and the others in its orthogonal
+ * complement.
+ * @param memory - Its `matrix` holds the lower triangle of S, `[d, d]`
+ * @param wanted - Number of components
  * @param spread - Σ w·|x − m|²
  */
 export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: number, wanted: number, spread: number): FromZero {
@@ -24,7 +25,7 @@ export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: nu
   const isFar = weight * squares > far * spread
   const first = isFar ? mean.map((value) => value / Math.sqrt(squares)) : new Float64Array(d)
   let turned = new Float64Array(d)
-  // Each round leaves a share of at most 1 / far of what is missing.
+  // Power iteration: each round shrinks the error by a factor of at least `far`.
   for (let round = 0; isFar && round < 5; round++) {
     turned = times(matrix, first)
     const next = first.map((_, j) => turned[j] + weight * mean[j] * dot(mean, first))

@@ -1,14 +1,14 @@
-/** Share of two diagonal elements, as the root of their product, below which the element beside them is 0. */
+/** An off-diagonal element counts as 0 below this fraction of the geometric mean of its two diagonal elements. */
 const least = Number.EPSILON
 
-/** Rounds over all pairs, at most; a few are enough. */
+/** Maximum number of sweeps over all pairs. A few are usually enough. */
 const mostRounds = 50
 
 /**
- * Eigenvalues and vectors of a small symmetric matrix by Jacobi's rotations. Where the columns of a table differ much in scale, also the small eigenvalues of their products
- * keep their digits, which reflections to a tridiagonal matrix lose.
- * @param matrix - `[n, n]`, of which the lower triangle is read
- * @returns values as they come, and their vectors, `[n, n]`
+ * Eigenvalues and eigenvectors of a small symmetric matrix, by Jacobi rotations. Unlike Householder reflections, they keep small
+ * eigenvalues accurate even if the columns of a table differ widely in scale.
+ * @param matrix - `[n, n]`; only the lower triangle is read
+ * @returns the unsorted eigenvalues, and their vectors `[n, n]`
  * @see Demmel, Veselić, Jacobi's method is more accurate than QR, SIAM Journal on Matrix Analysis 13, 1992
  */
 export function jacobiEigen(matrix: Float64Array, n: number): { readonly values: Float64Array; readonly vectors: Float64Array } {
@@ -30,7 +30,7 @@ export function jacobiEigen(matrix: Float64Array, n: number): { readonly values:
         const sine = tangent * cosine
         rotate(vectors, n, p, q, cosine, sine)
         rotate(a, n, p, q, cosine, sine)
-        // The other side of the matrix is the same.
+        // Keep the matrix symmetric.
         for (let k = 0; k < n; k++) {
           a[k * n + p] = a[p * n + k]
           a[k * n + q] = a[q * n + k]

@@ -8,7 +8,7 @@ import { layOutEigen } from './symmetric-eigen.ts'
 const n = 260
 const count = 7
 
-/** Eigenvalues by their place, and whether a path finds all that are wanted. */
+/** The eigenvalue at each index, and whether Lanczos' method finds all wanted ones. */
 const spectra: Readonly<Record<string, readonly [value: (i: number) => number, isFound: boolean]>> = {
   'a falling spectrum': [(i) => 1e6 / (i + 1) ** 1.5, true],
   'one large value': [(i) => (i === 0 ? 1e12 : 1 / (i + 1)), true],
@@ -18,7 +18,7 @@ const spectra: Readonly<Record<string, readonly [value: (i: number) => number, i
   zeros: [() => 0, false],
 }
 
-it.each(Object.keys(spectra))('finds the largest of %s, with their vectors', (kind) => {
+it.each(Object.keys(spectra))('finds the largest eigenvalues and vectors of %s', (kind) => {
   const [value, isFound] = spectra[kind]
   const memory = memoryOf(value)
   const matrix = memory.matrix.slice()
@@ -38,7 +38,7 @@ it.each(Object.keys(spectra))('finds the largest of %s, with their vectors', (ki
   }
 })
 
-/** A matrix of these eigenvalues: HDH with a reflection H = 1 − 2uuᵀ/|u|². */
+/** A matrix with these eigenvalues: HDH with a reflection H = 1 − 2uuᵀ/|u|². */
 function memoryOf(value: (i: number) => number) {
   const segment = Segment.create(2 ** 22, 'eigen')
   const memory = layOutEigen(n, (dtype, length, label) => segment.allocate(dtype, length, label))

@@ -1,8 +1,8 @@
 /**
- * A few of the largest eigenvalues of a large symmetric matrix, and their vectors, by Lanczos' method: a vector that is multiplied again
- * and again passes through a space in which the matrix is tridiagonal, and whose largest eigenvalues soon are those of the matrix.
+ * A few of the largest eigenvalues and eigenvectors of a large symmetric matrix, by Lanczos' method. Repeated multiplication of a vector
+ * builds a Krylov basis (`path`) in which the matrix is tridiagonal. Its largest eigenvalues soon converge to those of the matrix.
  *
- *   β_{j+1}·q_{j+1} = A·q_j − α_j·q_j − β_j·q_{j−1}      each q kept upright on all before it
+ *   β_{j+1}·q_{j+1} = A·q_j − α_j·q_j − β_j·q_{j−1}      each q is orthogonalised against all earlier ones
  *
  * @see Parlett, The Symmetric Eigenvalue Problem, 1980, chapter 13
  * @packageDocumentation
@@ -14,19 +14,19 @@ import { upTo } from '../../up-to.ts'
 import { type Eigen, type EigenMemory, turn } from './symmetric-eigen.ts'
 import { eigenvalues, findVectors, unit } from './tridiagonal-eigen.ts'
 
-/** With fewer rows, or fewer for each vector that is wanted, reflections take less time. */
+/** With fewer rows in total, or fewer per wanted vector, Householder reflections are faster. */
 const leastRows = 256
 const rowsEach = 8
 
-/** Steps between two looks at what was found. */
+/** Steps between two convergence checks. */
 const lookEvery = 16
 
-/** How far A·v may be from λ·v, as a share of the largest λ. */
+/** Tolerance for |A·v − λ·v|, relative to the largest λ. */
 const precision = 1e-13
 
 /**
- * @param memory - Whose `matrix` is left as it is
- * @returns undefined where all eigenvalues are found sooner, or where equal ones hide each other
+ * @param memory - Its `matrix` is not changed
+ * @returns undefined if computing all eigenvalues is faster, or if repeated eigenvalues may have been missed
  */
 export function largestEigen(memory: EigenMemory, n: number, count: number): Eigen | undefined {
   if (n < leastRows || count * rowsEach > n) return undefined
@@ -49,21 +49,21 @@ export function largestEigen(memory: EigenMemory, n: number, count: number): Eig
     unit(vector)
     turn(vector)
   }
-  // Less than what rounding leaves is as good as 0.
+  // Eigenvalues below the rounding error count as 0.
   const least = Math.max(values[count - 1], precision * values[0])
   return hidesLarger(memory.matrix, path, vectors, least, inner, kernels) ? undefined : { values: values.subarray(0, count), vectors }
 }
 
-/** What a path has shown of the matrix. */
+/** The tridiagonal matrix after some Lanczos steps. */
 interface Seen {
   readonly diagonal: Float64Array
-  /** Element i stands between i − 1 and i. */
+  /** The off-diagonal. Element i couples i − 1 and i. */
   readonly beside: Float64Array
-  /** What leads out of the space of the path. */
+  /** The norm of the residual outside the Krylov space. */
   readonly left: number
 }
 
-/** Of equal eigenvalues a path sees one: looks for another as large, upright on the vectors that were found. */
+/** Lanczos finds only one of several equal eigenvalues. This looks for another large one, orthogonal to the vectors that were found. */
 function hidesLarger(matrix: F64, path: F64, vectors: F64, least: number, inner: F64, kernels: EigenKernels): boolean {
   let largest = Number.POSITIVE_INFINITY
   follow(matrix, path, vectors, kernels, ({ diagonal, beside, left }) => {
@@ -78,10 +78,10 @@ function hidesLarger(matrix: F64, path: F64, vectors: F64, least: number, inner:
 }
 
 /**
- * Goes on until `isEnough`, asked now and then.
- * @param path - Room for the vectors that it passes
- * @param apart - Vectors that it stays upright on
- * @returns its length; undefined where there was no room for more, or nowhere to go
+ * Runs Lanczos steps until `isEnough`, which is called every `lookEvery` steps.
+ * @param path - Receives the basis vectors
+ * @param apart - Vectors to which the basis stays orthogonal
+ * @returns the number of steps, or undefined if `path` is full or the method broke down
  */
 function follow(matrix: F64, path: F64, apart: F64, kernels: EigenKernels, isEnough: (seen: Seen) => boolean): number | undefined {
   const n = Math.sqrt(matrix.length)
@@ -104,10 +104,10 @@ function follow(matrix: F64, path: F64, apart: F64, kernels: EigenKernels, isEno
   return undefined
 }
 
-/** Makes a vector of length 1 that stands upright on others. @returns how long it was without its parts along them */
+/** Orthogonalises `x` against `apart` and `before`, and normalises it. @returns its length after orthogonalisation */
 function straighten(x: F64, apart: F64, before: F64, kernels: EigenKernels): number {
   let length = 0
-  // What rounding leaves of the parts is taken by the second round.
+  // The second round removes the rounding errors of the first.
   for (let round = 0; round < 2; round++) {
     kernels.takeParts(x, apart)
     kernels.takeParts(x, before)

@@ -1,4 +1,4 @@
-/** Makes rows `[n, d]` orthonormal, in place: they span what they spanned. A row that depends on those before it becomes 0. */
+/** Makes rows `[n, d]` orthonormal in place (Gram–Schmidt). A row that depends linearly on earlier rows becomes 0. */
 export function straighten(rows: Float64Array, d: number): void {
   for (let first = 0; first < rows.length; first += d) {
     const own = rows.subarray(first, first + d)
@@ -22,15 +22,15 @@ function lengthOf(x: Float64Array): number {
   return Math.sqrt(squares)
 }
 
-/** Replaces orthonormal rows `[n, d]` that are 0 by others, in place, so that all are orthonormal: n is at most d. */
+/** Replaces the zero rows among orthonormal rows `[n, d]` in place, so that all are orthonormal. n must be at most d. */
 export function fillZeroRows(rows: Float64Array, d: number): void {
   for (let first = 0; first < rows.length; first += d) {
     const own = rows.subarray(first, first + d)
     if (own.some((value) => value !== 0)) continue
-    // The axis of which the other rows hold least.
-    const held = new Float64Array(d)
-    for (let at = 0; at < rows.length; at++) held[at % d] += rows[at] ** 2
-    own[held.indexOf(Math.min(...held))] = 1
+    // Start from the axis that the other rows cover least.
+    const covered = new Float64Array(d)
+    for (let at = 0; at < rows.length; at++) covered[at % d] += rows[at] ** 2
+    own[covered.indexOf(Math.min(...covered))] = 1
     for (let twice = 0; twice < 2; twice++) {
       for (let other = 0; other < rows.length; other += d) {
         if (other === first) continue

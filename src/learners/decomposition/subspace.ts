@@ -1,6 +1,6 @@
 /**
- * The space of the largest singular vectors, found by powers of a thin matrix: rows of all ranks are multiplied with it and with themselves, never with each
- * other. About the mean without a centred copy: Σ x·((x − m)·Q) is that already.
+ * Finds the largest singular vectors by subspace iteration. Workers multiply their rows with a thin matrix, and never form the full scatter
+ * matrix. Centring needs no copy of the rows, because Σ x·((x − m)·Q) is already the centred product.
  * @packageDocumentation
  */
 import { padded, powerBytes, productKernels } from '../../kernels/products.ts'
@@ -15,7 +15,7 @@ import { fillZeroRows, straighten } from './straighten.ts'
 import { type EigenMemory, layOutEigen, symmetricEigen, turn } from './symmetric-eigen.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
-/** Options that a system of this family declares. */
+/** The options of the systems that use subspace iteration. */
 interface SubspaceOptions extends Readonly<Record<string, unknown>> {
   readonly components: number
   readonly oversamples: number
@@ -24,9 +24,9 @@ interface SubspaceOptions extends Readonly<Record<string, unknown>> {
 }
 
 interface SubspaceMemory {
-  /** Q, `[l, d]`: rows of length 1 that stand upright on each other. */
+  /** Q, `[l, d]`, with orthonormal rows. */
   readonly basis: F64
-  /** The same as the kernel takes it, `[d, padded(l)]`, and −m·Q. */
+  /** Q in the kernel's layout, `[d, padded(l)]`, and the offsets −m·Q. */
   readonly weights: F64
   readonly offsets: F64
   /** Σ x·(x·Q)ᵀ, `[d, padded(l)]`. */
@@ -36,7 +36,7 @@ interface SubspaceMemory {
   readonly eigen: EigenMemory
 }
 
-/** l */
+/** l, the dimension of the subspace. */
 function widthOf({ width, rows, options }: RoleShape<SubspaceOptions>): number {
   const all = Math.min(width, rows)
   return options.components < 1 ? all : Math.min(width, options.components + options.oversamples)
@@ -56,11 +56,11 @@ export function layOutSubspace(shape: RoleShape<SubspaceOptions>, allocate: Allo
   }
 }
 
-/** A space at work on one rank. */
+/** Subspace iteration on one worker. */
 export interface Subspace {
-  /** One exchange: the space turns towards the largest components, and says what it finds of them. */
+  /** Runs one iteration, with one all-reduce, and returns the current estimate of the components. */
   turn(): Task<Components>
-  /** What it goes on from. */
+  /** The state for a checkpoint. */
   readonly basis: NamedTensor
 }
 
@@ -75,7 +75,7 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   const [mean, ownMean] = [all[0], own[0]]
   const spread = squares.reduce((sum, square) => sum + square, 0)
   const center = options.center ? mean.mean : new Float64Array(d)
-  // What the kernel's rows are counted from, less the centre.
+  // The origin of the kernel's rows, minus the centre.
   const apart = moments.origin.map((value, j) => value + data.shift - center[j])
 
   if (resumed) basis.set(resumed['power:basis'].values as Float64Array)
@@ -85,7 +85,7 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
     straighten(basis, d)
   }
 
-  /** Z = Σ w·(x − c)(x − c)ᵀQ of all ranks. */
+  /** Z = Σ w·(x − c)(x − c)ᵀQ over all workers. */
   function* multiply(): Task {
     offsets.fill(0)
     for (let a = 0; a < l; a++) {
@@ -162,5 +162,5 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
   }
 }
 
-/** Stream of the random start. */
+/** The random stream for the initial basis. */
 const startStream = 6

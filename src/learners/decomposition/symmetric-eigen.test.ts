@@ -17,7 +17,7 @@ const matrices: Record<string, (i: number, j: number, n: number) => number> = {
   'a smooth covariance': (i, j) => 1e6 * Math.exp(-Math.abs(i - j) / 3),
 }
 
-it.each(Object.keys(matrices))('vectors of %s keep their direction, and stand upright on each other', (kind) => {
+it.each(Object.keys(matrices))('finds orthogonal eigenvectors of %s', (kind) => {
   for (const n of [1, 2, 3, 5, 8, 33]) {
     const segment = Segment.create(2 ** 20, 'eigen')
     const memory = layOutEigen(n, (dtype, length, label) => segment.allocate(dtype, length, label))

@@ -1,6 +1,5 @@
 /**
- * The largest eigenvalues of a symmetric matrix, and their vectors, by Householder's reflections to a tridiagonal one. All loops run along
- * rows.
+ * The eigenvalues and largest eigenvectors of a symmetric matrix, by Householder reduction to tridiagonal form. All loops run along rows.
  * @see Wilkinson, Reinsch, Handbook for Automatic Computation, 1971: tred2
  * @packageDocumentation
  */
@@ -10,17 +9,17 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import { jacobiEigen } from './jacobi-eigen.ts'
 import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
 
-/** Eigenvalues, falling. */
+/** Eigenvalues in descending order, and eigenvectors. */
 export interface Eigen {
-  /** All of them, `[n]`. */
+  /** All eigenvalues, `[n]`. */
   readonly values: Float64Array
-  /** Of the first `count`, `[count, n]`: each of length 1, its element of the largest size positive. */
+  /** The first `count` eigenvectors, `[count, n]`. Each has length 1, and its element of largest magnitude is positive. */
   readonly vectors: F64
 }
 
-/** A matrix in the data segment, and what its eigenvectors need beside it. */
+/** A matrix in the data segment, and the arrays for its eigenvectors. */
 export interface EigenMemory {
-  /** `[n, n]`, of which the lower triangle is read, and overwritten. */
+  /** `[n, n]`. Only the lower triangle is read, and it is overwritten. */
   readonly matrix: F64
   /** `[n, n]` */
   readonly vectors: F64
@@ -28,7 +27,7 @@ export interface EigenMemory {
   readonly scratch: F64
 }
 
-/** Room for matrices of up to `n` rows. */
+/** Allocates the arrays for matrices of up to `n` rows. */
 export function layOutEigen(n: number, allocate: Allocate): EigenMemory {
   return {
     matrix: allocate('float64', n * n, 'matrix'),
@@ -37,10 +36,10 @@ export function layOutEigen(n: number, allocate: Allocate): EigenMemory {
   }
 }
 
-/** Up to so many rows, rotations take hardly more time than reflections, and are more exact. */
+/** Up to this many rows, Jacobi rotations are about as fast as reflections, and more accurate. */
 const smallRows = 32
 
-/** @param countOf - How many vectors are wanted, by all eigenvalues */
+/** @param countOf - Returns the number of wanted vectors, given all eigenvalues */
 export function symmetricEigen(memory: EigenMemory, n: number, countOf: (values: Float64Array) => number): Eigen {
   return n <= smallRows ? smallEigen(memory, n, countOf) : largeEigen(memory, n, countOf)
 }
@@ -66,7 +65,7 @@ function largeEigen(memory: EigenMemory, n: number, countOf: (values: Float64Arr
   const values = eigenvalues(diagonal, beside).sort((x, y) => y - x)
   const vectors = memory.vectors.subarray(0, n * countOf(values))
   findVectors(diagonal, beside, values, vectors, kernels)
-  // Back through the reflections, in reverse order.
+  // Apply the reflections in reverse order.
   for (let i = 1; i < n; i++) if (lengths[i] > 0) kernels.reflectVectors(vectors, n, matrix.subarray(i * n, i * n + i), lengths[i])
   const sorted = new Float64Array(n)
   for (let v = 0; v < vectors.length; v += n) {
@@ -79,9 +78,8 @@ function largeEigen(memory: EigenMemory, n: number, countOf: (values: Float64Arr
 }
 
 /**
- * Moves rows and columns of zeros (those of constant columns of a table) behind the others, where they cost no reflection.
- * @returns which
- * stands where
+ * Moves rows and columns of zeros, which come from constant columns of a table, to the end, where they need no reflection.
+ * @returns the original index of each row
  */
 function zerosLast(a: F64, n: number): Int32Array {
   const holds = new Uint8Array(n)
@@ -93,7 +91,7 @@ function zerosLast(a: F64, n: number): Int32Array {
   return order
 }
 
-/** The sign that scikit-learn gives a component: the element of the largest size is positive. */
+/** Applies scikit-learn's sign convention: the element of largest magnitude is positive. */
 export function turn(vector: Float64Array): void {
   let most = 0
   for (const value of vector) if (Math.abs(value) > Math.abs(most)) most = value
@@ -102,7 +100,7 @@ export function turn(vector: Float64Array): void {
 
 interface Tridiagonal {
   readonly diagonal: Float64Array
-  /** Element i stands between i − 1 and i. */
+  /** The off-diagonal. Element i couples i − 1 and i. */
   readonly beside: Float64Array
   /** |u|²/2 of the reflection whose u is row i of `a`. */
   readonly lengths: Float64Array
@@ -120,7 +118,7 @@ function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: Ei
     for (let j = 0; j < i; j++) u[j] = u[j] - (ownU * before.p[j] + ownP * before.u[j])
     diagonal[i] = a[i * n + i] - 2 * ownU * ownP
     beside[i] = u[i - 1]
-    // A row that has come to its end is turned by nothing: what is divided by ∞ is 0.
+    // A row that is already tridiagonal needs no reflection. Dividing by ∞ makes the reflection do nothing.
     let height = Number.POSITIVE_INFINITY
     if (u.some((value, j) => value !== 0 && j < i - 1)) {
       const scale = u.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
@@ -135,7 +133,7 @@ function tridiagonal({ matrix: a, scratch }: EigenMemory, n: number, kernels: Ei
       u[i - 1] = last - length
       lengths[i] = height = squares - last * length
     }
-    // Nothing is left to be done to the matrix by the step before, nor is there by this one.
+    // Neither the previous step nor this one changes the matrix.
     if (isWhole && height === Number.POSITIVE_INFINITY) continue
     isWhole = height === Number.POSITIVE_INFINITY
     const next = { u, p: free }

@@ -7,10 +7,10 @@ import type { EigenKernels } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
 
-/** @param beside - Element i stands between i − 1 and i */
+/** @param beside - The off-diagonal; element i couples i − 1 and i */
 export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float64Array {
   const n = diagonal.length
-  // Near 1, so that squares neither overflow nor vanish.
+  // Scale the matrix to about 1, so that squares neither overflow nor underflow.
   const scale = 2 ** Math.floor(Math.log2(normOf(diagonal, beside) || 1))
   const d = diagonal.map((value) => value / scale)
   const e = new Float64Array(n)
@@ -52,12 +52,12 @@ export function eigenvalues(diagonal: Float64Array, beside: Float64Array): Float
   return d.map((value) => value * scale)
 }
 
-/** The largest sum of a row. */
+/** The largest absolute row sum. */
 function normOf(diagonal: Float64Array, beside: Float64Array): number {
   return diagonal.reduce((most, value, i) => Math.max(most, Math.abs(value) + Math.abs(beside[i]) + Math.abs(beside[i + 1] ?? 0)), 0)
 }
 
-/** Vectors of a tridiagonal matrix by (T − λI)·x = x₀, each kept apart from those before it whose eigenvalues are near. */
+/** Finds eigenvectors by inverse iteration, (T − λI)·x = x₀. Each is orthogonalised against earlier vectors with close eigenvalues. */
 export function findVectors(diagonal: Float64Array, beside: Float64Array, values: Float64Array, into: F64, kernels: EigenKernels): void {
   const n = diagonal.length
   const norm = normOf(diagonal, beside)
@@ -70,7 +70,7 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
     const x = into.subarray(v * n, (v + 1) * n)
     while (values[near] - values[v] > 1e-3 * norm) near++
     const others = into.subarray(near * n, v * n)
-    // Equal eigenvalues are moved apart, or all would give one vector.
+    // Separate equal eigenvalues slightly, or they would all give the same vector.
     shift = Math.min(values[v], shift - 10 * least)
     const solve = solver(diagonal, beside, shift, least)
     for (let j = 0; j < n; j++) x[j] = draws.uniform() - 0.5
@@ -83,7 +83,7 @@ export function findVectors(diagonal: Float64Array, beside: Float64Array, values
   }
 }
 
-/** Solves (T − λI)·x = b in place: Gauss with row exchanges. */
+/** Solves (T − λI)·x = b in place, by Gaussian elimination with partial pivoting. */
 function solver(diagonal: Float64Array, beside: Float64Array, value: number, least: number): (x: Float64Array) => void {
   const n = diagonal.length
   const [pivots, next, second, factors] = [new Float64Array(n), new Float64Array(n), new Float64Array(n), new Float64Array(n)]
@@ -117,7 +117,7 @@ function solver(diagonal: Float64Array, beside: Float64Array, value: number, lea
   }
 }
 
-/** Makes a vector's length 1, unless it is 0. */
+/** Normalises a vector to length 1, unless it is 0. */
 export function unit(x: Float64Array): void {
   let [most, squares] = [0, 0]
   for (const value of x) most = Math.max(most, Math.abs(value))

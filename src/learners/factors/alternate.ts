@@ -3,38 +3,41 @@ import type { F32 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { Grouped } from './ratings.ts'
 
-/** What is learned of ratings r: of explicit ones their value, of implicit ones that there are some, the surer the higher: c = 1 + α·r. */
+/**
+ * Options of alternating least squares. It fits the value of explicit ratings r, or the presence of implicit ones with confidence c = 1 +
+ * α·r.
+ */
 export interface AlternateOptions extends Readonly<Record<string, unknown>> {
   readonly factors: number
-  /** λ, of explicit ratings for each of them. */
+  /** λ. For explicit ratings, it is multiplied by the number of ratings. */
   readonly decay: number
   readonly implicit: boolean
   readonly confidence: number
-  /** By which implicit factors come nearer to the regression in each pass; 0: all the way. */
+  /** Conjugate gradient steps per pass for implicit factors; 0 solves exactly. */
   readonly steps: number
 }
 
-/** Both sides of the ratings, and the factors of each, where the kernel finds them. */
+/** The ratings by user and by item, and both factor tables, in the kernel's memory. */
 export interface Alternation {
   /** `[users, f + 1]` and `[items, f + 1]`: factors, then the bias. */
   readonly users: F32
   readonly items: F32
   /**
-   * Puts the ridge regression of each of some users (or items) on the factors of the other side in place of what it had; the others become 0:
+   * Replaces the factors of a range of users (or items) by their ridge regression on the other side's factors. The rest become 0:
    *
    *   explicit   u = argmin Σ_i w_i (r_i − mean − b_i − [v_i, 1]·u)² + λ·Σ_i w_i·|u|²
-   *   implicit   u = argmin Σ_i c_i (p_i − v_i·u)² + λ·|u|²            over all i, p_i = 1 where there is a rating above 0, else 0 with c_i = 1
+   *   implicit   u = argmin Σ_i c_i (p_i − v_i·u)² + λ·|u|²            over all i, p_i = 1 for a rating above 0, else 0 with c_i = 1
    *
-   * Implicit ones go some steps of conjugate gradients towards it, from what they had.
+   * Implicit factors take `steps` conjugate gradient steps from their current values.
    *
-   * @returns of items Σ of the squared errors of their ratings; of implicit ones, of how near to 1 they are
+   * @returns for items, the sum of the squared errors of their ratings (for implicit ratings, relative to 1)
    * @see Hu, Koren, Volinsky, Collaborative filtering for implicit feedback datasets, ICDM 2008
    * @see Takács, Pilászy, Tikk, Applications of the conjugate gradient method for implicit feedback collaborative filtering, RecSys 2011
    */
   regress(side: 'users' | 'items', range: Groups): number
 }
 
-/** Some users or items, by number. */
+/** A range of users or items. */
 export interface Groups {
   readonly start: number
   readonly end: number
@@ -48,8 +51,8 @@ interface RegressExports {
 }
 
 /**
- * Groups of one call: engines replace a quickly compiled function by a quick one between two calls of it, and errors are added up while the factors that they are of are still
- * in the cache.
+ * Groups per kernel call. Calls are short because the Wasm engine switches to optimised code only between calls, and so that the factors
+ * are still in the cache when the errors are summed.
  */
 const groupsOfCall = 8
 
@@ -63,7 +66,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   const segment = Segment.create(sizes[0] + sizes[1] + 8 * (scratchLength + stride ** 2) + 1024, 'factors')
   const wasm = exportsFor(segment) as unknown as RegressExports
   const [base, scratch] = [segment.allocate('float64', stride ** 2), segment.allocate('float64', scratchLength)]
-  /** Rows of the same as vectors of factors alone. */
+  /** Row length for vectors of factors without the bias. */
   const padded = Math.ceil(f / 4) * 4
   const floats = new Float32Array(scratch.buffer, scratch.byteOffset, padded * (f + 4))
 
@@ -77,7 +80,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       aims[at] = !implicit ? own - mean : more > 0 ? (1 + more) / more : 0
       counts[at] = implicit ? more : 1
     }
-    // The value of an implicit rating has its weight in it already.
+    // The value of an implicit rating already includes its weight.
     if (weight && !implicit) for (let at = 0; at < other.length; at++) counts[at] = counts[at] * weight[at]
     const weights = weight && place('float32', other.length)
     if (weight) weights?.set(weight)
@@ -98,7 +101,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
       const [{ entries, weights, table: into }, { table: from }] = side === 'users' ? [users, items] : [items, users]
       const own = into.slice(start * n, end * n)
       into.fill(0)
-      // Of implicit ratings all that are not there count, too.
+      // With implicit ratings, the unrated pairs count too.
       if (implicit) wasm.sumOfFactors(from.byteOffset, from.length / n, n, base.byteOffset, scratch.byteOffset)
       if (!goesAll) {
         into.set(own, start * n)
@@ -122,7 +125,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
   }
 }
 
-/** Groups of a rank: as many ratings for each. */
+/** The groups of one worker, chosen so that all workers have about the same number of ratings. */
 export function shareOf(starts: Int32Array, p: number, rank: number): Groups {
   const total = starts[starts.length - 1]
   const cut = (share: number): number => (share === p ? starts.length - 1 : starts.findIndex((at) => at * p >= total * share))

@@ -7,7 +7,7 @@ export interface Factors {
   /** `[items, f + 1]` */
   readonly items: Float32Array
   readonly mean: number
-  /** f */
+  /** f, the number of factors. */
   readonly factors: number
 }
 
@@ -22,7 +22,7 @@ export function factorsFrom(state: State): Factors {
   }
 }
 
-/** Ratings of `pairs` `[n, 2]`, user and item; who has not been seen adds nothing to the mean. */
+/** Predicts the ratings of `pairs` `[n, 2]` of user and item. An unknown user or item adds nothing to the mean. */
 export function ratingsOf({ users, items, mean, factors: f }: Factors, pairs: ArrayLike<number>): Float64Array {
   const ratings = new Float64Array(pairs.length / 2)
   for (let row = 0; row < ratings.length; row++) {
@@ -36,8 +36,8 @@ export function ratingsOf({ users, items, mean, factors: f }: Factors, pairs: Ar
 }
 
 /**
- * A step of stochastic gradient descent on one rating: e = r − r̂, then x ← x + η(e·∂r̂/∂x − λx) for the factors and biases of both.
- * @param u - Where the user's row begins in `users`
+ * One SGD step on one rating: e = r − r̂, then x ← x + η(e·∂r̂/∂x − λx) for the factors and biases of the user and the item.
+ * @param u - The offset of the user's row in `users`
  * @param v - The item's row
  * @returns e
  */

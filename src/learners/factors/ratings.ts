@@ -2,40 +2,40 @@ import { DataError } from '../../errors.ts'
 import type { F64, I32 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 
-/** Ratings by user, or by item. */
+/** Ratings grouped by user or by item. */
 export interface Grouped {
-  /** Where those of each start, and behind the last where they end. */
+  /** The offset of each group's ratings, followed by the total. */
   readonly starts: Int32Array
-  /** The item of each, or its user. */
+  /** The item of each rating if they are grouped by user, and otherwise its user. */
   readonly other: Int32Array
   readonly value: Float32Array
-  /** What each counts (absent: 1). */
+  /** The weight of each rating (default: 1). */
   readonly weight?: Float32Array
 }
 
-/** The ratings of a site, item by item, and what is known of all. */
+/** One worker's ratings grouped by item, and statistics over all workers. */
 export interface Ratings {
-  /** Numbers of users and items, from 0, end before these. */
+  /** One more than the largest user number, and than the largest item number. */
   readonly users: number
   readonly items: number
-  /** Of all ratings. */
+  /** The mean of all ratings. */
   readonly mean: number
-  /** Ratings of each item on all sites. */
+  /** The number of ratings of each item, over all workers. */
   readonly ofItem: F64
-  /** Where the own ratings of each item start, and behind the last where they end. */
+  /** The offset of each item's ratings on this worker, followed by the total. */
   readonly starts: Int32Array
   readonly user: Int32Array
   readonly value: Float32Array
-  /** What each counts, on average over all 1 (absent: all 1). None is 0. */
+  /** The weight of each rating (default: 1). No weight is 0, and the mean over all workers is 1. */
   readonly weight?: Float32Array
 }
 
-/** Tables have a row for each number up to the largest, and float32 must hold it. */
+/** Limit for user and item numbers. The tables have a row for every number up to the largest, and float32 must represent it exactly. */
 const mostNumbers = 2 ** 24
 
 /**
- * What a site knows of its rows `[user, item] → rating`: ends of the numbers of users and of items, the sum of the ratings, and what they weigh together.
- * @throws {DataError} for rows that are no ratings
+ * Summarises a worker's rows `[user, item] → rating` as [users, items, weighted sum of the ratings, total weight].
+ * @throws {DataError} for rows that are not ratings
  */
 export function countRatings({ data, range, width }: Pick<Site, 'data' | 'range' | 'width'>): F64 {
   const { features, targets, targetWidth, weight } = data
@@ -58,14 +58,17 @@ function endOf(features: ArrayLike<number>, range: Site['range'], column: 0 | 1)
     const number = features[at]
     if ((number | 0) !== number || number < 0 || number >= mostNumbers)
       throw new DataError(
-        `ratings: users and items are numbers — expected whole ones from 0 to ${mostNumbers - 1}, got ${number} in row ${at >> 1}`,
+        `ratings: invalid user or item number — expected integers from 0 to ${mostNumbers - 1}, got ${number} in row ${at >> 1}`,
       )
     if (number > largest) largest = number
   }
   return largest + 1
 }
 
-/** Where the ratings of each user (column 0) or item (column 1) would start, and behind the last where they end. @param groups - Their number */
+/**
+ * The offsets of the ratings when grouped by user (column 0) or item (column 1), followed by the total. @param groups - Number of users or
+ * items
+ */
 export function startsOf({ features }: Pick<Site['data'], 'features'>, { start, end }: Site['range'], column: 0 | 1, groups: number): I32 {
   const starts = new Int32Array(groups + 1)
   for (let at = 2 * start + column; at < 2 * end; at += 2) starts[features[at] + 1]++
@@ -75,8 +78,8 @@ export function startsOf({ features }: Pick<Site['data'], 'features'>, { start, 
 
 /**
  * Sorts rows by user (column 0) or by item (column 1).
- * @param all - Of {@link startsOf}
- * @param own - Only the ratings of these; the others have none
+ * @param all - The result of {@link startsOf}
+ * @param own - The groups to fill; the others stay empty
  */
 export function groupRatings(
   { features, targets, weight }: Pick<Site['data'], 'features' | 'targets' | 'weight'>,
@@ -101,9 +104,9 @@ export function groupRatings(
 }
 
 /**
- * One implicit rating for each pair of a user and an item, so that a row for each purchase says the same as one row with their number: the sum of its ratings, each times its
- * weight. `weight` is the sum of the weights.
- * @param others - How many items there are, or users
+ * Merges the implicit ratings of each user–item pair into their weighted sum, so that one row per purchase equals one row with their count.
+ * `weight` becomes the sum of the weights.
+ * @param others - The number of items, or of users
  */
 export function sumOfPairs({ starts, other, value, weight }: Grouped, others: number): Grouped {
   const merged = {
@@ -112,7 +115,7 @@ export function sumOfPairs({ starts, other, value, weight }: Grouped, others: nu
     value: value.slice(),
     weight: new Float32Array(value.length),
   }
-  /** Where the last entry of each item lies. */
+  /** The index of the latest entry of each item. */
   const places = new Int32Array(others).fill(-1)
   let end = 0
   for (let group = 0; group + 1 < starts.length; group++) {
@@ -138,8 +141,8 @@ export function sumOfPairs({ starts, other, value, weight }: Grouped, others: nu
 }
 
 /**
- * Sorts the own rows `[user, item] → rating` by item.
- * @throws {DataError} for rows that are no ratings, and for a user whose ratings lie on several ranks
+ * Sorts this worker's rows `[user, item] → rating` by item.
+ * @throws {DataError} for rows that are not ratings, and for a user whose ratings are on several workers
  */
 export function* ratingsByItem(site: Site): Task<Ratings> {
   const { data, range, gather, sum } = site
@@ -157,13 +160,13 @@ export function* ratingsByItem(site: Site): Task<Ratings> {
   const torn = ranksOf.findIndex((ranks) => ranks > 1)
   if (torn >= 0)
     throw new DataError(
-      `ratings: users stay where they are — expected those of user ${torn} on one rank, got ${ranksOf[torn]} (partition byGroup, column 0)`,
+      `ratings: a user is split across workers — expected the ratings of user ${torn} on one worker, got ${ranksOf[torn]} (partition byGroup, column 0)`,
     )
   const each = rows / ofItem.reduce((sum, count) => sum + count, 0)
   return { users, items, mean: total / rows, ofItem, starts, user, value, ...(weight && { weight: weight.map((w) => w / each) }) }
 }
 
-/** Without ratings that count nothing. */
+/** Removes ratings with weight 0. */
 function counted(all: Grouped): Grouped {
   const { starts, other, value, weight } = all
   if (!weight?.includes(0)) return all

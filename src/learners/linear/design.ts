@@ -8,39 +8,39 @@ import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { copyFloats, rowsInPlace } from '../float-rows.ts'
 import { type FarColumns, findFarColumns } from './far-columns.ts'
 
-/** Most columns of which all products are summed at once. */
+/** Maximum number of columns in a Gram matrix. */
 export const mostProducts = 1024
 
-/** Outputs of a linear model of so many classes, and the room of each row for them: one, or an even number. */
+/** The number of outputs of a linear model, and `lanes`, that number padded to 1 or an even number. */
 export function outputsOf({ classes }: Pick<RoleShape, 'classes'>): { readonly outputs: number; readonly lanes: number } {
   const outputs = classes > 2 ? classes : 1
   return { outputs, lanes: outputs === 1 ? 1 : outputs + (outputs % 2) }
 }
 
-/** Where each class stands against all others: how much more its own rows count for it. Undefined where all count alike. */
+/** For one-vs-rest: the extra weight of each class's own rows. Undefined if all rows count the same. */
 export function classWeightsOf(options: Readonly<Record<string, unknown>>): ArrayLike<number> | undefined {
   return options['classWeights'] as ArrayLike<number> | undefined
 }
 
-/** What a rank keeps beside its rows to learn a linear model of them. */
+/** The arrays that a worker needs besides its rows to fit a linear model. */
 export interface DesignMemory {
   /** Values or class numbers of a block. */
   readonly targets: F64
   readonly scores: F64
   readonly curvatures: F64
-  /** Rows that kernels cannot read where they lie; and weights of a block. */
+  /** A copy of rows that kernels cannot read in place, and the weights of a block. */
   readonly block: F64
   readonly weights: F64
-  /** Factors of the weights of rows, see `classWeightsOf`. */
+  /** Factors for the row weights; see `classWeightsOf`. */
   readonly classWeights: F64
-  /** By output: what is added to the scores, and the sum of the slopes. */
+  /** Per output: the offset of the scores, and the sum of the loss derivatives. */
   readonly offsets: F64
   readonly sums: F64
-  /** What is taken off every column: its mean, or the origin of {@link FarColumns} for products alone. */
+  /** The value subtracted from each column: its mean, or, for products only, the origin of {@link FarColumns}. */
   readonly means: F64
   /** Σ h·x² of every column. */
   readonly squares: F64
-  /** Of the columns whose products are summed. */
+  /** The position of each column in the Gram matrix. */
   readonly places: I32
   readonly products: F64
   readonly factor: F64
@@ -48,10 +48,10 @@ export interface DesignMemory {
   readonly scratch: U8
 }
 
-/** Rows that are worked on at a time. */
+/** Number of rows that are processed at a time. */
 const blockRows = 256
 
-/** @param hasProducts - Products of columns will be asked for */
+/** @param hasProducts - Whether the caller needs a Gram matrix */
 export function layOutDesign(shape: RoleShape, allocate: Allocate, hasProducts: boolean): DesignMemory {
   const { width: d } = shape
   const { lanes } = outputsOf(shape)
@@ -76,44 +76,45 @@ export function layOutDesign(shape: RoleShape, allocate: Allocate, hasProducts: 
 }
 
 /**
- * The rows of a rank, of which a linear model is learned. Weights are `[d + 1, lanes]`; the last row is the intercept of rows less the means of their columns, so that a column
- * far from 0, such as time stamps, keeps its digits.
+ * The design matrix of a linear model: one worker's rows. Weights are `[d + 1, lanes]`. Their last row is the intercept for centred rows,
+ * so that a column far from 0, such as timestamps, keeps its precision.
  */
 export interface Design {
   readonly kernels: LinearKernels
-  /** If means are not taken off, and columns are far from 0: `products` are those of rows less its origin. */
+  /** Set if the rows are not centred and some columns are far from 0. `products` are then relative to its origin. */
   readonly farColumns: FarColumns | undefined
   /** Sum of the weights of all rows. */
   readonly weight: number
   /**
-   * Adds slopes times rows to `gradient` `[d + 1, lanes]`.
-   * @param bends - `[own rows, lanes]`: gets the curvatures, where they are wanted
+   * Adds the loss derivatives times the rows to `gradient` `[d + 1, lanes]`.
+   * @param bends - If given, receives the second derivatives, `[own rows, lanes]`
    * @returns the sum of the losses
    */
   evaluate(shape: LossShape, w: F64, gradient: F64, bends?: F64): number
-  /** Adds the curvature of the losses times a direction `v` to `into` `[d + 1, lanes]`. @param bends - As `evaluate` left them */
+  /** Adds the Hessian of the losses times `v` to `into` `[d + 1, lanes]`. @param bends - The second derivatives from `evaluate` */
   addBent(bends: F64, v: F64, into: F64): void
-  /** What each row counts. */
+  /** The weight of each row. */
   readonly weights: CurvatureOf
   /** Σ h·x² of every column, h by {@link CurvatureOf}. */
   squares(curvatureOf: CurvatureOf, into: F64): void
   /**
-   * Σ h·[x, 1][x, 1]ᵀ of some columns, rising: upper triangle of `memory.products` `[size, size]`, still to be summed over ranks and given to `centred`.
+   * Writes Σ h·[x, 1][x, 1]ᵀ for the ascending `columns` to the upper triangle of `memory.products` `[size, size]`.
+   * The caller must sum it over the workers and pass it to `centred`.
    * @returns size
    */
   products(curvatureOf: CurvatureOf, columns: ArrayLike<number>): number
-  /** Takes the means off products that were summed of sparse rows. */
+  /** Centres the summed products of sparse rows. Those of dense rows are centred already. */
   centred(products: F64, columns: ArrayLike<number>): void
-  /** Curvature of the loss of output k at `w`, row by row. */
+  /** The second derivative of each row's loss for output k at `w`. */
   curvaturesAt(shape: LossShape, w: F64, k: number): CurvatureOf
-  /** Coefficients `[outputs, d]` and intercepts of weights. */
+  /** Converts weights to coefficients `[outputs, d]` and intercepts. */
   model(w: F64): { readonly coef: F64; readonly intercept: F64 }
 }
 
-/** Writes h of rows [start, end), by their place among all rows. */
+/** Writes h for rows [start, end), which are numbered among all rows. */
 export type CurvatureOf = (start: number, end: number, into: F64) => void
 
-/** @param isCentred - Means are taken off: not without an intercept, nor where it is penalised */
+/** @param isCentred - Whether to subtract the means. Pass false if there is no intercept, or if it is penalised. */
 export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasIntercept: boolean): Task<Design> {
   const { data, range, blocks, width: d, memory } = site
   const { outputs, lanes } = outputsOf(site)
@@ -128,7 +129,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
 
   const inPlace = rowsInPlace(visible)
   const copied: DesignRows = { values: memory.block, width: d }
-  /** Rows that kernels can read, and where they begin. */
+  /** Returns rows that kernels can read, and the index of the first one. */
   const read = (start: number, end: number): readonly [DesignRows, number] => {
     const place = placeOf(data, start, end, range.end)
     if (inPlace) return [inPlace, place]
@@ -173,7 +174,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
 
   const bendsOf = (bends: F64, start: number, count: number): F64 =>
     bends.subarray((start - range.start) * lanes, (start - range.start + count) * lanes)
-  /** What all rows have in common: the means that are taken off, and the intercept. */
+  /** Adds the terms that all rows have in common: the subtracted means, and the intercept. */
   const addSums = (into: F64): void => {
     if (isCentred) for (let j = 0, at = 0; j < d; j++) for (let k = 0; k < lanes; k++, at++) into[at] -= means[j] * sums[k]
     for (let k = 0; k < lanes; k++) into[d * lanes + k] += sums[k]
@@ -253,7 +254,7 @@ export function* openDesign(site: Site<DesignMemory>, isCentred: boolean, hasInt
           const root = Math.sqrt(weights[row - start])
           if (root === 0) continue
           const first = (place + row - start) * d
-          // What is read lies behind what is written.
+          // `weights` is compacted in place, which is safe because writes never overtake reads.
           for (let i = 0, at = filled * columns.length; i < columns.length; i++, at++) {
             const j = columns[i]
             block[at] = root * (features[first + j] * scale + shift - means[j])

@@ -5,20 +5,20 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { classWeightsOf, outputsOf } from './design.ts'
 
-/** What a rank keeps beside its rows to learn linear support vector machines by their dual. */
+/** The arrays that a worker needs besides its rows to fit linear SVMs by dual coordinate descent. */
 export interface DualMemory {
-  /** Of every machine of this rank: see {@link DualMachine}. */
+  /** The state of each of this worker's SVMs; see {@link DualMachine}. */
   readonly kept: F64
   readonly weights: F64
-  /** Rows that count; then those of whichever machine is being learned, in the order of its visits. */
+  /** `counted` lists the rows with a weight. `order` lists the rows of the current SVM in the order of their visits. */
   readonly counted: I32
   readonly order: I32
   readonly largest: F64
-  /** Rows that the kernel cannot read where they lie. */
+  /** A copy of rows that the kernel cannot read in place. */
   readonly copied: F64
 }
 
-/** What bounds the multipliers. */
+/** The options that determine the bounds of the multipliers. */
 export interface DualOptions extends Readonly<Record<string, unknown>> {
   readonly loss: 'squaredHinge' | 'hinge'
   readonly l2: number
@@ -26,12 +26,12 @@ export interface DualOptions extends Readonly<Record<string, unknown>> {
   readonly interceptL2: number
 }
 
-/** Each class against all others, or the second of two against the first. */
+/** The SVM of one class against all others. With two classes, the second is the positive one. */
 export interface ClassMachine extends DualMachine {
   readonly output: number
 }
 
-/** Machines of a rank, at most. */
+/** Maximum number of SVMs per worker. */
 const mostMachines = (shape: RoleShape): number => Math.ceil(outputsOf(shape).outputs / shape.worldSize)
 
 export function layOutDual(shape: RoleShape, allocate: Allocate): DualMemory {
@@ -47,14 +47,14 @@ export function layOutDual(shape: RoleShape, allocate: Allocate): DualMemory {
   }
 }
 
-/** Numbers of the rows that weigh something. */
+/** The numbers of the rows whose weight is not 0. */
 export function countedRows({ data, rows: n, memory }: Site<DualMemory>): Int32Array {
   let count = 0
   for (let row = 0; row < n; row++) if (data.weight?.[row] !== 0) memory.counted[count++] = row
   return memory.counted.subarray(0, count)
 }
 
-/** The machines that this rank learns, as they begin or as they were saved. @throws {DataError} for a target that is no class a row */
+/** The SVMs that this worker trains, new or from a checkpoint. @throws {DataError} if the target is not a class */
 export function openMachines(site: Site<DualMemory, DualOptions>): readonly ClassMachine[] {
   const { data, rows: n, width: d, classes, rank, worldSize, memory, options, resumed } = site
   if (classes === 0) throw new DataError('lin-dual: the target cannot be learned — expected classes, got values')
@@ -93,13 +93,13 @@ export function dualObjective({ kept, weights, share }: DualMachine): number {
   return sum
 }
 
-/** What this rank needs to go on. */
+/** This worker's state for a checkpoint. */
 export const savedMachines = ({ kept, weights }: DualMemory): State => ({
   'dual:kept': { shape: [kept.length], values: kept },
   'dual:weights': { shape: [weights.length], values: weights },
 })
 
-/** Coefficients and intercepts of the machines of all ranks. */
+/** The coefficients and intercepts of the SVMs of all workers. */
 export function* joinMachines(site: Site<DualMemory, DualOptions>, machines: readonly ClassMachine[]): Task<State> {
   const { width: d } = site
   const { outputs } = outputsOf(site)

@@ -2,33 +2,34 @@ import type { F64 } from '../../memory/dtype.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 
-/** Rows that show whether a column is far from 0, and how many times its spread that is. */
+/** The number of rows to sample, and the ratio of |value| to spread above which a column counts as far from 0. */
 const [looks, far] = [32, 100]
 
 /**
- * Other unknowns for the weights `[d, intercept]` of columns far from 0, such as time stamps. Without a free intercept all products of such columns are nearly the same, and
- * the digits that tell them apart are lost. So the weight of one column, the pivot p, is replaced by c, what the model answers at the origin o of the rows:
+ * A change of variables for the weights `[d, intercept]` if columns are far from 0, such as timestamps. Without a free intercept, all
+ * products of such columns are nearly equal, and their differences are lost to rounding. So the weight of one column, the pivot p, is
+ * replaced by c, the prediction at the origin o of the rows:
  *
  *   c = o·w + b,   w_p = (c − b − Σ o_j·w_j) / o_p
  *
  * The unknowns are then [w, but b in place of w_p; c].
  */
 export interface FarColumns {
-  /** o */
+  /** o, the origin of the rows. */
   readonly origin: F64
-  /** p */
+  /** p, the column whose weight is replaced. */
   readonly pivot: number
-  /** Changes Σ h·[x − o, 1][x − o, 1]ᵀ, upper triangle `[d + 1, d + 1]`, into the curvature for these unknowns, with its penalties. */
+  /** Converts Σ h·[x − o, 1][x − o, 1]ᵀ, upper triangle `[d + 1, d + 1]`, to the Hessian for these unknowns, including the penalties. */
   curvature(products: F64, l2: number, interceptL2?: number): void
-  /** Changes the same into Σ h·[x, 1][x, 1]ᵀ. */
+  /** Converts Σ h·[x − o, 1][x − o, 1]ᵀ to Σ h·[x, 1][x, 1]ᵀ. */
   plain(products: F64): void
-  /** The gradient `[d + 1, lanes]` for these unknowns, in place. */
+  /** Converts a gradient `[d + 1, lanes]` to the one for these unknowns, in place. */
   slopes(gradient: F64, lanes: number): void
-  /** Weights and intercept `[d + 1, lanes]` from these unknowns, in place. */
+  /** Converts these unknowns to weights and intercept `[d + 1, lanes]`, in place. */
   weights(unknowns: F64, lanes: number): void
 }
 
-/** Undefined if no column is far from 0. Sparse rows are taken as they are. @param hasIntercept - Whether there is a b; otherwise it stays 0 */
+/** Returns undefined if no column is far from 0, and for sparse rows. @param hasIntercept - If false, b stays 0 */
 export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasIntercept: boolean): Task<FarColumns | undefined> {
   const found = new Float64Array(2 * d)
   const count = data.sparse ? 0 : Math.min(looks, range.end - range.start)
@@ -45,7 +46,7 @@ export function* findFarColumns({ data, range, rows, width: d, sum }: Site, hasI
   return farColumnsOf(found.slice(0, d), found.subarray(d), hasIntercept)
 }
 
-/** The same by a value of each column, which is its origin, and by how far its others are spread. */
+/** Like {@link findFarColumns}, given one value of each column as its origin, and the spread of the other values. */
 export function farColumnsOf(origin: F64, spread: F64, hasIntercept: boolean): FarColumns | undefined {
   const d = origin.length
   const timesOf = (j: number): number => Math.abs(origin[j]) / spread[j]
@@ -59,7 +60,7 @@ function farColumns(origin: F64, pivot: number, hasIntercept: boolean): FarColum
   const d = origin.length
   const size = d + 1
   const unit = 1 / origin[pivot]
-  // Each unknown changes the weight of the pivot by so much. That in the place of the pivot is b.
+  // The derivative of the pivot's weight by each unknown. The unknown at the pivot's index is b.
   const shares = Float64Array.from({ length: size }, (_, j) => (j === d ? unit : j === pivot ? -unit : -origin[j] * unit))
   return {
     origin,

@@ -4,7 +4,7 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
 
-/** What a linear model learns by, as systems declare it. */
+/** The options of a system that define the objective of a linear model. */
 export interface ObjectiveOptions {
   readonly loss: LinearLoss | 'auto'
   readonly l2: number
@@ -15,33 +15,33 @@ export interface ObjectiveOptions {
 }
 
 export interface ObjectiveMemory extends DesignMemory {
-  /** Of the weights `[d + 1, lanes]`, then the loss. */
+  /** The gradient of the weights `[d + 1, lanes]`, followed by the loss. */
   readonly gradient: F64
 }
 
-/** Elements of the weights. */
+/** The number of weights. */
 export const weightsOf = (shape: RoleShape): number => (shape.width + 1) * outputsOf(shape).lanes
 
-/** @param hasProducts - Products of columns will be asked for */
+/** @param hasProducts - Whether the caller needs a Gram matrix */
 export function layOutObjective(shape: RoleShape, allocate: Allocate, hasProducts = true): ObjectiveMemory {
   return { ...layOutDesign(shape, allocate, hasProducts), gradient: allocate('float64', weightsOf(shape) + 1, 'gradient') }
 }
 
-/** f(w) = Σ s·loss / Σ s + ½λ|w|², over the rows of all ranks. */
+/** f(w) = Σ s·loss / Σ s + ½λ|w|², over the rows of all workers. */
 export interface Objective {
   readonly design: Design
   readonly loss: LinearLoss
-  /** λ, and that of the intercept; undefined where there is none. */
+  /** λ for the weights and for the intercept. `interceptL2` is undefined without an intercept. */
   readonly l2: number
   readonly interceptL2: number | undefined
-  /** f at `w`; its gradient is in `gradient` then. @param bend - See {@link LossShape} @param bends - See {@link Design.evaluate} */
+  /** Returns f(w), and writes its gradient to `gradient`. @param bend - See {@link LossShape} @param bends - See {@link Design.evaluate} */
   evaluate(w: F64, bend: number, bends?: F64): Task<number>
-  /** The curvature of f where `bends` were noted, times a direction: in `into`. */
+  /** Writes the Hessian-vector product to `into`, for the point at which `bends` were computed. */
   bent(bends: F64, v: F64, into: F64): Task
   readonly gradient: F64
-  /** The largest size of an element of a gradient. A column far from 0 would hide the others, so its part in them is taken off. */
+  /** The max norm of a gradient. The contribution of a column far from 0 is removed first, because it would hide the others. */
   steepness(gradient: F64): number
-  /** Coefficients and intercepts of weights, to be saved. */
+  /** Converts weights to the coefficients and intercepts that are saved. */
   state(w: F64): State
 }
 
@@ -98,7 +98,7 @@ export function* openObjective(site: Site<ObjectiveMemory, ObjectiveOptions & Re
   }
 }
 
-/** The largest size of an element. */
+/** The largest absolute value. */
 export function largest(values: F64): number {
   let most = 0
   for (let i = 0; i < values.length; i++) most = Math.max(most, Math.abs(values[i]))

@@ -1,7 +1,7 @@
 import type { F64 } from '../../memory/dtype.ts'
 import { solvePositive } from '../solve-positive.ts'
 
-/** ½δᵀHδ + gᵀδ + λ₁|w + δ|₁, the last of the unknowns without penalty. */
+/** ½δᵀHδ + gᵀδ + λ₁|w + δ|₁. The last unknown is not penalised. */
 export interface PenalisedQuadratic {
   /** H `[size, size]`, upper triangle; overwritten. */
   readonly curvature: F64
@@ -10,19 +10,20 @@ export interface PenalisedQuadratic {
   /** w `[size]` */
   readonly from: F64
   readonly l1: number
-  /** w + δ ≥ 0 but for the last. */
+  /** Requires w + δ ≥ 0, except for the last unknown. */
   readonly positive: boolean
 }
 
-/** Sweeps over the unknowns, at most, and what share of the first change ends them. */
+/** The maximum number of sweeps, and the tolerance relative to the change in the first sweep. */
 const [mostSweeps, leastShare] = [10_000, 1e-10]
 
-/** Sweeps after which all weights that are not 0 move together: the first time, and then after as many as there were. */
+/** {@link moveTogether} runs after this many sweeps, and then whenever their number has doubled. */
 const patience = 20
 
 /**
- * δ where the quadratic is least, by coordinate descent; the last unknown, an intercept, is eliminated first.
- * @see Friedman, Hastie, Tibshirani, Regularization paths for generalized linear models via coordinate descent, Journal of Statistical Software 33, 2010
+ * Finds the δ that minimises the quadratic, by coordinate descent. The last unknown, an intercept, is eliminated first.
+ * @see Friedman, Hastie, Tibshirani, Regularization paths for generalized linear models via coordinate descent, Journal of Statistical
+ * Software 33, 2010
  */
 export function descendCoordinates({ curvature: H, slope, from, l1, positive }: PenalisedQuadratic): F64 {
   const size = slope.length
@@ -39,7 +40,7 @@ export function descendCoordinates({ curvature: H, slope, from, l1, positive }: 
   }
   const delta = new Float64Array(size)
   let first = 0
-  // Most unknowns stay where they are: between two sweeps over all, those that moved go on by themselves.
+  // Most unknowns do not change, so between two full sweeps only those that moved are updated.
   let moving: number[] = []
   for (let sweep = 0, isWhole = true; sweep < mostSweeps; sweep++) {
     const moved: number[] = []
@@ -73,9 +74,8 @@ export function descendCoordinates({ curvature: H, slope, from, l1, positive }: 
 }
 
 /**
- * Moves all weights that are not 0 to where the quadratic is least for them, each as far as its sign stays: one by one, columns that are nearly the same take many thousand
- * sweeps.
- * @param now - With `slope` at `delta`, which is kept up to date
+ * Minimises over all non-zero weights at once, as far as their signs stay the same. Coordinate descent alone needs many thousand sweeps for
+ * nearly identical columns. `slope` is the gradient at `delta`, and is kept up to date.
  */
 function moveTogether({ curvature: H, slope: rest, from, l1 }: PenalisedQuadratic, delta: F64): void {
   const size = from.length

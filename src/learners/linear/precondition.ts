@@ -4,14 +4,14 @@ import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 import { type CurvatureOf, type DesignMemory, mostProducts } from './design.ts'
 import type { Objective } from './objective.ts'
 
-/** Share of its diagonal that a column must add to those before it. */
+/** A column counts as dependent on earlier ones if its pivot is below this fraction of its diagonal. */
 const leastPivot = 1e-14
 
 /**
- * The curvature of a mean loss at its start, as a function that divides by it, in place of `[d + 1, lanes]`: a Cholesky factor of the products of the
- * columns, summed over all ranks; of more columns than fit the squares alone.
- * @param curvature - Of the loss of each row at its start
- * @param isExact - All rows are summed, however many there are for their columns
+ * Returns a function that divides a direction `[d + 1, lanes]` by the initial Hessian of the mean loss, in place. It uses a Cholesky factor
+ * of the Gram matrix over all workers, or only its diagonal if there are too many columns.
+ * @param curvature - The initial second derivative of each row's loss
+ * @param isExact - Use all rows, even if a sample would do
  */
 export function* preconditioner(
   site: Site<DesignMemory>,
@@ -34,7 +34,7 @@ export function* preconditioner(
   if (sparse) for (const { start, end } of partsOf(data, site.range)) ownEntries += sparse.starts[end] - sparse.starts[start]
   const entries = yield* site.sumOf(ownEntries)
   const perRow = data.sparse ? entries / n : d
-  // Products of some rows tell as much, where there are many for each column, and each takes long.
+  // A sample of the rows is enough if there are many per column. It is used only for wide rows, whose products are slow.
   const { farColumns } = design
   const every = isExact || farColumns || perRow < 32 ? 1 : Math.max(1, Math.floor(n / (4 * d)))
   const isWide = d > mostProducts

@@ -25,7 +25,7 @@ import {
 interface BlockOptions extends SgdOptions {
   readonly seed: number
   readonly sampleWeight?: ArrayLike<number> | undefined
-  /** By class number. With more than two classes, each output applies only the weight of its own class. */
+  /** By class number. With more than two classes, output k applies only the weight of class k. */
   readonly classWeights?: readonly number[] | undefined
 }
 
@@ -35,7 +35,7 @@ export function sgdBlock(data: Dataset, before: State | undefined, options: Bloc
   const { scale, shift } = data.normalize
   const [d, classes] = [widthOf(data), data.classes?.length ?? 0]
   const { outputs } = outputsOf({ classes })
-  // Another step gives another order, and the first block has the order of the first epoch of `fit`.
+  // The order depends on the step count. The first block has the order of the first epoch of `fit`.
   const draw = ((before?.['nextStep']?.values[0] ?? 1) - 1) % 2 ** 32
   const kept = new Float64Array(outputs * outputLength(d))
   const models = startOutputs(kept, d, options.eta0, before)
@@ -88,7 +88,7 @@ interface Piece extends Required<Pick<Dataset, 'features' | 'target'>> {
   readonly rows: Int32Array
 }
 
-/** Draws an order of `count` things. Each `at` gives another one. */
+/** Returns a permutation of `count` indices. Each `at` gives a different one. */
 type Shuffle = (count: number, at: number) => Int32Array
 
 const inOrder: Shuffle = (count) => new Int32Array(count).map((_, i) => i)

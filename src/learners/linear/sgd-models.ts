@@ -21,10 +21,10 @@ export interface SgdOptions {
   readonly shuffle: boolean
 }
 
-/** Stream of the orders in which rows are visited. */
+/** The random stream for the order of the rows. */
 export const orderStream = 31
 
-/** Words of an output in front of its weights. The kernel uses the first eight. */
+/** Number of elements before the weights of an output. The kernel uses the first eight. */
 const words = 16
 
 /** Elements of one output for `d` columns. */
@@ -33,15 +33,15 @@ export const outputLength = (d: number): number => words + 3 * d
 /** The settings of the kernel. */
 export function sgdSettings(options: SgdOptions): number[] {
   const { loss, epsilon, alpha, penalised, l1Ratio, fitIntercept, learningRate, eta0, powerT, average } = options
-  // The first step of `optimal` is as long as weights are typically large.
+  // With `optimal`, the first step has the typical size of a weight.
   const first = learningRate === 'optimal' ? 1 / (Math.sqrt(1 / Math.sqrt(alpha)) * alpha) : eta0
   const schedule = [schedules.indexOf(learningRate), powerT, first]
   return [sgdLosses.indexOf(loss), epsilon, alpha, penalised ? l1Ratio : -1, Number(fitIntercept), ...schedule, average]
 }
 
 /**
- * Cuts an array into outputs, and sets their first values. As in scikit-learn, the sums of the L1 penalty and the rate of `adaptive`
- * always start anew.
+ * Splits an array into outputs and initialises them. As in scikit-learn, the sums of the L1 penalty and the rate of `adaptive` always
+ * restart.
  * @param before - A result of {@link stateOfOutputs} from which to continue
  */
 export function startOutputs(array: Float64Array, d: number, eta0: number, before?: State): SgdOutput[] {

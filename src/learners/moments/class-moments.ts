@@ -1,5 +1,5 @@
 /**
- * Weight, mean and squares about the mean of every column, by class or of all rows, over the rows of all ranks in one exchange. As `scatter.ts` does it.
+ * The weight, mean and sum of squared deviations of every column, per class or for all rows. Like `scatter.ts`, it needs one all-reduce.
  * @packageDocumentation
  */
 import { type Moments, productKernels } from '../../kernels/products.ts'
@@ -12,7 +12,7 @@ import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
 export interface MomentMemory extends Moments {
   readonly origin: F64
-  /** `[squares about the mean, classes × d | of each rank and class weight and mean]`, what is summed. */
+  /** The array to all-reduce: `[squared deviations, classes × d | weight and mean for each class and worker]`. */
   readonly statistic: F64
 }
 
@@ -30,10 +30,10 @@ export function layOutMoments(
   }
 }
 
-/** Of every class. */
+/** The moments of every class. */
 export interface ClassMoments {
   readonly all: readonly Mean[]
-  /** Of the rows of this rank alone. */
+  /** The means of this worker's rows alone. */
   readonly own: readonly Mean[]
   /** Σ w·(x − m)², `[classes, d]`. */
   readonly squares: F64

@@ -1,10 +1,10 @@
-/** What some rows weigh, and their mean. */
+/** The total weight and the mean of some rows. */
 export interface Mean {
   readonly weight: number
   readonly mean: Float64Array
 }
 
-/** The mean of all rows from those of ranks, `[ranks, 1 + width]`, each behind its weight. From the first mean on, so that a constant column stays one. */
+/** Merges the weights and means of all workers, `[workers, 1 + width]`. A running mean keeps a constant column exactly constant. */
 export function mergedMean(ranks: Float64Array, width: number): Mean {
   const mean = new Float64Array(width)
   let weight = 0

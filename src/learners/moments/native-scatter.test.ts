@@ -9,7 +9,7 @@ it.each([
   ['uint8', 1, 150],
   ['float32', 1, 21],
   ['float32', 0.5, 203],
-] as const)('adds up blocks of %s rows times %s with %i columns, as the plain kernel does', (kind, scale, d) => {
+] as const)('sums blocks of %s rows with scale %s and %i columns like the plain kernel', (kind, scale, d) => {
   const [start, end] = [3, 600]
   const segment = Segment.create(2 ** 24, 'blocks')
   const random = rng(d)
@@ -36,7 +36,7 @@ it.each([
   expect(rest).toBe(start + 512)
   const scratch = segment.allocate('uint8', scatterBytes(d))
   productKernels({ features, width: d, scale }).scatter(start, rest, origin, undefined, plain, plainSums, scratch)
-  // Of the largest that a sum of products can be (Cauchy, Schwarz).
+  // Errors are relative to the Cauchy–Schwarz bound of each sum.
   let off = 0
   for (let i = 0; i < d; i++) {
     const own = plain[i * (padded(d) + 1)] || 1

@@ -1,6 +1,7 @@
 /**
- * Products of columns by ONNX Runtime's product of matrices, which has the widest instructions of a machine: block by block in float32, blocks added up in
- * float64. Of bytes they are exact; of float32 about eight digits of what the largest columns have.
+ * Computes scatter matrices with the matrix product of ONNX Runtime, which uses the widest vector instructions. Each block is multiplied in
+ * float32, and blocks are summed in float64. The result is exact for bytes; for float32, it has about eight digits relative to the largest
+ * columns.
  * @packageDocumentation
  */
 import { blockSizes, columnKernels, type ColumnMemory, mostBlockRows } from '../../kernels/columns.ts'
@@ -12,13 +13,13 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 
-/** Columns that are multiplied with those up to the last of them: the products below the diagonal are mostly left out. */
+/** Width of a strip. Each strip is multiplied only with the columns up to its end, which skips most products below the diagonal. */
 const stripColumns = 128
 
-/** Numbers of columns that products are prepared for are multiples of this. */
+/** Column counts are rounded up to a multiple of this, so that prepared products can be reused. */
 const step = 32
 
-/** Products of columns `[0, last)` with `[first, last)`: the second are laid out anew for each product, so they are few. */
+/** The products of columns `[0, last)` with `[first, last)`. The second range is narrow, because it is repacked for each product. */
 interface Strip {
   readonly first: number
   readonly last: number
@@ -35,9 +36,10 @@ export function layOutBlocks(d: number, allocate: Allocate): ColumnMemory {
 }
 
 /**
- * Adds up the whole blocks of rows `[start, end)`: gram `[padded(d), padded(d)]`, on and above its diagonal, and sums `[padded(d)]`, both about the origin.
- * @param data - In passes, `features` are those of the window
- * @returns the first row that it leaves
+ * Adds the full blocks of rows `[start, end)` to the upper triangle of `gram` `[padded(d), padded(d)]` and to `sums` `[padded(d)]`,
+ * relative to the origin.
+ * @param data - If the rows are on the disk, `features` are those of the window
+ * @returns the first row that was not added
  */
 export function addBlocks(
   data: Pick<PlacedRows, 'width' | 'scale' | 'window'> & { readonly features: Float32Array | Uint8Array },
@@ -90,7 +92,7 @@ const tensor = (data: F32, rows: number, columns: number) => ({
   data,
 })
 
-/** Left times right, transposed. */
+/** An ONNX model for left · rightᵀ. */
 function model(): Uint8Array {
   const onnx = new OnnxBuilder()
   for (const name of ['left', 'right']) onnx.input(name, ['batch', 'batch'], 'float32')

@@ -2,15 +2,15 @@ import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import type { Site } from '../../train/roles/role.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 
-/** Rows that show whether a column is far from 0. */
+/** Number of rows to sample for deciding whether a column is far from 0. */
 const looks = 32
 
-/** Columns whose distance from 0 is this many times their spread keep their digits, even if many values are 0, such as missing dates. */
+/** A column whose median is this many times its spread from 0 gets an origin even if many values are 0, such as missing dates. */
 const farForMost = 1000
 
 /**
- * Sets the value from which the columns of a rank are measured, without the shift of the rows: 0 for values around 0, so that zeros stay zeros; otherwise one of the
- * values, so that time stamps keep their digits. Sparse rows are measured from 0.
+ * Chooses the origin of each column on one worker, ignoring the shift of the rows. It is 0 for values around 0, so that zeros stay zeros.
+ * Otherwise it is one of the values, so that timestamps keep their precision. Sparse rows have origin 0.
  * @param far - See {@link originOfColumn}
  */
 export function setOrigin(
@@ -36,7 +36,7 @@ export function setOrigin(
 }
 
 /**
- * The origin of a column by some of its values, which are sorted.
+ * Chooses the origin of a column from a sample of its values.
  * @param far - The first value is the origin if it is `far` times as far from 0 as from the others
  */
 export function originOfColumn(some: Float64Array, far: number): number {
@@ -48,7 +48,7 @@ export function originOfColumn(some: Float64Array, far: number): number {
   const filled = some.filter((value) => value !== 0).sort()
   const middle = filled.length >> 1
   const median = filled[middle] ?? 0
-  // Bytes and other small values have digits to spare.
+  // Bytes and other small values have enough precision without an origin.
   if (Math.abs(median) <= farForMost) return 0
   const distances = filled.map((value) => Math.abs(value - median)).sort()
   return Math.abs(median) > farForMost * distances[middle] ? median : 0

@@ -7,7 +7,7 @@ import { layOutScatter, scatterOfAll } from './scatter.ts'
 
 const [rows, width] = [2200, 1000]
 
-/** Products of columns about their mean, of one rank's rows that are mostly zeros, in units of `size` squared. */
+/** The scatter matrix of one worker's rows, which are mostly zeros, in units of `size` squared. */
 function scatter(size: number, digits: 'all' | 'few'): Float64Array {
   const segment = Segment.create(2 ** 26, 'scatter')
   const features = segment.allocate('float32', rows * width) as F32
@@ -23,7 +23,7 @@ function scatter(size: number, digits: 'all' | 'few'): Float64Array {
   return into.map((value) => value / size / size)
 }
 
-it('adds up many float32 products in eight digits, whether or not their squares are numbers of float32', () => {
+it('sums many float32 products to eight digits, even if their squares overflow or underflow float32', () => {
   const largest = (values: Float64Array): number => values.reduce((most, value) => Math.max(most, Math.abs(value)), 0)
   const exact = scatter(1, 'all')
   for (const size of [1, 1e25, 1e-25]) {

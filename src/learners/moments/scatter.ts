@@ -1,6 +1,6 @@
 /**
- * Products of columns about their mean, Σ w·(x − m)(x − m)ᵀ, over the rows of all ranks in one exchange (Chan, Golub, LeVeque 1979): each rank counts from
- * values of its own, so that columns of time stamps keep their digits, and what lies between the means of ranks is added afterwards.
+ * The scatter matrix Σ w·(x − m)(x − m)ᵀ over the rows of all workers, with one all-reduce (Chan, Golub, LeVeque 1979). Each worker uses
+ * its own origin, so that timestamps keep their precision. The scatter between the workers' means is added afterwards.
  * @packageDocumentation
  */
 import { copySparse } from '../../data/sparse.ts'
@@ -15,20 +15,20 @@ import { addBlocks, layOutBlocks } from './native-scatter.ts'
 import { setOrigin } from './origin.ts'
 import { partsOf, visibleRows } from '../../train/rows/row-window.ts'
 
-/** What a rank needs beside its rows. */
+/** The arrays that a worker needs besides its rows. */
 export interface ScatterMemory {
   readonly gram: F64
   readonly sums: F64
   readonly origin: F64
-  /** Some sparse rows, dense. */
+  /** A dense copy of some sparse rows. */
   readonly block: F64
   readonly scratch: U8
   readonly blocks: ColumnMemory
-  /** `[packed upper triangle of the products | weight and mean of each rank]`, what is summed. */
+  /** The array to all-reduce: `[packed upper triangle of the products | weight and mean of each worker]`. */
   readonly statistic: F64
 }
 
-/** Columns that are turned into rows at a time. */
+/** Number of columns that are transposed at a time. */
 const tile = 16
 
 /** Sparse rows that are made dense at a time. */
@@ -49,9 +49,9 @@ export function layOutScatter({ width, worldSize }: Pick<RoleShape, 'width' | 'w
 type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum'>
 
 /**
- * Adds up rows `[start, end)` of every rank.
- * @param into - `[width, width]`: on and below the diagonal the products
- * @param digits - `few`: eight of the largest products will do, where the rows are float32
+ * Computes the scatter matrix of rows `[start, end)` of all workers.
+ * @param into - Receives the lower triangle, `[width, width]`
+ * @param digits - `few`: for float32 rows, eight digits relative to the largest products are enough
  */
 export function* scatterOfAll(
   site: Rows,
@@ -72,9 +72,9 @@ export function* scatterOfAll(
   return all
 }
 
-// Loops of their own functions: those of a generator are interpreted as long as it runs.
+// The loops are in separate functions, because V8 does not optimise the loops of a running generator.
 
-/** What a rank has found, ready to be summed. @param at - Where its weight and mean stand */
+/** Packs this worker's result for the all-reduce. @param at - The offset of its weight and mean */
 function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, d: number, at: number): void {
   statistic.fill(0)
   if (weight === 0) return
@@ -84,10 +84,10 @@ function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, 
   for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j] + sums[j] / weight
 }
 
-/** The products about the mean of all rows, from those of each rank about its own. */
+/** Combines the workers' scatter matrices, each about its own mean, into the one about the overall mean. */
 function unpack(products: F64, ranks: F64, all: Mean, into: Float64Array): void {
   const d = all.mean.length
-  // Some columns of a few rows at a time: what is read along rows is written along columns.
+  // Transpose in tiles, because the data is read along rows and written along columns.
   for (let right = 0; right < d; right += tile)
     for (let i = 0; i < Math.min(d, right + tile); i++) {
       const row = i * d - (i * (i + 1)) / 2
@@ -101,7 +101,7 @@ function unpack(products: F64, ranks: F64, all: Mean, into: Float64Array): void 
   }
 }
 
-/** @returns what the rows weigh. Products and sums are about the origin, which has the shift of the rows in it. */
+/** Sums products and values relative to the origin, which then includes the shift of the rows. @returns the total weight */
 function addRows({ data, width: d }: Rows, memory: ScatterMemory, start: number, end: number, digits: 'all' | 'few'): number {
   const { gram, sums, origin, block, scratch } = memory
   gram.fill(0)
@@ -129,10 +129,10 @@ function addRows({ data, width: d }: Rows, memory: ScatterMemory, start: number,
   return weight
 }
 
-/** Multiplications from which on the native library is worth its start. */
+/** From this many multiplications on, ONNX Runtime is worth its start-up time. */
 const nativeSize = 2 ** 31
 
-/** Adds the rows that ONNX Runtime multiplies sooner, where it can be had and has the digits. @returns the first row that is left */
+/** Adds rows with ONNX Runtime if it is available, faster and precise enough. @returns the first row that was not added */
 function addNatively(
   data: Rows['data'],
   { gram, sums, origin, blocks }: ScatterMemory,
@@ -147,7 +147,7 @@ function addNatively(
   let most = 0
   for (let j = 0; j < d; j++) most = Math.max(most, gram[j * (padded(d) + 1)] / scale ** 2)
   if (most > 1e-24 && most < Number.POSITIVE_INFINITY) return rest
-  // Squares of the largest and of the smallest numbers are none of float32.
+  // The squares overflowed or underflowed float32, so discard the result.
   gram.fill(0)
   sums.fill(0)
   return range.start

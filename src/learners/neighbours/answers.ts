@@ -1,11 +1,11 @@
 import type { Nearest } from '../../kernels/neighbours.ts'
 
-/** What each neighbour counts: all alike, or by the inverse of its distance. */
+/** How neighbours are weighted: equally, or by the inverse of their distance. */
 export type NeighbourWeights = 'uniform' | 'distance'
 
 /**
- * Means over the neighbours of each row, `[questions, outputs]`.
- * @param add - Adds what a neighbour says, times its weight, to the answer that begins at a place
+ * The weighted means over the neighbours of each query, `[queries, outputs]`.
+ * @param add - Adds a neighbour's target, times its weight, to the prediction that starts at `at`
  */
 function meansOf(
   { places, distances }: Nearest,
@@ -16,7 +16,7 @@ function meansOf(
 ): Float64Array {
   const means = new Float64Array((places.length / k) * outputs)
   for (let first = 0, at = 0; first < places.length; first += k, at += outputs) {
-    // A row that is there itself is the only one that counts.
+    // If a neighbour has distance 0, only such neighbours count.
     const isThere = weights === 'distance' && distances[first] === 0
     let sum = 0
     for (let i = first; i < first + k && places[i] >= 0; i++) {
@@ -29,7 +29,7 @@ function meansOf(
   return means
 }
 
-/** Share of the neighbours that each class has. @param classes - Class of every row that can be one */
+/** The weighted fraction of the neighbours in each class. @param classes - The class of every reference row */
 export function sharesOf(
   nearest: Nearest,
   k: number,
@@ -42,7 +42,7 @@ export function sharesOf(
   })
 }
 
-/** Mean value of the neighbours. @param values - Of every row that can be one */
+/** The weighted mean value of the neighbours. @param values - The value of every reference row */
 export function valuesOf(nearest: Nearest, k: number, weights: NeighbourWeights, values: ArrayLike<number>): Float64Array {
   return meansOf(nearest, k, 1, weights, (into, at, neighbour, weight) => {
     into[at] += weight * values[neighbour]

@@ -8,9 +8,9 @@ import type { Allocate } from '../../train/buffers/buffers.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { nearRows } from '../near-rows.ts'
 
-/** What a search needs beside its rows. */
+/** The arrays that a search needs besides its rows. */
 export interface SearchMemory extends Nearest {
-  /** Rows asked for, and some that may answer. */
+  /** The query rows, and one block of reference rows. */
   readonly questions: F32
   readonly block: F32
   readonly mean: F64
@@ -35,21 +35,21 @@ export function layOutSearch(
   }
 }
 
-/** Rows `[start, end)` are asked for, rows `[0, references)` answer. */
+/** A search for the neighbours of the query rows `[start, end)` among the reference rows `[0, references)`. */
 export interface Search {
   readonly references: number
   readonly start: number
   readonly end: number
-  /** Where those lie that are asked for (default: with the others, so that none answers for itself). */
+  /** The query rows (default: the same data as the references, and no row is its own neighbour). */
   readonly asked?: Rows
   readonly k: number
-  /** p of Minkowski's distance. */
+  /** p of the Minkowski distance. */
   readonly power: number
 }
 
 type Rows = Pick<PlacedRows, 'features' | 'scale' | 'sparse'>
 
-/** The k nearest rows of every row asked for, itself left out, by rising distance: places `[questions, k]`, −1 where there are no more rows. */
+/** The k nearest rows of every query, nearest first and without the query itself. `places` is `[queries, k]`, padded with −1. */
 export function search(data: Rows, { references, start, end, asked = data, k, power }: Search, memory: SearchMemory): Nearest {
   const { mean, block, records, table } = memory
   const d = mean.length
@@ -58,11 +58,11 @@ export function search(data: Rows, { references, start, end, asked = data, k, po
   const places = memory.places.subarray(0, count * k).fill(-1)
   const nearest = { distances, places }
   if (count === 0) return nearest
-  // Distances do not depend on it, and time stamps fit float32 less their origin.
+  // Subtracting an origin does not change distances, and makes timestamps fit into float32.
   const origin = new Float64Array(d)
   setOrigin(data, d, { start: 0, end: references }, origin)
   const values = nearRows(asked, { start, end }, origin, memory.questions)
-  // Places of others lie behind all that answer.
+  // Separate queries are numbered after all references, so that none is mistaken for a reference.
   const own = asked === data ? start : references
   const apart = memory.apart.subarray(0, count)
   kernelsFor(Segment.of(block) as Segment).survey(values, 0, count, d, records)
@@ -78,7 +78,7 @@ export function search(data: Rows, { references, start, end, asked = data, k, po
   return nearest
 }
 
-/** The mean of some rows, and how far others lie from it, squared. */
+/** Computes the mean of `rows`, and the squared distance of each of `others` from it. */
 function meanOf(rows: F32, mean: F64, others: F32, apart: F64): void {
   const d = mean.length
   mean.fill(0)

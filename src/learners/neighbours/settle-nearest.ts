@@ -2,7 +2,7 @@ import type { Nearest } from '../../kernels/neighbours.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { setOrigin } from '../moments/origin.ts'
 
-/** How many more neighbours than needed {@link settleNearest} takes. */
+/** The number of extra candidates that {@link settleNearest} needs beyond k. */
 export const spareNeighbours = 8
 
 /** Rows in float64, `[n, d]`, in which neighbours are searched. */
@@ -14,9 +14,9 @@ export interface ExactRows {
 }
 
 /**
- * The k nearest rows in float64. A search rounds rows to float32, so it can confuse rows whose distances are almost equal. By the triangle inequality, a distance is off by
- * at most what the rounding moved both rows. Where this leaves a doubt about the `found` neighbours, all rows are compared.
- * @param found - By rising distance, more than k for each row of `asked` unless there are no more rows
+ * Refines the result of a float32 search to the k nearest rows in float64. Rounding can swap rows with almost equal distances. By the
+ * triangle inequality, the error of a distance is at most the rounding error of both rows. If that leaves any doubt, all rows are compared.
+ * @param found - Candidates, nearest first: more than k for each row of `asked`, unless there are no more rows
  */
 export function settleNearest(known: ExactRows, asked: F64, found: Nearest, k: number): Nearest {
   const { values, d } = known
@@ -44,7 +44,7 @@ export function settleNearest(known: ExactRows, asked: F64, found: Nearest, k: n
   return { distances, places }
 }
 
-/** At most how far the rounding to float32 moves a row, in any Minkowski distance. */
+/** An upper bound on how far rounding to float32 moves a row, in any Minkowski distance. */
 function roundingOf(values: F64, at: number, origin: F64): number {
   let sum = 0
   for (let j = 0; j < origin.length; j++) {
@@ -54,7 +54,7 @@ function roundingOf(values: F64, at: number, origin: F64): number {
   return sum
 }
 
-/** Puts the nearest of some rows, or of all, into `into`, by rising distance; of equal ones the first row comes first. */
+/** Writes the nearest of `rows` (default: all rows) to `distances` and `places`, nearest first. The lower row number wins a tie. */
 function insertNearest(known: ExactRows, asked: F64, question: number, rows: Int32Array | undefined, { distances, places }: Nearest): void {
   const count = rows ? rows.length : known.values.length / known.d
   const k = distances.length

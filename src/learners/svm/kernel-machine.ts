@@ -3,24 +3,25 @@ import type { State } from '../../train/roles/role.ts'
 import { ComparedRows, type Kernel, kernelNames, lighter } from './kernel.ts'
 
 /**
- * f(x) = Σ coef_i·K(x_i, x) + b: a value, or of two classes the second where it is above 0. Of more classes there is one f for each pair of them, (0, 1), (0, 2) … (1, 2) …,
- * as LIBSVM has them: the vectors lie class by class, and each has a coefficient for every other class.
+ * A kernel SVM, f(x) = Σ coef_i·K(x_i, x) + b. f is the predicted value, or, if it is above 0, selects the second of two classes.
+ * With more classes there is one f per pair, (0, 1), (0, 2) … (1, 2) …. As in LIBSVM, the support vectors are then sorted by class, and
+ * each has a coefficient for every other class.
  */
 export interface KernelMachine extends Kernel {
-  /** x_i, `[vectors, width]` */
+  /** The support vectors x_i, `[vectors, width]`. */
   readonly vectors: Float32Array | Float64Array
   readonly width: number
   /** `[classes − 1, vectors]` */
   readonly coef: Float64Array
   /** b, `[pairs]` */
   readonly intercepts: Float64Array
-  /** Vectors of each class, where there are more than two. */
+  /** The number of support vectors of each class, if there are more than two classes. */
   readonly counts?: Int32Array
-  /** Numbers of the rows that the vectors are. */
+  /** The row numbers of the support vectors. */
   readonly support?: Int32Array
 }
 
-/** The vectors, to compare rows with them; undefined if there are none. */
+/** Prepares the support vectors for kernel evaluations. Returns undefined if there are none. */
 export function comparedVectors(machine: KernelMachine): ComparedRows | undefined {
   const { vectors, width } = machine
   const rows = vectors.length / width
@@ -29,7 +30,7 @@ export function comparedVectors(machine: KernelMachine): ComparedRows | undefine
   return rows === 0 ? undefined : new ComparedRows(lighter({ features, rows, normalize: { scale: 1, shift: 0 } }), machine, largest)
 }
 
-/** f of rows `[n, width]` for every pair, `[n, pairs]`. */
+/** Returns the decision function, which maps rows `[n, width]` to f for every pair of classes, `[n, pairs]`. */
 export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64Array {
   const { width, coef, intercepts, counts } = machine
   const [m, pairs] = [coef.length / (counts ? counts.length - 1 : 1), intercepts.length]
@@ -61,17 +62,17 @@ export function deciderOf(machine: KernelMachine): (x: Float64Array) => Float64A
   }
 }
 
-/** f of all rows of a machine of two classes, or of values. */
+/** f for all rows, for an SVM with two classes or a regression. */
 export function decisions(machine: KernelMachine, x: ArrayLike<number>): Float64Array {
   return deciderOf(machine)(Float64Array.from(x))
 }
 
-/** (0, 1), (0, 2) … (1, 2) … */
+/** All pairs of classes: (0, 1), (0, 2) … (1, 2) … */
 export function pairsOf(classes: number): readonly (readonly [number, number])[] {
   return Array.from({ length: classes }, (_, i) => Array.from({ length: classes - i - 1 }, (_, k) => [i, i + 1 + k] as const)).flat()
 }
 
-/** The machine as learned arrays. */
+/** Converts an SVM to learned arrays. */
 export function machineState(machine: KernelMachine): State {
   const { vectors, width, coef, intercepts, counts, support, kernel, gamma, coef0, degree } = machine
   const m = vectors.length / width
@@ -85,7 +86,7 @@ export function machineState(machine: KernelMachine): State {
   }
 }
 
-/** The machine in the learned state of a run. */
+/** Reads an SVM from the learned state of a run. */
 export function machineFrom(state: State): KernelMachine {
   const { vectors, coef, intercept, kernel, counts, support } = state
   const [name = 0, gamma = 0, coef0 = 0, degree = 0] = kernel.values as Float64Array

@@ -1,10 +1,10 @@
 import type { Task } from '../../train/roles/role.ts'
 import type { KernelValues } from './kernel.ts'
 
-/** Bytes that rows of one matrix may take, as scikit-learn has it. */
+/** Size of the cache for one kernel matrix, as in scikit-learn. */
 const cacheBytes = 200 * 2 ** 20
 
-/** Rows of the matrix K, made when they are asked for. Those that were asked for last are kept, as many as fit: memory grows with the number of points, not with its square. */
+/** Computes rows of the kernel matrix K on demand, with an LRU cache. So memory grows with the number of points, not with its square. */
 export class KernelRows {
   readonly points: number
   readonly #make: (numbers: Int32Array) => Task<KernelValues>
@@ -12,14 +12,14 @@ export class KernelRows {
   /** In the order of their last use. */
   readonly #kept = new Map<number, KernelValues>()
 
-  /** @param make - `[numbers, points]`: rows of K */
+  /** @param make - Computes rows of K, `[numbers, points]` */
   constructor(points: number, make: (numbers: Int32Array) => Task<KernelValues>, mostBytes = cacheBytes) {
     this.points = points
     this.#make = make
     this.#mostBytes = mostBytes
   }
 
-  /** Some rows of K, `[points]` each, until others are asked for. */
+  /** Returns rows of K, `[points]` each. They stay valid until the next call. */
   *of(numbers: Int32Array): Task<readonly KernelValues[]> {
     const missing = numbers.filter((number) => !this.#kept.has(number))
     for (const number of numbers) {
@@ -35,7 +35,10 @@ export class KernelRows {
     return Array.from(numbers, (number) => this.#kept.get(number)!)
   }
 
-  /** Copies a row to new memory while there is room, then over the row whose last use is longest ago. @param asked - Rows that are asked for now, which stay */
+  /**
+   * Copies a row to new memory, or, if the cache is full, over the least recently used row. @param asked - Number of rows in the current
+   * request
+   */
   #store(made: KernelValues, asked: number): KernelValues {
     const capacity = Math.floor(this.#mostBytes / made.byteLength)
     if (this.#kept.size < Math.max(asked, capacity)) return made.slice()

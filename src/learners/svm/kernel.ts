@@ -12,7 +12,7 @@ import { workbench } from '../workbench.ts'
 /** exp(−γ|x − y|²), x·y, (γ·x·y + c)^degree, tanh(γ·x·y + c) */
 export const kernelNames = ['rbf', 'linear', 'poly', 'sigmoid'] as const
 
-/** What is taken of two rows in place of their product. */
+/** A kernel function, which replaces the dot product of two rows. */
 export interface Kernel {
   readonly kernel: (typeof kernelNames)[number]
   /** γ */
@@ -22,24 +22,24 @@ export interface Kernel {
   readonly degree: number
 }
 
-/** Elements of K: float32 where that is enough, see {@link ComparedRows}. */
+/** Elements of the kernel matrix K. {@link ComparedRows} uses float32 if that is precise enough. */
 export type KernelValues = Float32Array | Float64Array
 
-/** A new array of the same element kind. */
+/** A new array of the same element type. */
 export function valuesLike(values: KernelValues, length: number): KernelValues {
   return values instanceof Float64Array ? new Float64Array(length) : new Float32Array(length)
 }
 
-/** Rows as data sets hold them. */
+/** Rows in the form in which datasets store them. */
 export type HeldRows = Pick<Dataset, 'features' | 'rows' | 'normalize'>
 
-/** The rows of a rank, without their zeros where these are many. */
+/** The rows of a worker, in sparse form if they are mostly zeros. */
 export function heldRows({ features, sparse, rows, width, scale, shift }: PlacedRows): HeldRows {
   const dense = { dtype: dtypeOf(features), shape: [rows, width], values: features } as Dataset['features']
   return lighter({ features: sparse ? sparseFeatures(sparse, width, 'these rows') : dense, rows, normalize: { scale, shift } })
 }
 
-/** The same rows without their zeros, where these are many: products take as long as there are other values. */
+/** Converts rows that are mostly zeros to sparse form, because products then take time only for the non-zero values. */
 export function lighter(held: HeldRows): HeldRows {
   const { features, normalize } = held
   if (sparseOf(features) || normalize.shift !== 0) return held
@@ -48,7 +48,7 @@ export function lighter(held: HeldRows): HeldRows {
   return { ...held, features: sparseFeatures(withoutZeros(features), widthOf({ features }), 'these rows') }
 }
 
-/** Some rows as models know them, dense: `[numbers, width]`. */
+/** Reads rows as normalised, dense float64: `[numbers, width]`. */
 export function readRows({ features, normalize: { scale, shift } }: HeldRows, numbers: Int32Array): F64 {
   const d = widthOf({ features })
   const into = new Float64Array(numbers.length * d)
@@ -59,13 +59,16 @@ export function readRows({ features, normalize: { scale, shift } }: HeldRows, nu
   return into
 }
 
-/** Above this multiplier, and below this distance of rows, what float32 leaves of K would change the answers. */
+/** With a larger multiplier, or a smaller distance between rows, rounding K to float32 would change the predictions. */
 const [largeCoef, smallDistance] = [1000, 2 ** -10]
 
-/** Rows that are compared at a time: their columns stay in the second cache of a core. */
+/** Number of rows that are compared at a time, so that their columns stay in the L2 cache. */
 const atOnce = 64
 
-/** The point from which {@link ComparedRows} measures rows, see `setOrigin`. Without it, the products of time stamps would lose the digits in which rows differ. */
+/**
+ * The origin of the rows for {@link ComparedRows}; see `setOrigin`. Without it, products of timestamps would lose the differences between
+ * rows.
+ */
 export function originOf({ features, normalize: { scale, shift }, rows }: HeldRows): Float64Array {
   const origin = new Float64Array(widthOf({ features }))
   if (sparseOf(features)) return origin
@@ -74,26 +77,28 @@ export function originOf({ features, normalize: { scale, shift }, rows }: HeldRo
 }
 
 /**
- * Rows that others are compared with. All kernels but `rbf` are relative to an origin o: K(x, y) − K(x, o) − K(o, y) + K(o, o), which keeps the digits in which rows
- * differ. Machines can use these values, because their coefficients add up to 0; only their intercept differs, by {@link atOrigin}.
+ * Evaluates a kernel function between fixed rows and other rows. All kernel functions but `rbf` are centred at an origin o, which preserves
+ * precision: K(x, y) − K(x, o) − K(o, y) + K(o, o). An SVM can use these values, because its coefficients sum to 0. Only its intercept
+ * changes, by {@link atOrigin}.
  *
- * K is float64, but float32 for `rbf`, whose values lie between 0 and 1. With large multipliers or rows that are nearly alike it is K − 1 in float64.
+ * K is float64, except for `rbf`, whose values from 0 to 1 fit float32. With large multipliers or very close rows, `rbf` gives K − 1 in
+ * float64.
  */
 export class ComparedRows {
   readonly #rows: HeldRows
   readonly #kernel: Kernel
-  /** o */
+  /** o, the origin. */
   readonly origin: Float64Array
   /** |x − o|² */
   readonly #squares: Float64Array
-  /** K(x, o) − K(o, o) of every row, 0 for `rbf`: the intercept of the true kernel is smaller by the sum of these times the coefficients. */
+  /** K(x, o) − K(o, o) for every row, or 0 for `rbf`. Subtract their sum, weighted by the coefficients, to get the true intercept. */
   readonly atOrigin: F64
-  /** Whether the origin is taken off the rows themselves, instead of off the results. */
+  /** Whether the origin is subtracted from the rows themselves, instead of from the results. */
   readonly isMoved: boolean
   /** Whether the rows are so near each other that `rbf` is nearly 1 for all. */
   readonly isNear: boolean
   readonly #isExact: boolean
-  /** Used again and again. */
+  /** A reused buffer. */
   #products = new Float64Array(0)
 
   /** @param largest - The largest multiplier that K is multiplied with */
@@ -114,7 +119,7 @@ export class ComparedRows {
     for (let t = 0; t < rows.rows; t++) this.atOrigin[t] = resultOf(this.atOrigin[t] + own) - resultOf(own)
   }
 
-  /** K(y, x) of each of `others` `[count, width]` with all rows: `[count, rows]`, until others are compared. */
+  /** K(y, x) for each row y of `others` `[count, width]` and all rows x. The result is `[count, rows]`, and valid until the next call. */
   compare(others: Float64Array, count: number): KernelValues {
     const n = this.#rows.rows
     if (count <= atOnce) return this.#compareSome(others, count)
@@ -135,7 +140,7 @@ export class ComparedRows {
     const { origin, atOrigin, isMoved } = this
     const squares = this.#squares
     const d = others.length / count
-    // Products have whole lanes: what is beside those asked for is 0.
+    // Pad the rows with zeros to full SIMD lanes.
     const lanes = padded(count)
     const weights = new Float64Array(lanes * d)
     weights.set(others)
@@ -149,7 +154,7 @@ export class ComparedRows {
       const other = weights.subarray(i * d, (i + 1) * d)
       return kernel === 'rbf' ? dot(other, other) : isFar && !isMoved ? resultOf(dot(other, origin)) : 0
     })
-    // Some rows at a time: what is read down a column stays in the first cache.
+    // Work in tiles of 64 rows, so that the strided reads stay in the L1 cache.
     for (let first = 0; first < n; first += 64) {
       const end = Math.min(n, first + 64)
       for (let i = 0; i < count; i++) {
@@ -169,11 +174,11 @@ export class ComparedRows {
   }
 }
 
-/** What `poly` and `sigmoid` make of a product of two rows. */
+/** Returns the function that `poly` or `sigmoid` applies to the dot product of two rows. */
 function resultsOf({ kernel, gamma, coef0, degree }: Kernel): (product: number) => number {
   if (kernel !== 'poly') return (product) => Math.tanh(gamma * product + coef0)
   if (degree !== 3) return (product) => (gamma * product + coef0) ** degree
-  // The default, much faster than a power.
+  // For the default degree, multiplying is much faster than a power.
   return (product) => {
     const base = gamma * product + coef0
     return base * base * base
@@ -186,7 +191,7 @@ function dot(x: Float64Array, y: Float64Array): number {
   return sum
 }
 
-/** |x − o|² of rows as models know them. */
+/** |x − o|² for the normalised rows. */
 function squaresOf({ features, rows, normalize: { scale, shift } }: HeldRows, origin: Float64Array): Float64Array {
   const d = widthOf({ features })
   const sparse = sparseOf(features)

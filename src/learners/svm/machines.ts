@@ -7,36 +7,36 @@ import { machineState, pairsOf } from './kernel-machine.ts'
 import { KernelRows } from './kernel-rows.ts'
 import { type DualProblem, Smo } from './smo.ts'
 
-/** What bounds the rows, and where the search for a machine ends. */
+/** The bound of the multipliers, the ε of a regression, and the stopping tolerance. */
 export interface MachineOptions extends Readonly<Record<string, unknown>> {
   readonly C: number
   readonly epsilon: number
   readonly tolerance: number
 }
 
-/** The machine of a pair of classes, or of values. */
+/** The SVM for one pair of classes, or for a regression. */
 export interface Machine {
-  /** Position among all. */
+  /** Its index among all SVMs. */
   readonly number: number
-  /** Numbers of the rows that it learns from, rising. */
+  /** The numbers of its training rows, ascending. */
   readonly rows: Int32Array
-  /** Where the coefficient of each lies among those of all machines, `[classes − 1, rows]`. */
+  /** The index of each row's coefficient in the table of all SVMs, `[classes − 1, rows]`. */
   readonly places: Int32Array
   readonly smo: Smo
-  /** Whether all ranks solve for it together. */
+  /** Whether all workers solve it together. */
   readonly isShared: boolean
 }
 
 type OfMachines = Site<unknown, MachineOptions>
 
 /**
- * The machines that a rank solves for: those of large pairs with all others, of the rest its share, the largest first.
- * @throws {DataError} for a target that is no class or value a row
+ * The SVMs that a worker solves. All workers solve the large pairs together, and the other pairs are divided among them, largest first.
+ * @throws {DataError} unless each row has one target
  */
 export function machinesOf({ data, rows, classes, options, rank, worldSize: p }: OfMachines): readonly Machine[] {
   const { targets, targetWidth, weight } = data
   const { C, epsilon, tolerance } = options
-  if (targetWidth !== 1) throw new DataError(`svm: the target cannot be learned — expected a class or a value a row, got ${targetWidth}`)
+  if (targetWidth !== 1) throw new DataError(`svm: the target cannot be learned — expected one class or value per row, got ${targetWidth}`)
   const all = Int32Array.from({ length: rows }, (_, row) => row).filter((row) => (weight?.[row] ?? 1) > 0)
   const bound = (row: number): number => C * (weight?.[row] ?? 1)
   const ofValues = (): DualProblem => {
@@ -66,8 +66,8 @@ export function machinesOf({ data, rows, classes, options, rank, worldSize: p }:
 }
 
 /**
- * Rows of K for a machine: of one that all ranks solve for, each makes its columns.
- * @param origin - The same for all machines and ranks, see {@link ComparedRows}
+ * The kernel matrix of an SVM. If all workers solve it together, each computes some of the columns.
+ * @param origin - The same for all SVMs and workers; see {@link ComparedRows}
  */
 export function kernelOf(
   { rank, worldSize, gather }: OfMachines,
@@ -110,8 +110,8 @@ export function kernelOf(
 }
 
 /**
- * Raises the diagonal of K by what rounding may have taken, in place. Otherwise K can have negative eigenvalues, and large multipliers would seem to gain from them where
- * columns differ much in scale.
+ * Raises the diagonal of K by the possible rounding error, in place. Otherwise K can have negative eigenvalues, which large multipliers
+ * would exploit if columns differ widely in scale.
  * @param k - Rows of K, `[numbers, size]`
  */
 function steady(k: KernelValues, numbers: Int32Array, size: number): KernelValues {
@@ -124,7 +124,7 @@ function pick(held: HeldRows, rows: Int32Array): HeldRows {
   return { ...held, features: takeOf(held.features, rows), rows: rows.length }
 }
 
-/** What a rank needs to go on with its machines. */
+/** The state of a worker's SVMs, for a checkpoint. */
 export function savedOf(machines: readonly Machine[]): State {
   const named = machines.flatMap(({ number, smo: { coef, errors } }) => [
     [`coef:${number}`, coef] as const,
@@ -140,7 +140,7 @@ export function goOn(machines: readonly Machine[], saved: State): void {
   }
 }
 
-/** Puts the machines of all ranks together, `own` those that this one speaks for. */
+/** Combines the SVMs of all workers. `own` are those that this worker contributes. */
 export function* joinMachines(
   { data, rows, width, classes, sum }: OfMachines,
   own: readonly Machine[],
@@ -151,7 +151,7 @@ export function* joinMachines(
   const numPlaces = Math.max(1, classes - 1)
   const coef = new Float64Array(numPlaces * rows)
   const numMachines = Math.max(1, (classes * (classes - 1)) / 2)
-  // The last number counts the machines that miss their optimum.
+  // The last element counts the SVMs that did not converge.
   const intercepts = new Float64Array(numMachines + 1)
   const { atOrigin } = new ComparedRows(held, kernel, 0, origin)
   for (const machine of own) {

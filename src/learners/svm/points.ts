@@ -3,9 +3,9 @@ import type { F32, F64, I32 } from '../../memory/dtype.ts'
 import type { Site, State } from '../../train/roles/role.ts'
 import { floatRows } from '../float-rows.ts'
 
-/** Points of a kernel machine with their multipliers: what SMO solves for, and what sites send each other. */
+/** The training points of a kernel SVM, with their multipliers. SMO solves for them, and workers send them to each other. */
 export interface Points {
-  /** Row numbers: a point that comes twice is known by it. */
+  /** Row numbers, which identify a point that arrives twice. */
   readonly ids: I32
   /** 1 or −1. */
   readonly y: I32
@@ -15,22 +15,22 @@ export interface Points {
   readonly width: number
 }
 
-/** Most rows that all sites may have together: each may come to know them all, and the time of a solution grows with their square. */
+/** Maximum number of rows over all workers. Each worker may receive all of them, and solving takes quadratic time. */
 export const mostPoints = 50_000
 
 /**
- * The rows of a site as points: the second of two classes is 1, the first −1.
- * @throws {DataError} for a target that is not one of two classes, or too many rows
+ * A worker's rows as points. The second of two classes is 1, and the first is −1.
+ * @throws {DataError} unless the target has two classes, or for too many rows
  */
 export function ownPoints({ data, range: { start, end }, width, classes, rows }: Site): Points {
   if (classes !== 2 || data.targetWidth !== 1) {
     const got = data.targetWidth === 0 ? 'no target' : classes === 0 ? 'values' : `${classes} classes`
-    throw new DataError(`svm: the target cannot be learned — expected one of two classes a row, got ${got} (boost-lo-dist learns more)`)
+    throw new DataError(
+      `svm: the target cannot be learned — expected one of two classes per row, got ${got} (use boost-lo-dist for more classes)`,
+    )
   }
   if (rows > mostPoints)
-    throw new DataError(
-      `svm: a kernel machine compares rows with each other — expected at most ${mostPoints}, got ${rows} (learn from fewer)`,
-    )
+    throw new DataError(`svm: too many rows for a kernel SVM — expected at most ${mostPoints}, got ${rows} (train on fewer rows)`)
   return {
     ids: Int32Array.from({ length: end - start }, (_, i) => start + i),
     y: Int32Array.from(data.targets.subarray(start, end), (label) => (label === 1 ? 1 : -1)),
@@ -40,13 +40,15 @@ export function ownPoints({ data, range: { start, end }, width, classes, rows }:
   }
 }
 
-/** The points with a multiplier above 0; where there are none, as among points of one class, the first: somebody must hear of this class. */
+/**
+ * The support vectors. If there are none, because all points have one class, returns the first point, so that other workers see that class.
+ */
 export function supportOf(points: Points): Points {
   const some = pick(points, (i) => points.alphas[i] > 0)
   return some.ids.length > 0 ? some : pick(points, (i) => i === 0)
 }
 
-/** Points of `a`, then those of `b` that `a` has not; these begin at 0, so that yᵀα stays 0. */
+/** The points of `a`, followed by the new points of `b`. Their multipliers start at 0, so that yᵀα stays 0. */
 export function union(a: Points, b: Points): Points {
   const known = new Set(a.ids)
   const more = pick(b, (i) => !known.has(b.ids[i]))
@@ -56,7 +58,7 @@ export function union(a: Points, b: Points): Points {
   return { ids: joined(a.ids, more.ids), y: joined(a.y, more.y), alphas, x: joined(a.x, more.x), width: a.width }
 }
 
-/** Those of the points that `keep` says, by position. */
+/** The points at the positions for which `keep` returns true. */
 export function pick({ ids, y, alphas, x, width }: Points, keep: (i: number) => boolean): Points {
   const kept = Int32Array.from(ids.keys()).filter(keep)
   const rows = new Float32Array(kept.length * width)
@@ -77,7 +79,7 @@ function joined<A extends Points['ids'] | Points['x']>(a: A, b: A): A {
   return both
 }
 
-/** What travels: `[points | ids | y | x]`, 32 bits each. Multipliers stay at home. */
+/** Encodes points for a message as `[points | ids | y | x]`, 32 bits each. Multipliers are not sent. */
 export function encodePoints({ ids, y, x }: Points): Uint8Array {
   const words = new Int32Array(1 + 2 * ids.length + x.length)
   words[0] = ids.length
@@ -101,7 +103,7 @@ export function decodePoints(bytes: Uint8Array, width: number): Points {
   }
 }
 
-/** Points as a checkpoint keeps them. */
+/** Converts points to the state of a checkpoint. */
 export function pointsState({ ids, y, alphas, x, width }: Points): State {
   const n = ids.length
   return {

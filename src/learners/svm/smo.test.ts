@@ -4,7 +4,7 @@ import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'
 import { type PointsOptions, type Solution, solvePoints } from './solve-points.ts'
 
-/** One that waits for nobody. */
+/** Runs `solvePoints` on a single worker, where it never waits. */
 const smo = (of: Points, options: PointsOptions): Solution => solvePoints(of, options).next().value as Solution
 
 function points(x: readonly (readonly number[])[], y: readonly number[]): Points {
@@ -46,14 +46,14 @@ describe('smo', () => {
     expect([...smo(two, { C: 2, gamma: 0.5 }).alphas]).toEqual([2, 2])
   })
 
-  it('solves the exclusive or: four corners count alike', () => {
+  it('solves XOR with equal multipliers for the four corners', () => {
     const corners = [[0, 0], [1, 1], [0, 1], [1, 0]] // biome-ignore format: one line
     const { alphas, intercept } = smo(points(corners, [1, 1, -1, -1]), { C: 100, gamma: 1, tolerance: 1e-6 })
     for (const alpha of alphas) expect(alpha).toBeCloseTo(1 / (1 + Math.exp(-2) - 2 * Math.exp(-1)), 4)
     expect(intercept).toBeCloseTo(0, 4)
   })
 
-  it.each([1, 2, 3])('ends where no pair can be moved for the better (seed %i)', (seed) => {
+  it.each([1, 2, 3])('ends when no pair can improve the objective (seed %i)', (seed) => {
     const [p, C, gamma, tolerance] = [clouds(120, seed), 1.5, 0.7, 1e-4]
     const { alphas, intercept, objective } = smo(p, { C, gamma, tolerance })
     let [value, balance] = [0, 0]
@@ -70,7 +70,7 @@ describe('smo', () => {
     expect(objective).toBeCloseTo(value, 4)
   })
 
-  it('started from a solution has nothing left to do', () => {
+  it('does nothing if it starts from a solution', () => {
     const p = clouds(80, 4)
     const { alphas, turns, objective } = smo(p, { C: 1, gamma: 1 })
     expect(turns).toBeGreaterThan(10)
@@ -79,7 +79,7 @@ describe('smo', () => {
     expect(again.objective).toBeCloseTo(objective, 6)
   })
 
-  it('bears equal points of both classes, and rows of one class', () => {
+  it('accepts equal points with different classes, and rows of one class', () => {
     const same = smo(points([[1], [1], [2]], [1, -1, 1]), { C: 1, gamma: 1 })
     expect([...same.alphas].every((alpha) => alpha >= 0 && alpha <= 1)).toBe(true)
     const one = smo(points([[1], [2]], [-1, -1]), { C: 1, gamma: 1 })
@@ -89,7 +89,7 @@ describe('smo', () => {
 })
 
 describe('KernelRows', () => {
-  it('makes rows once, and again when they were asked for longest ago', () => {
+  it('computes each row once, and again after it was evicted', () => {
     const asked: number[][] = []
     const rows = new KernelRows(
       4,
@@ -107,7 +107,7 @@ describe('KernelRows', () => {
     ask(0, 1, 2)
     ask(3, 0)
     ask(1, 2)
-    // More at a time than are kept.
+    // Request more rows at once than the cache holds.
     expect(ask(0, 1, 2, 3).map((row) => row[1])).toEqual([1, 11, 21, 31])
     expect(asked).toEqual([[2, 0], [1], [3], [2], [0]])
   })

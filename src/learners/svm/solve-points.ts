@@ -5,28 +5,28 @@ import { KernelRows } from './kernel-rows.ts'
 import type { Points } from './points.ts'
 import { Smo } from './smo.ts'
 
-/** What is solved for. */
+/** Options of {@link solvePoints}. */
 export interface PointsOptions {
   /** Bound of a multiplier. */
   readonly C: number
   /** γ of the Gaussian kernel. */
   readonly gamma: number
-  /** How far the optimality conditions may be missed (default 1e-3, as LIBSVM has it). */
+  /** The allowed violation of the optimality conditions (default: 1e-3, as in LIBSVM). */
   readonly tolerance?: number
 }
 
-/** Where the search ended. */
+/** The result of {@link solvePoints}. */
 export interface Solution {
   readonly alphas: F64
   /** b of f(x) = Σ α_i y_i K(x_i, x) + b */
   readonly intercept: number
   /** ½αᵀQα − Σα */
   readonly objective: number
-  /** Pairs that were moved. */
+  /** The number of pair updates. */
   readonly turns: number
 }
 
-/** The kernel machine of some points. @param points - `alphas` are where it starts; they must be feasible */
+/** Trains an RBF SVM on some points. @param points - Their `alphas` are the starting point, and must be feasible */
 export function* solvePoints({ y, alphas, x, width }: Points, { C, gamma, tolerance = 1e-3 }: PointsOptions): Task<Solution> {
   const n = y.length
   const rows = { features: { dtype: 'float32', shape: [n, width], values: x }, rows: n, normalize: { scale: 1, shift: 0 } } as const

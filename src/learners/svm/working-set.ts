@@ -3,15 +3,15 @@ import { solvePositive } from '../solve-positive.ts'
 import type { KernelValues } from './kernel.ts'
 import type { DualProblem } from './smo.ts'
 
-/** The most points that a working set has. */
+/** Maximum number of points in a working set. */
 export const mostTogether = 256
 
-/** Stands for a curvature that is not positive: of two equal points. */
+/** Replaces a curvature that is not positive, as for two equal points. */
 const tau = 1e-12
 
-/** The multipliers of a working set and what belongs to them. */
+/** The subproblem of a working set. */
 export interface WorkingSet {
-  /** Of these points alone. */
+  /** The dual problem, restricted to these points. */
   readonly problem: DualProblem
   /** K, `[256, 256]` */
   readonly k: KernelValues
@@ -19,25 +19,25 @@ export interface WorkingSet {
   readonly coef: F64
   /** e; changed in place. */
   readonly errors: F64
-  /** Whether it has all points, or some of them. */
+  /** Whether the set contains all points, or only some. */
   readonly has: 'all' | 'some'
 }
 
-/** The most operations of {@link moveFree}: some tenths of a second for a set of all points, less for one of many sets. */
+/** Maximum operations of {@link moveFree}: a few tenths of a second if the set has all points, and less if it is one of many sets. */
 const mostWork = { all: 3e8, some: 2e7 }
 
-/** The most work on a set for each of its points, counted in moves of a pair. */
+/** Maximum work on a set per point, counted in pair updates. */
 const workPerPoint = { all: 200, some: 40 }
 
 /**
- * Solves for a working set until no pair misses the optimum by more than `goal`. Pairs alone would need millions of moves where columns differ much in scale, so all
- * multipliers between their bounds are also moved together.
- * @returns how many pairs were moved
+ * Solves for a working set until no pair violates the optimality conditions by more than `goal`. If columns differ widely in scale, pair
+ * updates alone would need millions of steps, so all free multipliers are also moved together.
+ * @returns the work, in pair updates
  */
 export function solveWithin(set: WorkingSet, goal: number): number {
   const n = Math.max(32, set.coef.length)
   let work = 0
-  // Values of float32 are those of `rbf`, where a common move costs as much as many pairs.
+  // float32 values come from `rbf`, for which a joint move costs as much as many pair updates.
   const patience = set.k instanceof Float64Array ? 10 : 100
   for (let pairs = patience * n; work < workPerPoint[set.has] * n; ) {
     const moved = movePairs(set, goal, pairs)
@@ -50,7 +50,7 @@ export function solveWithin(set: WorkingSet, goal: number): number {
   return work
 }
 
-/** Moves the pair that gains most, at most so many times. @returns how many times */
+/** Updates the pair with the largest gain, at most `mostTurns` times. @returns the number of updates */
 function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: WorkingSet, goal: number, mostTurns: number): number {
   const n = a.length
   for (let turn = 0; turn < mostTurns; turn++) {
@@ -85,7 +85,7 @@ function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: W
       best = (b * b) / curve
       step = b / curve
     }
-    // At a bound exactly, whatever is rounded on the way; at 0 the slope of |β| changes.
+    // Land exactly on a bound despite rounding. 0 is a bound too, because the slope of |β| changes there.
     const top = a[i] < 0 ? 0 : high[i]
     const bottom = a[j] > 0 ? 0 : low[j]
     const by = Math.min(step, top - a[i], a[j] - bottom)
@@ -97,9 +97,9 @@ function movePairs({ problem: { low, high, epsilon }, k, coef: a, errors: e }: W
 }
 
 /**
- * Moves all multipliers between their bounds together to where the objective is least for them, by Newton's method. One that reaches a bound stays there, and the others
- * go on. Differences from one point have the curvature GGᵀ, where G has few columns if rows do.
- * @returns how much work it was, in moves of a pair
+ * Minimises over all free multipliers at once, by Newton's method. A multiplier that reaches a bound stays there, and the others continue.
+ * The Hessian of the differences from one point is GGᵀ, and G has few columns if the rows have few features.
+ * @returns the work, in pair updates
  */
 function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has }: WorkingSet): number {
   const n = a.length
@@ -110,7 +110,7 @@ function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has 
   const { factor, rank, ridge } = factorOf(k, free)
   const along = new Float64Array(n)
   let work = free.length * rank ** 2
-  // With many columns in G, pairs do better than to solve anew for every multiplier that reaches a bound.
+  // Limit the work. If G has many columns, pair updates are faster than solving again for each multiplier that reaches a bound.
   for (let size = free.length; size > 1 && work < mostWork[has]; size--) {
     const slopes = Float64Array.from({ length: size }, (_, i) => e[free[i]] - (epsilon === 0 ? 0 : epsilon * Math.sign(a[free[i]])))
     const step = newtonStep(factor, rank, ridge, slopes)
@@ -145,7 +145,10 @@ function moveFree({ problem: { low, high, epsilon }, k, coef: a, errors: e, has 
   return 20 + Math.ceil(work / (6 * n))
 }
 
-/** G `[points, rank]` with GGᵀ = ⟨φ(x_i) − φ(x_0), φ(x_j) − φ(x_0)⟩ for some points, by a Cholesky factorisation with pivots. `ridge`: what rounding leaves of GGᵀ. */
+/**
+ * G `[points, rank]` with GGᵀ = ⟨φ(x_i) − φ(x_0), φ(x_j) − φ(x_0)⟩, by a pivoted Cholesky factorisation. `ridge` is the rounding error of
+ * GGᵀ.
+ */
 function factorOf(k: KernelValues, points: Int32Array): { readonly factor: F64; readonly rank: number; readonly ridge: number } {
   const n = points.length
   const from = (points[0] ?? 0) * mostTogether
@@ -201,7 +204,7 @@ function newtonStep(factor: F64, rank: number, ridge: number, slopes: F64): F64 
     sumOfOnes += ones[i]
   }
   for (let i = 0; i < n; i++) x[i] = (x[i] - (sum / sumOfOnes) * ones[i]) / ridge
-  // Where few points are left, this is mostly what rounding left.
+  // Subtract the mean again. If few points are left, x is mostly rounding error.
   const mean = x.reduce((total, each) => total + each, 0) / n
   return x.map((each) => each - mean)
 }

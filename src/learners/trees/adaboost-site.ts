@@ -19,7 +19,7 @@ export interface RoundOptions extends Readonly<Record<string, unknown>> {
   readonly power: 'linear' | 'square' | 'exponential'
 }
 
-/** Rows that all ranks of a process see, and where each grows its trees. */
+/** The rows that all workers of a process share, and each worker's memory for growing trees. */
 interface RoundMemory {
   readonly rows: CodedRows
   readonly growth: readonly Growth[]
@@ -37,19 +37,19 @@ export function layOutRounds(shape: RoleShape, allocate: Allocate): RoundMemory 
 
 /** AdaBoost, a round at a time. */
 export interface Rounds {
-  /** Learns a tree, lets it vote, and returns its error. */
+  /** Trains a tree, reweights the rows, and returns the tree's error. */
   next(): Task<number>
-  /** There is something left to learn. */
+  /** Whether another round can help. */
   readonly goesOn: boolean
   readonly state: State
 }
 
-/** Of the random numbers by which rows are drawn. */
+/** The random stream for sampling rows. */
 const drawStream = 10
-/** Least weight of a row that counts. */
+/** A row with a positive weight never falls below this weight. */
 const leastWeight = 2 ** -52
 
-/** Codes the rows of a process together with its other ranks, and weighs them as the trees `site.resumed` have left them. */
+/** Encodes the rows together with the other workers of the process. When resuming, restores the row weights from the saved trees. */
 export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const { data, rank, worldSize: p, rows: n, width: d, classes: K, options, seed, firstStep } = site
   const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as RoundMemory
@@ -57,7 +57,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   const kernels = growthKernels(Segment.of(ofProcess.codes) as Segment)
   const Kind = valueKindOf(data, 0, n)
   const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind)
-  yield* site.sumOf(0) // All columns are there.
+  yield* site.sumOf(0) // Wait until all columns are encoded.
 
   const x: Values = rowsAs<Values>(Kind, data, 0, n)
   const { targets } = data
@@ -85,7 +85,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
           if (learned.size === 0) {
             if (K > 0)
               throw new DataError(
-                'boost-adaboost: the first tree is no better than guessing — expected columns that say something of the classes',
+                'boost-adaboost: the first tree is no better than guessing — expected features that help to predict the classes',
               )
             learned.add([tree], 1, gains)
           }
@@ -101,7 +101,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     }
   }
 
-  /** Stumps: each rank looks at columns of its own, and the best of all is taken. */
+  /** Grows a classification tree. For stumps, each worker searches some of the columns, and the best stump wins. */
   function* classTree(): Task<{ readonly tree: Tree; readonly gains: Float64Array }> {
     const isSpread = options.depth === 1 && p > 1
     const [first, end] = isSpread ? [Math.floor((rank * d) / p), Math.floor(((rank + 1) * d) / p)] : [0, d]
@@ -121,7 +121,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     return { tree: trees[best], gains: gains.slice(best * d, (best + 1) * d) }
   }
 
-  /** On rows drawn by their weight. */
+  /** Grows a regression tree on rows that are sampled by their weight. */
   function valueTree(t: number): { readonly tree: Tree; readonly gains: Float64Array } {
     for (let i = 0, sum = 0; i < n; i++) sums[i] = sum += w[i]
     kernels.seed(word(seed, drawStream, t, 0), word(seed, drawStream, t, 1))
@@ -130,7 +130,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
     return { tree: growTree(kernels, rows, 0, growth, limits), gains: growth.gains.slice() }
   }
 
-  /** Weighs the rows anew by what the tree says of them. */
+  /** Reweights the rows by the tree's errors. Returns its error, and its vote `alpha` if it has one. */
   function vote(tree: Tree): { readonly error: number; readonly alpha?: number } {
     const { learningRate, power } = options
     let most = 0
@@ -172,7 +172,7 @@ export function* openRounds(site: Site<unknown, RoundOptions>): Task<Rounds> {
   }
 }
 
-/** The tree with 1 for the heaviest class of a leaf, and 0 for the others. */
+/** Replaces each leaf by a one-hot vector for its heaviest class. */
 function hard(tree: Tree): Tree {
   const { outputs } = tree
   const leaves = new Float32Array(tree.leaves.length)

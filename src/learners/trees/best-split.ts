@@ -1,34 +1,34 @@
 import { missingBin, numBins, type Pair, type SplitLimits, type TreeKernels } from '../../kernels/trees.ts'
 import type { F64 } from '../../memory/dtype.ts'
 
-/** Where a leaf is divided, and what goes left. */
+/** A split of a leaf. `gradient` and `hessian` are the sums of its left side. */
 export interface Split extends Pair {
   /** By how much G²/(H + λ) grows. */
   readonly gain: number
   readonly feature: number
   /** Highest bin that goes left. */
   readonly bin: number
-  /** Whether missing values go left; false where the leaf has none. */
+  /** Whether missing values go left. False if the leaf has none. */
   readonly missingLeft: boolean
-  /** Of categories: bins that go left, a bit each. */
+  /** For a categorical feature: a bit set of the bins that go left. */
   readonly set?: Int32Array
-  /** Where it is not the cut behind `bin`. */
+  /** The threshold, if it is not the upper cut of `bin`. */
   readonly threshold?: number | undefined
 }
 
-/** No split: every other has more gain. */
+/** Stands for no split. Every real split has a higher gain. */
 export const noSplit: Split = { gain: 0, feature: 0, bin: 0, missingLeft: false, gradient: 0, hessian: 0 }
 
-/** The split with the most gain; of equals the first, which is that of the lowest feature where ranks name theirs in order. */
+/** The split with the highest gain. The first wins a tie, which is the lowest feature if the splits are in rank order. */
 export function bestOf(splits: readonly Split[]): Split {
   return splits.reduce((best, split) => (split.gain > best.gain ? split : best), noSplit)
 }
 
 /**
- * max over features and bins of G_L²/(H_L+λ) + G_R²/(H_R+λ) − G²/(H+λ). Missing values are tried on both sides.
+ * Maximises G_L²/(H_L+λ) + G_R²/(H_R+λ) − G²/(H+λ) over features and bins. Missing values are tried on both sides.
  * @param histogram - `[features, 256, 2]`: hessian, gradient
- * @param used - bins of each feature
- * @param all - of the whole leaf
+ * @param used - The number of bins of each feature
+ * @param all - The sums of the whole leaf
  */
 export function bestSplit(
   kernels: Pick<TreeKernels, 'bestBin'>,
@@ -54,10 +54,10 @@ export function bestSplit(
   return { gain: share(left) + share(right) - share(all), feature, bin, missingLeft, ...left }
 }
 
-/** Numbers of an encoded split: eight are for a set. */
+/** Length of an encoded split. Eight of the numbers are for `set`. */
 const width = 16
 
-/** Some numbers each, for other ranks. */
+/** Encodes splits as numbers, to send them to other workers. */
 export function encodeSplits(splits: readonly Split[]): F64 {
   const numbers = new Float64Array(splits.length * width)
   for (const [i, { gain, feature, bin, missingLeft, gradient, hessian, threshold = Number.NaN, set }] of splits.entries())

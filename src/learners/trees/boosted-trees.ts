@@ -3,18 +3,18 @@ import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 
-/** Scores are a prior and a sum of trees; tree i adds to score i mod outputs. */
+/** A gradient-boosted model. Each score is a prior plus a sum of trees, and tree i adds to score i mod outputs. */
 export interface BoostedTrees {
   readonly trees: readonly Tree[]
-  /** `[outputs]`: a value; the log-odds of class 1 of two; or one score for each class. */
+  /** `[outputs]`: one value for a regression, the log-odds of class 1 for two classes, or else one score per class. */
   readonly prior: Float64Array
   /** Loss after each round. */
   readonly losses: Float64Array
   /** Loss of the prior. Runs of earlier versions do not have it. */
   readonly lossOfPrior?: number
-  /** What the splits of each column have gained. */
+  /** The total gain of the splits on each column. */
   readonly gains?: Float64Array
-  /** Scores are logarithms of the answers. */
+  /** Whether the scores are logarithms of the predictions. */
   readonly isLog?: boolean
 }
 
@@ -24,7 +24,7 @@ export function scoresOf({ trees, prior }: BoostedTrees, x: ArrayLike<number>, d
   const rows = x.length / d
   const scores = new Float64Array(rows * outputs)
   for (let row = 0; row < rows; row++) scores.set(prior, row * outputs)
-  // Tree by tree: one tree stays in the cache, all of them do not.
+  // Loop over trees first, because one tree fits into the cache and all of them do not.
   for (let t = 0; t < trees.length; t++) {
     const tree = trees[t]
     for (let row = 0, at = t % outputs; row < rows; row++, at += outputs) scores[at] = scores[at] + tree.leaves[leafOf(tree, x, row * d)]
@@ -32,7 +32,7 @@ export function scoresOf({ trees, prior }: BoostedTrees, x: ArrayLike<number>, d
   return scores
 }
 
-/** Adds trees to the scores of rows `x` `[n, d]`, in float32 as they were added one after the other while they were learned. */
+/** Adds trees to the scores of rows `x` `[n, d]`. Sums in float32 and in order, to get the same scores as during training. */
 export function addTrees(trees: readonly Tree[], x: ArrayLike<number>, d: number, scores: readonly Float32Array[], first: number): void {
   for (const [t, tree] of trees.entries()) {
     const F = scores[t % scores.length]
@@ -53,7 +53,7 @@ export function boostedTreesFrom(state: Readonly<Record<string, NamedTensor>>): 
   }
 }
 
-/** {@link BoostedTrees} while they are learned. */
+/** {@link BoostedTrees} during training. */
 export class GrowingTrees {
   readonly #prior: Float64Array
   readonly #lossOfPrior: number | undefined
@@ -63,7 +63,7 @@ export class GrowingTrees {
   readonly #isLog: boolean
   #canLearn = true
 
-  /** @param gains - Of each column, added to while trees grow. @param before - Learned by then, in a run that goes on */
+  /** @param gains - The gain of each column, which growing trees add to. @param before - The model from which a run resumes */
   constructor(
     { prior, isLog = false, lossOfPrior }: Pick<BoostedTrees, 'prior' | 'isLog' | 'lossOfPrior'>,
     gains: F64,
@@ -78,19 +78,23 @@ export class GrowingTrees {
     this.#losses.push(...(before?.losses ?? []))
   }
 
-  /** Adds a round: a tree for each score, and the loss after it. @param drawsRows - The next round learns from other rows, which may have splits where these have none */
+  /**
+   * Adds a round: a tree for each score, and the loss after it. @param drawsRows - The next round samples other rows, so it may find new
+   * splits
+   */
   add(round: readonly Tree[], loss: number, drawsRows = false): void {
     for (const tree of round) this.#trees.add(encodeTree(tree))
     const before = this.#losses.at(-1)
     this.#losses.push(loss)
-    // The step of a single leaf may still bring something, as with the loss huber, whose limit changes with each round, so that the loss may also rise.
+    // A tree with a single leaf may still help. With the loss huber, for example, the limit changes in each round, so the loss may also
+    // rise.
     const changes = before === undefined || Math.abs(loss - before) > 1e-6 * Math.abs(before)
     this.#canLearn = drawsRows || round.some(({ feature, leaves }) => feature.length > 0 || (changes && leaves[0] !== 0))
   }
 
   /**
-   * Whether another round may help: leaves could still be split, and the loss has fallen by more than `least` within the last `patience` rounds (0: whatever
-   * it does).
+   * Whether another round may help: leaves could still be split, and the loss has fallen by more than `least` within the last `patience`
+   * rounds. A `patience` of 0 ignores the loss.
    */
   mayImprove(patience: number, least: number): boolean {
     if (patience === 0 || this.#losses.length < patience) return this.#canLearn
@@ -98,7 +102,7 @@ export class GrowingTrees {
     return this.#canLearn && Math.min(...this.#losses.slice(-patience)) + least < earlier
   }
 
-  /** As a run keeps it. */
+  /** The model as the learned state of a run. */
   get state(): Record<string, NamedTensor> {
     const { values } = this.#trees
     return {

@@ -1,6 +1,6 @@
 /**
- * Rows as trees by impurity read them: every column as places among its values, and targets whose sums are exact. Ranks of one process code a part of the
- * columns each, and see them all.
+ * Encodes rows for impurity-based trees. Each value becomes its index among the sorted values of its column, and targets become integers,
+ * whose sums are exact. The workers of a process each encode some columns, and share the result.
  * @packageDocumentation
  */
 import { type Codes, type Growth, type GrowthKernels, mostCodes } from '../../kernels/impurity.ts'
@@ -11,20 +11,20 @@ import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
 import { type ValueKind, valuesIn, widestKind } from './value-kind.ts'
 
-/** Rows that trees grow on. */
+/** Encoded training rows for trees. */
 export interface CodedRows extends Codes {
-  /** Class numbers, or values as whole numbers of a unit. */
+  /** Class numbers, or regression targets as scaled integers. */
   readonly targets: I32 | F64
-  /** What 0 is in the targets, and a value of 1 more. */
+  /** `[offset, scale]`: a target y is stored as round((y − offset) · scale). */
   readonly origin: F64
-  /** Columns that somebody codes, or has coded. */
+  /** The number of columns that workers have claimed for encoding. */
   readonly taken: I32
 }
 
-/** Columns that are read at a time: rows that are stored one after the other are passed so much less often. */
+/** Number of columns that are read at a time, which reduces the passes over row-major data. */
 const together = 4
 
-/** Room for `rows` rows. */
+/** Allocates the codes of `rows` rows. */
 export function layOutCodes(
   rows: number,
   { width: d, classes, featureDtype }: Pick<RoleShape, 'width' | 'classes' | 'featureDtype'>,
@@ -43,7 +43,7 @@ export function layOutCodes(
   }
 }
 
-/** Room to grow trees of at most `leaves` leaves (0: any number) on `rows` rows. */
+/** Allocates the memory to grow trees of at most `leaves` leaves (0: no limit) on `rows` rows. */
 export function layOutGrowth(
   rows: number,
   leaves: number,
@@ -69,8 +69,8 @@ export function layOutGrowth(
 }
 
 /**
- * Codes the columns of rows [start, end) that no other worker has taken yet. Returns `into`, with thresholds of type `Kind`.
- * @param areCounts - Whether values are stored as multiples of a unit
+ * Encodes the columns of rows [start, end) that no other worker has claimed yet. Returns `into`, with thresholds of type `Kind`.
+ * @param areCounts - If true, targets are only scaled, without an offset
  */
 export function codeRows(
   kernels: GrowthKernels,
@@ -84,7 +84,7 @@ export function codeRows(
   const { features, width: d, scale, shift, targetWidth } = data
   const coded = { ...into, lowest: valuesIn(Kind, into.lowest), highest: valuesIn(Kind, into.highest) }
   if (targetWidth !== 1)
-    throw new DataError(`trees: the target cannot be learned — expected one class or value a row, got ${targetWidth || 'none'}`)
+    throw new DataError(`trees: the target cannot be learned — expected one class or value per row, got ${targetWidth || 'none'}`)
   const n = end - start
   for (let first = Atomics.add(into.taken, 0, together); first < d; first = Atomics.add(into.taken, 0, together)) {
     if (first === 0) readTargets(data, start, end, into, areCounts)
@@ -101,7 +101,7 @@ export function codeRows(
   return coded
 }
 
-/** Codes a column of float64 values: float32 holds their places among each other. */
+/** Encodes a float64 column. The float32 kernel gets the index of each value among the distinct values, instead of the value. */
 function codeExactly(
   kernels: GrowthKernels,
   { features, width: d, scale, shift }: PlacedRows,
@@ -124,7 +124,7 @@ function codeExactly(
   }
 }
 
-/** Where a value stands among rising ones. */
+/** The index of a value in an ascending array. */
 function placeIn(rising: Float64Array, value: number): number {
   let [low, high] = [0, rising.length - 1]
   while (low < high) {
@@ -135,7 +135,7 @@ function placeIn(rising: Float64Array, value: number): number {
   return low
 }
 
-/** Values become whole numbers: sums of them do not depend on their order. */
+/** Converts regression targets to integers, so that their sums do not depend on the order. */
 function readTargets(
   { targets, weight }: PlacedRows,
   start: number,
@@ -148,7 +148,7 @@ function readTargets(
     into.set(own)
     return
   }
-  // Large weights must not take the digits of the values: sums are exact while rows weigh up to 1000 on average.
+  // Large weights must not cost precision, so sums are exact only up to an average row weight of 1000.
   const ofAll = weight ? weight.subarray(start, end).reduce((a, b) => a + b, 0) : 0
   const divisor = Math.max(1, ofAll / own.length / 1000)
   let [low, high, sum] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]

@@ -1,9 +1,9 @@
 import type { Site, Task } from '../../train/roles/role.ts'
 
 /**
- * Sums over the rows of all ranks with the same bits for any number of ranks: terms are rounded to whole numbers of one unit, of which float64 adds up 2⁵²
- * exactly. Each sum is right to rows · 2⁻⁵² of the largest term.
- * @param terms - Names all terms of own rows, twice: position of the sum, term
+ * Sums over the rows of all workers, with the same bits for any number of workers. Terms are scaled and rounded to integers, which float64
+ * adds exactly up to 2⁵². The error of each sum is at most rows · 2⁻⁵² of the largest term.
+ * @param terms - Calls `add` with the index of the sum and the term, for all terms of this worker. It runs twice.
  */
 export function* exactSums(
   site: Pick<Site, 'rows' | 'gather' | 'sum'>,
@@ -24,14 +24,16 @@ export function* exactSums(
   return sums.map((each) => each / unit)
 }
 
-/** What terms are multiplied by before they are rounded, by the largest of all ranks; undefined where all are 0. */
+/** The scale for the terms before rounding, from the largest term of all workers. Undefined if all terms are 0. */
 export function* commonUnit({ rows, gather }: Pick<Site, 'rows' | 'gather'>, largest: number): Task<number | undefined> {
   const ofRanks = (yield* gather(new Uint8Array(Float64Array.of(largest).buffer))).map((bytes) => new Float64Array(bytes.buffer)[0])
   const unit = 2 ** Math.floor(52 - Math.log2(rows * Math.max(...ofRanks, Number.MIN_VALUE)))
   return Number.isFinite(unit) ? unit : undefined
 }
 
-/** The largest power of two by which terms of `rows` rows can be multiplied whose sum is at most `bound`, each rounded: the sum fits 31 bits. */
+/**
+ * The largest power of two that scales `rows` terms with a sum of at most `bound` so that the sum of the rounded terms fits into 31 bits.
+ */
 export function finestUnit(bound: number, rows: number): number {
   return bound > 0 ? 2 ** Math.floor(Math.log2((2 ** 31 - 1 - rows) / bound)) : 1
 }

@@ -1,6 +1,6 @@
 /**
- * The best split of a leaf among all columns of a rank: the kernel's where values are only in order, and a plain search where they are categories, or where
- * the answer may only rise or fall with them.
+ * Finds the best split of a leaf among a worker's columns. A kernel searches numeric features. Categorical features and monotonic
+ * constraints use a plain search.
  * @packageDocumentation
  */
 import { missingBin, numBins, type Pair, type SplitLimits, type TreeKernels } from '../../kernels/trees.ts'
@@ -8,7 +8,7 @@ import { type BinEnds, between } from './bins.ts'
 import { bestOf, bestSplit, noSplit, type Split } from './best-split.ts'
 import type { Values } from './value-kind.ts'
 
-/** Between which steps the rows of a leaf may end, so that constraints above it hold. */
+/** The range of steps that the monotonic constraints above a leaf allow. */
 export interface Bounds {
   readonly low: number
   readonly high: number
@@ -16,25 +16,25 @@ export interface Bounds {
 
 export const unbounded: Bounds = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY }
 
-/** What columns are, beside numbers. */
+/** The categorical and monotonic columns. */
 export interface ColumnKinds {
-  /** Columns whose values are categories 0 to 254, with the set of those that no row has, a bit each. */
+  /** The columns whose values are categories 0 to 254, each with a bit set of the categories that no row has. */
   readonly categories: ReadonlyMap<number, Int32Array>
-  /** 1: the answer may only rise with the column; −1: only fall; 0: anything. Absent: anything for all. */
+  /** 1 if the prediction may only rise with the column, −1 if it may only fall, and otherwise 0 (default: all 0). */
   readonly monotonic?: readonly number[]
 }
 
-/** Columns of a histogram that a rank searches. */
+/** The columns of a histogram that one worker searches. */
 export interface SearchedColumns {
-  /** How many bins each has. */
+  /** The number of bins of each column. */
   readonly used: Int32Array
-  /** Those from here on are shared by several features. */
+  /** Columns from this index on are shared by several features. */
   readonly alone: number
-  /** `[columns, 256]`: whose column it is; of a shared one, whose bin. */
+  /** `[columns, 256]`: the feature of each column, or, in a shared column, of each bin. */
   readonly owners: Int32Array
 }
 
-/** What a search needs of the leaf and the loss. */
+/** The limits of a split search, and the units of the loss. */
 export interface SearchLimits extends SplitLimits {
   /** −G/(H + λ) */
   step(leaf: Pair): number
@@ -46,20 +46,20 @@ export interface SearchLimits extends SplitLimits {
   readonly minRows: number
 }
 
-/** A leaf whose best split is searched for. */
+/** A leaf to be split. */
 export interface SearchedLeaf extends Pair {
   readonly bounds: Bounds
-  /** Rows of all ranks. */
+  /** The number of its rows over all workers. */
   readonly count: number
 }
 
 /**
  * The best split of a leaf.
  *
- * Histograms do not count rows, so a side of the split may have fewer than `minRows`. The caller counts them, and searches again with `counts` if there are too
- * few. This costs less than counting the rows of every leaf by bin.
+ * Histograms do not count rows, so a side of the split may have fewer than `minRows`. The caller counts them, and searches again with
+ * `counts` if there are too few. This costs less than counting the rows of every leaf by bin.
  * @param histogram - `[columns, 256, 2]`
- * @param counts - The same with numbers of rows in place of hessians: only splits with enough rows on both sides are considered
+ * @param counts - A histogram with row counts instead of hessians. If given, only splits with enough rows on both sides are considered.
  */
 export function findSplit(
   kernels: Pick<TreeKernels, 'bestBin' | 'bestFlag'>,
@@ -101,8 +101,8 @@ export function findSplit(
 }
 
 /**
- * Moves the cut of a split to the middle between the rows of the leaf on both sides of it, as in trees that look at the values themselves. Other rows may lie between them:
- * those that a round has not drawn, and new ones.
+ * Moves a split's cut midway between the leaf's nearest rows on both sides, as trees without bins do. This matters for rows that fall into
+ * the gap: those that a round has not sampled, and new ones.
  */
 export function centred(split: Split, histogram: Int32Array, { alone, owners }: SearchedColumns, ends: BinEnds, cuts: Values): Split {
   const { feature } = split
@@ -113,7 +113,7 @@ export function centred(split: Split, histogram: Int32Array, { alone, owners }: 
   let [last, next] = [split.bin, split.bin + 1]
   while (last >= 0 && !hasRows(last)) last--
   while (next < missingBin && !hasRows(next)) next++
-  // Features that share a column have one cut, and missing values no place among the others.
+  // Keep the cut if the feature shares a column, because it has only one, or if one side has only missing values.
   if (column === alone || last < 0 || next === missingBin) return split
   const at = feature * numBins
   const threshold = between(ends.highest[at + last], ends.lowest[at + next], cuts)
@@ -136,7 +136,7 @@ function flagSplit(
   return splitByFlag(pairIn(histogram, slot), owners[slot], leaf, limits.l2)
 }
 
-/** Sends the rows right that have the feature. */
+/** The split that sends the rows with the feature to the right. */
 function splitByFlag(right: Pair, feature: number, leaf: Pair, l2: number): Split {
   const left = without(leaf, right)
   const gain = share(left, l2) + share(right, l2) - share(leaf, l2)
@@ -150,11 +150,11 @@ const pairIn = (histogram: Int32Array, bin: number): Pair => ({
   gradient: histogram[2 * bin + 1],
 })
 
-/** Fewest rows of a category that goes left, and the hessian that is added to that of each. */
+/** Minimum number of rows of a category that goes left. Also added to each category's hessian, for smoothing. */
 const leastSupport = 10
 
 /**
- * Categories by rising mean gradient, cut like values, from both ends to the middle; those of few rows go right.
+ * Sorts the categories by mean gradient and searches cuts from both ends to the middle. Rare categories go right.
  * @see Fisher, On grouping for maximum homogeneity, JASA 53, 1958
  */
 function categorySplit(
@@ -201,8 +201,8 @@ function categorySplit(
 }
 
 /**
- * Like the kernel's. With a `direction`, steps are held within the bounds of the leaf, and in the order that the column asks for; with `counts`, both sides have
- * enough rows.
+ * The kernel's search, with constraints. With a `direction`, steps are clamped to the leaf's bounds and must be monotonic. With `counts`,
+ * both sides must have enough rows.
  */
 function orderedSplit(
   histogram: Int32Array,
@@ -215,7 +215,7 @@ function orderedSplit(
   const missing = pairIn(histogram, missingBin)
   const hasMissing = missing.hessian !== 0 || missing.gradient !== 0
   const worth = (pair: Pair): number =>
-    direction === undefined ? share(pair, l2) : -stepUnit * pair.gradient * held(step(pair), leaf.bounds)
+    direction === undefined ? share(pair, l2) : -stepUnit * pair.gradient * clamp(step(pair), leaf.bounds)
   let best = noSplit
   for (const missingLeft of hasMissing ? [false, true] : [false]) {
     let left: Pair = missingLeft ? missing : { gradient: 0, hessian: 0 }
@@ -228,7 +228,7 @@ function orderedSplit(
       const right = without(leaf, left)
       if (left.hessian < leastHessian || (counts && rows < minRows)) continue
       if (right.hessian < leastHessian || right.hessian <= 0 || (counts && leaf.count - rows < minRows)) break
-      if (direction && direction * (held(step(right), leaf.bounds) - held(step(left), leaf.bounds)) < 0) continue
+      if (direction && direction * (clamp(step(right), leaf.bounds) - clamp(step(left), leaf.bounds)) < 0) continue
       const gain = worth(left) + worth(right) - worth(leaf)
       if (gain > best.gain) best = { gain, feature, bin, missingLeft, ...left }
     }
@@ -236,15 +236,15 @@ function orderedSplit(
   return best
 }
 
-/** A step within bounds. */
-export function held(step: number, { low, high }: Bounds): number {
+/** Clamps a step to the bounds. */
+export function clamp(step: number, { low, high }: Bounds): number {
   return Math.min(Math.max(step, low), high)
 }
 
-/** Bounds of the children of a split: they meet in the middle where the answer may only rise or fall. */
+/** The bounds of a split's children. With a monotonic constraint, the midpoint of their steps separates them. */
 export function boundsBelow(bounds: Bounds, direction: number, left: number, right: number): readonly [Bounds, Bounds] {
   if (direction === 0) return [bounds, bounds]
-  const middle = (held(left, bounds) + held(right, bounds)) / 2
+  const middle = (clamp(left, bounds) + clamp(right, bounds)) / 2
   const [below, above] = [
     { low: bounds.low, high: middle },
     { low: middle, high: bounds.high },

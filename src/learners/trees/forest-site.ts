@@ -31,11 +31,11 @@ export interface ForestOptions extends Readonly<Record<string, unknown>> {
   readonly scoreAll: boolean
 }
 
-/** What all ranks of a process see: the rows, and where each of them grows its trees. */
+/** The rows that all workers of a process share, and each worker's memory for growing trees. */
 export interface ForestMemory {
   readonly rows: CodedRows
   readonly growth: readonly Growth[]
-  /** Rising sums of what rows weigh, of each rank. */
+  /** For each worker, the cumulative row weights. */
   readonly sums: readonly F64[]
 }
 
@@ -49,32 +49,32 @@ export function layOutForest(shape: RoleShape<ForestOptions>, allocate: Allocate
   }
 }
 
-/** A tree with what came of it. */
+/** An encoded tree, and the gain of each column. */
 export interface Grown {
   readonly tree: U8
   readonly gains: Float64Array
 }
 
-/** Trees of a forest, each a function of its number alone. */
+/** Grows the trees of a forest. Each tree depends only on its number. */
 export interface ForestSite {
-  /** What the values of its trees count from. */
+  /** The offset of the values in the leaves. */
   readonly centre: number
   grow(t: number): Grown
-  /** Counts a tree that was grown before. */
+  /** Includes a tree from a checkpoint in the error. */
   count(t: number, tree: Tree): void
-  /** Error of the trees that this rank has grown, on rows that they have not drawn. */
+  /** The out-of-bag error of this worker's trees. */
   error(): number
-  /** The same of the trees of all ranks. */
+  /** The out-of-bag error of the trees of all workers. */
   errorOfAll(): Task<number>
 }
 
-/** Rows whose answers are counted, at most, unless all are. */
+/** Maximum number of rows for the error, unless `scoreAll` is set. */
 const scoredRows = 1000
 
-/** Of the random numbers that trees are grown with. */
+/** The random stream for growing trees. */
 const treeStream = 9
 
-/** Codes the rows of a process together with its other ranks. */
+/** Encodes the rows together with the other workers of the process. */
 export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite> {
   const { data, rank, rows: n, width: d, classes: K, options, seed, sum } = site
   const { rows: ofProcess, growth: ofRanks, sums: ofSums } = site.shared.memory as ForestMemory
@@ -83,22 +83,22 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
   const { criterion, bootstrap } = options
   const Kind = valueKindOf(data, 0, n)
   const rows = codeRows(kernels, data, { start: 0, end: n }, ofProcess, growth, Kind, criterion === 'poisson')
-  yield* site.sumOf(0) // All columns are there.
+  yield* site.sumOf(0) // Wait until all columns are encoded.
 
   const { weights } = growth
   const labels = rows.targets
   const given = (options['classWeights'] as readonly number[] | undefined) ?? []
-  // Squares of tiny or huge weights would be 0 or infinite.
+  // Scale the weights, because the squares of tiny or huge weights would be 0 or infinite.
   const weightUnit = data.weight ? 2 ** -Math.round(Math.log2(data.weight.reduce((a, b) => Math.max(a, b), Number.MIN_VALUE))) : 1
   for (let i = 0; i < n; i++) weights[i] = (data.weight?.[i] ?? 1) * weightUnit * (given[labels[i]] ?? 1)
-  // Without draws, the rows of each tree are all rows.
+  // Without bootstrap, every tree uses all rows, so `subsample` equals `balanced`.
   if (options.classWeight === 'balanced' || (options.classWeight === 'subsample' && !bootstrap)) balanceClasses(weights, labels, K)
   const isWeighted = weights.some((each) => each !== 1)
   const sums = isWeighted && bootstrap ? ofSums[rank] : undefined
   for (let i = 0, all = 0; sums && i < n; i++) sums[i] = all += weights[i]
   const drawn = Math.max(1, options.drawn <= 1 ? Math.round(options.drawn * n) : Math.min(n, options.drawn))
 
-  /** Puts in what each row counts for tree t. */
+  /** Seeds the kernel, and sets the row weights for tree t. */
   function draw(t: number): void {
     kernels.seed(word(seed, treeStream, t, 0), word(seed, treeStream, t, 1))
     if (!bootstrap) return
@@ -111,7 +111,7 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
   const x = new Kind(scored * d)
   for (let i = 0; i < scored; i++) x.set(rowsAs<Values>(Kind, data, numberOf(i), numberOf(i) + 1), i * d)
   const outputs = Math.max(K, 1)
-  /** Σ of answers, and how many there were. */
+  /** For each scored row: the sum of its predictions, and their number. */
   const answers = new Float64Array(scored * outputs)
   const times = new Float64Array(scored)
   const isCounted = (i: number): boolean => !bootstrap || weights[numberOf(i)] === 0
@@ -159,7 +159,7 @@ export function* openForest(site: Site<unknown, ForestOptions>): Task<ForestSite
   }
 }
 
-/** @param unit - Of the values: their impurity is counted in it */
+/** @param unit - The scale of the encoded targets, which also scales their impurity */
 function limitsOf(options: ForestOptions, d: number, K: number, unit: number): ImpurityLimits {
   const { criterion, minDecrease, features, thresholds } = options
   const unitOf = { gini: 1, entropy: Math.LN2, squared_error: unit ** 2, poisson: unit }
@@ -173,7 +173,7 @@ function limitsOf(options: ForestOptions, d: number, K: number, unit: number): I
   }
 }
 
-/** Share of the rows that are answered wrong; of values 1 − R². Rows without an answer do not count. */
+/** The fraction of misclassified rows, or 1 − R² for a regression. Rows without a prediction are ignored. */
 function errorOf(answers: Float64Array, times: Float64Array, truth: (i: number) => number, outputs: number): number {
   let [count, wrong, mean, squares] = [0, 0, 0, 0]
   for (let i = 0; i < times.length; i++) {

@@ -3,14 +3,14 @@ import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree } from './tree.ts'
 import { TreeBytes } from './tree-bytes.ts'
 
-/** Trees that answer with their mean. */
+/** An ensemble that predicts the mean of its trees. */
 export interface Forest {
   readonly trees: readonly Tree[]
-  /** Σ over the trees of what each column has done for them, as shares. */
+  /** The sum over the trees of each column's relative importance. */
   readonly importances: Float64Array
-  /** What their values count from (default 0): leaves are float32, and stay exact far from 0. */
+  /** An offset for predicted values (default: 0). It keeps the float32 leaves precise for targets far from 0. */
   readonly centre?: number
-  /** Of the rows that trees have not drawn, where that was asked for. */
+  /** The out-of-bag error, if it was requested. */
   readonly error?: number
 }
 
@@ -22,7 +22,7 @@ export function forestMeans({ trees, centre = 0 }: Pick<Forest, 'trees' | 'centr
   return means
 }
 
-/** Adds what a tree answers for every row of `x` `[n, d]` to `into` `[n, outputs]`. */
+/** Adds a tree's prediction for every row of `x` `[n, d]` to `into` `[n, outputs]`. */
 export function addAnswers(tree: Tree, x: ArrayLike<number>, d: number, into: Float64Array, counts = (_row: number) => true): void {
   const { leaves, outputs } = tree
   for (let row = 0, at = 0; at < into.length; row++, at += outputs) {
@@ -44,15 +44,15 @@ export function forestFrom(state: Readonly<Record<string, NamedTensor>>): Forest
   }
 }
 
-/** A {@link Forest} while it is learned. */
+/** A {@link Forest} during training. */
 export class GrowingForest {
   readonly #trees = new TreeBytes()
   readonly #importances: F64
-  /** Of all trees, once it is known. */
+  /** The out-of-bag error of all trees, once it is known. */
   error: number | undefined
   centre: number
 
-  /** @param before - Learned already */
+  /** @param before - The forest from which a run resumes */
   constructor(columns: number, before?: Forest) {
     this.#importances = before ? Float64Array.from(before.importances) : new Float64Array(columns)
     for (const tree of before?.trees ?? []) this.#trees.add(encodeTree(tree))
@@ -60,13 +60,13 @@ export class GrowingForest {
     this.centre = before?.centre ?? 0
   }
 
-  /** Adds an encoded tree. @param gains - By how much each column has lowered its impurity */
+  /** Adds an encoded tree. @param gains - The impurity decrease of each column */
   add(tree: Uint8Array, gains: Float64Array): void {
     this.#trees.add(tree)
     for (const [f, share] of sharesOfSum(gains).entries()) this.#importances[f] = this.#importances[f] + share
   }
 
-  /** As a run keeps it. */
+  /** The forest as the learned state of a run. */
   get state(): Record<string, NamedTensor> {
     const { values } = this.#trees
     return {
@@ -78,7 +78,7 @@ export class GrowingForest {
   }
 }
 
-/** Each as its share of all; nothing of nothing. */
+/** Divides the values by their sum. Returns zeros if the sum is 0. */
 export function sharesOfSum(values: Float64Array): F64 {
   const sum = values.reduce((a, b) => a + b, 0)
   return Float64Array.from(values, (value) => (sum > 0 ? value / sum : 0))

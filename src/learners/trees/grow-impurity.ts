@@ -2,7 +2,7 @@ import type { Growth, GrowthKernels, ImpurityLimits } from '../../kernels/impuri
 import type { CodedRows } from './coded-rows.ts'
 import type { Tree } from './tree.ts'
 
-/** A tree by Gini impurity, or squared error, down to the last row. */
+/** The limits of a fully grown tree. */
 export const wholeTree: Omit<ImpurityLimits, 'features'> = {
   criterion: 'gini',
   isRandom: false,
@@ -14,7 +14,9 @@ export const wholeTree: Omit<ImpurityLimits, 'features'> = {
   minDecrease: 0,
 }
 
-/** A tree on the rows that count by `growth.weights`. Its leaves hold what each class weighs there, or the mean less `rows.origin[0]`. */
+/**
+ * Grows a tree with the row weights `growth.weights`. Its leaves hold the weight of each class, or the mean target minus `rows.origin[0]`.
+ */
 export function growTree(kernels: GrowthKernels, rows: CodedRows, classes: number, growth: Growth, limits: ImpurityLimits): Tree {
   const inner = kernels.grow(rows, rows.targets, classes, growth, limits)
   const outputs = Math.max(classes, 1)
@@ -32,7 +34,7 @@ export function growTree(kernels: GrowthKernels, rows: CodedRows, classes: numbe
   }
 }
 
-/** The tree with shares of the classes in place of what they weigh. */
+/** Converts the class weights in a tree's leaves to probabilities. */
 export function sharesOf(tree: Tree): Tree {
   const { outputs } = tree
   const leaves = tree.leaves.slice()

@@ -10,22 +10,22 @@ import { leafOf, type Tree } from './tree.ts'
 import { valueKindOf, type Values } from './value-kind.ts'
 import { upTo } from '../../up-to.ts'
 
-/** Splits that it takes on average to be alone among n rows: those of an unsuccessful search in a binary tree. */
+/** The average number of splits that isolate one of n rows. It equals the length of an unsuccessful search in a binary tree. */
 export function meanPath(n: number): number {
   if (n <= 2) return n <= 1 ? 0 : 1
   return 2 * (Math.log(n - 1) + 0.5772156649015329) - (2 * (n - 1)) / n
 }
 
 /**
- * 2^(−h/c) of mean paths h, c that of as many rows as a tree has seen: near 1 for rows that are soon alone. Leaves hold float32, so c is rounded alike: rows that
- * no tree can split have a score of exactly ½.
+ * The scores 2^(−h/c) for mean path lengths h, with c = meanPath(samples). They are near 1 for rows that are isolated early.
+ * c is rounded to float32 like the leaves, so that rows which no tree can split get exactly ½.
  */
 export function anomalyScores(paths: Float64Array, samples: number): Float64Array {
   const c = Math.fround(meanPath(samples))
   return paths.map((path) => (c > 0 ? 2 ** (-path / c) : 0.5))
 }
 
-/** Where a rank grows trees of a few rows. */
+/** A worker's memory for growing trees on small samples. */
 export interface IsolationMemory {
   readonly rows: CodedRows
   readonly growth: Growth
@@ -36,10 +36,13 @@ export function layOutIsolation(samples: number, shape: Pick<RoleShape, 'width' 
   return { rows: layOutCodes(samples, values, allocate), growth: layOutGrowth(samples, 0, values, allocate) }
 }
 
-/** Of the random numbers that trees are grown with. */
+/** The random stream for growing trees. */
 const treeStream = 11
 
-/** Grows tree t, a function of its number alone, on `samples` rows: columns and thresholds are drawn until every row is alone, or deep enough. */
+/**
+ * Returns a function that grows tree t, which depends only on t. It splits `samples` rows at random until each is isolated or the depth
+ * limit is reached.
+ */
 export function openIsolation(site: Site<IsolationMemory>, samples: number, columns: number): (t: number) => Tree {
   const { data, memory, rows: n, width: d, seed } = site
   const { growth } = memory
@@ -51,7 +54,7 @@ export function openIsolation(site: Site<IsolationMemory>, samples: number, colu
   const x = new Kind(size * columns)
   const all = Int32Array.from({ length: d }, (_, column) => column)
   const depth = Math.ceil(Math.log2(Math.max(size, 2)))
-  // Values by chance: no node is done before its rows are alone.
+  // Random targets keep every node impure until its rows are isolated.
   const values = rng(seed, treeStream)
   const targets = Float64Array.from({ length: size }, () => values.uniform())
   const { features, scale, shift } = data
@@ -77,7 +80,7 @@ export function openIsolation(site: Site<IsolationMemory>, samples: number, colu
   }
 }
 
-/** The tree with the path to each leaf in place of its value: its splits, and those that its rows would still take. */
+/** Replaces each leaf's value by its path length: its depth, plus the expected splits to isolate its rows. */
 function withPaths(tree: Tree, x: Values, d: number): Tree {
   const leaves = new Float32Array(tree.leaves.length)
   for (let at = 0; at < x.length; at += d) {

@@ -1,6 +1,6 @@
 /**
- * What gradient boosting descends: log-loss of classes, squared error of values, or one of the row losses. Gradients are whole numbers of a unit that depends on the rows of all
- * ranks alone, as fine as their sums fit 31 bits.
+ * The losses of gradient boosting: log loss for classes, squared error for values, or one of row-losses.ts. Gradients are scaled to
+ * integers, as finely as 31-bit sums allow. The scale depends only on the rows, not on the number of workers.
  * @packageDocumentation
  */
 import type { Pair, Scored, TreeKernels, Units } from '../../kernels/trees.ts'
@@ -12,7 +12,7 @@ import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { exactSums, finestUnit } from './exact-sums.ts'
 import { openRowLoss, type RowLossName } from './row-losses.ts'
 
-/** Scores of own rows, and what their loss is taken from. */
+/** The scores of a worker's rows, and the other inputs of the loss. */
 export interface LossMemory {
   /** `[outputs, stride]` */
   readonly scores: F32
@@ -20,29 +20,29 @@ export interface LossMemory {
   readonly pairs: I32
   /** `[stride]`: weights in units of {@link Loss.weightUnit}. Rows that the trees leave out, such as held-out rows, have −0. */
   readonly learned: F32
-  /** Row numbers, and room to reorder them. Every user lists the rows anew. */
+  /** Row numbers, and a buffer to reorder them. Code that uses them must list the rows again first. */
   readonly rows: I32
   readonly spare: I32
   /** A copy of the targets if the rows are on the disk, and if the loss reads them in every round. */
   readonly targets: I32 | F64 | undefined
-  /** Room for a block of held-out rows. */
+  /** A buffer for a block of held-out rows. */
   readonly heldOut: { readonly scores: F32; readonly targets: I32; readonly weights: F32; readonly pairs: I32 }
 }
 
 /** Held-out rows that are scored at a time. */
 const blockRows = 512
 
-/** Scores that a row has: one for two classes or a value, else one for each class. */
+/** The number of scores per row: one for two classes or a regression, and otherwise one per class. */
 function outputsOf({ classes }: Pick<RoleShape, 'classes'>): number {
   return classes > 2 ? classes : 1
 }
 
-/** Room for the rows of one worker. */
+/** Allocates the arrays for one worker's rows. */
 export function layOutLoss(shape: RoleShape & { readonly options: LossOptions }, allocate: Allocate): LossMemory {
   const { ownRows: rows, classes, windowRows, options } = shape
   const outputs = outputsOf(shape)
   const readsTargets = classes > 0 || options.loss === 'poisson' || options.loss === 'gamma'
-  // Kernels look at four rows at a time.
+  // Kernels process four rows at a time.
   const stride = Math.ceil(rows / 4) * 4
   return {
     scores: allocate('float32', outputs * stride, 'scores'),
@@ -61,52 +61,55 @@ export function layOutLoss(shape: RoleShape & { readonly options: LossOptions },
 }
 
 /**
- * The array for the targets of own rows. In passes, fill it before {@link openLoss}. A loss of residuals reads the targets only at its start,
- * so they borrow the memory of the gradients.
+ * The array for the targets of this worker's rows. If the rows are on the disk, fill it before {@link openLoss}. A loss of residuals reads
+ * the targets only at its start, so they borrow the memory of the gradients.
  * @throws {DataError} unless each row has one target
  */
 export function targetsOf({ data, range }: Site, { targets, pairs }: LossMemory): Site['data']['targets'] {
   if (data.targetWidth !== 1)
-    throw new DataError(`boosting: the target cannot be learned — expected one class or value a row, got ${data.targetWidth}`)
+    throw new DataError(`boosting: the target cannot be learned — expected one class or value per row, got ${data.targetWidth}`)
   if (!data.window) return data.targets.subarray(range.start, range.end)
   return targets ?? new Float64Array(pairs.buffer, pairs.byteOffset, range.end - range.start)
 }
 
-/** A loss at the present scores. */
+/** A loss at the current scores. */
 export interface Loss {
-  /** F₀, one a score: what a model answers without trees. */
+  /** F₀ for each score: the prediction of a model without trees. */
   readonly prior: F64
-  /** Takes gradients and hessians of own rows. Returns the mean loss of all rows: of those held out, if there are any. */
+  /**
+   * Computes the gradients and hessians of this worker's rows. Returns the mean loss of the held-out rows, or of all rows if there are
+   * none.
+   */
   gradients(): Task<number>
-  /** What a weight of 1 is in the arrays: weights of any size keep their digits in float32. */
+  /** The scale of the stored weights, which keeps weights of any size within the range of float32. */
   readonly weightUnit: number
   /** Whether splits give every row the same hessian. */
   readonly isEven: boolean
-  /** −G/(H + λ) of summed pairs: the step that is best for them. */
+  /** The Newton step −G/(H + λ) for summed pairs. */
   newton(sum: Pair, l2: number): number
-  /** What a hessian of 1 is in the pairs. */
+  /** The scale of the hessians in the pairs. */
   readonly hessianUnit: number
-  /** What a gradient of 1 is in them now. */
+  /** The current scale of the gradients in the pairs. */
   readonly gradientUnit: number
-  /** The steps of finished leaves of score k, where their pairs do not tell them. */
+  /** Computes the steps of finished leaves of score k, if they do not follow from the pairs. */
   readonly steps?: (leaves: readonly FinishedLeaf[], l2: number, k: number) => Task<Float64Array>
-  /** Scores are logarithms of the answers. */
+  /** Whether the scores are logarithms of the predictions. */
   readonly isLog?: boolean
 }
 
-/** A leaf that is not split any more, with its own rows. */
+/** A leaf that is not split any more, with this worker's rows in it. */
 export interface FinishedLeaf extends Pair {
   readonly rows: I32
 }
 
-/** Which loss is descended. */
+/** Options that select the loss. */
 export interface LossOptions {
-  /** `auto` fits the target: log-loss of classes, squared error of values. */
+  /** `auto` means log loss for classes, and squared error for values. */
   readonly loss: 'auto' | RowLossName
   readonly quantile: number
-  /** Share of the rows that is held out. */
+  /** The fraction of the rows that is held out. */
   readonly heldOut: number
-  /** `rows`: all have the same hessian for splits, and their own for steps (Friedman 2001). */
+  /** With `rows`, splits give all rows the same hessian, and only leaf steps use the true hessians (Friedman 2001). */
   readonly splits: 'hessian' | 'rows'
 }
 
@@ -140,13 +143,13 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   })) as unknown as [number, number]
   if (sumLearned === 0)
     throw new DataError(
-      `boosting: no rows are left to learn from — expected fewer held-out rows, got a share of ${share} of ${n} rows (lower validationFraction)`,
+      `boosting: no rows are left to learn from — expected fewer held-out rows, got a fraction of ${share} of ${n} rows (lower validationFraction)`,
     )
 
   if (options.loss !== 'auto') {
     if ((options.loss === 'exponential') !== classes > 0 || classes > 2)
       throw new DataError(
-        `boosting: the target does not fit the loss ${options.loss} — expected ${options.loss === 'exponential' ? 'two classes' : 'values'}, got ${classes > 0 ? `${classes} classes` : 'values'} (take another loss)`,
+        `boosting: the target does not fit the loss ${options.loss} — expected ${options.loss === 'exponential' ? 'two classes' : 'values'}, got ${classes > 0 ? `${classes} classes` : 'values'} (use another loss)`,
       )
     return yield* openRowLoss(site, options.loss, options.quantile, {
       memory,
@@ -181,7 +184,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     }
     return loss
   }
-  /** Mean loss over all ranks, of weights that add up to `sum`. */
+  /** The mean loss over all workers, for a total weight of `sum`. */
   function* mean(ownLoss: number, sum: number): Task<number> {
     const loss = Float64Array.of(ownLoss)
     yield* site.sum(loss)
@@ -192,7 +195,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   let units = start.units
   const stride = scores.length / start.prior.length
   const own = isEven && classes > 0
-  // Scores of K classes have K − 1 degrees of freedom: Friedman's steps are shorter by that.
+  // The scores of K classes have K − 1 degrees of freedom, so Friedman scales the steps by (K − 1)/K.
   const freedom = own && classes > 2 ? (classes - 1) / classes : 1
   const newton: Loss['newton'] = ({ gradient, hessian }, l2) =>
     gradient === 0 || hessian === 0 ? 0 : (-freedom * gradient) / units.gradient / (hessian / (own ? units.gradient : units.hessian) + l2)
@@ -214,7 +217,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     }),
     *gradients() {
       if (classes === 0) {
-        // Σ|r| ≤ √(n Σr²): the gradients become finer as the residuals become smaller.
+        // Σ|r| ≤ √(n Σr²), so the gradients can have a finer scale as the residuals shrink.
         const squares = (yield* mean(run(ownRows), 1)) * sumLearned
         units = { ...units, gradient: finest(Math.sqrt(squares)) }
       }
@@ -231,7 +234,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
     const sums = yield* exactSums(site, classes, (add) => {
       for (let i = 0; i < rows; i++) add(targets[i], learned[i])
     })
-    // A class without rows has a score too.
+    // A class without rows needs a finite score too.
     const logs = Float64Array.from(sums, (sum) => Math.log(Math.max(sum / sumLearned, 1e-9)))
     const prior = classes > 2 ? logs : Float64Array.of((logs[1] ?? Math.log(1e-9)) - logs[0])
     const stride = scores.length / prior.length
@@ -245,7 +248,7 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
       for (let i = 0; i < rows; i++) add(0, learned[i] * targets[i])
     })
     const prior = sum / sumLearned
-    // Scores are residuals: small numbers keep their digits in float32, whatever the mean is.
+    // Store residuals as scores, because they stay precise in float32 whatever the mean is.
     for (let i = 0; i < rows; i++) scores[i] = prior - targets[i]
     const [squares] = yield* exactSums(site, 1, (add) => {
       for (let i = 0; i < rows; i++) add(0, scores[i] ** 2)
@@ -255,15 +258,15 @@ export function* openLoss(site: Site, kernels: TreeKernels, memory: LossMemory, 
   }
 }
 
-/** What to multiply weights by so that the largest is near 1, and whether rows of all ranks have the same weight. */
+/** The factor that makes the largest weight about 1, and whether the rows of all workers have the same weight. */
 function* weightsOfAll({ data, range, gather }: Site): Task<{ readonly weightUnit: number; readonly areEqual: boolean }> {
   const own = data.weight?.subarray(range.start, range.end) ?? Float64Array.of(1)
   const ends = own.reduce(([least, most], weight) => [Math.min(least, weight), Math.max(most, weight)], [Infinity, 0])
   const ofRanks = (yield* gather(new Uint8Array(Float64Array.from(ends).buffer))).map(({ buffer }) => new Float64Array(buffer))
   const [least, most] = [Math.min(...ofRanks.map(([low]) => low)), Math.max(...ofRanks.map(([, high]) => high))]
-  // Powers of 2 change no digit of weights that differ.
+  // For unequal weights, use a power of 2, which causes no rounding.
   return least === most ? { weightUnit: 1 / most, areEqual: true } : { weightUnit: 2 ** -Math.round(Math.log2(most)), areEqual: false }
 }
 
-/** Of the random numbers that choose held-out rows. */
+/** The random stream that chooses the held-out rows. */
 const heldOutStream = 7

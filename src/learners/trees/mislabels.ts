@@ -1,5 +1,6 @@
 /**
- * AdaBoost.M2's distribution over mislabels of the rows of one site: D(i, y) for y ≠ y_i. Every loop goes over these pairs alone. h is `[rows, classes]`.
+ * AdaBoost.M2's distribution over the mislabels of one worker's rows: D(i, y) for y ≠ y_i. All loops visit only these pairs. h is `[rows,
+ * classes]`.
  * @see Freund, Schapire, Experiments with a new boosting algorithm, ICML 1996, figure 2
  */
 export class Mislabels {
@@ -7,7 +8,7 @@ export class Mislabels {
   readonly #classes: number
   readonly #D: Float64Array
 
-  /** @param share - D(i, y) of row i at first */
+  /** @param share - The initial D(i, y) of row i */
   constructor(labels: Int32Array, classes: number, share: (row: number) => number) {
     this.#labels = labels
     this.#classes = classes
@@ -18,7 +19,7 @@ export class Mislabels {
     })
   }
 
-  /** Σ_y D(i, y), into one weight a row. */
+  /** Writes Σ_y D(i, y), the weight of each row. */
   ofRows(into: Float64Array): void {
     into.fill(0)
     this.#each((at, _, row) => {
@@ -46,7 +47,7 @@ export class Mislabels {
     for (let at = 0; at < this.#D.length; at++) this.#D[at] = this.#D[at] / z
   }
 
-  /** Σ of `term` over mislabels: where they stand, where the true label of the row does, and the row. */
+  /** Sums `term` over all mislabels. It receives the index of the mislabel, the index of the row's true label, and the row. */
   #each(term: (at: number, own: number, row: number) => number): number {
     let sum = 0
     for (let row = 0, first = 0; row < this.#labels.length; row++, first += this.#classes) {

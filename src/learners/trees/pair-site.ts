@@ -26,10 +26,10 @@ export interface PairTreeOptions extends LossOptions {
   readonly drawn: number
 }
 
-/** What a rank keeps beside its rows to boost regression trees. */
+/** The arrays that a worker needs besides its rows for gradient boosting. */
 export interface PairMemory extends BinMemory, LossMemory, Pick<PairRows, 'histogram' | 'searched' | 'counts' | 'sides' | 'used'> {}
 
-/** Room for the rows of one rank, and for the features that it searches. */
+/** Allocates the arrays for one worker's rows, and for the features that it searches. */
 export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptions }, allocate: Allocate): PairMemory {
   const { worldSize, options } = shape
   const bins = layOutBins(shape, allocate)
@@ -47,18 +47,18 @@ export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptio
   }
 }
 
-/** Trees on the rows of all ranks, each rank with its own. */
+/** One worker's part of growing trees on the rows of all workers. */
 export interface PairSite extends Pick<Loss, 'prior' | 'gradients'> {
   readonly isLog: boolean
-  /** Scores that a row has: a round grows a tree for each. */
+  /** The number of scores per row. A round grows one tree for each. */
   readonly outputs: number
-  /** By how much each column has lowered the loss. */
+  /** The loss reduction of each column. */
   readonly gains: F64
-  /** Grows a tree by the last gradients of score k, and adds it to that score. */
+  /** Grows a tree from the latest gradients of score k, and adds it to that score. */
   grow(k: number, together: Together): Task<Tree>
 }
 
-/** Bins own rows, and puts their scores where the trees `before` leave them. */
+/** Bins this worker's rows, and initialises their scores with the trees `before`. */
 export function* openPairs(
   site: Site<PairMemory, PairTreeOptions & Readonly<Record<string, unknown>>>,
   before: readonly Tree[] = [],
@@ -111,11 +111,11 @@ export function* openPairs(
   memory.histogram.fill(0)
   yield* site.sum(misses)
   const l2 = options.l2 * loss.weightUnit
-  // No leaf takes a step of 1000.
+  // The minimum hessian keeps every step below 1000.
   const leastHessian = isFriedman ? 0 : 1e-3 * loss.weightUnit
   let numTrees = before.length
   const firstRow = range.start + (data.firstRow ?? 0)
-  /** Those that the trees of a round learn from, and others. */
+  /** The training rows of a round, and the other rows. */
   function rowsOfRound(round: number): Pick<PairRows, 'rows' | 'others'> {
     let end = kernels.listBySign(memory.learned, all, memory.spare)
     if (drawn < 1) {
@@ -178,7 +178,7 @@ export function* openPairs(
   }
 }
 
-/** For each of some columns the categories 0 to 254 that no row of any rank has, a bit each. @param counts - Own rows in each bin, by column */
+/** For each column, a bit set of the categories 0 to 254 that no worker has. @param counts - This worker's rows per bin, by column */
 function* unseenCategories(
   { sum }: Pick<Site, 'sum'>,
   columns: readonly number[],
@@ -198,7 +198,10 @@ function countsOf(histogram: Int32Array, column: number): Int32Array {
   return Int32Array.from({ length: numBins }, (_, bin) => histogram[2 * (column * numBins + bin)])
 }
 
-/** Bins own rows, and fills `targets` if the rows are on the disk. Features stay together that no row of any rank has at once. */
+/**
+ * Bins this worker's rows, and fills `targets` if the rows are on the disk. Features share a column only if no row of any worker has two of
+ * them.
+ */
 function* binTogether(
   { data, range, memory, sum }: Site<PairMemory>,
   kernels: TreeKernels,
@@ -217,10 +220,10 @@ function* binTogether(
   return yield* binTogether({ data, range, memory, sum } as Site<PairMemory>, kernels, partClashing(groups, places), targets)
 }
 
-/** Rows that cuts are made from, at most. */
+/** Maximum size of the sample from which cuts are computed. */
 const sampleRows = 10_000
 
-/** The same sample of all rows for any number of ranks, `[rows, d]`: one row by chance of each stretch of rows, if it counts. */
+/** A sample `[rows, d]` that does not depend on the number of workers: one random row from each range of rows, unless its weight is 0. */
 function* sampleOf({ data, range, rows: n, width: d, seed, gather }: Site): Task<Values> {
   const counts = (row: number): boolean => data.weight?.[row] !== 0
   const size = Math.min(n, sampleRows)
@@ -232,7 +235,7 @@ function* sampleOf({ data, range, rows: n, width: d, seed, gather }: Site): Task
     if (row >= range.end) break
     if (row >= range.start && counts(row)) own.push(row)
   }
-  // Rows that are stored as float32 need no more; of others the whole sample tells.
+  // Rows stored as float32 or bytes need only float32. For other types, the whole sample decides below.
   const Stored = data.features instanceof Float32Array || data.features instanceof Uint8Array ? Float32Array : Float64Array
   const rows = new Stored(own.length * d)
   for (const [i, row] of own.entries()) {
@@ -250,7 +253,7 @@ function* sampleOf({ data, range, rows: n, width: d, seed, gather }: Site): Task
   return valueKindOf({ features, width: d, scale: 1, shift: 0 }) === Float32Array ? Float32Array.from(features) : features
 }
 
-/** Of the random numbers that choose the sample. */
+/** The random stream that chooses the sample. */
 const sampleStream = 8
-/** Of those that choose the rows of a round. */
+/** The random stream that chooses the rows of a round. */
 const drawnStream = 12

@@ -5,7 +5,7 @@ import { numBins } from '../../kernels/trees.ts'
 import { cutsOf } from './bins.ts'
 import { groupsOf, partClashing, placeColumns } from './placed-columns.ts'
 
-test('every value can be told from the bins of its column, whether the sample showed the clashes or not', () => {
+test('the bin of every feature can be recovered from its column, whether or not the sample contained the clashes', () => {
   const d = 6
   const row = fc.oneof(
     fc.nat(d - 1).map((own) => Array.from({ length: d }, (_, f) => (f === own ? 1 : 0))),

@@ -1,31 +1,34 @@
 /**
- * Which features share a column of bins. Those of one-hot words are nearly all 0, and no row has two of them: forty cost what one does, and the trees are the
- * same.
+ * Bundles features into shared columns of bins. One-hot features are nearly always 0, and no row has two of them, so forty cost as much as
+ * one. The trees do not change.
  * @see Ke et al., LightGBM, NIPS 2017: exclusive feature bundling
  * @packageDocumentation
  */
 import { missingBin, numBins, type Places } from '../../kernels/trees.ts'
 import type { Values } from './value-kind.ts'
 
-/** Columns in their order: those of one feature each, then those that several share. */
+/** The columns of bins: first those with one feature, then the shared ones. */
 export interface PlacedColumns {
   readonly count: number
-  /** How many have one feature. */
+  /** The number of columns with one feature. */
   readonly alone: number
-  /** Bins of each. */
+  /** The number of bins of each column. */
   readonly used: Int32Array
-  /** `[count, 256]`: whose column it is; of a shared one, whose flag. */
+  /** `[count, 256]`: the feature of each column, or, in a shared column, of each bin. */
   readonly owners: Int32Array
 }
 
 /** Features by column. */
 export type Groups = readonly (readonly number[])[]
 
-/** Groups of features with at most one cut, such that no row of the sample `[n, d]` has two above it. @param apart - Features that are left alone */
+/**
+ * Groups features with at most one cut, so that no row of the sample `[n, d]` has two above it. @param apart - Features that must not be
+ * grouped
+ */
 export function groupsOf(sample: Values, d: number, cuts: Values, apart: (feature: number) => boolean): Groups {
   const words = Math.ceil(sample.length / d / 32)
   const groups: number[][] = []
-  /** Rows of the sample that have a feature of the group; undefined where nothing may be put beside it. */
+  /** For each group, a bit set of the sample rows that have one of its features. Undefined if the group cannot be shared. */
   const taken: (Int32Array | undefined)[] = []
   for (let f = 0; f < d; f++) {
     const isFlag = !apart(f) && cuts[f * numBins + 1] === Number.POSITIVE_INFINITY
@@ -49,7 +52,7 @@ function meet(a: Int32Array, b: Int32Array): boolean {
   return false
 }
 
-/** Rows above the first cut, a bit each; undefined where the feature is missing in one. */
+/** A bit set of the rows above the first cut. Undefined if the feature has a missing value. */
 function rowsAbove(sample: Values, d: number, f: number, cuts: Values, words: number): Int32Array | undefined {
   const above = new Int32Array(words)
   const cut = cuts[f * numBins]
@@ -61,7 +64,7 @@ function rowsAbove(sample: Values, d: number, f: number, cuts: Values, words: nu
   return above
 }
 
-/** Writes down where features stand. */
+/** Records the column and the flag of each feature. */
 export function placeColumns(groups: Groups, cuts: Values, { of, clashes }: Places): PlacedColumns {
   const [alone, shared] = [groups.filter(({ length }) => length === 1), groups.filter(({ length }) => length > 1)]
   const used = new Int32Array(groups.length)
@@ -79,7 +82,7 @@ export function placeColumns(groups: Groups, cuts: Values, { of, clashes }: Plac
   return { count: groups.length, alone: alone.length, used, owners }
 }
 
-/** Groups without those in whose column rows have clashed: their features stand alone. */
+/** Splits the groups in which a row had two features into single features. */
 export function partClashing(groups: Groups, { of, clashes }: Places): Groups {
   return groups.flatMap((features) => (clashes[of[features[0]] >> 8] > 0 ? features.map((f) => [f]) : [features]))
 }

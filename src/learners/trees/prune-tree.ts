@@ -2,7 +2,7 @@ import type { Criterion } from '../../kernels/impurity.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { type Tree, TreeBuilder } from './tree.ts'
 
-/** Times the weight of a node, its impurity; up to a sum that stays the same however rows are parted. */
+/** The impurity of a node times its weight, up to a term that does not depend on the splits. */
 const costs: Readonly<Record<Criterion, (sums: Float64Array) => number>> = {
   gini: (of) => weightOf(of) - of.reduce((sum, each) => sum + each ** 2, 0) / weightOf(of),
   entropy: (of) => of.reduce((sum, each) => (each > 0 ? sum - each * Math.log2(each / weightOf(of)) : sum), 0),
@@ -15,8 +15,8 @@ function weightOf(classes: Float64Array): number {
 }
 
 /**
- * The smallest subtree for which impurity + α · leaves is least, and what its splits gain by column.
- * @param held - What each leaf holds: the weights of its classes `[leaves, classes]`, or the weight `[leaves]` of values whose mean it answers
+ * Cost-complexity pruning. Returns the smallest subtree that minimises impurity + α · leaves, and the gain of each column.
+ * @param held - The class weights of each leaf `[leaves, classes]`, or its total weight `[leaves]` for a regression
  * @see Breiman, Friedman, Olshen, Stone, Classification and regression trees, 1984, 3.3
  */
 export function pruneTree(
@@ -27,7 +27,7 @@ export function pruneTree(
   const { feature, threshold, children, leaves, outputs } = tree
   const areValues = criterion === 'squared_error' || criterion === 'poisson'
   const costOf = costs[criterion]
-  // Squares of numbers far from 0 would lose what tells leaves apart.
+  // Subtract an origin, because squares of values far from 0 would lose the differences between leaves.
   const origin = criterion === 'squared_error' ? leaves[0] : 0
   const ofLeaf = (leaf: number): Float64Array => {
     if (!areValues) return Float64Array.from({ length: outputs }, (_, c) => held[leaf * outputs + c])

@@ -1,21 +1,21 @@
 /**
- * Values of rows that lie on many ranks, and their quantiles: the same for any number of ranks.
+ * Quantiles of values that are distributed over the workers. They do not depend on the number of workers.
  * @packageDocumentation
  */
 import { ofUnsorted } from '../../quantile.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import type { ValueKind, Values } from './value-kind.ts'
 
-/** Values with their weights, in rising order; in any order where all weigh 1 and there are no weights. */
+/** Values with their weights, in ascending order. Without `weights`, all weigh 1, and the values are not sorted. */
 export interface RankedValues {
   readonly values: Values
   readonly weights?: Values
 }
 
 /**
- * Values of groups of rows of all ranks, by group. Rows that weigh nothing are left out.
+ * Gathers the values of groups of rows from all workers, by group. Rows with weight 0 are left out.
  * @param weights - Undefined if the listed rows of all workers weigh 1
- * @param Kind - How exact the values are
+ * @param Kind - The precision of the values
  */
 export function* rankValues(
   { gather }: Pick<Site, 'gather'>,
@@ -24,7 +24,7 @@ export function* rankValues(
   weights: Float32Array | undefined,
   Kind: ValueKind = Float32Array,
 ): Task<readonly RankedValues[]> {
-  // By group how many there are, then all values, then all weights.
+  // The message holds the length of each group, then all values, then all weights.
   const own = new Kind(groups.length + (weights ? 2 : 1) * groups.reduce((sum, { length }) => sum + length, 0))
   const lengths = new Int32Array(own.buffer, 0, groups.length)
   let end = groups.length
@@ -70,8 +70,8 @@ function inOrder(values: Values, weights: Values): RankedValues {
 }
 
 /**
- * The quantile q, between two values where it falls so.
- * @param isValue - It is the lowest value up to which a share q of the weight lies, as in scikit-learn where rows have weights
+ * The quantile q. Without weights, it is interpolated between two values.
+ * @param isValue - Instead, return the lowest value that reaches the fraction q of the weight, as scikit-learn does for weighted rows
  */
 export function quantileOf({ values, weights }: RankedValues, q: number, isValue: boolean): number {
   const last = values.length - 1

@@ -1,6 +1,6 @@
 /**
- * Losses that are taken row by row: of counts and amounts, of quantiles, and of two classes as AdaBoost has it. Those of quantiles bend where a row is met:
- * their trees follow slopes of one size, and each leaf then steps to the quantile of what is left of its rows.
+ * Losses that are computed row by row without a kernel: Poisson, gamma, exponential (AdaBoost), quantile and Huber.
+ * For the last two, trees are fitted to bounded gradients, and each leaf then steps to a quantile of its rows' residuals.
  * @see Friedman, Greedy function approximation: a gradient boosting machine, Annals of Statistics 29, 2001
  * @packageDocumentation
  */
@@ -11,13 +11,13 @@ import { commonUnit, exactSums, finestUnit } from './exact-sums.ts'
 import type { FinishedLeaf, Loss, LossMemory } from './losses.ts'
 import { quantileOf, type RankedValues, rankValues } from './ranked-values.ts'
 
-/** At a score F of a row with target y: the loss, its slope and its curvature, written to `into`. */
+/** Writes the loss and its first and second derivative to `into`, for a row with score F and target y. */
 type Bend = (score: number, target: number, into: Float64Array, power: number) => void
 
 interface RowLoss {
-  /** What targets must be. */
+  /** The condition that targets must meet. */
   readonly fits?: { readonly expected: string; readonly test: (target: number) => boolean }
-  /** F₀ by the mean target; absent where a quantile is learned: scores then are residuals F − y, and know of no target. */
+  /** F₀, given the mean target. Absent for quantile losses, whose scores are residuals F − y and need no target. */
   readonly prior?: (mean: number) => number
   readonly isLog?: true
   /** The expensive term of `bend`, which is computed once per round. */
@@ -27,7 +27,7 @@ interface RowLoss {
 
 const smooth = {
   exponential: {
-    // Scores are log-odds, twice what AdaBoost adds up.
+    // Scores are log-odds, which are twice the scores of AdaBoost.
     prior: (mean) => Math.log(Math.max(mean, 1e-9) / Math.max(1 - mean, 1e-9)),
     power: (score, target) => Math.exp(target > 0 ? -score / 2 : score / 2),
     bend(_, target, into, loss) {
@@ -60,11 +60,11 @@ const smooth = {
   },
 } as const satisfies Readonly<Record<string, RowLoss>>
 
-/** Losses by name, beside the one that fits a target by itself. */
+/** The names of the losses other than `auto`. */
 export const rowLosses = ['exponential', 'poisson', 'gamma', 'quantile', 'huber'] as const
 export type RowLossName = (typeof rowLosses)[number]
 
-/** What {@link openRowLoss} shares with other losses. */
+/** The inputs that {@link openRowLoss} shares with other losses. */
 export interface Weighed {
   readonly memory: LossMemory
   readonly targets: ArrayLike<number>
@@ -72,16 +72,16 @@ export interface Weighed {
   readonly heldOutWeight: (row: number) => number
   /** Lists the rows that the trees learn from. Do not call it while a tree grows. */
   readonly usedRows: () => Int32Array
-  /** Σ of the weights of all rows that are learned from, and of those held out. */
+  /** The total weight of the training rows, and of the held-out rows. */
   readonly sums: readonly [learned: number, heldOut: number]
   readonly weightUnit: number
   /** All rows weigh the same. */
   readonly areEqual: boolean
-  /** Splits look at the weights of rows in place of their hessians, which only steps use. */
+  /** Whether splits use the row weights instead of the hessians, which only the leaf steps use then. */
   readonly isEven: boolean
 }
 
-/** @param quantile - Which one is learned; of `huber` the share of rows that is not far off */
+/** @param quantile - The quantile to predict. For `huber`, the fraction of rows that are not outliers. */
 export function* openRowLoss(
   site: Site,
   name: RowLossName,
@@ -98,7 +98,7 @@ export function* openRowLoss(
     const target = targets[i]
     if (!loss.fits.test(target))
       throw new DataError(
-        `boosting: the target does not fit the loss ${name} — expected ${loss.fits.expected}, got ${target} (leave out such rows, or take another loss)`,
+        `boosting: the target does not fit the loss ${name} — expected ${loss.fits.expected}, got ${target} (remove such rows, or use another loss)`,
       )
   }
   const weights = areEqual ? undefined : learned
@@ -139,7 +139,7 @@ export function* openRowLoss(
     return [ofLosses, ofSlopes]
   }
 
-  /** Sums of whole numbers, as in {@link exactSums}: the loss that is reported, the sizes of the slopes, and the curvatures. */
+  /** Integer sums, as in {@link exactSums}: the reported loss, the absolute gradients, and the hessians. */
   function totalsOf(bend: Bend, lossUnit: number, slopeUnit: number): F64 {
     const totals = new Float64Array(3)
     for (let i = 0; i < rows; i++) {
@@ -215,7 +215,7 @@ export function* openRowLoss(
   }
 }
 
-/** Of residuals: what lies above the score weighs q, what lies below 1 − q. */
+/** The pinball loss of residuals. A target above the score has weight q, and one below it 1 − q. */
 function bendAt(q: number): Bend {
   return (residual, _, into) => {
     const slope = residual > 0 ? 1 - q : -q
@@ -225,7 +225,7 @@ function bendAt(q: number): Bend {
   }
 }
 
-/** Of residuals: squares up to `limit`, and straight lines beyond. */
+/** The Huber loss of residuals: quadratic up to `limit`, and linear beyond. */
 function bendWithin(limit: number): Bend {
   return (residual, _, into) => {
     const size = Math.abs(residual)
@@ -236,7 +236,7 @@ function bendWithin(limit: number): Bend {
   }
 }
 
-/** The median, and the mean of what lies beside it, none of it farther than `limit`. */
+/** The median, plus the mean of the deviations from it, each clamped to `limit`. */
 function huberStep(left: RankedValues, limit: number): number {
   const median = quantileOf(left, 0.5, true)
   let [sum, all] = [0, 0]

@@ -1,6 +1,6 @@
 import type { U8 } from '../../memory/dtype.ts'
 
-/** Encoded trees one after the other, while more are learned: what a run saves is there at any time, without writing old trees again. */
+/** A growing buffer of encoded trees. A run can save it at any time without encoding the old trees again. */
 export class TreeBytes {
   #bytes: U8 = new Uint8Array(2 ** 12)
   #length = 0

@@ -6,7 +6,7 @@ import { bestSplit, decodeSplits, encodeSplits, noSplit } from './best-split.ts'
 import { cutsOf, mostBins } from './bins.ts'
 import { decodeTrees, encodeTree, leafOf, type Tree, TreeBuilder } from './tree.ts'
 
-/** A tree of any shape: each split takes the place of a leaf. */
+/** Random trees of any shape, in which each split replaces a leaf. */
 const trees = fc
   .record({
     outputs: fc.integer({ min: 1, max: 4 }),
@@ -25,7 +25,7 @@ const trees = fc
     return nodes.tree()
   })
 
-test('trees come back from their bytes, one after the other', () => {
+test('decodeTrees restores consecutive encoded trees', () => {
   fc.assert(
     fc.property(fc.array(trees, { maxLength: 4 }), (some) => {
       const bytes = some.map(encodeTree)
@@ -36,7 +36,7 @@ test('trees come back from their bytes, one after the other', () => {
   )
 })
 
-test('a row goes left up to the threshold, and where it misses the feature as the node says', () => {
+test('a row goes left up to the threshold, and a missing value goes to the side that the node stores', () => {
   const nodes = new TreeBuilder(1)
   const first = nodes.split(1, true, 0.5)
   const second = nodes.split(0, false, 3)
@@ -49,7 +49,7 @@ test('a row goes left up to the threshold, and where it misses the feature as th
   expect([answer(9, 0.5), answer(9, Number.NaN), answer(3, 1), answer(4, 1), answer(Number.NaN, 1)]).toEqual([10, 10, 20, 30, 30])
 })
 
-test('cuts part values that differ: each where they are few, equal shares where they are many', () => {
+test('cuts separate all values if there are few, and make equal bins if there are many', () => {
   const value = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constant(Number.NaN), fc.float({ noNaN: true, noDefaultInfinity: true }))
   fc.assert(
     fc.property(fc.array(value, { maxLength: 200 }), fc.integer({ min: 2, max: mostBins }), (values, maxBins) => {
@@ -63,7 +63,7 @@ test('cuts part values that differ: each where they are few, equal shares where 
       )
       const bins = new Set([...different].map((each) => cuts.filter((cut) => cut < each).length))
       expect([...cuts]).toEqual([...new Set(cuts)].sort((a, b) => a - b))
-      // No bin is empty, and there are as many as there may be.
+      // No bin is empty, and there are as many bins as allowed.
       expect(bins.size).toBe(different.size === 0 ? 0 : cuts.length + 1)
       expect(bins.size).toBeLessThanOrEqual(maxBins)
       if (different.size <= maxBins) expect(bins.size).toBe(different.size)
@@ -81,7 +81,7 @@ test('cuts part values that differ: each where they are few, equal shares where 
   expect(many.filter((cut) => cut < Number.POSITIVE_INFINITY)).toHaveLength(100)
 })
 
-test('the best split is that of a search over all of them', () => {
+test('bestSplit agrees with an exhaustive search', () => {
   const cell = fc.tuple(fc.nat(9), fc.integer({ min: -20, max: 20 }), fc.oneof(fc.integer({ min: 0, max: 6 }), fc.constant(missingBin)))
   fc.assert(
     fc.property(fc.array(cell, { minLength: 2, maxLength: 40 }), fc.nat(3), fc.nat(12), (rows, l2, leastHessian) => {

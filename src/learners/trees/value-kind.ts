@@ -7,7 +7,9 @@ import type { PlacedRows } from '../../train/rows/batch-source.ts'
 export type Values = F32 | F64
 export type ValueKind = Float32ArrayConstructor | Float64ArrayConstructor
 
-/** The array type in which trees compare the values of these rows: `Float64Array` if float32 would make different values equal, as it does with time stamps. */
+/**
+ * The array type in which trees compare the values of these rows. It is `Float64Array` if float32 would merge values, as for timestamps.
+ */
 export function valueKindOf(
   { features: stored, width, scale, shift }: Pick<PlacedRows, 'features' | 'width' | 'scale' | 'shift'>,
   start = 0,
@@ -18,11 +20,11 @@ export function valueKindOf(
   return rowsNeedFloat64({ features, normalize: { scale, shift } }) ? Float64Array : Float32Array
 }
 
-/** Room for values of rows that are stored as `dtype`: {@link valuesIn} makes them float32 where that is enough. */
+/** The element type to allocate for rows stored as `dtype`. {@link valuesIn} can view it as float32 if that is enough. */
 export const widestKind = (dtype: FeatureDType | undefined): 'float32' | 'float64' =>
   dtype === 'float64' || dtype === 'int32' ? 'float64' : 'float32'
 
-/** As many values of another kind in the same memory. */
+/** A view with the same length and another element type on the same memory. */
 export function valuesIn<Kind extends ValueKind>(Kind: Kind, { buffer, byteOffset, length }: Values): InstanceType<Kind> {
   return new Kind(buffer, byteOffset, length) as InstanceType<Kind>
 }
