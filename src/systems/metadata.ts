@@ -81,7 +81,7 @@ export function completeMetadata(
     title,
     family: 'own',
     summary: title,
-    reference: { authors: 'unpublished', title, venue: 'a system of your own', year: 0 },
+    reference: { authors: 'unpublished', title, venue: 'a custom system', year: 0 },
     fabrics: fabricNames,
     rung: 'metric',
     maxStaleness: notStated,

@@ -2,10 +2,10 @@ import { median } from '../../quantile.ts'
 import type { RunRecord } from '../../records/record.ts'
 import { type Claim, finalScore } from '../claim.ts'
 
-/** What claims are measured with. */
+/** A small search, so that the claims are quick to measure. */
 const small = { fabric: 'virtual', workers: 2, rows: 1200 } as const
 
-/** When a search had found a loss as low as that; never: infinity. */
+/** The time at which a search first reached `loss`, or infinity if it never did. */
 function secondsTo(loss: number, { metrics }: RunRecord): number {
   return metrics.find((row) => row.kind === 'evaluation' && row.metric <= loss)?.time ?? Number.POSITIVE_INFINITY
 }
@@ -13,10 +13,10 @@ function secondsTo(loss: number, { metrics }: RunRecord): number {
 export const automl: Readonly<Record<string, readonly Claim[]>> = {
   'automl-asha': [
     {
-      text: 'scales linearly with the number of workers',
+      text: 'the speed of the search grows linearly with the number of workers',
       source: 'abstract; section 4',
       async measure({ run }) {
-        // As in the paper, the search is measured while there are configurations left, by the time to a good one. Rank 0 hands out: 8 workers are 9 ranks.
+        // As in the paper, this measures the time to a good configuration. Rank 0 only assigns trials, so `workers` is one higher.
         const faster: number[] = []
         for (const seed of [1, 2, 3, 4, 5]) {
           const search = { ...small, seed, steps: 3000, systemOptions: { trials: 1000 } }
@@ -25,30 +25,30 @@ export const automl: Readonly<Record<string, readonly Claim[]>> = {
         }
         return {
           baseline: 'the same search by one worker, on virtual clocks',
-          measured: `8 workers are ${median(faster).toFixed(1)} times as fast at the best loss that one finds among 1000 configurations, median of ${faster.length} seeds`,
+          measured: `8 workers are ${median(faster).toFixed(1)} times as fast to reach the best loss that one worker finds among 1000 configurations, median of ${faster.length} seeds`,
           expected: 'at least 6.4 times, 80 % of linear',
           holds: median(faster) >= 6.4,
         }
       },
     },
     {
-      text: 'outperforms other ways of searching; here random search, whose trials all get the passes of the highest rung',
+      text: 'it outperforms other search methods, here random search with full training of every trial',
       source: 'abstract',
       async measure({ run }) {
         const seeds = [1, 2, 3, 4, 5]
         let better = 0
         for (const seed of seeds) {
           const own = await run({ ...small, seed })
-          // As many whole trials as take at least as long.
+          // Random search gets enough complete trials to take at least as long.
           const one = await run({ ...small, seed, systemOptions: { rungs: 1, epochs: 27, trials: 1 } })
           const trials = Math.ceil(own.summary.trainSeconds / one.summary.trainSeconds)
           const random = await run({ ...small, seed, systemOptions: { rungs: 1, epochs: 27, trials } })
           if (finalScore(own) < finalScore(random)) better++
         }
         return {
-          baseline: 'random search, given at least as long on virtual clocks',
+          baseline: 'random search with at least as much simulated time',
           measured: `a lower validation loss with ${better} of ${seeds.length} seeds`,
-          expected: 'with at least 4 of 5',
+          expected: 'a lower loss with at least 4 of 5 seeds',
           holds: better >= 4,
         }
       },

@@ -1,6 +1,7 @@
-import { bytesSent, type Claim, type ClaimBench, finalScore, largestDifference, learnedDistance } from '../claim.ts'
+import { bytesSent, type Claim, type ClaimBench, finalScore, learnedDistance } from '../claim.ts'
+import { sameAsOneWorker, sameResult } from '../same-result.ts'
 
-/** How many rows a peer-to-peer k-means labels otherwise than the central one from the same start, and what a peer sends in a step. */
+/** Compares peer-to-peer k-means with `km-lloyd`. Returns the fraction of different labels, and the bytes per worker and step. */
 async function agreementWithCentral(
   { run }: ClaimBench,
   peers: number,
@@ -20,24 +21,10 @@ async function agreementWithCentral(
 }
 
 export const clustering: Readonly<Record<string, readonly Claim[]>> = {
-  'fcm-dist': [
-    {
-      text: 'the centres are those of one worker, to 1e-9',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 }))
-        return {
-          baseline: 'one worker from the same start',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
-  ],
+  'fcm-dist': [sameAsOneWorker('centres', 'the workers add exact sums', 1e-9, { steps: 20 })],
   'km-lloyd': [
     {
-      text: 'the same start gives the same assignments, and centres equal to 1e-9, for any number of ranks',
+      text: 'the same start gives the same assignments, and centres equal to 1e-9, for any number of workers',
       source: 'derived: sums are exact to float64',
       async measure({ run }) {
         const [many, one] = [await run({ fabric: 'virtual', workers: 3, steps: 20 }), await run({ workers: 1, steps: 20 })]
@@ -46,8 +33,8 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
           [...labels].filter((label, row) => many.ofRows[name]?.[row] !== label),
         )
         return {
-          baseline: 'one rank from the same start',
-          measured: `${moved.length} rows labelled otherwise, centres at a relative distance of ${distance.toExponential(1)}`,
+          baseline: 'one worker from the same start',
+          measured: `${moved.length} rows labelled differently, centres at a relative distance of ${distance.toExponential(1)}`,
           expected: 'no row, at most 1e-9',
           holds: moved.length === 0 && distance <= 1e-9,
         }
@@ -56,14 +43,14 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'km-lsp2p': [
     {
-      text: 'good accuracy against the centralised result, at a cost for each peer that does not grow with the network',
+      text: 'the result is close to centralised k-means, and the cost per worker does not grow with the network',
       source: 'abstract',
       async measure(bench) {
         const { off, bytes } = await agreementWithCentral(bench, 100)
         const small = await agreementWithCentral(bench, 25)
         return {
           baseline: 'km-lloyd from the same start',
-          measured: `100 peers label ${(100 * off).toFixed(2)} % of the rows otherwise; bytes a peer and step ${(bytes / small.bytes).toFixed(2)} × those of 25 peers`,
+          measured: `100 workers label ${(100 * off).toFixed(2)} % of the rows differently; bytes per worker and step ${(bytes / small.bytes).toFixed(2)} × those of 25 workers`,
           expected: 'at most 4 %; at most 1.3 ×',
           holds: off <= 0.04 && bytes <= 1.3 * small.bytes,
         }
@@ -72,7 +59,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'km-minibatch': [
     {
-      text: 'a few batches come near the inertia of k-means on all rows',
+      text: 'a few batches nearly reach the inertia of k-means on all rows',
       source: 'Sculley 2010, section 3',
       async measure({ run }) {
         const [some, all] = [await run({ steps: 100 }), await run({ system: 'km-lloyd', steps: 50 })]
@@ -88,13 +75,13 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'km-usp2p': [
     {
-      text: 'good accuracy against the centralised result while only a sample of the peers is asked',
+      text: 'the result is close to centralised k-means, although only a sample of the workers is asked',
       source: 'abstract',
       async measure(bench) {
         const { off } = await agreementWithCentral(bench, 200, { sample: 50 })
         return {
           baseline: 'km-lloyd from the same start',
-          measured: `50 of 200 peers asked: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
+          measured: `50 of 200 workers asked: ${(100 * off).toFixed(2)} % of the rows labelled differently`,
           expected: 'at most 2 %',
           holds: off <= 0.02,
         }
@@ -103,13 +90,13 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'km-wsn-consensus': [
     {
-      text: 'almost the same result as the centralised algorithm',
+      text: 'the result is almost the same as with the centralised algorithm',
       source: 'abstract',
       async measure(bench) {
         const { off } = await agreementWithCentral(bench, 30)
         return {
           baseline: 'km-lloyd from the same start',
-          measured: `30 sensors: ${(100 * off).toFixed(2)} % of the rows labelled otherwise`,
+          measured: `30 workers: ${(100 * off).toFixed(2)} % of the rows labelled differently`,
           expected: 'at most 0.5 %',
           holds: off <= 0.005,
         }
@@ -118,12 +105,15 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'knn-search': [
     {
-      text: 'the neighbours are those that one worker finds',
-      source: 'derived: every question is answered by one rank alone',
-      async measure({ run }) {
-        const difference = largestDifference(await run({ workers: 3, rows: 3000 }), await run({ workers: 1, rows: 3000 }))
-        return { baseline: 'one worker', measured: `largest difference ${difference}`, expected: '0', holds: difference === 0 }
-      },
+      text: 'the neighbours are the same as with one worker',
+      source: 'derived: each query is handled by a single worker',
+      measure: sameResult({
+        own: { workers: 3, rows: 3000 },
+        other: { workers: 1, rows: 3000 },
+        baseline: 'one worker',
+        atMost: 0,
+        absolute: true,
+      }),
     },
   ],
 }

@@ -1,10 +1,11 @@
 import { optim } from '../../nn/optim.ts'
 import { type Claim, finalScore, learnedDistance, meanScore, type Trial } from '../claim.ts'
+import { sameResult } from '../same-result.ts'
 
 export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   backup: [
     {
-      text: 'a slow worker no longer holds up the others, and the model is as accurate',
+      text: 'a slow worker no longer delays the others, and the model is just as accurate',
       source: 'abstract: backup workers mitigate the worst stragglers without the noise of asynchrony',
       async measure({ run }) {
         const trial: Trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 4, steps: 200 }
@@ -15,9 +16,9 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
         }
         const [own, bsp] = [await slowed('backup'), await slowed('bsp')]
         return {
-          baseline: 'bsp; one of 4 ranks takes 5 times as long',
-          measured: `${own.longer.toFixed(2)} times as long as without the slow rank, bsp ${bsp.longer.toFixed(2)}; accuracy ${own.score.toFixed(3)} against ${bsp.score.toFixed(3)}`,
-          expected: 'at most 1.1 times as long where bsp takes at least 2, accuracy at most .01 lower',
+          baseline: 'bsp; one of 4 workers takes 5 times as long',
+          measured: `${own.longer.toFixed(2)} times as long as without the slow worker, bsp ${bsp.longer.toFixed(2)}; accuracy ${own.score.toFixed(3)} against ${bsp.score.toFixed(3)}`,
+          expected: 'at most 1.1 times as long where bsp takes at least 2, accuracy at most 0.01 lower',
           holds: own.longer <= 1.1 && bsp.longer >= 2 && own.score >= bsp.score - 0.01,
         }
       },
@@ -25,25 +26,20 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   bsp: [
     {
-      text: 'the parameters after 100 steps equal those of one worker with the same global batch to 1e-5',
-      source: 'derived: the sum of partial sums is the sum',
-      async measure({ run }) {
-        const steps = 100
-        const [many, one] = [await run({ fabric: 'virtual', workers: 4, steps }), await run({ system: 'solo', workers: 1, steps })]
-        const distance = learnedDistance(many, one)
-        return {
-          baseline: 'one worker, same global batch',
-          measured: `relative distance ${distance.toExponential(1)} after ${steps} steps`,
-          expected: 'at most 1e-5',
-          holds: distance <= 1e-5,
-        }
-      },
+      text: 'after 100 steps, the parameters equal those of one worker with the same global batch, to 1e-5',
+      source: 'derived: the partial gradients add up to the gradient of the global batch',
+      measure: sameResult({
+        own: { fabric: 'virtual', workers: 4, steps: 100 },
+        other: { system: 'solo', workers: 1, steps: 100 },
+        baseline: 'one worker with the same global batch',
+        atMost: 1e-5,
+      }),
     },
   ],
   dbs: [
     {
-      text: 'an epoch takes 12 % less time on 4 workers, 10 % on 8, and the model is as accurate',
-      source: 'experiments: ResNet-101 on CIFAR-10, against synchronous SGD with even shares',
+      text: 'an epoch takes 12 % less time on 4 workers, 10 % less on 8, and the model is just as accurate',
+      source: 'experiments: ResNet-101 on CIFAR-10, against synchronous SGD with equal batches',
       async measure({ run }) {
         const faults = [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 2 }] as const
         const compare = async (workers: number) => {
@@ -54,9 +50,9 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
         const [four, eight] = [await compare(4), await compare(8)]
         const lost = Math.max(four.lost, eight.lost)
         return {
-          baseline: 'bsp; one rank takes twice as long',
-          measured: `${four.time.toFixed(2)} of the time on 4 ranks, ${eight.time.toFixed(2)} on 8; accuracy at most ${Math.max(0, lost).toFixed(3)} lower`,
-          expected: 'at most 0.88 and 0.90 of the time, accuracy at most .005 lower',
+          baseline: 'bsp; one worker takes twice as long',
+          measured: `${four.time.toFixed(2)} of the time on 4 workers, ${eight.time.toFixed(2)} on 8; accuracy at most ${Math.max(0, lost).toFixed(3)} lower`,
+          expected: 'at most 0.88 and 0.90 of the time, accuracy at most 0.005 lower',
           holds: four.time <= 0.88 && eight.time <= 0.9 && lost <= 0.005,
         }
       },
@@ -64,8 +60,8 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   fsdp: [
     {
-      text: 'the parameters are those of bsp, at one and a half times its bytes',
-      source: 'section 3.2; derived: a sum is gathered once, in halves',
+      text: 'the parameters are the same as with bsp, for 1.5 times its communication',
+      source: 'section 3.2; derived: an all-reduce consists of a reduce-scatter and an all-gather',
       async measure({ run }) {
         const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 3, steps: 60 } as const
         const [own, bsp] = [await run(trial), await run({ ...trial, system: 'bsp' })]
@@ -82,7 +78,7 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   goyal: [
     {
-      text: 'as accurate with 8192 rows in a step as with 256, where the rate grows with the batch and starts gradually',
+      text: 'a batch of 8192 rows is as accurate as one of 256, if the learning rate scales with the batch after a warm-up',
       source: 'abstract; table 1: 23.74 % against 23.60 % errors',
       async measure(bench) {
         const trial = { workload: 'lenet-5/mnist', fabric: 'virtual', workers: 8, rows: 20_000, epochs: 4 } as const
@@ -91,9 +87,9 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
         const base = await meanScore(bench, { ...trial, workers: 1, options })
         const slow = await meanScore(bench, { ...trial, system: 'bsp', options: { ...options, globalBatchSize: 256 } })
         return {
-          baseline: 'one rank; the large batch with the rate of the small one',
+          baseline: 'one worker; the large batch with the learning rate of the small one',
           measured: `accuracy ${own.toFixed(4)} with 8 times the batch against ${base.toFixed(4)}; without scaling ${slow.toFixed(4)}; means of three seeds`,
-          expected: 'at most .005 lower than one rank, above the large batch without scaling',
+          expected: 'at most 0.005 lower than one worker, above the large batch without scaling',
           holds: own >= base - 0.005 && own > slow,
         }
       },
@@ -101,7 +97,7 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   hvd: [
     {
-      text: '90 % scaling efficiency for Inception V3 and ResNet-101, 68 % for VGG-16, on 128 servers with 4 GPUs each',
+      text: 'the scaling efficiency is 90 % for Inception V3 and ResNet-101, and 68 % for VGG-16, on 128 servers with 4 GPUs each',
       source: 'project page',
       async measure({ simulate }) {
         const rows = 32
@@ -117,32 +113,28 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
         ]
         const percent = (share: number): string => `${(100 * share).toFixed(0)} %`
         return {
-          baseline: 'one rank with the same rows a rank; bsp without overlap',
-          measured: `16 ranks: ResNet-20 ${percent(light)}, VGG ${percent(heavy)}; bsp with ResNet-20 ${percent(plain)}`,
-          expected: 'at least 90 % for the residual net',
+          baseline: 'one worker with the same batch size per worker; bsp, which has no overlap',
+          measured: `16 workers: ResNet-20 ${percent(light)}, VGG ${percent(heavy)}; bsp with ResNet-20 ${percent(plain)}`,
+          expected: 'at least 90 % for ResNet-20',
           holds: light >= 0.9,
         }
       },
     },
     {
-      text: 'the parameters equal those of BSP: only the time of the exchange changes',
+      text: 'the parameters are the same as with bsp, because only the timing of the all-reduce changes',
       source: 'derived',
-      async measure({ run }) {
-        const trial = { workload: 'mlp/waveform', steps: 100 }
-        const distance = learnedDistance(await run(trial), await run({ ...trial, system: 'bsp' }))
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `relative distance ${distance.toExponential(1)} after ${trial.steps} steps`,
-          expected: 'at most 1e-6',
-          holds: distance <= 1e-6,
-        }
-      },
+      measure: sameResult({
+        own: { workload: 'mlp/waveform', steps: 100 },
+        other: { workload: 'mlp/waveform', steps: 100, system: 'bsp' },
+        baseline: 'bsp on the same rows, after 100 steps',
+        atMost: 1e-6,
+      }),
     },
   ],
   lars: [
     {
-      text: 'no accuracy is lost with very large batches, where training may diverge with a rate that grows with the batch and starts gradually',
-      source: 'abstract; ResNet-50 with 32768 rows in a step',
+      text: 'very large batches lose no accuracy, even where linear scaling of the learning rate with a warm-up may diverge',
+      source: 'abstract; ResNet-50 with a batch of 32768 rows',
       async measure({ run }) {
         const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, epochs: 8, options: { globalBatchSize: 16 } } as const
         const [base, scaled, own] = [
@@ -151,9 +143,9 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
           await run({ ...trial, workers: 32 }),
         ].map(finalScore) as [number, number, number]
         return {
-          baseline: 'one rank; goyal, whose rate grows with the batch, on as many ranks',
+          baseline: 'one worker; goyal, which scales the learning rate linearly, on as many workers',
           measured: `accuracy ${own.toFixed(4)} with 32 times the batch against ${base.toFixed(4)} with one; goyal ${scaled.toFixed(4)}`,
-          expected: 'at most .02 lower than one rank, where goyal has lost more',
+          expected: 'at most 0.02 lower than one worker, while goyal loses more',
           holds: own >= base - 0.02 && scaled < base - 0.02,
         }
       },
@@ -161,10 +153,10 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   lee: [
     {
-      text: 'VGG-A on 128 nodes is 62.97 times as fast as on one with 256 images a step, and 77.97 times with 512',
+      text: 'VGG-A on 128 nodes is 62.97 times as fast as on one with 256 images per step, and 77.97 times with 512',
       source: 'abstract',
       async measure({ simulate }) {
-        // A chosen link, not that of the paper: sums take about twice as long as computing.
+        // This is not the link of the paper. It is chosen so that communication takes about twice as long as computation.
         const network = { latencyMs: 0.001, bandwidthBytesPerS: 1.5e9 }
         const trial = { workload: 'vgg-a-n/cifar10', steps: 4, network } as const
         const spread = { ...trial, workers: 128, systemOptions: { allReduce: 'halving-doubling' } } as const
@@ -179,8 +171,8 @@ export const dataParallel: Readonly<Record<string, readonly Claim[]>> = {
         const [fewer, more] = speedUps as [number, number]
         const text = (numbers: readonly number[], digits: number): string => numbers.map((each) => each.toFixed(digits)).join(' and ')
         return {
-          baseline: 'one rank with as many images a step; bsp, which sums when backward has ended',
-          measured: `${text(speedUps, 1)} times as fast as one rank, ${text(besideBsp, 2)} times as bsp`,
+          baseline: 'one worker with the same global batch; bsp, which communicates after the backward pass',
+          measured: `${text(speedUps, 1)} times as fast as one worker, ${text(besideBsp, 2)} times as fast as bsp`,
           expected: 'faster with 512 images than with 256, and both faster than bsp',
           holds: more > fewer && Math.min(...besideBsp) > 1,
         }

@@ -1,8 +1,9 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { factorsFrom, ratingsOf } from '../../learners/factors/factors.ts'
-import { type Claim, finalScore, learnedDistance, type Tried } from '../claim.ts'
+import { type Claim, finalScore, type Tried } from '../claim.ts'
+import { sameAsOneWorker } from '../same-result.ts'
 
-/** Root of the mean squared error on the test ratings of the home workload. */
+/** The RMSE on the test ratings of the default workload. */
 async function testRmse({ learned }: Tried): Promise<number> {
   const { load } = await import('../../data/load.ts')
   const { features, target, rows } = (await load('movielens')).test as Required<Dataset>
@@ -13,7 +14,7 @@ async function testRmse({ learned }: Tried): Promise<number> {
 export const decomposition: Readonly<Record<string, readonly Claim[]>> = {
   'la-rsvd': [
     {
-      text: 'a few rounds keep almost the variance that the exact components keep',
+      text: 'after a few iterations, the components explain almost as much variance as the exact ones',
       source: 'Halko, Martinsson, Tropp 2011, section 1.6',
       async measure({ run }) {
         const [some, exact] = [await run({ steps: 3 }), await run({ system: 'pca-dist', systemOptions: { components: 30 } })]
@@ -26,38 +27,12 @@ export const decomposition: Readonly<Record<string, readonly Claim[]>> = {
         }
       },
     },
-    {
-      text: 'the components are those of one worker, to 1e-9',
-      source: 'derived: the same start everywhere, and exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3, steps: 4 }), await run({ workers: 1, steps: 4 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
+    sameAsOneWorker('components', 'all workers have the same start, and add exact sums', 1e-9, { steps: 4 }),
   ],
-  'pca-dist': [
-    {
-      text: 'the components are those of one worker, to 1e-9',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-9',
-          holds: distance <= 1e-9,
-        }
-      },
-    },
-  ],
+  'pca-dist': [sameAsOneWorker('components', 'the workers add exact sums', 1e-9)],
   'pca-incremental': [
     {
-      text: 'the components keep almost what those of all rows at once keep',
+      text: 'the components explain almost as much variance as the exact ones',
       source: 'Ross, Lim, Lin, Yang 2008, section 3.1',
       async measure({ run }) {
         const [some, all] = [finalScore(await run({ steps: 1000 })), finalScore(await run({ system: 'pca-dist' }))]
@@ -70,19 +45,10 @@ export const decomposition: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
   ],
-  'mf-als': [
-    {
-      text: 'the factors are those of one worker',
-      source: 'derived: every regression is solved by one rank alone',
-      async measure({ run }) {
-        const difference = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return { baseline: 'one worker', measured: `relative distance ${difference}`, expected: '0', holds: difference === 0 }
-      },
-    },
-  ],
+  'mf-als': [sameAsOneWorker('factors', 'each regression is solved by a single worker', 0)],
   'mf-nomad': [
     {
-      text: 'as good as serial stochastic gradient descent: every sequence of steps is one that a single worker could take',
+      text: 'it is as accurate as serial SGD, because a single worker could take the same sequence of steps',
       source: 'abstract',
       async measure({ run }) {
         const own = await testRmse(await run({ workers: 4, fabric: 'virtual' }))
@@ -102,8 +68,8 @@ export const decomposition: Readonly<Record<string, readonly Claim[]>> = {
         const { ranks } = await run({ workers: 4, fabric: 'virtual' })
         const busy = Math.min(...ranks.map(({ computeSeconds, trainSeconds }) => computeSeconds / trainSeconds))
         return {
-          baseline: 'the time of the run, by virtual clocks',
-          measured: `the least busy of 4 workers computes ${(100 * busy).toFixed(0)} % of it`,
+          baseline: 'the duration of the run, on virtual clocks',
+          measured: `the least busy of 4 workers computes ${(100 * busy).toFixed(0)} % of the time`,
           expected: 'at least 90 %',
           holds: busy >= 0.9,
         }

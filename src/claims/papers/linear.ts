@@ -1,65 +1,22 @@
-import { bytesSent, type Claim, learnedDistance, type Tried } from '../claim.ts'
+import { bytesSent, type Claim, type Tried } from '../claim.ts'
+import { sameAsOneWorker } from '../same-result.ts'
 
-/** That any number of workers learns what one does. @param why - How it follows from the algorithm. @param most - Relative distance that rounding may leave */
-const sameWeights = (why: string, most = 1e-5): Claim => ({
-  text: 'the weights are those of one worker',
-  source: `derived: ${why}`,
-  async measure({ run }) {
-    const distance = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-    return {
-      baseline: 'one worker with all rows',
-      measured: `relative distance ${distance.toExponential(1)}`,
-      expected: most === 0 ? '0' : `at most ${most}`,
-      holds: distance <= most,
-    }
-  },
-})
-
-/** Dual objective of every site. */
+/** The dual objective of each worker. */
 function objectives({ learned }: Tried): readonly number[] {
   return Array.from(learned['objective'].values)
 }
 
 export const linear: Readonly<Record<string, readonly Claim[]>> = {
-  'nb-sums': [
-    {
-      text: 'what is learned is that of one worker, to 1e-10',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const distance = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return {
-          baseline: 'one worker on the same rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-10',
-          holds: distance <= 1e-10,
-        }
-      },
-    },
-  ],
-  'lin-dual': [sameWeights('a machine is learned by one rank alone', 0)],
-  'lin-lbfgs': [sameWeights('gradients are sums over rows')],
-  'lin-newton-cg': [sameWeights('gradients and products are sums over rows')],
-  'lin-newton': [sameWeights('all that is solved is made of sums over rows')],
-  'lin-ols': [
-    {
-      text: 'the coefficients are those of one worker, to 1e-10',
-      source: 'derived: exact sums',
-      async measure({ run }) {
-        const trial = { rows: 200_000 }
-        const distance = learnedDistance(await run({ ...trial, workers: 3 }), await run({ ...trial, workers: 1 }))
-        return {
-          baseline: 'one worker on the same 200,000 rows',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-10',
-          holds: distance <= 1e-10,
-        }
-      },
-    },
-  ],
-  'lin-sgd': [sameWeights('rows are visited one after the other', 0)],
+  'nb-sums': [sameAsOneWorker('learned statistics', 'the workers add exact sums', 1e-10)],
+  'lin-dual': [sameAsOneWorker('weights', 'each SVM is trained by a single worker', 0)],
+  'lin-lbfgs': [sameAsOneWorker('weights', 'gradients are sums over rows', 1e-5)],
+  'lin-newton-cg': [sameAsOneWorker('weights', 'gradients and products are sums over rows', 1e-5)],
+  'lin-newton': [sameAsOneWorker('weights', 'gradients and Hessians are sums over rows', 1e-5)],
+  'lin-ols': [sameAsOneWorker('coefficients', 'the workers add exact sums', 1e-10, { rows: 200_000 })],
+  'lin-sgd': [sameAsOneWorker('weights', 'each model visits the rows in the same order', 0)],
   'svm-dpsvm': [
     {
-      text: 'every site ends at the optimum of the central machine, on any strongly connected graph',
+      text: 'every worker reaches the optimum of the centralised SVM, on any strongly connected graph',
       source: 'abstract',
       async measure({ run }) {
         const central = objectives(await run({ workers: 1 }))[0]
@@ -72,15 +29,15 @@ export const linear: Readonly<Record<string, readonly Claim[]>> = {
           largest = Math.max(largest, gap)
         }
         return {
-          baseline: 'one site that has all rows',
-          measured: `largest relative gap of the dual objective among 6 sites: ${gaps.join(', ')}`,
+          baseline: 'one worker that has all rows',
+          measured: `largest relative gap of the dual objective among 6 workers: ${gaps.join(', ')}`,
           expected: 'at most 1e-5',
           holds: largest <= 1e-5,
         }
       },
     },
     {
-      text: 'few links cost rounds and save bytes: the graph trades one for the other',
+      text: 'a graph with fewer links needs more rounds, but fewer bytes',
       source: 'derived: a support vector crosses every link once',
       async measure({ run }) {
         const on = { fabric: 'virtual', workers: 6 } as const
@@ -98,14 +55,5 @@ export const linear: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
   ],
-  'svm-smo': [
-    {
-      text: 'the machine is that of one worker',
-      source: 'derived: an element of K is made by one rank alone, and all take the same steps',
-      async measure({ run }) {
-        const difference = learnedDistance(await run({ workers: 3 }), await run({ workers: 1 }))
-        return { baseline: 'one worker', measured: `relative distance ${difference}`, expected: '0', holds: difference === 0 }
-      },
-    },
-  ],
+  'svm-smo': [sameAsOneWorker('SVMs', 'each element of K is computed by a single worker, and all workers take the same steps', 0)],
 }

@@ -1,42 +1,50 @@
 import { optim } from '../../nn/optim.ts'
 import type { RunRecord } from '../../records/record.ts'
-import { bytesSent, type Claim, finalScore, learnedDistance, type Tried } from '../claim.ts'
+import { bytesSent, type Claim, finalScore, learnedDistance, type Trial, type Tried } from '../claim.ts'
+import { sameResult } from '../same-result.ts'
 
-/** Messages with parameters. */
-function told({ traffic }: RunRecord): number {
+/** The number of messages that contained parameters. */
+function messagesSent({ traffic }: RunRecord): number {
   return traffic.links.reduce((sum, { phase, messages }) => sum + (phase === 'edges' ? messages : 0), 0)
 }
 
-/** Seconds until the model was first as good as this on rows that it did not learn from. */
+/** The time at which the test loss first fell to `loss`, in seconds. */
 function secondsTo(loss: number, { metrics }: Tried): number {
   return metrics.find((row) => row.kind === 'evaluation' && (row.loss ?? Number.NaN) <= loss)?.time ?? Number.POSITIVE_INFINITY
 }
 
+const plainSgd: Trial = { fabric: 'virtual', workers: 3, steps: 100, options: { optimizer: optim.sgd({ learningRate: 0.05 }) } }
+
 export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
   avg1: [
     {
-      text: 'learning communicates once',
+      text: 'training communicates only once',
       source: 'Algorithm 3',
       async measure({ run }) {
         const workers = 4
         const { traffic } = await run({ fabric: 'virtual', workers, steps: 100 })
         const sums = (traffic.phases['parameters']?.operations ?? 0) / workers
-        return { baseline: 'bsp sums in each of 100 steps', measured: `${sums} sum of parameters`, expected: 'one', holds: sums === 1 }
+        return {
+          baseline: 'bsp, which communicates in each of 100 steps',
+          measured: `${sums} all-reduce of the parameters`,
+          expected: 'one',
+          holds: sums === 1,
+        }
       },
     },
   ],
   detsgrad: [
     {
-      text: 'ten agents reach 98.33 % on MNIST, 98.97 % when they tell everything',
+      text: 'ten workers reach 98.33 % on MNIST, compared with 98.97 % if they communicate in every step',
       source: 'table of results, DETSGRAD-r and SGD-r',
       async measure({ run }) {
         const trial = { fabric: 'virtual', workers: 10, steps: 200 } as const
         const [own, all] = [await run(trial), await run({ ...trial, systemOptions: { threshold: 0 } })]
-        const share = told(own) / told(all)
+        const share = messagesSent(own) / messagesSent(all)
         return {
-          baseline: 'the same without a threshold',
+          baseline: 'the same system without a threshold',
           measured: `${share.toFixed(2)} of the messages; accuracy ${finalScore(own).toFixed(3)} against ${finalScore(all).toFixed(3)}`,
-          expected: 'at most half of the messages, accuracy at most .01 lower',
+          expected: 'at most half of the messages, accuracy at most 0.01 lower',
           holds: share <= 0.5 && finalScore(own) >= finalScore(all) - 0.01,
         }
       },
@@ -45,7 +53,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
   diloco: [
     {
       text: '8 workers learn as well as synchronous training, with 500 times fewer exchanges',
-      source: 'abstract; C4 with a transformer of 150 million parameters',
+      source: 'abstract; C4 with a Transformer model of 150 million parameters',
       async measure({ run }) {
         const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 8, steps: 800 } as const
         const [own, full] = [await run(trial), await run({ ...trial, system: 'bsp' })]
@@ -53,7 +61,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'bsp on the same rows',
           measured: `accuracy ${finalScore(own).toFixed(3)} against ${finalScore(full).toFixed(3)}, ${share.toFixed(3)} of the bytes`,
-          expected: 'at most .005 lower; with an exchange every 50 steps at most a twentieth of the bytes',
+          expected: 'at most 0.005 lower; at most a twentieth of the bytes, with an exchange every 50 steps',
           holds: finalScore(own) >= finalScore(full) - 0.005 && share <= 0.05,
         }
       },
@@ -61,7 +69,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
   ],
   easgd: [
     {
-      text: 'learns faster than DOWNPOUR, and sends less',
+      text: 'it learns faster than DOWNPOUR, and sends less',
       source: 'abstract; section 5 on CIFAR and ImageNet',
       async measure({ run }) {
         const trial = { fabric: 'virtual', workers: 4, steps: 240 } as const
@@ -77,7 +85,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
     {
-      text: 'exchanges may be rare: with τ = 10 nearly as accurate as with an exchange in every step',
+      text: 'with τ = 10, the model is nearly as accurate as with an exchange in every step',
       source: 'section 5.2',
       async measure({ run }) {
         const trial = { workload: 'mlp/waveform', fabric: 'virtual', workers: 4 } as const
@@ -89,7 +97,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'τ = 1',
           measured: `accuracy ${finalScore(rare).toFixed(3)} against ${finalScore(often).toFixed(3)}, ${share.toFixed(2)} of the bytes`,
-          expected: 'at most .01 less accurate, at most 0.12 of the bytes',
+          expected: 'at most 0.01 less accurate, at most 0.12 of the bytes',
           holds: finalScore(rare) >= finalScore(often) - 0.01 && share <= 0.12,
         }
       },
@@ -97,7 +105,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
   ],
   local: [
     {
-      text: 'bytes a step fall as 1/τ',
+      text: 'the bytes per step are proportional to 1/τ',
       source: 'derived',
       async measure({ run }) {
         const bytes = async (localSteps: number): Promise<number> => {
@@ -108,33 +116,29 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'τ = 2',
           measured: `τ = 8 sends 1/${ratio.toFixed(2)} of the bytes`,
-          expected: 'a quarter, but for the average at the end of a run',
+          expected: 'a quarter, apart from the final average',
           holds: ratio > 3.7 && ratio <= 4,
         }
       },
     },
     {
-      text: 'with τ = 1 and plain SGD the result is that of BSP',
+      text: 'with τ = 1 and plain SGD, the result is the same as with bsp',
       source: 'derived',
-      async measure({ run }) {
-        const trial = { fabric: 'virtual', workers: 3, steps: 100, options: { optimizer: optim.sgd({ learningRate: 0.05 }) } } as const
-        const distance = learnedDistance(await run({ ...trial, systemOptions: { localSteps: 1 } }), await run({ ...trial, system: 'bsp' }))
-        return {
-          baseline: 'bsp on the same rows',
-          measured: `relative distance ${distance.toExponential(1)} after ${trial.steps} steps`,
-          expected: 'at most 1e-5',
-          holds: distance <= 1e-5,
-        }
-      },
+      measure: sameResult({
+        own: { ...plainSgd, systemOptions: { localSteps: 1 } },
+        other: { ...plainSgd, system: 'bsp' },
+        baseline: 'bsp on the same rows, after 100 steps',
+        atMost: 1e-5,
+      }),
     },
   ],
   mosh: [
     {
-      text: 'without losses peers that have averaged along every axis have the exact mean; with losses the others go on, where an all-reduce ends the run',
-      source: 'derived: every axis averages once; abstract',
+      text: 'averaging along every axis gives the exact mean; if a worker is lost, the others continue, whereas an all-reduce fails',
+      source: 'derived: each axis is averaged once; abstract',
       async measure({ run }) {
         const trial = { fabric: 'virtual', workers: 9 } as const
-        // One step on all rows from common parameters: the mean of the peers is the step of one rank.
+        // After one step on all rows from the same parameters, the mean of the workers must equal the result of one worker.
         const options = { globalBatchSize: 900, optimizer: optim.sgd({ learningRate: 0.1 }), schedule: { kind: 'constant' } }
         const whole = { ...trial, rows: 900, steps: 1, options }
         const off = learnedDistance(await run(whole), await run({ ...whole, system: 'solo', workers: 1 }))
@@ -145,7 +149,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
           ({ code }: { readonly code?: string }) => code,
         )
         return {
-          baseline: 'a step of one rank; bsp that loses a rank',
+          baseline: 'a step of one worker; bsp that loses a worker',
           measured: `relative distance ${off.toExponential(1)}; without rank 4: ${summary.status}, bsp ${other}`,
           expected: 'at most 1e-6; done, bsp PEER_LOST',
           holds: off <= 1e-6 && summary.status === 'done' && other === 'PEER_LOST',
@@ -153,8 +157,8 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
     {
-      text: 'learns 1.3 times as fast as gossip, by the clock',
-      source: 'abstract, of ResNet-50 on ImageNet',
+      text: 'it trains 1.3 times as fast as gossip methods, in wall-clock time',
+      source: 'abstract, for ResNet-50 on ImageNet',
       async measure({ run }) {
         const target = 0.4
         const trial = {
@@ -164,12 +168,12 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
           epochs: 20,
           network: { latencyMs: 5, bandwidthBytesPerS: 12.5e6 },
         } as const
-        // An exchange after every step, as gossip has; then as mosh has it.
+        // First average after every step, as gossip does, then with the default τ.
         const own = secondsTo(target, await run({ ...trial, systemOptions: { localSteps: 1 } }))
         const rare = secondsTo(target, await run(trial))
         const other = secondsTo(target, await run({ ...trial, system: 'detsgrad' }))
         return {
-          baseline: 'detsgrad, whose ranks tell their neighbours on a ring when they have moved',
+          baseline: 'detsgrad, whose workers send changed parameters to their neighbours on a ring',
           measured: `${own.toFixed(2)} s to a test loss of ${target}, ${rare.toFixed(2)} s with τ = 8, against ${other.toFixed(2)} s`,
           expected: 'at most 1/1.3 of the time, with τ = 1',
           holds: own <= other / 1.3,
@@ -179,8 +183,8 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'fl-fedavg': [
     {
-      text: 'a tenth to a hundredth of the rounds of synchronous SGD, also when clients have few classes each',
-      source: 'abstract; table 2 has 3 to 10 times fewer where clients have two classes',
+      text: 'it needs 10 to 100 times fewer rounds than synchronous SGD, even if each client has only a few classes',
+      source: 'abstract; table 2 has 3 to 10 times fewer if clients have two classes',
       async measure({ run }) {
         const target = 0.8
         const roundsOf = async (epochs: number, globalBatchSize: number, learningRate: number): Promise<number> => {
@@ -196,7 +200,7 @@ export const localSgd: Readonly<Record<string, readonly Claim[]>> = {
           return metrics.find((row) => row.kind === 'evaluation' && row.metric >= target)?.step ?? Number.POSITIVE_INFINITY
         }
         const own = await roundsOf(5, 10, 0.05)
-        // All rows of a client in one batch; the baseline has the best of several rates.
+        // FedSGD takes all rows of a client in one batch. It gets the best of three learning rates.
         const full = Math.min(await roundsOf(1, 3000, 0.1), await roundsOf(1, 3000, 0.3), await roundsOf(1, 3000, 0.5))
         return {
           baseline: 'FedSGD on the same clients, with the best of three learning rates',

@@ -1,58 +1,43 @@
-import { bytesSent, type Claim, largestDifference, type Trial } from '../claim.ts'
-
-/** That ranks which share a network learn what one does. @param why - How it follows from the algorithm */
-const asOne = (why: string, { atMost = 0, ...trial }: Trial & { readonly atMost?: number } = {}): Claim => ({
-  text: `the parameters are those of one process${atMost === 0 ? ', bit for bit' : ''}`,
-  source: `derived: ${why}`,
-  async measure({ run }) {
-    const whole = { steps: 40, ...trial }
-    const off = largestDifference(await run(whole), await run({ ...whole, system: 'solo', workers: 1 }))
-    return {
-      baseline: 'solo',
-      measured: `largest difference ${atMost === 0 ? off : off.toExponential(1)}`,
-      expected: atMost === 0 ? '0' : `at most ${atMost}`,
-      holds: off <= atMost,
-    }
-  },
-})
+import { bytesSent, type Claim, largestDifference } from '../claim.ts'
+import { sameAsSolo } from '../same-result.ts'
 
 export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
   alex2: [
     {
-      text: 'where ranks meet at some layers only, communication is an acceptable part of the work',
-      source: 'Section 3.2',
+      text: 'if workers communicate only at some layers, communication is an acceptable fraction of the work',
+      source: 'section 3.2',
       async measure({ simulate }) {
         const trial = { workers: 2, steps: 4, options: { evaluateEvery: 4 } } as const
         const alone = await simulate({ ...trial, system: 'solo', workers: 1 })
         const faster = async (other: object) => alone.seconds / (await simulate({ ...trial, ...other })).seconds
         const [own, data, sums] = [await faster({}), await faster({ system: 'bsp' }), await faster({ system: 'tp' })]
         return {
-          baseline: 'one rank; bsp, which sends gradients, and tp, which sums behind every second layer',
-          measured: `${own.toFixed(2)} times as fast as one rank; bsp ${data.toFixed(2)}, tp ${sums.toFixed(2)}`,
+          baseline: 'one worker; bsp, which sends gradients, and tp, which all-reduces after every second layer',
+          measured: `${own.toFixed(2)} times as fast as one worker; bsp ${data.toFixed(2)}, tp ${sums.toFixed(2)}`,
           expected: 'at least 1.5 times, and faster than both',
           holds: own >= 1.5 && own > Math.max(data, sums),
         }
       },
     },
-    asOne('groups of channels do not depend on each other', { steps: 5, atMost: 1e-5 }),
+    sameAsSolo('groups of channels do not depend on each other', 1e-5, { steps: 5 }),
     {
-      text: 'errors fall by 1.7 (top-1) and 1.2 (top-5) points against half as many channels on one GPU',
-      source: 'Section 3.2',
+      text: 'errors fall by 1.7 (top-1) and 1.2 (top-5) points compared with half as many channels on one GPU',
+      source: 'section 3.2',
     },
   ],
   mpl: [
-    asOne('the same operations in the same order'),
+    sameAsSolo('the same operations in the same order', 0),
     {
-      text: 'by itself it is no faster than one rank: K ranks are busy a K-th of the time',
-      source: 'derived: a layer waits for the one before it; what pipelines mend',
+      text: 'it is no faster than one worker, because each of K workers is busy for 1/K of the time',
+      source: 'derived: each layer waits for the previous one',
       async measure({ simulate }) {
         const trial = { workload: 'transformer-lm/shakespeare', steps: 20, options: { evaluateEvery: 20 } }
         const [own, alone] = [await simulate({ ...trial, workers: 4 }), await simulate({ ...trial, system: 'solo', workers: 1 })]
         const [times, busy] = [alone.seconds / own.seconds, own.busy.reduce((sum, share) => sum + share, 0) / 4]
         return {
           baseline: 'solo',
-          measured: `${times.toFixed(2)} times as fast on 4 ranks, each busy ${busy.toFixed(2)} of the time`,
-          expected: 'not faster; a quarter of the time, at most',
+          measured: `${times.toFixed(2)} times as fast on 4 workers, each busy ${busy.toFixed(2)} of the time`,
+          expected: 'not faster; busy for at most a quarter of the time',
           holds: times <= 1 && busy <= 0.26,
         }
       },
@@ -60,7 +45,7 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
   ],
   ono: [
     {
-      text: 'faster than data parallelism alone, and than layers on several GPUs alone',
+      text: 'it is faster than pure data parallelism and pure model parallelism',
       source: 'table 3',
       async measure({ simulate }) {
         const trial = { workload: 'seq2seq/multi30k', workers: 4, steps: 4, options: { evaluateEvery: 4 } } as const
@@ -68,7 +53,7 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         const times = async (system: string) => (await simulate({ ...trial, system })).seconds / own.seconds
         const [rows, layers] = [await times('bsp'), await times('mpl')]
         return {
-          baseline: 'bsp and mpl on as many ranks',
+          baseline: 'bsp and mpl on as many workers',
           measured: `${rows.toFixed(2)} and ${layers.toFixed(2)} times as fast`,
           expected: 'faster than both',
           holds: rows > 1 && layers > 1,
@@ -76,25 +61,25 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
     {
-      text: '4.13 to 4.20 times as fast on 4 GPUs as on one, which has no room for batches as large',
+      text: '4 GPUs are 4.13 to 4.20 times as fast as one, which has no memory for equally large batches',
       source: 'abstract; table 3',
       async measure({ simulate }) {
         const trial = { workload: 'seq2seq/multi30k', steps: 4, options: { evaluateEvery: 4 } } as const
         const alone = await simulate({ ...trial, system: 'solo', workers: 1 })
         const times = alone.seconds / (await simulate({ ...trial, workers: 4 })).seconds
         return {
-          baseline: 'one rank, which has the same batches',
+          baseline: 'one worker with the same batches',
           measured: `${times.toFixed(2)} times as fast`,
           expected: 'at least 4 times',
           holds: times >= 4,
         }
       },
     },
-    asOne('section 3: without input feeding the model is the same', { atMost: 1e-5 }),
+    sameAsSolo('section 3: without input feeding the model is the same', 1e-5),
   ],
   owt: [
     {
-      text: 'scales significantly better than all alternatives on convolutional networks',
+      text: 'it scales significantly better than all alternatives on convolutional networks',
       source: 'abstract',
       async measure({ simulate }) {
         const trial = { workload: 'vgg-a-n/cifar10', workers: 4, steps: 4, options: { evaluateEvery: 4 } } as const
@@ -107,18 +92,18 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         const shares = [rows, units].map(({ bytes }) => own.bytes / bytes)
         const text = (numbers: readonly number[]): string => numbers.map((number) => number.toFixed(2)).join(' and ')
         return {
-          baseline: 'bsp, which shares rows alone, and tp, which shares layers alone',
+          baseline: 'bsp, which splits only the rows, and tp, which splits only the layers',
           measured: `${text(times)} times as fast with ${text(shares)} of their bytes`,
           expected: 'faster than both, with at most half of the bytes of either',
           holds: Math.min(...times) > 1 && Math.max(...shares) <= 0.5,
         }
       },
     },
-    asOne('section 4, scheme (a): all rows at once', { atMost: 1e-5 }),
+    sameAsSolo('section 4, scheme (a), which sends all rows at once', 1e-5),
   ],
   oyama: [
     {
-      text: 'strong scaling beyond the mini-batch dimension',
+      text: 'it scales to more workers than there are rows in a batch (strong scaling)',
       source: 'abstract',
       async measure({ simulate }) {
         const network = { latencyMs: 0.02, bandwidthBytesPerS: 1.25e9 }
@@ -132,9 +117,9 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         const [two, four] = [await faster(8), await faster(16)]
         const most = alone.seconds / rows.seconds
         return {
-          baseline: 'bsp, which has no more ranks than rows: 4 of each',
-          measured: `${two.toFixed(1)} times as fast as one rank with 2 ranks a row, ${four.toFixed(1)} with 4; bsp ${most.toFixed(1)}`,
-          expected: 'faster than bsp with 2 ranks a row, and faster still with 4',
+          baseline: 'bsp with 4 workers for 4 rows, which is its limit',
+          measured: `${two.toFixed(1)} times as fast as one worker with 2 workers per row, ${four.toFixed(1)} with 4; bsp ${most.toFixed(1)}`,
+          expected: 'faster than bsp with 2 workers per row, and faster still with 4',
           holds: two > most && four > two,
         }
       },
@@ -143,12 +128,12 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
       text: 'CosmoFlow learns from much larger samples than before, with errors an order of magnitude smaller',
       source: 'abstract',
     },
-    asOne('the same sums in another order', { fabric: 'virtual', workers: 4, steps: 10, rows: 64, atMost: 1e-5 }),
+    sameAsSolo('it computes the same sums in another order', 1e-5, { fabric: 'virtual', workers: 4, steps: 10, rows: 64 }),
   ],
   p3: [
     {
-      text: 'up to 7 times as fast as systems in which ranks fetch what is known of the nodes that they read',
-      source: 'abstract; section 5.2, beside DGL',
+      text: 'it is up to 7 times as fast as systems whose workers fetch the features of nodes',
+      source: 'abstract; section 5.2, compared with DGL',
       async measure({ run }) {
         const trial = {
           fabric: 'virtual',
@@ -168,12 +153,12 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         }
       },
     },
-    asOne('section 3.2: partial activations are added up before what is not linear', { atMost: 1e-5 }),
+    sameAsSolo('section 3.2: partial activations are summed before the non-linearity', 1e-5),
   ],
   tp: [
     {
-      text: 'two all-reduces forward and two backward for each block of a transformer, which learns as on one processor',
-      source: 'Section 3',
+      text: 'each Transformer block needs two all-reduces forward and two backward, and learns the same as on one worker',
+      source: 'section 3',
       async measure({ run }) {
         const trial = { workload: 'transformer-lm/shakespeare', rows: 2000, steps: 4, options: { globalBatchSize: 8, evaluateEvery: 4 } }
         const [own, alone] = [await run(trial), await run({ ...trial, system: 'solo', workers: 1 })]
@@ -185,20 +170,20 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         const off = largestDifference(own, alone)
         return {
           baseline: 'solo on the same rows',
-          measured: `${each} all-reduces a block and step; parameters differ by ${off.toExponential(1)} at most`,
-          expected: '4; 1e-5',
+          measured: `${each} all-reduces per block and step; parameters differ by ${off.toExponential(1)} at most`,
+          expected: '4 all-reduces; a difference of at most 1e-5',
           holds: each === 4 && off <= 1e-5,
         }
       },
     },
-    { text: '76 % of linear scaling for 8.3 billion parameters on 512 GPUs', source: 'abstract' },
+    { text: 'it reaches 76 % of linear scaling for 8.3 billion parameters on 512 GPUs', source: 'abstract' },
   ],
   yadan: [
     {
-      text: 'four GPUs are fastest as two models of two: 2.2 times as fast as one',
+      text: 'four GPUs are fastest as two replicas on two GPUs each, and are then 2.2 times as fast as one',
       source: 'the experiments on four GPUs',
       async measure({ simulate }) {
-        // Weights, activations and work stand to each other, and to the links, about as on four GPUs of that time.
+        // The ratios of weights, activations, work and bandwidth resemble those of four GPUs in 2013.
         const network = { latencyMs: 0.02, bandwidthBytesPerS: 500e6 }
         const options = { evaluateEvery: 4, globalBatchSize: 32 }
         const trial = { workload: 'vgg-a-n/cifar10', workers: 4, steps: 4, network, options } as const
@@ -206,13 +191,13 @@ export const modelParallel: Readonly<Record<string, readonly Claim[]>> = {
         const faster = async (other: object) => alone.seconds / (await simulate({ ...trial, ...other })).seconds
         const [data, both, model] = [await faster({ system: 'bsp' }), await faster({}), await faster({ system: 'tp' })]
         return {
-          baseline: 'bsp, with a model on each rank, and tp, with one for all',
-          measured: `${both.toFixed(2)} times as fast as one rank; bsp ${data.toFixed(2)}, tp ${model.toFixed(2)}`,
+          baseline: 'bsp, with one replica per worker, and tp, with one replica in total',
+          measured: `${both.toFixed(2)} times as fast as one worker; bsp ${data.toFixed(2)}, tp ${model.toFixed(2)}`,
           expected: 'at least 2 times, and faster than both',
           holds: both >= 2 && both > Math.max(data, model),
         }
       },
     },
-    asOne('the same sums in another order', { fabric: 'virtual', workers: 4, atMost: 1e-5 }),
+    sameAsSolo('it computes the same sums in another order', 1e-5, { fabric: 'virtual', workers: 4 }),
   ],
 }

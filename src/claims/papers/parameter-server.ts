@@ -1,7 +1,8 @@
 import { optim } from '../../nn/optim.ts'
 import { type Claim, finalScore, learnedDistance, type Tried } from '../claim.ts'
+import { sameResult } from '../same-result.ts'
 
-/** Blocks that a rank read from its disk in a step. */
+/** The mean number of blocks that a worker read from its disk per step. */
 function blocksPerStep({ ranks }: Tried): number {
   return ranks.reduce((sum, { blockReads = 0, steps }) => sum + blockReads / steps, 0) / ranks.length
 }
@@ -9,7 +10,7 @@ function blocksPerStep({ ranks }: Tried): number {
 export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   asp: [
     {
-      text: 'no rank waits for another between two updates',
+      text: 'no worker waits for another between two updates',
       source: 'by construction',
       async measure({ run }) {
         const trial = {
@@ -21,8 +22,8 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const { ranks } = await run(trial)
         const lead = Math.max(...ranks.flatMap(({ staleness = {} }) => Object.keys(staleness).map(Number)))
         return {
-          baseline: 'bsp, where nobody gets ahead of a slow rank',
-          measured: `the others were up to ${lead} of ${trial.steps} steps ahead of the slow rank`,
+          baseline: 'bsp, where all workers wait for a slow one',
+          measured: `the others were up to ${lead} of ${trial.steps} steps ahead of the slow worker`,
           expected: 'at least a quarter of the run',
           holds: lead >= trial.steps / 4,
         }
@@ -31,10 +32,10 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   ],
   downpour: [
     {
-      text: 'Adagrad on the server keeps many asynchronous replicas stable, where one rate for all does not',
+      text: 'Adagrad on the server keeps many asynchronous replicas stable, whereas a single learning rate does not',
       source: 'section 4.1',
       async measure({ run }) {
-        // The worst score on the way: at the end the schedule has taken the rate of both to zero.
+        // Compare the worst scores, because the schedule lowers the learning rate of both systems to zero at the end.
         const worst = async (system: string): Promise<number> => {
           const { metrics } = await run({
             system,
@@ -47,54 +48,50 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         }
         const [own, plain] = [await worst('downpour'), await worst('asp')]
         return {
-          baseline: 'asp, whose server has the rate of the run',
+          baseline: 'asp, whose server uses the learning rate of the run',
           measured: `16 replicas, lowest accuracy after an epoch or later: ${own.toFixed(3)} against ${plain.toFixed(3)}`,
-          expected: 'at least .1 higher',
+          expected: 'at least 0.1 higher',
           holds: own >= plain + 0.1,
         }
       },
     },
     {
-      text: 'a network 30 times larger than any before, best on ImageNet with 16 million images and 21,000 categories',
+      text: 'it trains a network 30 times larger than any before, with the best result on ImageNet with 16 million images and 21,000 categories',
       source: 'abstract',
     },
   ],
   drps: [
     {
-      text: 'an index and a partition of the parameters that keep the cost of disk I/O low',
-      source: 'abstract; its figures are not known here',
+      text: 'an index and a partition of the parameters keep the cost of disk I/O low',
+      source: 'abstract; the figures of the paper were not available',
       async measure({ run }) {
-        // Most of these epochs shuffle the rows otherwise than the layout has seen.
+        // Most of these epochs have another row order than the one that the layout inspected.
         const trial = { fabric: 'virtual', workers: 2, epochs: 4 } as const
         const together = blocksPerStep(await run(trial))
         const hash = blocksPerStep(await run({ ...trial, systemOptions: { layout: 'hash' } }))
         return {
-          baseline: 'rows laid out by a hash, the same cache of a quarter of the blocks',
-          measured: `${together.toFixed(1)} blocks read in a step against ${hash.toFixed(1)}`,
+          baseline: 'rows placed by a hash, with the same cache of a quarter of the blocks',
+          measured: `${together.toFixed(1)} blocks read per step against ${hash.toFixed(1)}`,
           expected: 'at most half as many',
           holds: together <= hash / 2,
         }
       },
     },
     {
-      text: 'what is learned is what tables in memory learn',
-      source: 'derived: steps are synchronous, and a row makes up for the decay that it has missed',
-      async measure({ run }) {
-        const trial = { fabric: 'virtual', workers: 2, steps: 200 } as const
-        const distance = learnedDistance(await run(trial), await run({ ...trial, system: 'plx' }))
-        return {
-          baseline: 'plx',
-          measured: `relative distance ${distance.toExponential(1)}`,
-          expected: 'at most 1e-5',
-          holds: distance <= 1e-5,
-        }
-      },
+      text: 'the result is the same as with tables in memory',
+      source: 'derived: steps are synchronous, and a row catches up on the weight decay that it missed',
+      measure: sameResult({
+        own: { fabric: 'virtual', workers: 2, steps: 200 },
+        other: { fabric: 'virtual', workers: 2, steps: 200, system: 'plx' },
+        baseline: 'plx',
+        atMost: 1e-5,
+      }),
     },
   ],
   eamsgd: [
     {
-      text: 'learns faster than DOWNPOUR, with as rare exchanges',
-      source: 'abstract; section 5.2: τ = 64 on CIFAR, where DOWNPOUR gets nowhere',
+      text: 'it learns faster than DOWNPOUR with equally rare communication',
+      source: 'abstract; section 5.2: τ = 64 on CIFAR, where DOWNPOUR does not converge',
       async measure({ run }) {
         const trial = { workload: 'mlp/mnist', fabric: 'virtual', workers: 4, steps: 256 } as const
         const own = finalScore(await run({ ...trial, systemOptions: { period: 64 } }))
@@ -110,7 +107,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'easgd-async': [
     {
-      text: 'nobody waits for a slow rank, and the centre learns all the same',
+      text: 'no worker waits for a slow one, and the centre still learns',
       source: 'section 3.1, algorithm 1',
       async measure({ run }) {
         const faults = [{ rank: 2, kind: 'slow', afterOperations: 0, factor: 5 }] as const
@@ -118,9 +115,9 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const [slowed, even] = [await run({ ...trial, faults }), await run(trial)]
         const lead = Math.max(...slowed.ranks.flatMap(({ staleness = {} }) => Object.keys(staleness).map(Number)))
         return {
-          baseline: 'three ranks of the same speed',
-          measured: `up to ${lead} of ${trial.steps} steps ahead of it; accuracy ${finalScore(slowed).toFixed(3)} against ${finalScore(even).toFixed(3)}`,
-          expected: 'at least a quarter of the run ahead, at most .03 less accurate',
+          baseline: 'three workers of the same speed',
+          measured: `up to ${lead} of ${trial.steps} steps ahead of the slow worker; accuracy ${finalScore(slowed).toFixed(3)} against ${finalScore(even).toFixed(3)}`,
+          expected: 'at least a quarter of the run ahead, at most 0.03 less accurate',
           holds: lead >= trial.steps / 4 && finalScore(slowed) >= finalScore(even) - 0.03,
         }
       },
@@ -128,7 +125,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   ],
   plx: [
     {
-      text: 'up to 6.02 times as fast as Horovod on models with embeddings',
+      text: 'it is up to 6.02 times as fast as Horovod on models with embeddings',
       source: 'abstract: 48 GPUs, One Billion Word and WMT English–German',
       async measure({ run }) {
         const trial = {
@@ -142,15 +139,15 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const times = full.summary.trainSeconds / own.summary.trainSeconds
         const distance = learnedDistance(own, full)
         return {
-          baseline: 'bsp, which sums whole tables',
-          measured: `${times.toFixed(1)} times as fast; relative distance of what was learned ${distance.toExponential(1)}`,
+          baseline: 'bsp, which all-reduces whole tables',
+          measured: `${times.toFixed(1)} times as fast; relative distance of the parameters ${distance.toExponential(1)}`,
           expected: 'at least twice as fast, the same to 1e-5',
           holds: times >= 2 && distance <= 1e-5,
         }
       },
     },
     {
-      text: 'as fast as Horovod on models without embeddings',
+      text: 'it is as fast as Horovod on models without embeddings',
       source: 'abstract: ResNet-50 and Inception-v3',
       async measure({ run }) {
         const trial = { workload: 'mlp/waveform', fabric: 'virtual', workers: 4, steps: 94 } as const
@@ -159,7 +156,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'bsp on the same rows',
           measured: `${times.toFixed(2)} times as fast`,
-          expected: 'within .05 of 1',
+          expected: 'within 0.05 of 1',
           holds: Math.abs(times - 1) <= 0.05,
         }
       },
@@ -167,7 +164,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   ],
   sblast: [
     {
-      text: 'faster replicas do more work than slower ones, and the end of a batch does not wait for a slow one',
+      text: 'faster replicas do more work than slower ones, and a slow replica does not delay the end of a batch',
       source: 'section 4.2',
       async measure({ run }) {
         const trial = { workload: 'mlp/mnist', fabric: 'virtual', rows: 6000, steps: 5 } as const
@@ -179,19 +176,19 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const off = slowed.summary.trainSeconds / idealSeconds
         return {
           baseline:
-            'the work of one replica over the speeds of four, one of them a quarter as fast, on virtual clocks; equal shares take 3.25 times that',
-          measured: `${off.toFixed(2)} times that; ${(even.summary.trainSeconds / (alone.summary.trainSeconds / 4)).toFixed(2)} times where all are as fast`,
+            'the ideal time for four replicas, one of them a quarter as fast, on virtual clocks; an even split takes 3.25 times as long',
+          measured: `${off.toFixed(2)} times the ideal time; ${(even.summary.trainSeconds / (alone.summary.trainSeconds / 4)).toFixed(2)} times if all replicas are equally fast`,
           expected: 'at most 1.15 times',
           holds: off <= 1.15,
         }
       },
     },
     {
-      text: 'it is L-BFGS on the whole batch, whoever does which portion',
+      text: 'the result is that of full-batch L-BFGS, regardless of which worker computes which portion',
       source: 'by construction',
       async measure({ run }) {
         const rows = 6000
-        // Later their ways part by rounding: after 50 evaluations one rank that adds up its rows in five parts is .3 % off as well.
+        // Longer runs drift apart by rounding. After 50 evaluations, even one worker with five micro-batches differs by 0.3 %.
         const trial = { workload: 'mlp/waveform', fabric: 'virtual', rows, steps: 20 } as const
         const options = { optimizer: optim.lbfgs(), globalBatchSize: rows }
         const own = await run({ ...trial, workers: 4, options })
@@ -199,9 +196,9 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const [loss = Number.NaN, expected = Number.NaN] = [own.summary.finalLoss, central.summary.finalLoss]
         const off = Math.abs(loss / expected - 1)
         return {
-          baseline: 'L-BFGS on one rank',
+          baseline: 'L-BFGS on one worker',
           measured: `after ${trial.steps} evaluations a loss of ${loss.toFixed(6)} against ${expected.toFixed(6)}`,
-          expected: 'within 0.0001 of it, relatively',
+          expected: 'a relative difference of at most 0.0001',
           holds: off <= 1e-4,
         }
       },
@@ -209,7 +206,7 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
   ],
   ssp: [
     {
-      text: 'no rank is ever more than s clocks ahead of the slowest when it reads',
+      text: 'a worker that reads the parameters is never more than s steps ahead of the slowest',
       source: 'section 3, the SSP condition',
       async measure({ run }) {
         const staleness = 3
@@ -222,8 +219,8 @@ export const parameterServer: Readonly<Record<string, readonly Claim[]>> = {
         const lead = ({ ranks }: Tried): number => Math.max(...ranks.flatMap(({ staleness: seen = {} }) => Object.keys(seen).map(Number)))
         const [bounded, free] = [lead(await run({ ...trial, systemOptions: { staleness } })), lead(await run({ ...trial, system: 'asp' }))]
         return {
-          baseline: 'asp beside the same slow rank',
-          measured: `at most ${bounded} clocks ahead with s = ${staleness}; without a bound ${free}`,
+          baseline: 'asp with the same slow worker',
+          measured: `at most ${bounded} steps ahead with s = ${staleness}; without a bound ${free}`,
           expected: `at most ${staleness}`,
           holds: bounded <= staleness,
         }

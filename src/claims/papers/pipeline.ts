@@ -1,8 +1,9 @@
 import { optim } from '../../nn/optim.ts'
-import { type Claim, type ClaimBench, finalScore, largestDifference, meanScore, type Trial } from '../claim.ts'
+import { type Claim, type ClaimBench, finalScore, meanScore, type Trial } from '../claim.ts'
+import { sameResult } from '../same-result.ts'
 
-/** How many times as fast as one rank stages are, by simulated clocks, and how accurate what they learn is beside it. */
-async function besideSolo(bench: ClaimBench, workers: readonly number[]) {
+/** Compares a pipeline with `solo`: its simulated speed-ups, and the accuracy that it loses. */
+async function compareWithSolo(bench: ClaimBench, workers: readonly number[]) {
   const { simulate } = bench
   const balanced = {
     workload: 'transformer-lm/shakespeare',
@@ -22,15 +23,15 @@ async function besideSolo(bench: ClaimBench, workers: readonly number[]) {
 export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
   ddg: [
     {
-      text: 'computation takes 30 to 50 % less time with two to four modules, at the accuracy of backpropagation',
+      text: 'computation takes 30 to 50 % less time with two to four stages, at the accuracy of backpropagation',
       source: 'abstract; section 6 on CIFAR with residual networks',
       async measure(bench) {
-        const { times, lost, accuracy } = await besideSolo(bench, [2, 4])
+        const { times, lost, accuracy } = await compareWithSolo(bench, [2, 4])
         const shares = times.map((each) => 1 / each)
         return {
           baseline: 'solo',
-          measured: `${shares.map((share) => share.toFixed(2)).join(' and ')} of the time on 2 and 4 ranks; ${accuracy}`,
-          expected: 'at most 0.7 and 0.5; accuracy at most .01 lower',
+          measured: `${shares.map((share) => share.toFixed(2)).join(' and ')} of the time on 2 and 4 workers; ${accuracy}`,
+          expected: 'at most 0.7 and 0.5; accuracy at most 0.01 lower',
           holds: shares[0] <= 0.7 && shares[1] <= 0.5 && lost <= 0.01,
         }
       },
@@ -38,20 +39,20 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
   ],
   dgl: [
     {
-      text: 'modules train in parallel, potentially with linear speed-up, and learn as well as by backpropagation',
+      text: 'stages train in parallel, potentially with linear speed-up, and learn as well as by backpropagation',
       source: 'abstract',
       async measure(bench) {
-        const { times, lost, accuracy } = await besideSolo(bench, [2, 3, 4])
+        const { times, lost, accuracy } = await compareWithSolo(bench, [2, 3, 4])
         return {
           baseline: 'solo',
-          measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 ranks; ${accuracy}`,
-          expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most .02 lower',
+          measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 workers; ${accuracy}`,
+          expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most 0.02 lower',
           holds: [1.6, 2.2, 2.5].every((least, i) => times[i] >= least) && lost <= 0.02,
         }
       },
     },
     {
-      text: 'with a replay buffer modules learn asynchronously, with possibly large delays between them',
+      text: 'with a replay buffer, stages learn asynchronously, with possibly large delays between them',
       source: 'abstract; Algorithm 2',
       async measure({ run }) {
         const faults = [{ rank: 1, kind: 'slow', afterOperations: 0, factor: 3 }] as const
@@ -60,7 +61,7 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
         const replaying = await run({ ...slowed, epochs: 8, systemOptions: { buffer: 30, uses: 4 } })
         const [time, accuracy] = [replaying.summary.trainSeconds / waiting.summary.trainSeconds, finalScore(replaying)]
         return {
-          baseline: 'modules that wait, of which one takes three times as long',
+          baseline: 'stages without a buffer, of which one takes three times as long',
           measured: `accuracy ${accuracy.toFixed(3)} after ${time.toFixed(2)} of the time in which they reach ${finalScore(waiting).toFixed(3)}`,
           expected: 'at least as accurate, in less time',
           holds: time < 1 && accuracy >= finalScore(waiting),
@@ -68,7 +69,7 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
       },
     },
     {
-      text: 'delayed gradients learn better than greedy modules: 5.90 against 6.77 % errors of ResNet-56 on CIFAR-10 with two modules',
+      text: 'delayed gradients learn better than greedy stages: 5.90 against 6.77 % errors of ResNet-56 on CIFAR-10 with two stages',
       source: 'Zhuang et al. 2021, tables of CIFAR-10',
       async measure({ run }) {
         const learned = { workload: 'lenet-5/mnist', rows: 8000, epochs: 2 }
@@ -80,8 +81,8 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
         const shown = (each: readonly number[]) => each.map((score) => score.toFixed(3)).join(' and ')
         return {
           baseline: 'fdg',
-          measured: `test accuracy ${shown(greedy)} against ${shown(delayed)} on 2 and 3 ranks`,
-          expected: 'that of fdg is at least as high',
+          measured: `test accuracy ${shown(greedy)} against ${shown(delayed)} on 2 and 3 workers`,
+          expected: 'fdg is at least as accurate',
           holds: delayed.every((score, i) => score >= greedy[i]),
         }
       },
@@ -89,14 +90,14 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
   ],
   fdg: [
     {
-      text: '1.88, 2.72 and 3.20 times as fast with 2, 3 and 4 modules, at the accuracy of backpropagation',
-      source: 'Section V; tables of CIFAR-10',
+      text: 'it is 1.88, 2.72 and 3.20 times as fast with 2, 3 and 4 stages, at the accuracy of backpropagation',
+      source: 'section V; tables of CIFAR-10',
       async measure(bench) {
-        const { times, lost, accuracy } = await besideSolo(bench, [2, 3, 4])
+        const { times, lost, accuracy } = await compareWithSolo(bench, [2, 3, 4])
         return {
           baseline: 'solo',
-          measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 ranks; ${accuracy}`,
-          expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most .01 lower',
+          measured: `${times.map((each) => each.toFixed(2)).join(', ')} times as fast on 2, 3, 4 workers; ${accuracy}`,
+          expected: 'at least 1.6, 2.2, 2.5 times; accuracy at most 0.01 lower',
           holds: [1.6, 2.2, 2.5].every((least, i) => times[i] >= least) && lost <= 0.01,
         }
       },
@@ -104,8 +105,8 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
   ],
   gpipe: [
     {
-      text: 'stages idle for (K − 1) / (m + K − 1) of a step; with m ≥ 4K parts that hardly matters: nearly K times as fast',
-      source: 'Section 2.3; table 2',
+      text: 'stages are idle for (K − 1) / (m + K − 1) of a step, so with m ≥ 4K micro-batches, training is nearly K times as fast',
+      source: 'section 2.3; table 2',
       async measure({ simulate }) {
         const K = 4
         const balanced = { workload: 'transformer-lm/shakespeare', steps: 4, network: { latencyMs: 0.02, bandwidthBytesPerS: 1.25e9 } }
@@ -115,16 +116,16 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
         const bubble = [K, 4 * K].map((m) => (K - 1) / (m + K - 1))
         const faster = alone.seconds / many.seconds
         return {
-          baseline: 'one rank; the formula',
-          measured: `${faster.toFixed(2)} times as fast on ${K} ranks; idle ${idle.map((share) => share.toFixed(2)).join(' and ')} for m = ${K} and ${4 * K}`,
-          expected: `at least ${0.75 * K} times; idle ${bubble.map((share) => share.toFixed(2)).join(' and ')}, .05 more at most`,
+          baseline: 'one worker; the formula',
+          measured: `${faster.toFixed(2)} times as fast on ${K} workers; idle ${idle.map((share) => share.toFixed(2)).join(' and ')} for m = ${K} and ${4 * K}`,
+          expected: `at least ${0.75 * K} times; idle ${bubble.map((share) => share.toFixed(2)).join(' and ')}, each within 0.05`,
           holds: faster >= 0.75 * K && idle.every((share, i) => Math.abs(share - bubble[i]) <= 0.05),
         }
       },
     },
     {
-      text: 'recomputing activations saves memory for about a forward pass more',
-      source: 'Section 2.3; table 1',
+      text: 'recomputing activations saves memory, and costs about one more forward pass',
+      source: 'section 2.3; table 1',
       async measure({ run }) {
         const step = {
           workload: 'resnet-20/cifar10',
@@ -137,27 +138,29 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
           (await run({ ...step, systemOptions: { microBatches: 8, recompute } })).ranks[0]?.peakRssBytes ?? Number.NaN
         const [again, kept] = [await first('always'), await first('never')]
         return {
-          baseline: 'the same stages with activations kept',
-          measured: `rank 0 takes ${Math.round(again / 1e6)} MB against ${Math.round(kept / 1e6)} MB, the process itself included`,
+          baseline: 'the same stages with stored activations',
+          measured: `rank 0 takes ${Math.round(again / 1e6)} MB against ${Math.round(kept / 1e6)} MB, including the process itself`,
           expected: 'at most three quarters',
           holds: again <= 0.75 * kept,
         }
       },
     },
     {
-      text: 'the parameters are those of one process with m micro-batches, bit for bit',
-      source: 'derived: Section 2.2, synchronous updates',
-      async measure({ run }) {
-        const [own, alone] = [await run({ steps: 40 }), await run({ system: 'solo', workers: 1, steps: 40, options: { microBatches: 4 } })]
-        const off = largestDifference(own, alone)
-        return { baseline: 'solo with microBatches 4', measured: `largest difference ${off}`, expected: '0', holds: off === 0 }
-      },
+      text: 'the parameters are the same as with one worker and m micro-batches, bit for bit',
+      source: 'derived: section 2.2, synchronous updates',
+      measure: sameResult({
+        own: { steps: 40 },
+        other: { system: 'solo', workers: 1, steps: 40, options: { microBatches: 4 } },
+        baseline: 'solo with microBatches 4',
+        atMost: 0,
+        absolute: true,
+      }),
     },
   ],
   pdream: [
     {
-      text: 'up to 5.3 times faster to the same accuracy than data parallelism, by less communication; faster than GPipe, since it never empties',
-      source: 'abstract; Section 5.2 and 5.4',
+      text: 'it reaches the same accuracy up to 5.3 times as fast as data parallelism, because it communicates less; it is faster than GPipe, because its pipeline never drains',
+      source: 'abstract; section 5.2 and 5.4',
       async measure({ run, simulate }) {
         const wide = { workload: 'vgg-a-n/cifar10', workers: 4, steps: 40, options: { gradClipNorm: undefined, evaluateEvery: 40 } }
         const [own, bsp, gpipe] = [
@@ -171,14 +174,14 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'bsp and gpipe on the same links; accuracy of bsp',
           measured: `${overBsp.toFixed(2)} times the throughput of bsp, ${overGpipe.toFixed(2)} of gpipe; test accuracy ${score.toFixed(3)} against ${exact.toFixed(3)}`,
-          expected: 'at least twice that of bsp, more than gpipe; accuracy at most .01 lower',
+          expected: 'at least twice that of bsp, more than gpipe; accuracy at most 0.01 lower',
           holds: overBsp >= 2 && overGpipe > 1 && exact - score <= 0.01,
         }
       },
     },
     {
-      text: 'VGG-16 on 16 GPUs is 5.28 times as fast as by data parallelism where 15 share a stage of convolutions and one has the dense layers',
-      source: 'Section 5.2; table 1',
+      text: 'VGG-16 on 16 GPUs is 5.28 times as fast as data parallelism, if 15 replicate the convolutional stage and one has the dense layers',
+      source: 'section 5.2; table 1',
       async measure({ simulate }) {
         const wide = { workload: 'vgg-a-n/cifar10', workers: 16, steps: 40, options: { gradClipNorm: undefined, evaluateEvery: 40 } }
         const [own, bsp] = [await simulate({ ...wide, systemOptions: { replicas: 15 } }), await simulate({ ...wide, system: 'bsp' })]
@@ -194,10 +197,10 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
   ],
   spect: [
     {
-      text: 'predicted weights bring back what stale weights lose: the accuracy of training without a pipeline',
-      source: 'abstract; Section 4.3',
+      text: 'predicted weights restore the accuracy of training without a pipeline, which stale weights lose',
+      source: 'abstract; section 4.3',
       async measure({ run }) {
-        // A rate at which staleness shows.
+        // At this learning rate, staleness visibly raises the loss.
         const options = { optimizer: optim.sgd({ learningRate: 0.1, momentum: 0.9 }), evaluateEvery: 1000 }
         const trial = { workload: 'lenet-5/mnist', rows: 8000, epochs: 2, workers: 4, options }
         const lossOf = async (other: Partial<Trial>) => (await run({ ...trial, ...other })).summary.finalLoss ?? Number.NaN
@@ -205,7 +208,7 @@ export const pipeline: Readonly<Record<string, readonly Claim[]>> = {
         return {
           baseline: 'solo, and the same pipeline with stale weights (pdream)',
           measured: `test loss ${own.toFixed(3)}; stale ${stale.toFixed(3)}, solo ${exact.toFixed(3)}`,
-          expected: 'at least half of the way back from stale to solo',
+          expected: 'closes at least half of the gap between stale weights and solo',
           holds: stale > exact && stale - own >= (stale - exact) / 2,
         }
       },

@@ -1,7 +1,7 @@
 import { median } from '../../quantile.ts'
 import { type Claim, type ClaimBench, finalScore, type Finding, type Trial } from '../claim.ts'
 
-/** Steps of the environment until CartPole is solved, against those of another trial. */
+/** Compares the environment steps that two trials need to solve CartPole. */
 async function compareSteps({ run }: ClaimBench, other: Trial, baseline: string, own: Trial = {}): Promise<Finding> {
   const stepsOf = async (trial: Trial): Promise<number> => {
     const steps: number[] = []
@@ -33,7 +33,7 @@ export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
         }
         const [alone, four] = seconds as [number, number]
         return {
-          baseline: 'one worker, whose environments take 1 ms for a step',
+          baseline: 'one worker, whose environments take 1 ms per step',
           measured: `four workers reach a return of 475 ${(alone / four).toFixed(1)} times as fast: median of three seeds, by simulated clocks`,
           expected: 'at least twice as fast',
           holds: alone >= 2 * four,
@@ -43,19 +43,19 @@ export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
   ],
   'rl-apex': [
     {
-      text: 'experience drawn by priority teaches faster than experience drawn alike',
+      text: 'prioritised sampling learns faster than uniform sampling',
       source: 'section 1; figure 4',
-      measure: (bench) => compareSteps(bench, { systemOptions: { priority: 0 } }, 'the same replay, all transitions alike'),
+      measure: (bench) => compareSteps(bench, { systemOptions: { priority: 0 } }, 'the same replay buffer with uniform sampling'),
     },
     {
-      text: 'more actors, which try more or less, explore better',
+      text: 'more actors with different exploration rates explore better',
       source: 'section 4.1; figure 4',
-      measure: (bench) => compareSteps(bench, { workers: 2 }, 'one actor and as many steps in all', { workers: 5 }),
+      measure: (bench) => compareSteps(bench, { workers: 2 }, 'one actor; steps are summed over all actors', { workers: 5 }),
     },
   ],
   'rl-impala': [
     {
-      text: 'throughput grows with actors',
+      text: 'the throughput grows with the number of actors',
       source: 'abstract; table 1',
       async measure({ run }) {
         const rates: number[] = []
@@ -65,15 +65,15 @@ export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
         }
         const [one, four] = rates as [number, number]
         return {
-          baseline: 'one actor, whose environments take 1 ms for a step',
-          measured: `${(four / one).toFixed(1)} times the steps a second with four actors, by simulated clocks`,
+          baseline: 'one actor, whose environments take 1 ms per step',
+          measured: `${(four / one).toFixed(1)} times the steps per second with four actors, by simulated clocks`,
           expected: 'at least 3 times',
           holds: four >= 3 * one,
         }
       },
     },
     {
-      text: 'V-trace keeps learning right when actors lag behind the learner',
+      text: 'V-trace keeps learning stable when actors lag behind the learner',
       source: 'section 5.2.2; table 2',
       async measure({ run }) {
         const scores: Record<string, number> = {}
@@ -86,9 +86,9 @@ export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
         }
         const [corrected, plain] = [scores['v-trace'], scores['none']]
         return {
-          baseline: 'the same unrolls without correction, eight actors that never wait for the learner',
+          baseline: 'the same unrolls without correction, with eight actors that never wait for the learner',
           measured: `median return ${corrected.toFixed(2)} against ${plain.toFixed(2)}, three seeds`,
-          expected: 'at least 0.5 more, of 1',
+          expected: 'at least 0.5 higher; the best return is 1',
           holds: corrected >= plain + 0.5,
         }
       },

@@ -8,7 +8,7 @@ import { defineSystem, option } from '../define.ts'
  *
  * Each table row has one owner, which stores it in a block on its disk, together with its optimiser state.
  *
- *   layout:     one pass over some batches puts rows that occur together into the same blocks
+ *   layout:     one pass over some batches assigns rows that occur together to the same blocks
  *   table E:    owners read their blocks and send the rows of batch i;   the gradients return
  *               owners update the rows, and write the blocks that leave the cache
  *   dense w:    g ← Σᵢ gᵢ;   w ← opt(w, g)                  on every worker

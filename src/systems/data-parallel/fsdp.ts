@@ -6,7 +6,7 @@ import { defineSystem } from '../define.ts'
  * Use this system if the parameters and the optimiser state do not fit into the memory of one worker.
  *
  * A unit is a group of layers. Workers gather it for the forward pass and again for the backward pass, and free it in between. Each worker
- * receives the gradients of its own shard and updates it.
+ * receives the gradients for its shard and updates it.
  *
  *   unit u:     w ← gather wᵣ;  forward        w ← gather wᵣ;  backward;  gᵣ ← Σᵢ gᵢ
  *   worker r:   wᵣ ← opt(wᵣ, gᵣ)
