@@ -9,9 +9,8 @@ import { writeReport, type WrittenReport } from './report/write-report.ts'
 import { type RunRow, summarizeRun } from '../records/summary.ts'
 import type { Skipped } from './verdict/missing.ts'
 import { AbortError, ConfigError } from '../errors.ts'
-import type { FabricName, FaultSpec } from '../fabric/launch.ts'
 import { lockFolder } from '../records/folder-lock.ts'
-import { type Count, kinds, type Positive, requireOptions } from '../option-checks.ts'
+import { kinds, requireOptions } from '../option-checks.ts'
 import type { RunRecord } from '../records/record.ts'
 import { RunFolder } from '../records/run-folder.ts'
 import type { AnySystem } from '../systems/define.ts'
@@ -20,56 +19,11 @@ import type { RunEvent } from '../run/options/events.ts'
 import { DataShelf, planCases } from './plan-cases.ts'
 import { runCase } from './run-case.ts'
 import { compareOptions } from '../run/options/known-options.ts'
-import type { SpreadOptions } from '../run/options/spec.ts'
-import type { WorkloadOptions } from '../workloads/run.ts'
+import type { CompareCase, CompareSpec } from './spec.ts'
 import { findWorkload } from '../workloads/index.ts'
 
+export type { CompareCase, CompareSpec }
 export { defaultCases } from './default-cases.ts'
-
-/** One run of a comparison. */
-export interface CompareCase {
-  readonly workload: string
-  /** The id of a system, or a custom system. */
-  readonly system: string | AnySystem
-  readonly fabric: FabricName
-  readonly workers: number
-  readonly threadsPerProcess?: number
-  readonly rows?: number
-  readonly until?: WorkloadOptions['until']
-  readonly seed?: number
-  /** Faults to inject. Such a run shows what happens when a worker is lost, so its cost is not compared. */
-  readonly faults?: readonly FaultSpec[]
-}
-
-/** The runs to compare: a list of `cases`, or every combination of the other lists. */
-export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | 'mpirunArgs' | 'timeoutMs' | 'reproducible'> {
-  /** The individual runs, instead of combinations. */
-  readonly cases?: readonly CompareCase[]
-  /** Runs that were left out of `cases`, with the reasons. The report lists them. */
-  readonly skipped?: readonly Skipped[]
-  /** Systems to compare. Give ids or custom systems. @default the workload's systems */
-  readonly systems?: readonly (string | AnySystem)[]
-  /** Workloads to run. */
-  readonly workloads?: readonly string[]
-  /** Where workers run. @default threads */
-  readonly fabrics?: readonly FabricName[]
-  /** Numbers of workers. @default 1,2 */
-  readonly workers?: readonly number[]
-  /** Numbers of training rows. @default set by the workload */
-  readonly rows?: readonly number[]
-  /** Runs per combination, with seeds 1, 2, … @default 1 */
-  readonly repeat?: Count
-  /** When to stop. @default set by the workload */
-  readonly until?: WorkloadOptions['until']
-  /** Skip runs that need more memory than this on this machine. */
-  readonly memoryLimitBytes?: Positive
-  /** Options of the systems, by name. Each system receives those that it has. */
-  readonly systemOptions?: Readonly<Record<string, unknown>>
-  /** Options of `train` that override those of the workloads. */
-  readonly train?: WorkloadOptions['train']
-  /** Folder for the records, with one subfolder per run. Without it, the records stay in memory. */
-  readonly out?: string
-}
 
 /**
  * An event of a comparison, and the run that it belongs to. `pid` is the process of the run; it is absent if the run uses the calling

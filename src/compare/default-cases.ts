@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import type { Skipped } from './verdict/missing.ts'
-import type { CompareCase } from './compare.ts'
+import type { CompareCase } from './spec.ts'
 import type { WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
 

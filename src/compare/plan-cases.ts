@@ -7,10 +7,10 @@ import { formatBytes } from '../memory/machine.ts'
 import type { RunConfig } from '../records/record.ts'
 import type { AnySystem } from '../systems/define.ts'
 import { findSystem } from '../systems/index.ts'
-import type { CompareCase, CompareSpec } from './compare.ts'
+import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, workloadData, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
-import { ownTraining } from '../workloads/accepted-options.ts'
+import { ownTraining } from '../workloads/workload.ts'
 import type { Workload } from '../workloads/workload.ts'
 
 /** A case that has been checked: it can run, or a reason says why it is left out. */

@@ -1,45 +1,31 @@
 import { availableParallelism } from 'node:os'
 import { countBytes, frameRows } from '../train/buffers/buffers.ts'
-import { putTogether } from '../train/sharding/parameter-shard.ts'
 import { layOutFlat, layOutShared } from '../train/trainer/rank-memory.ts'
-import type { RankResult } from '../train/job/rank-result.ts'
 import { letterMemory } from '../train/program/replay-buffer.ts'
 import { largestBlock } from '../train/rows/row-plan.ts'
 import { expectedBytesPerStep } from '../train/dry-run/step-bytes.ts'
-import { isBetter, metricOf } from '../nn/metrics.ts'
-import { readBest } from '../train/checkpoint/checkpoint.ts'
+import { metricOf } from '../nn/metrics.ts'
 import { keepRows } from '../train/rows/data-reference.ts'
 import type { TrainJob } from '../train/job/job.ts'
-import type { RunRecord } from '../records/record.ts'
 import { MemoryError, TuttiError } from '../errors.ts'
 import { formatBytes } from '../memory/machine.ts'
 import { maximumSegmentBytes } from '../memory/segment.ts'
 import { trainingNeeds } from '../train/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
-import { type FinalScore, finalScore } from './launch/final-score.ts'
+import { finalScore } from './launch/final-score.ts'
 import { planMemory } from './launch/plan-memory.ts'
-import { automatic } from './plan/automatic.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import { type Described, type ModelsOf, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
-import type { RunOptions, TrainSpec } from './options/spec.ts'
+import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
 import { withFastestBackend } from './prepare/backend.ts'
-import { TrainedModel } from '../inference/trained-model.ts'
-import type { F32 } from '../memory/dtype.ts'
+import type { TrainedModel } from '../inference/trained-model.ts'
+import { assembleModel, bestModel, type TrainRun } from './train-result.ts'
 
-/** A finished training run: its record, and the model. */
-export interface TrainRun extends RunRecord {
-  readonly final: FinalScore
-  readonly samplesPerSecond: number
-  readonly model: TrainedModel
-  /** The model with the best score of the run, if `keepBest` was set. */
-  readonly best?: { readonly step: number; readonly metric: number; readonly model: TrainedModel }
-  /** The run folder, if `out` was set. */
-  readonly dir?: string
-}
+export type { TrainRun }
 
 /** Trains a network: plans the job, runs it and collects the model. `train` in `public.ts` has the documentation for users. */
 export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
@@ -82,36 +68,6 @@ async function withChosenSystem(spec: TrainSpec, { signal, onEvent }: RunOptions
 }
 
 type Models = { model?: TrainedModel; best?: NonNullable<TrainRun['best']> }
-
-/** One result per worker. A lost worker has none. */
-type Results = readonly (RankResult | undefined)[]
-
-/** Joins the parameters that the workers returned. If the model is sharded, each worker has a part. */
-function assembleModel(plan: TrainPlan, results: Results, parametersOf: (result: RankResult) => F32 | undefined): TrainedModel {
-  const parts = results.map((result) => result && parametersOf(result))
-  const flat = putTogether(plan.job, parts)
-  return modelWith(plan, ({ offset, length }) => flat.slice(offset, offset + length))
-}
-
-/** The layout may also contain parameters of the system, which do not belong to the model. */
-function modelWith(
-  { job, model, table }: TrainPlan,
-  valuesOf: (range: TrainJob['layout']['ranges'][number]) => Float32Array,
-): TrainedModel {
-  const names = new Set(model.parameters.map(({ name }) => name))
-  const values = job.layout.ranges.filter(({ name }) => names.has(name)).map((range) => [range.name, valuesOf(range)])
-  return new TrainedModel(model, Object.fromEntries(values), table)
-}
-
-/** For `keepBest`. After a resume, the file may be better than the workers' result, if it was written after the last checkpoint. */
-function bestModel(plan: TrainPlan, results: Results): TrainRun['best'] {
-  const { keepBest, checkpoint, metric } = plan.job
-  const inMemory = results.includes(undefined) ? undefined : results[0]?.best
-  const onDisk = keepBest && checkpoint ? readBest(checkpoint.dir) : undefined
-  if (onDisk && (inMemory === undefined || isBetter(metric, onDisk.metric, inMemory.metric)))
-    return { step: onDisk.step, metric: onDisk.metric, model: modelWith(plan, ({ name }) => onDisk.tensors[name]?.values as Float32Array) }
-  return inMemory && { step: inMemory.step, metric: inMemory.metric, model: assembleModel(plan, results, ({ best }) => best?.parameters) }
-}
 
 /** Plans the job and its memory, and describes it for the record. Starts no workers. @throws as {@link train} */
 export async function describeTraining(

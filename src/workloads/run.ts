@@ -22,28 +22,18 @@ import type { Job } from '../train/job/job.ts'
 import type { NamedTensor } from '../train/checkpoint/safetensors.ts'
 import { fit, type FitSpec, planFit, stateArray } from '../run/fit.ts'
 import { type Described, runConfig } from '../run/launch/run-job.ts'
-import type { RunOptions, SpreadOptions, TrainSpec } from '../run/options/spec.ts'
+import { automatic, type RunOptions, type TrainSpec } from '../run/options/spec.ts'
 import { describeTraining, train, type TrainRun } from '../run/train.ts'
-import { automatic } from '../run/plan/automatic.ts'
 import { recipeOf } from '../run/prepare/train-plan.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
 import { type AgentSpec, planAgent, trainAgent } from '../run/train-agent.ts'
 import { describeTrainingByRoles, roleSystemOf } from '../run/train-by-roles.ts'
 import { findWorkload } from './index.ts'
-import { requireTaken } from './accepted-options.ts'
 import { ownDefaults } from './own-defaults.ts'
 import type { AgentWorkload, AnyWorkload, DeepWorkload, OwnWorkload, StatisticWorkload, Workload } from './workload.ts'
-import { defaultSystems } from './workload.ts'
+import { defaultSystems, requireTaken, type WorkloadOptions } from './workload.ts'
 
-/** Options of {@link runWorkload}. */
-export interface WorkloadOptions extends SpreadOptions {
-  /** Use only the first n training rows. */
-  readonly rows?: number
-  /** When to stop (default: set by the workload). */
-  readonly until?: Partial<TrainSpec['until']>
-  /** Options of `train` that override those of the workload. Classical workloads and agents accept only a few. */
-  readonly train?: Partial<Omit<TrainSpec, keyof SpreadOptions | 'model' | 'data' | 'until'>>
-}
+export type { WorkloadOptions }
 
 /** A placeholder dataset for agents, which use no rows. */
 const noRows = fromArrays({ features: new Float32Array(1), shape: [1, 1], name: 'none' })

@@ -5,11 +5,11 @@
 import type { Dataset } from '../data/dataset.ts'
 import type { LoadArguments } from '../data/load.ts'
 import type { DatasetId } from '../data/registry.ts'
-import { defaultMetric } from '../nn/metrics.ts'
-import type { MetricName } from '../nn/metrics.ts'
+import { ConfigError } from '../errors.ts'
+import { defaultMetric, type MetricName } from '../nn/metrics.ts'
 import type { Model } from '../nn/model.ts'
 import type { ScheduleSpec } from '../nn/schedule.ts'
-import type { TrainSpec } from '../run/options/spec.ts'
+import type { SpreadOptions, TrainSpec } from '../run/options/spec.ts'
 import type { TrainedModel } from '../inference/trained-model.ts'
 
 interface WorkloadBase {
@@ -78,4 +78,44 @@ export const classesOf = ({ classes = [] }: Dataset): number => classes.length
 /** The metric that the evaluations of a network report. */
 export function metricOfWorkload({ recipe: { metric, loss = 'cross-entropy' } }: Pick<DeepWorkload, 'recipe'>): MetricName {
   return metric ?? defaultMetric(loss)
+}
+
+/** Options of `runWorkload`. */
+export interface WorkloadOptions extends SpreadOptions {
+  /** Use only the first n training rows. */
+  readonly rows?: number
+  /** When to stop (default: set by the workload). */
+  readonly until?: Partial<TrainSpec['until']>
+  /** Options of `train` that override those of the workload. Classical workloads and agents accept only a few. */
+  readonly train?: Partial<Omit<TrainSpec, keyof SpreadOptions | 'model' | 'data' | 'until'>>
+}
+
+type Training = Pick<WorkloadOptions, 'until' | 'train'>
+
+/** The few training options that classical workloads and agents accept. Networks accept all. */
+const taken = {
+  statistic: ['until.steps', 'partition', 'checkpointEverySeconds'],
+  agent: ['until.steps', 'until.metric', 'evaluateEvery', 'checkpointEverySeconds'],
+} as const
+
+/** Whether a workload accepts a training option, such as `until.epochs` or `globalBatchSize`. */
+export function takes({ kind }: Pick<Workload, 'kind'>, option: string): boolean {
+  return kind === 'deep' || (taken[kind] as readonly string[]).includes(option)
+}
+
+/** Keeps the options that a workload accepts. A comparison needs this, because it passes the same options to all workloads. */
+export function ownTraining(workload: Workload, { until = {}, train = {} }: Training): Training {
+  const own = (options: object, prefix: string) =>
+    Object.fromEntries(Object.entries(options).filter(([name]) => takes(workload, `${prefix}${name}`)))
+  return { until: own(until, 'until.'), train: own(train, '') }
+}
+
+/** @throws {ConfigError} naming the options that the workload does not accept */
+export function requireTaken(workload: Workload, { until = {}, train = {} }: Training): void {
+  const named = [...Object.entries(until).map(([name, value]) => [`until.${name}`, value] as const), ...Object.entries(train)]
+  const foreign = named.flatMap(([name, value]) => (value === undefined || takes(workload, name) ? [] : [name]))
+  if (workload.kind === 'deep' || foreign.length === 0) return
+  throw new ConfigError(
+    `${workload.id}: is not a network, so it does not accept ${foreign.join(', ')} — expected only ${taken[workload.kind].join(', ')}`,
+  )
 }

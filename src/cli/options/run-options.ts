@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { type Command, Option } from 'commander'
-import type { CompareSpec } from '../../compare/compare.ts'
+import type { CompareSpec } from '../../compare/spec.ts'
 import { ConfigError } from '../../errors.ts'
 import { fabricNames } from '../../fabric/launch.ts'
 import { compareSpec, ending, trainSpec } from '../../run/options/option-table.ts'

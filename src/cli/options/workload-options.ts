@@ -1,6 +1,4 @@
-import type { WorkloadOptions } from '../../workloads/run.ts'
-import { takes } from '../../workloads/accepted-options.ts'
-import { type AnyWorkload, metricOfWorkload } from '../../workloads/workload.ts'
+import { type AnyWorkload, metricOfWorkload, takes, type WorkloadOptions } from '../../workloads/workload.ts'
 import { ConfigError } from '../../errors.ts'
 import { requireReachable } from '../../nn/metrics.ts'
 import { schedule } from '../../nn/schedule.ts'

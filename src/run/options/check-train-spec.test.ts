@@ -43,7 +43,7 @@ describe('checkTrainSpec', () => {
     [{ validation: 2 }, 'validation cannot be used — expected a fraction of the rows between 0 and 1, or a dataset, got 2'],
     [
       { model: undefined },
-      'model cannot be used — expected a model (nn.model, nn.mlp, …, a trained one, or a function from columns and outputs to one), got nothing',
+      'model cannot be used — expected a model (nn.model, nn.mlp, …, a trained model, or a function (columns, outputs) => model), got nothing',
     ],
     [{ data: 'mnist' }, 'got "mnist"'],
     [{ data: Promise.resolve(rows) }, 'got a Promise (put await before it)'],
@@ -68,7 +68,7 @@ describe('checkTrainSpec', () => {
     [{ schedule: { kind: 'step', every: 3 } }, '(factor must be a number: use schedule.step({ every }))'],
     [
       { model: nn.freeze(nn.mlp([3, 2]), '*') },
-      'there is nothing to train — expected a parameter of mlp-3-2 that may change, got 2 that are frozen',
+      'there is nothing to train — expected a trainable parameter in mlp-3-2, got 2 that are frozen',
     ],
   ])('rejects %j', (more, message) => {
     expect(() => checkTrainSpec({ ...spec, ...more } as TrainSpec)).toThrow(message)

@@ -104,7 +104,7 @@ export const fitSpec = {
   checkpointEverySeconds: { doc: 'Time between checkpoints, in seconds', default: 60, kind: 'notNegative' },
 } as const satisfies OptionTable
 
-/** The options of CompareSpec (src/compare/compare.ts). */
+/** The options of CompareSpec (src/compare/spec.ts). */
 export const compareSpec = {
   network: spreadOptions.network,
   hosts: spreadOptions.hosts,

@@ -18,6 +18,9 @@ import type { PartitionSpec, TrainSettings } from '../../train/job/job.ts'
 import type { RunEvent } from './events.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
 
+/** The value of `system` that lets `plan` choose the system. */
+export const automatic = 'auto'
+
 /** Options that `train`, `fit` and the command line share: the system, the workers and the run folder. */
 export interface SpreadOptions {
   /** The id of a system, or a custom system. For networks, `auto` lets `plan` choose the fastest system that learns the same as one worker. */

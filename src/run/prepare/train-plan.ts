@@ -56,7 +56,7 @@ export interface TrainPlan {
   readonly data: Dataset
   /** All datasets that the workers read. The caller must keep them alive during the run. */
   readonly rows: readonly Dataset[]
-  /** What the trained model needs to accept raw rows. */
+  /** The columns, classes and preprocessing with which the trained model accepts raw rows. */
   readonly table: ModelTable
 }
 

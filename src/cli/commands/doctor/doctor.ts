@@ -15,12 +15,22 @@ export const addDoctor: AddCommand = (program, { output, endWith }) => {
     )
     .option('--json', 'print one JSON document')
     .action(async () => {
-      const { allChecks } = await import('./all-checks.ts')
       const checks = await allChecks()
       const ok = checks.every((check) => check.status !== 'problem')
       output.result({ ok, checks }, () => formatChecks(checks))
       if (!ok) endWith(exitCodes.failed)
     })
+}
+
+/** Runs all checks, in the order in which they are shown. They are imported here, so that other commands start faster. */
+async function allChecks(): Promise<Check[]> {
+  return [
+    ...(await import('./machine-checks.ts')).machineChecks(),
+    ...(await (await import('./native-checks.ts')).nativeChecks()),
+    ...(await (await import('./package-checks.ts')).packageChecks()),
+    await (await import('./data-check.ts')).dataCheck(),
+    ...(await import('./tool-checks.ts')).toolChecks(),
+  ]
 }
 
 function formatChecks(checks: readonly Check[]): string {

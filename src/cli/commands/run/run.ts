@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { RunEvent } from '../../../run/options/events.ts'
-import { automatic } from '../../../run/plan/automatic.ts'
+import { automatic } from '../../../run/options/spec.ts'
 import { ownDefaults } from '../../../workloads/own-defaults.ts'
 import type { AnyWorkload, Workload } from '../../../workloads/workload.ts'
 import { summarizeRun } from '../../../records/summary.ts'

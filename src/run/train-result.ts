@@ -1,0 +1,55 @@
+/**
+ * The result of `train`, and how its models are assembled from the parameters that the workers return.
+ * @packageDocumentation
+ */
+import { TrainedModel } from '../inference/trained-model.ts'
+import type { F32 } from '../memory/dtype.ts'
+import { isBetter } from '../nn/metrics.ts'
+import type { RunRecord } from '../records/record.ts'
+import { readBest } from '../train/checkpoint/checkpoint.ts'
+import type { TrainJob } from '../train/job/job.ts'
+import type { RankResult } from '../train/job/rank-result.ts'
+import { putTogether } from '../train/sharding/parameter-shard.ts'
+import type { FinalScore } from './launch/final-score.ts'
+import type { TrainPlan } from './prepare/train-plan.ts'
+
+/** A finished training run: its record, and the model. */
+export interface TrainRun extends RunRecord {
+  readonly final: FinalScore
+  readonly samplesPerSecond: number
+  readonly model: TrainedModel
+  /** The model with the best score of the run, if `keepBest` was set. */
+  readonly best?: { readonly step: number; readonly metric: number; readonly model: TrainedModel }
+  /** The run folder, if `out` was set. */
+  readonly dir?: string
+}
+
+/** One result per worker. A lost worker has none. */
+type Results = readonly (RankResult | undefined)[]
+
+/** Joins the parameters that the workers returned. If the model is sharded, each worker has a part. */
+export function assembleModel(plan: TrainPlan, results: Results, parametersOf: (result: RankResult) => F32 | undefined): TrainedModel {
+  const parts = results.map((result) => result && parametersOf(result))
+  const flat = putTogether(plan.job, parts)
+  return modelWith(plan, ({ offset, length }) => flat.slice(offset, offset + length))
+}
+
+/** The layout may also contain parameters of the system, which do not belong to the model. */
+function modelWith(
+  { job, model, table }: TrainPlan,
+  valuesOf: (range: TrainJob['layout']['ranges'][number]) => Float32Array,
+): TrainedModel {
+  const names = new Set(model.parameters.map(({ name }) => name))
+  const values = job.layout.ranges.filter(({ name }) => names.has(name)).map((range) => [range.name, valuesOf(range)])
+  return new TrainedModel(model, Object.fromEntries(values), table)
+}
+
+/** For `keepBest`. After a resume, the file may be better than the workers' result, if it was written after the last checkpoint. */
+export function bestModel(plan: TrainPlan, results: Results): TrainRun['best'] {
+  const { keepBest, checkpoint, metric } = plan.job
+  const inMemory = results.includes(undefined) ? undefined : results[0]?.best
+  const onDisk = keepBest && checkpoint ? readBest(checkpoint.dir) : undefined
+  if (onDisk && (inMemory === undefined || isBetter(metric, onDisk.metric, inMemory.metric)))
+    return { step: onDisk.step, metric: onDisk.metric, model: modelWith(plan, ({ name }) => onDisk.tensors[name]?.values as Float32Array) }
+  return inMemory && { step: inMemory.step, metric: inMemory.metric, model: assembleModel(plan, results, ({ best }) => best?.parameters) }
+}
