@@ -1,17 +1,20 @@
 /**
- * Where ranks that carry nothing find out whether the others have come: what `check-program.ts` has in place of a transport.
+ * The stand-in for a fabric in `check-program.ts`. It transfers no data, and only records which ranks have arrived at each operation.
  * @packageDocumentation
  */
 import type { Communicator, Operation, Request } from '../../fabric/communicator.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 
-/** Where ranks find out whether the others have come. */
+/** Records the arrivals of ranks at collectives and messages. */
 export class Board {
   readonly #meetings = new Map<string, Map<number, string>>()
   readonly #messages = new Map<string, { sent: number; asked: number }>()
   readonly #groups = new Map<string, number[]>()
 
-  /** The n-th meeting of a group; it has taken place when all have come for the same. @param name - Two groups may have the same ranks */
+  /**
+   * The n-th collective of a group. It completes when all ranks have arrived with the same `what`. @param name - Needed because two groups
+   * may have the same ranks
+   */
   meet(name: string, group: readonly number[], n: number, rank: number, what: string): Request {
     const key = `${name} ${n}`
     const come = this.#meetings.get(key) ?? new Map<number, string>()
@@ -19,7 +22,7 @@ export class Board {
     return request(what, () => come.size === group.length && new Set(come.values()).size === 1)
   }
 
-  /** The n-th message of a kind between two ranks has arrived when both have come for it. */
+  /** The n-th message with this key. It completes when both the sender and the receiver have arrived. */
   message(key: string, end: 'sent' | 'asked', what: string): Request {
     const counts = this.#messages.get(key) ?? { sent: 0, asked: 0 }
     this.#messages.set(key, counts)
@@ -27,7 +30,7 @@ export class Board {
     return request(what, () => Math.min(counts.sent, counts.asked) >= turn)
   }
 
-  /** Colours of a split. */
+  /** Splits a group by colour, as MPI_Comm_split does. */
   split(name: string, group: readonly number[], n: number, rank: number, color: number): { ranks: () => number[]; come: Request } {
     const key = `${name} ${n}:${color}`
     const ranks = [...(this.#groups.get(key) ?? []), rank]
@@ -40,7 +43,7 @@ export function request(label: string, test: () => boolean): Request {
   return { label, test, wait: () => {} }
 }
 
-/** A communicator that carries nothing. */
+/** A communicator that transfers no data. */
 export class BoardCommunicator implements Pick<Communicator, 'rank' | 'size' | 'start' | 'startSplit'> {
   readonly #board: Board
   readonly #name: string

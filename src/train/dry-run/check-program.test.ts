@@ -17,21 +17,21 @@ describe('checkProgram', () => {
     expect(() => checkProgram(buildFor(system), 3)).not.toThrow()
   })
 
-  it.each(Object.values(systems).filter(isProgramSystem))('$id adds up in a fixed order where that is asked for', (system) => {
+  it.each(Object.values(systems).filter(isProgramSystem))('$id sums in a fixed order with reproducible', (system) => {
     const built = buildFor(system, true)
-    // Codes are gathered, and added up by rank.
+    // Compressed sums are always added in rank order.
     expect([...instructionsOf(built)].filter((each) => each.do === 'allReduce' && each.algorithm === 'native' && !each.codec)).toEqual([])
   })
 
-  it('finds an exchange in a loop that ranks leave alone', () => {
+  it('finds a collective in a loop that each rank leaves on its own', () => {
     expect(() => checkProgram(program({ do: 'barrier' }, { do: 'agree', by: 'alone' }), 2)).toThrow(
       /can hang — .*rank 0 has ended, rank 1 waits for barrier/,
     )
-    // Asking each other instead of deciding alone mends it.
+    // Agreeing by an exchange fixes it.
     expect(() => checkProgram(program({ do: 'barrier' }, { do: 'agree', by: 'exchange' }), 2)).not.toThrow()
   })
 
-  it('finds a store that waits for clocks which cannot come', () => {
+  it('finds a pull that waits for pushes which never come', () => {
     const hanging: Program = {
       ...program({ do: 'push' }, { do: 'pull' }, { do: 'agree', by: 'alone' }),
       store: { shards: 1, admission: { kind: 'ssp', staleness: 0 } },
@@ -41,14 +41,14 @@ describe('checkProgram', () => {
     expect(() => checkProgram(retiring, 3)).not.toThrow()
   })
 
-  it('refuses an update before the overlapped exchange was joined, and a tail that was never summed', () => {
+  it('rejects an update before join, and a tail that was never summed', () => {
     const overlap: Instruction = { do: 'allReduce', buffer: 'gradients', bucket: 0, algorithm: 'native', overlap: true }
     expect(() => checkProgram(program(overlap, { do: 'update' }), 2)).toThrow(/put join before update/)
     expect(() => checkProgram(program(overlap, { do: 'join' }, { do: 'update' }), 2)).not.toThrow()
     expect(() => checkProgram(program({ do: 'agree', by: 'tail' }), 2)).toThrow(/sum first/)
   })
 
-  it('refuses push and pull without a store', () => {
+  it('rejects push and pull without a store', () => {
     expect(() => checkProgram(program({ do: 'push' }), 2)).toThrow(/declare one/)
   })
 })

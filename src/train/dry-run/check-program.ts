@@ -1,7 +1,7 @@
 /**
- * Finds out before the start whether a Program can hang: the executor itself runs it, with ranks that compute nothing and meet on a board. Long loops
- * are cut to a few passes, and a rank that decides alone to stop does so on another pass than its neighbours. Exchanges must then meet in the same order
- * on all ranks, messages must find their receivers, pulls must be answered by pushes that can still come, and what overlaps must be joined.
+ * Checks before the start whether a Program can deadlock. The real executor runs it on ranks that compute nothing. Long loops are cut to a
+ * few passes, and ranks that decide alone to stop do so in different passes. Then all ranks must call the same collectives in the same
+ * order, every message must be received, every pull must get its pushes, and every overlapped all-reduce must be joined.
  * @packageDocumentation
  */
 import { ProtocolError } from '../../errors.ts'
@@ -13,15 +13,15 @@ import { IdleRank } from './idle-rank.ts'
 import type { Instruction, Loop, Program } from '../program/program.ts'
 import { StoreClocks } from '../parameter-server/store-clocks.ts'
 
-/** Passes of a `repeat` that are run, at most; a rank that decides alone leaves after 2 + its number. */
+/** The maximum number of passes of a `repeat`. A rank that decides alone leaves after 2 + rank passes. */
 const passes = 5
-/** Most ranks of a Program that is the same for all. */
+/** The maximum number of ranks to check if all execute the same instructions. */
 const alike = 3
 
 /**
- * Runs a Program in which nobody stops, and once for each loop in which ranks stop.
- * @param name - of the system, for the message
- * @throws {ProtocolError} naming what each rank would wait for.
+ * Runs a Program once without a stop, and once for each loop in which the ranks can stop.
+ * @param name - The system's id, for the error message
+ * @throws {ProtocolError} naming what each rank would wait for
  */
 export function checkProgram(program: Program, worldSize: number, name = 'program'): void {
   const short = { ...program, setup: shorten(program.setup), body: shorten(program.body), drain: shorten(program.drain) }
@@ -31,7 +31,7 @@ export function checkProgram(program: Program, worldSize: number, name = 'progra
   for (const stopIn of [new Set<Instruction>(), ...places]) tryOut(short, ranks, stopIn, name)
 }
 
-/** Whether all ranks do the same. */
+/** Whether all ranks execute the same instructions. */
 export function isSame(program: Program): boolean {
   const differs = (body: readonly Instruction[]): boolean =>
     body.some((each) =>
@@ -40,7 +40,7 @@ export function isSame(program: Program): boolean {
   return program.groups === undefined && !differs([...program.setup, ...program.body, ...program.drain])
 }
 
-/** The same with few passes; what only some ranks do stays whole, for their counts must match. */
+/** Cuts loops to a few passes. Loops inside `on` stay unchanged, because their counts must match between ranks. */
 function shorten(body: readonly Instruction[]): Instruction[] {
   return body.map((each): Instruction => {
     if (!('loop' in each) || each.loop === 'on') return each
@@ -59,7 +59,7 @@ function* repeatsOf(body: readonly Instruction[]): Generator<Loop> {
   }
 }
 
-/** Where ranks can decide to leave a loop: not in the loops inside it. */
+/** The `agree` instructions of a loop, without those of nested `repeat` loops. */
 function* agreesOf(body: readonly Instruction[]): Generator<Instruction> {
   for (const instruction of body) {
     if (!('loop' in instruction)) {
@@ -93,6 +93,6 @@ function tryOut(program: Program, worldSize: number, stopIn: ReadonlySet<Instruc
     if (ranks.every(({ ended }) => ended)) return
     if (moved) continue
     const waits = ranks.map(({ rank, waiting, ended }) => `rank ${rank} ${ended ? 'has ended' : `waits for ${waiting?.label}`}`)
-    throw new ProtocolError(`${name}: can hang — expected ranks to meet in the same exchanges, got ${waits.join(', ')}`, { waits })
+    throw new ProtocolError(`${name}: can hang — expected all workers to communicate in the same order, got ${waits.join(', ')}`, { waits })
   }
 }

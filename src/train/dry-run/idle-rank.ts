@@ -12,30 +12,27 @@ import { type Instruction, type Program, savesEveryRank } from '../program/progr
 import type { StoreClocks } from '../parameter-server/store-clocks.ts'
 import { upTo } from '../../up-to.ts'
 
-/** A rank that computes nothing, meets the others on a board, and stops where it is told to. */
+/** A rank for the deadlock check. It computes nothing, synchronises on a {@link Board}, and stops at given instructions. */
 export class IdleRank implements Machine, CheckedRank {
   readonly clock = { start: () => {}, now: () => 0, book: () => {} }
   readonly rank: number
   readonly comm: BoardCommunicator
   readonly exchanges: Exchanges
   readonly clocks: StoreClocks
-  /** What waits for a condition. */
   readonly until = request
   step = 0
   readonly skipped = 0
   stopping = false
   readonly interrupted = false
-  /** Whether the tail of what was exchanged last is a sum. */
   hasSummed = false
-  /** Whether a checkpoint needs all ranks. */
   readonly savesTogether: boolean
   readonly #arrays = new Map<string, NumericArray>()
   readonly #names = new WeakMap<NumericArray, string>()
   readonly #stopIn: ReadonlySet<Instruction>
-  /** How often this rank came to each `agree`. */
+  /** How often this rank has reached each `agree`. */
   readonly #looks = new Map<Instruction, number>()
 
-  /** @param stopIn - Where ranks decide to stop */
+  /** @param stopIn - The `agree` instructions at which ranks decide to stop */
   constructor(program: Program, rank: number, worldSize: number, board: Board, clocks: StoreClocks, stopIn: ReadonlySet<Instruction>) {
     this.rank = rank
     this.clocks = clocks
@@ -62,17 +59,16 @@ export class IdleRank implements Machine, CheckedRank {
     this.hasSummed = true
   }
 
-  /** What is carried is not: a receiver reads 0, nothing new. */
+  /** No data is transferred, so a receiver reads 0, which means "unchanged". */
   isNews(): boolean {
     return false
   }
 
-  /** Comes together with all other ranks. */
   *meet(what: string): RankTask {
     yield this.comm.meet(what)
   }
 
-  /** Nobody meets in a portion. */
+  /** A portion contains no communication, so it is skipped. */
   takes(): boolean {
     return false
   }
@@ -80,10 +76,10 @@ export class IdleRank implements Machine, CheckedRank {
   agree(instruction: Agree): Work {
     const { by } = instruction
     if (by === 'tail' && !this.hasSummed)
-      throw new ProtocolError('agree — got nothing that was summed whose tail could be read (sum first, or agree by exchange)')
+      throw new ProtocolError('agree: by tail needs a summed array — expected an all-reduce before it (sum first, or agree by exchange)')
     const looks = (this.#looks.get(instruction) ?? 0) + 1
     this.#looks.set(instruction, looks)
-    // Who has stopped, and waits to agree with the others on why, holds nobody back at the store.
+    // A rank that has stopped and waits for the final agreement must not block others at the parameter server.
     if (this.stopping && by === 'exchange') this.clocks.retire(this.rank)
     if (this.#stopIn.has(instruction) && looks >= 2 + (by === 'alone' ? this.rank : 0)) this.stopping = true
     return by === 'exchange' ? this.meet('agree') : undefined

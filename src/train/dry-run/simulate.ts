@@ -1,6 +1,6 @@
 /**
- * How long a Program takes and what it sends, without computing anything: the executor and the exchanges of a real run on the clocks of `virtual`, with
- * ranks that only know what a piece costs. Lengths are checked and bytes are counted as in a run.
+ * Predicts the time and the traffic of a Program without computing anything. The real executor and communication run on the clocks of
+ * `virtual`, on ranks that only know the cost of each subgraph. Lengths are checked and bytes are counted as in a real run.
  * @packageDocumentation
  */
 import type { TrafficCounters } from '../../fabric/communicator.ts'
@@ -22,14 +22,14 @@ import { upTo } from '../../up-to.ts'
 /** A simulated run. */
 export interface Simulated {
   readonly seconds: number
-  /** By rank: share of the time in which it computed. */
+  /** For each rank, the fraction of the time that it computed. */
   readonly busy: readonly number[]
-  /** How many ranks compute at once, on average over the time in which any does. */
+  /** The mean number of ranks that compute at once, over the time in which at least one does. */
   readonly together: number
   readonly traffic: readonly TrafficCounters[]
 }
 
-/** Bytes of the largest array of any rank, or of the codes of all. Pages that nobody touches cost nothing. */
+/** An upper bound in bytes for any array of a rank, and for the codes of all ranks. Untouched pages use no memory. */
 function largestArray({ program, layout, globalBatchSize }: TrainJob, worldSize: number): number {
   const values = Object.values(program.pieces ?? {}).flatMap(({ inputs, outputs }) => [...inputs, ...outputs])
   const elements = values.map(({ shape }) => elementCount(bindShape(shape, globalBatchSize)))

@@ -19,31 +19,31 @@ import { StepClock } from '../program/step-clock.ts'
 import type { StoreClocks } from '../parameter-server/store-clocks.ts'
 import { messageBytes, ownerCount } from '../parameter-server/store-messages.ts'
 
-/** What things take, in seconds. */
+/** The costs of communication and computation, in seconds. */
 export interface SimulatedCosts extends VirtualCosts, InstructionCosts {}
 
-/** From when to when a rank computed. */
+/** An interval in which a rank computed. */
 export type Span = readonly [from: number, to: number]
 
-/** What the ranks of a simulation share. */
+/** The state that all ranks of a simulation share. */
 export interface SimulatedWorld {
   readonly job: TrainJob
   readonly worldSize: number
   readonly group: VirtualGroup
   readonly costs: SimulatedCosts
   readonly clocks: StoreClocks
-  /** Every array of every rank lies at its start. */
+  /** All arrays of all ranks are views of the start of this buffer. */
   readonly memory: ArrayBuffer
-  /** When any rank computed. */
+  /** The intervals in which the ranks computed. */
   readonly spans: Span[]
 }
 
-/** A rank that only knows what things cost. Its arrays have their true lengths, on memory that nobody touches. */
+/** A rank that only accounts for costs. Its arrays have their real lengths, but their memory is never touched. */
 export class SimulatedRank implements Machine, TimedRank {
   readonly clock: StepClock
   readonly rank: number
   readonly rows: number
-  /** Of the last rank, which has the fewest where a batch does not go round. */
+  /** The rows of the last rank, which has the fewest if the batch does not divide evenly. */
   readonly leastRows: number
   readonly layout: ParameterLayout
   readonly exchanges: Exchanges
@@ -71,7 +71,7 @@ export class SimulatedRank implements Machine, TimedRank {
     this.sharesNorm = !isWhole && job.gradClipNorm !== undefined
     this.clock = new StepClock(() => group.world.now, rank, job.steps)
     this.exchanges = new Exchanges(job.program, { rank, comm })
-    // Nothing is carried, so whether there are news is said here: always.
+    // No data is transferred, so the received flag is preset to "changed".
     this.exchanges.word[0] = 1
   }
 
@@ -79,7 +79,6 @@ export class SimulatedRank implements Machine, TimedRank {
     return this.#world.costs
   }
 
-  /** Whether the store answers pushes. */
   get hasSprings(): boolean {
     return this.#world.job.program.store?.rule?.kind === 'elastic'
   }
@@ -105,12 +104,12 @@ export class SimulatedRank implements Machine, TimedRank {
       yield comm.start(operation, { waitsAtOnce: true, phase: 'gradients' })
   }
 
-  /** Codes have their true lengths, too. */
+  /** Compressed messages have their real lengths, too. */
   readonly coded: CodedSums = { sum: (comm, spec, data, algorithm) => this.#carryCodes(comm, spec, data.buffer, algorithm) }
 
   beforeSum(): void {}
 
-  /** All are as fast. */
+  /** All simulated ranks are equally fast, so they take turns. */
   takes(portion: number): boolean {
     return portion % this.#world.worldSize === this.rank
   }
@@ -133,7 +132,6 @@ export class SimulatedRank implements Machine, TimedRank {
 
   readonly until = (label: string, test: () => boolean): Request => this.#world.group.world.until(label, test)
 
-  /** To all owners of the store, or from them. */
   carry(phase: 'push' | 'pull'): Request {
     const { job, worldSize, group } = this.#world
     const bytes = messageBytes(this.layout.length, ownerCount(job.program.store?.shards ?? 1, worldSize))

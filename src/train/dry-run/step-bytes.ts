@@ -9,8 +9,9 @@ interface Part {
 }
 
 /**
- * Bytes that one rank sends in a step, before anything has run: the mean over ranks that only count. What happens every k-th step, or once at the end, is
- * simulated once and counts by its share; scores and checkpoints do not count. Messages that are sent only where they are news count as sent.
+ * Predicts the mean number of bytes that a rank sends per step. Instructions that run every k-th step, or once at the end, are simulated
+ * once and weighted by their frequency. Evaluations and checkpoints do not count. Messages that are sent only after a change count as
+ * always sent.
  */
 export async function expectedBytesPerStep(job: TrainJob, workers: number): Promise<number> {
   if (workers === 1) return 0
@@ -45,7 +46,7 @@ function periodsOf(body: readonly Instruction[]): number[] {
   return body.flatMap((each) => ('loop' in each ? [...(each.loop === 'every' ? [each.period] : []), ...periodsOf(each.body)] : []))
 }
 
-/** What happens every `period`-th pass and not more often. */
+/** The instructions that run exactly every `period`-th pass. */
 function onlyEvery(period: number, body: readonly Instruction[], isInside = period === 1): Instruction[] {
   return body.flatMap((each): Instruction[] => {
     if (!('loop' in each)) return isInside ? [each] : []
@@ -54,7 +55,7 @@ function onlyEvery(period: number, body: readonly Instruction[], isInside = peri
   })
 }
 
-/** One pass that streams many batches through the ranks, each in loops of its own: all are shortened by as many. */
+/** Shortens a pass that streams many batches through a pipeline. The loops of all ranks lose the same number of passes. */
 function shortened({ body, by = 1 }: Loop & { readonly loop: 'repeat' }): { readonly body: readonly Instruction[]; readonly by: number } {
   const passes = (inner: readonly Instruction[]): number[] =>
     inner.flatMap((each) => ('loop' in each ? [...(each.loop === 'repeat' ? [each.times] : []), ...passes(each.body)] : []))

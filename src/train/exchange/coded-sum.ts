@@ -1,6 +1,7 @@
 /**
- * Sums of what codes decode to. A codec turns floats into fewer bytes; its sums are not closed, so ranks gather each other's codes and add up the
- * decoded values in rank order: the same bits on every rank. Or rank 0 does it for all, and answers in codes, too. Factors of low rank add up by themselves.
+ * Sums of compressed gradients. Most codes cannot be added directly, so the ranks gather each other's codes and add the decoded values in
+ * rank order. This gives the same bits on every rank. Alternatively, rank 0 computes the sum and sends it back compressed. Low-rank factors
+ * are summed by all-reduce.
  * @packageDocumentation
  */
 import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
@@ -16,30 +17,30 @@ import { LowRankSum } from '../compression/low-rank.ts'
 import { Message } from '../compression/message.ts'
 import type { CodecSpec } from '../compression/table.ts'
 
-/** In a rank's own region. */
+/** The buffers for compression, in a rank's own region. */
 export interface CodedMemory {
-  /** What travels: messages, or thin factors. */
+  /** Holds the messages or the low-rank factors. */
   readonly room: U8
   readonly words: I32
 }
 
-/** How a flat buffer travels. */
+/** The wire format of a flat buffer for a codec. */
 export function formOf(spec: CodecSpec, layout: ParameterLayout): Message | LowRankSum {
   const layers = layersOf(layout)
   return spec.kind === 'low-rank' ? new LowRankSum(spec, layers, layout.length) : new Message(spec, layers, layout.length)
 }
 
-/** What is coded in a Program. */
+/** The codecs that a Program uses. */
 export function specsOf(program: Program): CodecSpec[] {
   return [...instructionsOf(program)].flatMap((each) => (each.do === 'allReduce' && each.codec ? [each.codec] : []))
 }
 
-/** Room for the largest coded sum of a Program; none where nothing is coded. */
+/** Allocates the buffers for the largest compressed sum of a Program, if it has any. */
 export function codedMemory(program: Program, layout: ParameterLayout, worldSize: number, allocate: Allocate): CodedMemory | undefined {
   return roomForCodes(specsOf(program), layout, worldSize, allocate)
 }
 
-/** Room for the largest of some coded sums. */
+/** Allocates the buffers for the largest of the given codecs. */
 export function roomForCodes(
   specs: readonly CodecSpec[],
   layout: ParameterLayout,
@@ -53,12 +54,12 @@ export function roomForCodes(
   }
 }
 
-/** What a coded sum needs of its rank. */
+/** The part of a rank that a compressed sum needs. */
 export interface CodingRank extends Pick<WorkingRank, 'flat' | 'kernels' | 'step'> {
   readonly job: Pick<TrainJob, 'layout' | 'seed'>
 }
 
-/** Sums through codes, on one rank. */
+/** Computes compressed sums on one rank. */
 export class CodedSum {
   readonly #memory: CodedMemory
   readonly #rank: CodingRank
@@ -69,7 +70,7 @@ export class CodedSum {
     this.#rank = rank
   }
 
-  /** data ← Σ decode(encode(data of rank r)); its tail is summed as it is. */
+  /** data ← Σ decode(encode(data of rank r)). The tail is summed without compression. */
   *sum(comm: Communicator, spec: CodecSpec, data: F32, algorithm: AllReduceAlgorithm): RankTask {
     const form = this.#forms.get(spec) ?? formOf(spec, this.#rank.job.layout)
     this.#forms.set(spec, form)
@@ -97,12 +98,12 @@ export class CodedSum {
     this.#add(form, own, data)
   }
 
-  /** What a codec has lost so far, without the tail. */
+  /** The accumulated compression error, without the tail. */
   #remembered(name: string | undefined): F32 | undefined {
     return name === undefined ? undefined : this.#rank.flat(name).subarray(0, this.#rank.job.layout.length)
   }
 
-  /** @param lost - Gets what the codes leave out */
+  /** @param lost - Receives the compression error */
   #write(form: Message, data: F32, codes: U8, lost: F32 | undefined, stream: number): void {
     const { job, kernels, step } = this.#rank
     const draw: Draw = (first, into) => kernels.philox(job.seed, codeStream + stream, step, first, into)
@@ -117,7 +118,7 @@ export class CodedSum {
     for (let at = 0; at < all.length; at += form.bytes) form.add(all.subarray(at, at + form.bytes), data, 1)
   }
 
-  /** The same numbers on every rank, from number `first` on. */
+  /** Fills `into` with random numbers that are the same on every rank, beginning with number `first`. */
   #fill(into: F32, first: number): void {
     const { words } = this.#memory
     for (let i = 0; i < into.length; i++) {
@@ -127,5 +128,5 @@ export class CodedSum {
   }
 }
 
-/** First stream of the random words of codes: one for each rank, and one for answers. */
+/** The first random stream for compression. There is one per rank, and one for the reply of rank 0. */
 const codeStream = 1 << 16

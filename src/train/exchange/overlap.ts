@@ -1,9 +1,9 @@
 /**
- * The hand-over between a rank thread and the service thread beside it: a ring of bucket numbers and two counters in memory that both see.
+ * The queue between a rank's thread and its service thread: a ring of bucket numbers and two counters in shared memory.
  *
- *   rank      post(b):  ring[posted mod 64] = b;  posted += 1;  ring the bell
- *   service   takes ring[done mod 64], sums that bucket over the ranks, done += 1, rings the bell
- *   rank      join():   until done = posted
+ *   rank      post(b):  ring[posted mod 64] = b;  posted += 1;  wake the other thread
+ *   service   takes ring[done mod 64], all-reduces that bucket, done += 1, wakes the other thread
+ *   rank      join():   waits until done = posted
  * @packageDocumentation
  */
 import { availableParallelism } from 'node:os'
@@ -14,7 +14,7 @@ import type { Allocate } from '../../memory/allocate.ts'
 import { wait } from '../program/executor.ts'
 import type { OverlapChannel } from '../program/exchanges.ts'
 
-/** Whether a thread beside each rank of this machine has a core of its own; otherwise it takes the time of a rank. */
+/** Whether this machine has a spare core for the service thread of each rank. Otherwise that thread would slow a rank down. */
 export function hasCoresBeside(workers: number, intraOpThreads: number): boolean {
   return workers * (intraOpThreads + 1) <= availableParallelism()
 }
@@ -25,12 +25,12 @@ const closedWord = 2
 const firstSlot = 16
 const slots = 64
 
-/** The words, in the rank's own region. */
+/** Allocates the queue in the rank's own region. */
 export function overlapWords(allocate: Allocate): I32 {
   return allocate('int32', firstSlot + slots, 'overlap queue')
 }
 
-/** The rank's end. */
+/** The rank's side of the queue. */
 export class OverlapQueue implements OverlapChannel {
   readonly #rank: RankEnvironment
   readonly #words: Int32Array<SharedArrayBuffer>
@@ -52,14 +52,14 @@ export class OverlapQueue implements OverlapChannel {
     return this.#rank.until('overlapped all-reduce', () => Atomics.load(this.#words, doneWord) >= posted)
   }
 
-  /** Lets the service thread end. */
+  /** Tells the service thread to exit. */
   close(): void {
     Atomics.store(this.#words, closedWord, 1)
     this.#rank.ring()
   }
 }
 
-/** The service thread's end: sums buckets in the order in which they were posted, until the rank closes the queue. */
+/** The service thread's side: sums buckets in the order in which they were posted, until the rank closes the queue. */
 export function* serveOverlap(
   rank: RankEnvironment,
   words: I32,

@@ -1,16 +1,17 @@
 /**
- * What work costs on the clocks of `virtual`, if it is neither counted in floating-point operations nor measured: about what one core needs.
+ * Fixed costs on the clocks of `virtual`, for work that is neither measured nor counted in floating-point operations. They are typical
+ * times for one core.
  * @packageDocumentation
  */
 
-/** Seconds that each run of a graph takes beside its arithmetic: the batch, the call and the update. */
+/** The overhead of each run of a graph, in seconds: the batch, the call and the update. */
 export const runSeconds = 1.5e-4
 
-/** Seconds that a step needs for each block that it reads from a table on disk, and writes back. */
+/** The time to read one block of a table from disk and write it back, in seconds. */
 export const blockSeconds = 4e-5
 
-/** Seconds that a rank needs to write a letter, or to read one. */
+/** The time to write or read one message, in seconds. */
 export const letterSeconds = 15e-6
 
-/** Seconds by which a role is later than it states, because its code and its networks are compiled first. */
+/** The start-up time of a role, in seconds. Its code and its networks are compiled first. */
 export const startSeconds = 0.05

@@ -9,9 +9,9 @@ import type { CodeReference } from './job.ts'
 export type WorkerExport = Exclude<CodeReference, { readonly id: string }>
 
 /**
- * The address under which a worker may import a user's file.
- * @param what - says whose file it is: `fit: the learner’s file`
- * @throws {ConfigError} when this host has another file than the driver
+ * The URL from which a worker imports a user's file.
+ * @param what - The start of the error message, such as `fit: the learner’s file`
+ * @throws {ConfigError} if the file on this host differs from the driver's
  */
 export function workerFile({ path, sha256 }: WorkerExport, what: string): URL {
   if (sha256Of(path) === sha256) return pathToFileURL(path)
@@ -21,7 +21,7 @@ export function workerFile({ path, sha256 }: WorkerExport, what: string): URL {
   )
 }
 
-/** Hash of a file, or undefined where it is not. */
+/** The hash of a file, or undefined if it cannot be read. */
 function sha256Of(path: string): string | undefined {
   try {
     return createHash('sha256').update(readFileSync(path)).digest('hex')

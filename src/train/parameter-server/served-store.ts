@@ -1,6 +1,6 @@
 /**
- * The parameter server between processes, as a worker sees it: shard s of the flat parameters lives with rank s, whose service thread answers while the
- * rank computes (train/parameter-server/store-server.ts). Messages are drawn in train/parameter-server/store-messages.ts.
+ * The worker's side of a parameter server between processes. Rank s holds shard s of the flat parameters, and its service thread replies
+ * while the rank computes (store-server.ts). store-messages.ts describes the messages.
  * @packageDocumentation
  */
 import { blockRange, type Communicator, type Request } from '../../fabric/communicator.ts'
@@ -14,30 +14,30 @@ import type { StoreClient, StoreState } from './store.ts'
 import { type Message, message, messageHead as head, ownerCount, pushesAsk, tailAt, wordLength } from './store-messages.ts'
 import { makeStoreSlots, storeRule } from './store-rule.ts'
 
-/** Tags: pushes and words travel side by side, a word says how many pushes went before it. */
+/** Pushes and control messages (`word`) have separate tags. To keep their order, a control message states how many pushes preceded it. */
 export const tags = { push: 1, reply: 2, snapshot: 3, word: 4, clocks: 5 } as const
-/** First word of a push or a word. */
+/** The first integer of a push or a control message. */
 export const kinds = { push: 1, pull: 2, retire: 3, snapshot: 4, close: 5 } as const
 
 /** One rank's shard and its message buffers. */
 export interface ShardMemory {
   readonly parameters: F32
   readonly slots: readonly F32[]
-  /** Clock of every worker, as the service thread knows it; set by the rank before it starts. */
+  /** The clock of every worker, as the service thread knows it. The rank initialises them. */
   readonly clocks: I32
-  /** Pushes of every worker, each kept until it is applied, where gradients are summed in rank order. */
+  /** The push of each worker. If gradients are summed in rank order, it stays here until it is applied. */
   readonly inbox: readonly Message[]
   readonly words: readonly Message[]
   readonly outbox: readonly Message[]
-  /** Worker's side: messages to and from every server. */
+  /** The worker's side: messages to and from every server. */
   readonly toServer: readonly Message[]
   readonly word: Message
   readonly fromServer: readonly Message[]
-  /** Parameters, then slots. */
+  /** The parameters, followed by the optimiser state. */
   readonly snapshot: F32
 }
 
-/** Elements of the flat parameters that server `server` holds. */
+/** The range of the flat parameters that a server holds. */
 export function shardOf(job: TrainJob, server: number, worldSize: number): { start: number; end: number } {
   return blockRange(job.layout.length, serverCount(job, worldSize), server)
 }
@@ -47,7 +47,7 @@ export function serverCount({ program }: TrainJob, worldSize: number): number {
   return ownerCount((program.store as StoreSpec).shards, worldSize)
 }
 
-/** Lays out the memory of one rank: as a server, and as a worker of all servers. */
+/** Allocates the memory of one rank, both as a server and as a client of all servers. */
 export function shardMemory(job: TrainJob, rank: number, worldSize: number, allocate: Allocate): ShardMemory {
   const servers = serverCount(job, worldSize)
   const { start, end } = rank < servers ? shardOf(job, rank, worldSize) : { start: 0, end: 0 }
@@ -70,7 +70,7 @@ export function shardMemory(job: TrainJob, rank: number, worldSize: number, allo
   }
 }
 
-/** The worker's side. */
+/** The client of a parameter server between processes. */
 export class ServedStore implements StoreClient {
   readonly #job: TrainJob
   readonly #rank: RankEnvironment
@@ -102,7 +102,7 @@ export class ServedStore implements StoreClient {
   *push(pushed: F32, clock: number): RankTask {
     if (this.#pushesAsk || this.#isElastic) this.#expectReplies()
     yield* this.#sendPush(kinds.push, clock, pushed)
-    // What a spring leaves of the pushed array is its answer.
+    // With the `elastic` rule, the server replies with the updated array.
     if (this.#isElastic) yield* this.#readReplies(pushed)
   }
 
@@ -122,7 +122,7 @@ export class ServedStore implements StoreClient {
   }
 
   *close(): RankTask {
-    // Both ways of talking end, so that no server is left waiting for a message.
+    // Closes both channels, so that no server keeps waiting for a message.
     yield* this.#sendPush(kinds.close, 0)
     yield* this.#say(kinds.close, 0, 'store')
   }
@@ -136,7 +136,7 @@ export class ServedStore implements StoreClient {
     const receive = (data: F32 | I32, from: number, tag: number): Request =>
       this.#mailbox.start({ kind: 'recv', into: data, from, tag }, { phase: 'checkpoint' })
     const received = answers.map(({ values }, from) => receive(values, from, tags.snapshot))
-    // All servers count alike.
+    // All servers have the same clocks, so only server 0 sends them.
     received.push(receive(into.clocks, 0, tags.clocks))
     yield* this.#say(kinds.snapshot, 0, 'store')
     for (const request of received) yield request
@@ -178,7 +178,7 @@ export class ServedStore implements StoreClient {
     this.#pushes++
   }
 
-  /** Says something to every server that needs no parameters. */
+  /** Sends a control message to every server. */
   *#say(kind: number, clock: number, phase: string): RankTask {
     const { word, toServer } = this.#memory
     word.head.set([kind, clock, this.#pushes])

@@ -2,7 +2,7 @@ import { ProtocolError } from '../../errors.ts'
 import { isAsynchronous, type StoreSpec } from '../program/program.ts'
 import { pushesPerStep } from './summed-pushes.ts'
 
-/** The clocks of a declared store that holds nothing: how often each rank has pushed, and who may pull. */
+/** The clocks of a parameter server without its data, for dry runs. They count the pushes of each rank and decide which ranks may pull. */
 export class StoreClocks {
   readonly #store: StoreSpec | undefined
   readonly #clocks: number[]
@@ -12,19 +12,20 @@ export class StoreClocks {
     this.#clocks = Array.from({ length: worldSize }, () => 0)
   }
 
-  /** @returns whether what was pushed is summed over the ranks. @throws {ProtocolError} without a store */
+  /** @returns whether pushes are summed over the ranks. @throws {ProtocolError} if the Program has no `store` */
   push(rank: number): boolean {
     this.#clocks[rank] = this.of(rank, 'push') + 1
     return !isAsynchronous({ store: this.#store as StoreSpec })
   }
 
-  /** Pushes of a rank, with the steps that others made without it. */
+  /** The clock of a rank: its pushes, plus the steps that the others took without it. */
   of(rank: number, what: string): number {
-    if (this.#store === undefined) throw new ProtocolError(`${what} — got no declared store (declare one with the Program)`)
+    if (this.#store === undefined)
+      throw new ProtocolError(`${what}: needs a parameter server — expected a store in the Program (declare one)`)
     return this.#clocks[rank] as number
   }
 
-  /** Whether a pull of this rank is answered. */
+  /** Whether this rank may pull now. */
   admits(rank: number): boolean {
     const clock = this.#clocks[rank] as number
     const { admission } = this.#store as StoreSpec
@@ -33,7 +34,7 @@ export class StoreClocks {
     return clock - Math.min(...this.#clocks) <= admission.staleness || clock === Number.POSITIVE_INFINITY
   }
 
-  /** Lets a rank that was late go on with the others. @returns how many steps they made without it */
+  /** Advances a late rank to the current step. @returns the number of steps that it missed */
   catchUp(rank: number): number {
     if (this.#store?.admission.kind !== 'backup') return 0
     const missed = this.#steps - (this.#clocks[rank] as number)
@@ -45,7 +46,7 @@ export class StoreClocks {
     this.#clocks[rank] = Number.POSITIVE_INFINITY
   }
 
-  /** Steps for which enough ranks have pushed. */
+  /** The number of steps for which enough ranks have pushed. */
   get #steps(): number {
     const newestFirst = this.#clocks.toSorted((a, b) => b - a)
     return newestFirst[pushesPerStep(this.#store as StoreSpec, newestFirst.length) - 1] as number

@@ -1,12 +1,11 @@
 /**
- * How the parameters of a store are cut into messages: what the served store sends between processes, and what the passive store books where
- * nothing need be sent.
+ * The messages of a parameter server. `ServedStore` sends them between processes, and `PassiveStore` counts them as if it did.
  *
- *   worker → server   push    [kind, clock, …16 words | tail | what is pushed of the shard]
- *   worker → server   word    [kind, clock, pushes before it, …]                                a pull alone, the end, a snapshot
+ *   worker → server   push    [kind, clock, …16 words | tail | the pushed values of the shard]
+ *   worker → server   word    [kind, clock, pushes before it, …]       a control message: pull, retire, snapshot or close
  *   server → worker   reply   [lead, clock, …16 words | tail | parameters of the shard]
  *
- * The first words are whole numbers, all others floats.
+ * The first 16 words are integers, and the others are floats.
  * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
@@ -14,14 +13,14 @@ import type { F32, I32 } from '../../memory/dtype.ts'
 import { tailLength } from '../parameters/layout.ts'
 import type { Instruction, Program } from '../program/program.ts'
 
-/** Words of a message before its shard: 16 of which the first two say what it is, then the tail (loss, stop, save). */
+/** The number of 32-bit words before the shard: a header of 16, and then the tail (loss, stop, save). */
 export const messageHead = 16 + tailLength
 /** Where the tail begins. */
 export const tailAt = 16
-/** Length of a word. */
+/** The length of a control message, in 32-bit words. */
 export const wordLength = 4
 
-/** A message, and the whole numbers at its beginning. */
+/** A message, and an integer view of its header. */
 export interface Message {
   readonly values: F32
   readonly head: I32
@@ -36,7 +35,7 @@ export function ownerCount(shards: number, worldSize: number): number {
   return Math.min(shards, worldSize)
 }
 
-/** Bytes of the message between a rank and each owner, by owner, for `length` parameters. */
+/** The size of the message between a rank and each server, in bytes, for `length` parameters. */
 export function messageBytes(length: number, owners: number): number[] {
   return Array.from({ length: owners }, (_, owner) => {
     const { start, end } = blockRange(length, owners, owner)
@@ -45,8 +44,8 @@ export function messageBytes(length: number, owners: number): number[] {
 }
 
 /**
- * Whether a push asks for the parameters as well: where a pull follows every push at once, one message does for both; otherwise a push gets no answer, and
- * a pull has a word of its own.
+ * Whether a push also requests the parameters. If a pull directly follows every push, one message serves both. Otherwise a push gets no
+ * reply, and a pull sends its own control message.
  */
 export function pushesAsk({ body }: Pick<Program, 'body'>): boolean {
   const asks = (instructions: readonly Instruction[]): boolean =>

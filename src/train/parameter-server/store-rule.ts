@@ -5,20 +5,20 @@ import type { ParameterLayout } from '../parameters/layout.ts'
 import type { StoreRule } from '../program/program.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
-/** What the store of a run does with what is pushed: the Program's own rule, or the optimiser of the run. */
+/** The update rule of the parameter server: the Program's own rule, or else the optimiser of the run. */
 export function storeRule({ program, optimizer }: Pick<TrainJob, 'program' | 'optimizer'>): StoreRule {
   return program.store?.rule ?? optimizer
 }
 
-/** State arrays of a rule, with their first values; a spring has none. */
+/** Creates and initialises the state arrays of a rule. The `elastic` rule has none. */
 export function makeStoreSlots(rule: StoreRule, make: (name: string) => F32): F32[] {
   return rule.kind === 'elastic' ? [] : makeSlots(rule, make)
 }
 
 /**
- * Applies a rule to the elements `[start, end)` of the store's parameters. A spring changes `pushed` as well: by the same difference, in one piece.
- * @param learningRate - Of this update
- * @param update - Number of the update, from 1
+ * Applies a rule to the elements `[start, end)` of the server's parameters. The `elastic` rule also changes `pushed`, by the opposite
+ * amount.
+ * @param update - The number of this update, from 1
  */
 export function applyStoreRule(
   kernels: Kernels,
@@ -35,7 +35,7 @@ export function applyStoreRule(
   else applyRule(kernels, rule, layout, parameters, pushed, slots, learningRate, update, start, end)
 }
 
-/** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d, without memory for d: once x̃ has moved, x is x̃ + (1 − 2α)(x − x̃ of before). */
+/** d = α(x − x̃); x ← x − d; x̃ ← x̃ + d. This needs no array for d, because the new x is the new x̃ + (1 − 2α)(old x − old x̃). */
 function pullTogether(kernels: Kernels, alpha: number, x: F32, center: F32): void {
   kernels.axpy(-1, center, x)
   kernels.axpy(alpha, x, center)

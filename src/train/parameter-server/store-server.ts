@@ -14,8 +14,9 @@ import { pushesPerStep, sumPushes } from './summed-pushes.ts'
 import { upTo } from '../../up-to.ts'
 
 /**
- * The server's side of a store between processes, on the service thread of a rank that holds a shard: returns when every worker has closed. Of every worker
- * one push and one word are awaited at any time; a push is applied when it comes, or kept until enough have come for a sum in rank order.
+ * The server's side of a parameter server between processes. It runs on the service thread of a rank that holds a shard, until every worker
+ * has closed. It always waits for one push and one control message per worker. A push is applied on arrival, or kept until there are enough
+ * for a sum in rank order.
  */
 export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardMemory, rateAt: RateAt): RankTask {
   const { worldSize } = rank
@@ -35,11 +36,11 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   const workers = upTo(worldSize)
   const pushes: (Request | undefined)[] = workers.map(nextPush)
   const words: (Request | undefined)[] = workers.map(nextWord)
-  /** Pushes taken of each worker. */
+  /** The number of pushes received from each worker. */
   const taken = new Int32Array(worldSize)
-  /** Workers that wait for a reply, with the clock that they are at. */
+  /** The workers that wait for a reply, and their clocks. */
   const waiting = new Map<number, number>()
-  /** Updates of the store so far; known once the ranks have started. */
+  /** The number of updates so far. It is -1 until the first push. */
   let applied = -1
   const tailSum = new Float32Array(tailLength)
   let open = 2 * worldSize
@@ -58,12 +59,15 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     yield* answer()
   }
 
-  /** A stop must not leave a worker behind that waits for clocks which will not come. Of sums they come: all agree on the step to stop at. */
+  /**
+   * After a stop, a worker must not wait for pushes that never come. If pushes are summed they do come, because all workers stop at the
+   * same step.
+   */
   function isReleased(): boolean {
     return !isSum && rank.stopRequested()
   }
 
-  /** A word waits for the pushes that were sent before it. */
+  /** A control message is handled only after the pushes that were sent before it. */
   function isTurn(worker: number): boolean {
     return memory.words[worker]?.head[2] === taken[worker]
   }
@@ -76,16 +80,16 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     if (kind === kinds.close) return void open--
     if (applied < 0) applied = isSum ? (memory.clocks[worker] as number) : memory.clocks.reduce((sum, each) => sum + each, 0)
     if (isAnswered) waiting.set(worker, clock)
-    // What comes after its step was made is dropped.
+    // A push that arrives after its step was completed is dropped.
     const isLate = isSum && clock <= applied
     if (!isLate) memory.clocks[worker] = clock
     if (isSum && !isLate) return makeStep(clock)
     if (!isSum) update(values)
-    // What a spring leaves of a push is its answer, so it lies there until it has gone.
+    // With the `elastic` rule, the updated push is the reply, so its buffer stays in use until the reply is sent.
     if (rule.kind !== 'elastic') pushes[worker] = nextPush(worker)
   }
 
-  /** Once enough workers have pushed for it. */
+  /** Completes the step if enough workers have pushed for it. */
   function makeStep(clock: number): void {
     const taken = workers.filter((worker) => memory.clocks[worker] === clock)
     if (taken.length < pushesPerStep(spec, worldSize)) return
@@ -94,7 +98,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     sumPushes(kernels, sums[0] as F32, sums, tail.share, worldSize)
     tailSum.set((sums[0] as F32).subarray(0, tailLength))
     update(gradients[0] as F32)
-    // Who is late has this step behind it as well.
+    // The step counts as done for late workers, too.
     memory.clocks.fill(clock)
     for (const worker of taken) pushes[worker] = nextPush(worker)
   }
@@ -114,11 +118,11 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
     for (const [index, flat] of [parameters, ...slots].entries()) into.set(flat, index * parameters.length)
     const send = (data: F32 | typeof clocks, tag: number) => mailbox.start({ kind: 'send', data, to: worker, tag }, { phase: 'checkpoint' })
     yield* wait(send(into, tags.snapshot))
-    // All servers count alike: one of them says so.
+    // All servers have the same clocks, so only server 0 sends them.
     if (rank.rank === 0) yield* wait(send(clocks, tags.clocks))
   }
 
-  /** Replies to every worker that the admission rule lets go on. */
+  /** Replies to every worker that the admission rule allows to continue. */
   function* answer(): RankTask {
     const slowest = memory.clocks.reduce((least, clock) => Math.min(least, clock), retired)
     for (const [worker, clock] of waiting) {
@@ -142,7 +146,7 @@ export function* serveStore(rank: RankEnvironment, job: TrainJob, memory: ShardM
   }
 }
 
-/** The table of ranges as one shard sees it. */
+/** The parameter layout of one shard. */
 function shardLayout(job: TrainJob, start: number, length: number): ParameterLayout {
   const ranges = job.layout.ranges.flatMap((range) => {
     const from = Math.max(range.offset, start)

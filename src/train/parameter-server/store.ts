@@ -1,8 +1,8 @@
 /**
- * The declared store of a parameter server (Li et al., "Scaling Distributed Machine Learning with the Parameter Server", OSDI 2014): the flat
- * parameters in contiguous shards, the update rule at the store, and an admission rule that says when a pull is answered. Ranks that share memory
- * use it as passive memory: whoever pushes runs its lock and its kernel (`PassiveStore`). Ranks that do not are answered by a service thread
- * (train/parameter-server/served-store.ts); both keep the same state, `StoreShard`.
+ * The parameter server that a Program declares as `store` (Li et al., "Scaling Distributed Machine Learning with the Parameter Server",
+ * OSDI 2014). It consists of the flat parameters in contiguous shards, an update rule, and an admission rule that decides when a pull may
+ * complete. Ranks that share memory use `PassiveStore`, in which the pushing rank takes the lock and runs the update itself. Other ranks
+ * talk to service threads (served-store.ts).
  * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
@@ -16,24 +16,26 @@ import { messageBytes, ownerCount, pushesAsk, wordLength } from './store-message
 import { applyStoreRule, makeStoreSlots, storeRule } from './store-rule.ts'
 import { pushesPerStep, sumPushes } from './summed-pushes.ts'
 
-/** What a rank does with a store. `clock` counts the pushes of a rank, from 1. */
+/** A rank's interface to the parameter server. `clock` counts the pushes of the rank, from 1. */
 export interface StoreClient {
-  /** Hands an array over, which a spring changes. Where pushes are summed it must rest until the next pull of this rank has completed. */
+  /**
+   * Sends an array. The `elastic` rule changes it. If pushes are summed, it must stay unchanged until this rank's next pull has completed.
+   */
   push(pushed: F32, clock: number): RankTask
   /**
-   * Fills `into` when the admission rule lets a rank at `clock` go on; `lead` then says how far it is ahead of the slowest.
-   * @returns the clock that it goes on from: a later one where others have made steps without it
+   * Fills `into` as soon as the admission rule allows a rank at `clock` to continue, and updates `lead`.
+   * @returns the rank's new clock, which is higher if the others took steps without it
    */
   pull(into: F32, clock: number): RankTask<number>
-  /** This rank pushes no more. */
+  /** Declares that this rank will push no more. */
   retire(): RankTask
-  /** Sets the store to a start: initial parameters at step 0, or what a checkpoint held. Every rank calls it before a barrier. */
+  /** Sets the initial state, from the initial parameters or from a checkpoint. Every rank calls it before a barrier. */
   adopt(state: StoreState): void
-  /** How far this rank was ahead of the slowest at its last pull. */
+  /** The number of steps by which this rank was ahead of the slowest at its last pull. */
   readonly lead: number
   /** Reads parameters, slots and clocks for a checkpoint. */
   snapshot(into: StoreState): RankTask
-  /** Lets whoever serves the store end. */
+  /** Tells the service threads to exit. */
   close(): RankTask
 }
 
@@ -47,27 +49,27 @@ export interface StoreState {
 /** Learning rate for the n-th update of the store. */
 export type RateAt = (update: number) => number
 
-/** Words of the store's control block, before the clocks: how many clocks have been applied; then one lock a shard. */
+/** Indices in the control block: the number of applied updates, and then one lock per shard. */
 const appliedWord = 0
 const firstLock = 1
-/** States of a lock. Whoever lets go of a contended one rings. */
+/** The states of a lock. A rank that releases a contended lock wakes the others. */
 const free = 0
 const held = 1
 const contended = 2
-/** A clock that holds nobody back. */
+/** The clock of a retired rank. It never blocks another rank. */
 export const retired = 0x7fffffff
 
-/** Memory of a passive store, laid out alike by every rank of the process. */
+/** The memory of a {@link PassiveStore}. Every rank of the process lays it out in the same way. */
 export interface PassiveStoreMemory {
   readonly state: StoreState
-  /** One gradient buffer a rank: pushes hand over what lies there. */
+  /** One gradient buffer per rank. A push passes it on without a copy. */
   readonly gradients: readonly F32[]
   readonly sum: F32
   /** `[applied, lock of shard 0, …]` */
   readonly control: I32
 }
 
-/** The same memory for every rank: `allocate` is the shared region, or a counter that only adds up. */
+/** Allocates in the shared region, so every rank gets the same memory. */
 export function passiveStoreMemory(allocate: RankEnvironment['shared'], job: TrainJob, worldSize: number): PassiveStoreMemory {
   const { layout, program } = job
   const length = layout.length + tailLength
@@ -84,8 +86,8 @@ export function passiveStoreMemory(allocate: RankEnvironment['shared'], job: Tra
 }
 
 /**
- * A store as memory that every rank of the process sees. Nothing is sent; what ranks with shards of their own would have sent is counted, and takes
- * its time where links have one: a push has arrived before it is applied, a pull is read before it sets out.
+ * A parameter server in memory that all ranks of a process share. Nothing is sent, but the messages of a real server are counted and
+ * delayed by a simulated network. A push is applied after its delay, and a pull is read before its delay.
  */
 export class PassiveStore implements StoreClient {
   readonly #rank: RankEnvironment
@@ -102,10 +104,10 @@ export class PassiveStore implements StoreClient {
   readonly #words: readonly Transfer[]
   readonly #replies: readonly Transfer[]
   readonly #pushesAsk: boolean
-  /** Whether what ranks push is summed, and how many of them make a step. */
+  /** Whether pushes are summed, and how many of them make a step. */
   readonly #isSum: boolean
   readonly #needed: number
-  /** Whether the last push has asked for what the next pull reads. */
+  /** Whether the last push already requested the parameters for the next pull. */
   #asked = false
   lead = 0
 
@@ -140,7 +142,7 @@ export class PassiveStore implements StoreClient {
     } else {
       const update = Atomics.add(this.#control, appliedWord, 1) + 1
       for (let shard = 0; shard < this.#spec.shards; shard++) {
-        // Starting at the own shard spreads ranks that push together.
+        // Each rank starts at a different shard, to avoid contention.
         const turn = (shard + rank) % this.#spec.shards
         const { start, end } = blockRange(this.#layout.length, this.#spec.shards, turn)
         yield* this.#locked(turn, () => this.#update(pushed, start, end, update))
@@ -149,7 +151,7 @@ export class PassiveStore implements StoreClient {
     }
     this.#rank.ring()
     if (this.#rule.kind !== 'elastic') return
-    // What a spring leaves of the pushed array is its answer.
+    // With the `elastic` rule, the server replies with the updated array.
     this.lead = Math.max(0, clock - this.#slowest())
     yield this.#rank.transfer(this.#replies, 'pull')
   }
@@ -160,7 +162,7 @@ export class PassiveStore implements StoreClient {
     this.#asked = false
     yield this.#rank.until(`pull at clock ${clock}`, () => {
       if (this.#isSum) return Atomics.load(this.#control, appliedWord) >= clock
-      // A stop must not leave a rank behind that waits for clocks which will not come.
+      // After a stop, a rank must not wait for pushes that never come.
       return admission.kind !== 'ssp' || clock - this.#slowest() <= admission.staleness || this.#rank.stopRequested()
     })
     this.lead = Math.max(0, clock - this.#slowest())
@@ -171,7 +173,7 @@ export class PassiveStore implements StoreClient {
         this.#kernels.copy(parameters, exchangedPart(this.#layout, into))
         reached = Atomics.load(this.#control, appliedWord)
       }
-      // Where a step needs all ranks, nobody writes before all have read.
+      // If a step needs all ranks, no update can start before all have read, so no lock is needed.
       if (this.#needed === this.#rank.worldSize) read()
       else yield* this.#locked(0, read)
     } else {
@@ -218,7 +220,10 @@ export class PassiveStore implements StoreClient {
     return slowest
   }
 
-  /** Takes what this rank pushed, unless the step of that clock has been made; whoever completes a step makes it, in rank order. */
+  /**
+   * Accepts this rank's push, unless its step is already complete. The rank whose push completes a step sums the pushes in rank order and
+   * applies them.
+   */
   #take(clock: number): void {
     const { gradients, sum, state } = this.#memory
     const { length } = this.#layout
@@ -227,10 +232,10 @@ export class PassiveStore implements StoreClient {
     const taken = gradients.filter((_, rank) => Atomics.load(this.#clocks, rank) === clock)
     if (taken.length < this.#needed) return
     sumPushes(this.#kernels, sum, taken, length + tail.share, gradients.length)
-    // The tail (loss, stop, save) travels back with the parameters.
+    // The tail (loss, stop, save) is returned with the parameters.
     this.#kernels.copy(sum.subarray(length), state.parameters.subarray(length))
     this.#update(sum, 0, length, clock)
-    // Who is late has this step behind it as well.
+    // The step counts as done for late ranks, too.
     this.#clocks.fill(clock)
     Atomics.store(this.#control, appliedWord, clock)
   }
@@ -239,7 +244,7 @@ export class PassiveStore implements StoreClient {
     applyStoreRule(this.#kernels, this.#rule, this.#layout, this.#memory.state, pushed, this.#rateAt(update), update, start, end)
   }
 
-  /** Waits for the lock of a shard as for anything else: a rank that is gone inside it ends the wait of the others. */
+  /** Runs `critical` under the lock of a shard. It waits through the fabric, so the wait ends if the rank that holds the lock is lost. */
   *#locked(shard: number, critical: () => void): RankTask {
     const word = firstLock + shard
     if (Atomics.compareExchange(this.#control, word, free, held) !== free)

@@ -1,4 +1,4 @@
-/** A store whose steps are sums: of what all ranks push for the same clock, or of what came first (Chen et al. 2016). */
+/** Synchronous steps of a parameter server. They sum the pushes of all ranks, or of the fastest ones (Chen et al. 2016). */
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import type { StoreSpec } from '../program/program.ts'
@@ -9,8 +9,8 @@ export function pushesPerStep({ admission }: StoreSpec, worldSize: number): numb
 }
 
 /**
- * into ← Σ pushes, in their order. Where ranks are missing, the sum is of a part of the global batch: divided by that part, its mean is right.
- * @param shareAt - Where each says which part of the global batch it is of
+ * into ← Σ pushes, in order. If ranks are missing, the sum covers only a fraction of the global batch, so it is divided by that fraction.
+ * @param shareAt - The index at which each push holds its fraction of the global batch
  */
 export function sumPushes(kernels: Kernels, into: F32, pushes: readonly F32[], shareAt: number, worldSize: number): void {
   const [first, ...others] = pushes as [F32, ...F32[]]

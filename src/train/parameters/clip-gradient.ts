@@ -2,13 +2,13 @@ import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
 
-/** What a job says of clipping. */
+/** The clipping options of a job. */
 export interface ClipLimits {
   readonly gradClipNorm?: number | undefined
   readonly gradClipValue?: number | undefined
 }
 
-/** What a step takes off running statistics is no gradient and stays as it is. */
+/** The parts to clip. Changes of running statistics are not gradients, so they are left out. */
 function partsOf(gradient: F32, ranges: readonly ParameterRange[]): F32[] {
   return ranges.filter(({ update }) => update === 'optimizer').map(({ offset, length }) => gradient.subarray(offset, offset + length))
 }
@@ -32,7 +32,7 @@ export function squaresOf(kernels: Kernels, gradient: F32, ranges: readonly Para
   return partsOf(gradient, ranges).reduce((sum, part) => sum + kernels.dot(part, part), 0)
 }
 
-/** @param squares - of the whole gradient, of which `gradient` may be a part */
+/** @param squares - The squared norm of the whole gradient, of which `gradient` may be a shard */
 export function clipNorm(
   kernels: Kernels,
   gradient: F32,

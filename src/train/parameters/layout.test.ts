@@ -5,7 +5,7 @@ import { bucketParameters, exchangedPart, exchangedRange, layoutParameters, tail
 const init = { kind: 'constant', value: 0 } as const
 const spec = (name: string, ...shape: number[]) => ({ name, shape, init, decay: shape.length > 1 })
 
-it('lays buckets out one after the other, every parameter on its own cache line', () => {
+it('places buckets consecutively, and aligns every parameter to a cache line', () => {
   const layout = layoutParameters([spec('w', 3, 5), spec('b', 5)], [['b'], ['w']])
   expect(layout.ranges.map(({ name, offset, length }) => [name, offset, length])).toEqual([
     ['b', 0, 5],
@@ -20,7 +20,7 @@ it('lays buckets out one after the other, every parameter on its own cache line'
   expect([...flat.keys()].filter((i) => flat[i] === 1)).toEqual(Array.from({ length: 15 }, (_, i) => 16 + i))
 })
 
-it('lays frozen parameters behind what is exchanged: buffers of gradients need no room for them', () => {
+it('places frozen parameters after the tail, so that gradients need no room for them', () => {
   const frozen = { ...spec('old', 40), update: 'nothing' } as const
   const layout = layoutParameters([frozen, spec('w', 3, 5), spec('b', 5)], [['b'], ['w']])
   expect([layout.length, layout.wholeLength]).toEqual([32, 32 + tailLength + 48])
@@ -36,12 +36,12 @@ it('lays frozen parameters behind what is exchanged: buffers of gradients need n
   expect(Object.keys(viewsByName(layout, new Float32Array(layout.length + tailLength)))).toEqual(['b', 'w'])
 })
 
-it('refuses a parameter in two buckets, or in none', () => {
+it('rejects a parameter in two buckets, or in none', () => {
   expect(() => layoutParameters([spec('w', 2)], [['w'], ['w']])).toThrow(/w is in two buckets/)
   expect(() => layoutParameters([spec('w', 2), spec('v', 2)], [['w']])).toThrow(/v in no bucket/)
 })
 
-it('fills buckets in order, none above the limit unless one parameter alone is', () => {
+it('fills buckets in order, and exceeds the limit only for a single parameter', () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 20 }),

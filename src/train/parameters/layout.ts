@@ -2,7 +2,7 @@ import { parameterLength, type ParameterSpec } from '../../nn/parameter.ts'
 import { ConfigError } from '../../errors.ts'
 import type { F32 } from '../../memory/dtype.ts'
 
-/** Where one parameter lies in the flat buffers of its class (parameters, gradients, slots). */
+/** The position of one parameter in the flat buffers of parameters, gradients and optimiser state (slots). */
 export interface ParameterRange {
   readonly name: string
   readonly offset: number
@@ -10,13 +10,13 @@ export interface ParameterRange {
   readonly shape: readonly number[]
   /** Whether weight decay applies to it. */
   readonly decay: boolean
-  /** Who changes it; see `ParameterSpec.update`. */
+  /** How it is updated; see `ParameterSpec.update`. */
   readonly update: 'optimizer' | 'statistic' | 'nothing'
 }
 
 /**
- * The order inside every flat buffer: buckets contiguous, in the order in which backward finishes them. Frozen parameters lie behind everything that
- * is exchanged, in buffers of parameters alone.
+ * The layout of all flat buffers. Buckets are contiguous, in the order in which the backward pass finishes them. Frozen parameters come
+ * after everything that is exchanged, and exist only in buffers of parameters.
  *
  *   parameters   │ bucket 0 │ bucket 1 │ … │ tail │ frozen │
  *   gradients    │ bucket 0 │ bucket 1 │ … │ tail │
@@ -24,25 +24,28 @@ export interface ParameterRange {
  */
 export interface ParameterLayout {
   readonly ranges: readonly ParameterRange[]
-  /** Elements that a step changes, padding included: where the tail begins. */
+  /** The number of trainable elements, including padding. The tail begins here. */
   readonly length: number
-  /** Elements of a buffer of parameters: those, the tail and what is frozen. */
+  /** The length of a buffer of parameters: the trainable elements, the tail and the frozen parameters. */
   readonly wholeLength: number
   /** Element ranges `[start, end)` of the buckets; the last one also carries the tail. */
   readonly buckets: readonly { readonly start: number; readonly end: number }[]
 }
 
-/** Elements of a cache line, so that every parameter starts on its own. */
+/** Floats per cache line. Every parameter starts on a new line. */
 const cacheLine = 16
 
-/** Elements that so many take in whole cache lines. */
+/** Rounds a length up to whole cache lines. */
 export const wholeLines = (length: number): number => Math.ceil(length / cacheLine) * cacheLine
 
-/** Elements behind the parameters that are summed with them: loss, stop, save, and the share of the global batch that they are of. */
+/**
+ * The tail follows the gradient and is summed with it. It holds the loss, the flags to stop and to save, and the rank's fraction of the
+ * global batch.
+ */
 export const tailLength = 16
 export const tail = { loss: 0, stop: 1, save: 2, share: 3 } as const
 
-/** Lays the parameters out bucket by bucket. Every parameter that a step changes is in exactly one bucket; frozen ones follow behind the tail. */
+/** Lays the parameters out bucket by bucket. Every trainable parameter must be in exactly one bucket. Frozen parameters follow the tail. */
 export function layoutParameters(parameters: readonly ParameterSpec[], buckets: readonly (readonly string[])[]): ParameterLayout {
   const byName = new Map(parameters.map((parameter) => [parameter.name, parameter]))
   const ranges: ParameterRange[] = []
@@ -71,7 +74,7 @@ export function layoutParameters(parameters: readonly ParameterSpec[], buckets: 
   return { ranges, length, wholeLength: offset, buckets: bounds }
 }
 
-/** What an exchange covers: one bucket, or all that a step changes. The last bucket carries the tail. */
+/** The range that an exchange covers: one bucket, or all trainable elements. The last bucket includes the tail. */
 export function exchangedRange({ buckets, length }: ParameterLayout, bucket?: number): { readonly start: number; readonly end: number } {
   const { start, end } = (bucket === undefined ? undefined : buckets[bucket]) ?? { start: 0, end: length }
   return { start, end: end === length ? end + tailLength : end }
@@ -99,7 +102,7 @@ export function bucketParameters(order: readonly string[], sizes: ReadonlyMap<st
   return buckets
 }
 
-/** Views of the parameters in a flat buffer, by name behind `prefix`; of frozen ones where the buffer holds them. */
+/** Views of the parameters in a flat buffer, with `prefix` before each name. Frozen parameters are included if the buffer holds them. */
 export function viewsByName({ ranges }: Pick<ParameterLayout, 'ranges'>, flat: F32, prefix = ''): Record<string, F32> {
   const held = ranges.filter(({ offset, length }) => offset + length <= flat.length)
   return Object.fromEntries(held.map(({ name, offset, length }) => [prefix + name, flat.subarray(offset, offset + length)]))

@@ -38,19 +38,19 @@ function minimise(objective: Objective, start: readonly number[], spec: LbfgsSpe
 }
 
 describe('L-BFGS', () => {
-  test('solves a bowl in a few evaluations', () => {
+  test('minimises a quadratic in a few evaluations', () => {
     const { w, losses } = minimise(bowl, new Array<number>(16).fill(0), optim.lbfgs(), 40)
     for (const value of w) expect(value).toBeCloseTo(1, 4)
     expect(losses.at(-1)).toBeLessThan(1e-8 * losses[0])
   })
 
-  test('finds its way through a curved valley', () => {
+  test('minimises the Rosenbrock function', () => {
     const { w } = minimise(rosenbrock, [-1.2, 1], optim.lbfgs({ history: 5 }), 80)
     expect(w[0]).toBeCloseTo(1, 3)
     expect(w[1]).toBeCloseTo(1, 3)
   })
 
-  test('never accepts a point that is worse', () => {
+  test('never accepts a point with a higher loss', () => {
     const spec = optim.lbfgs({ history: 3 })
     const w = Float32Array.from([-1.2, 1, ...new Array<number>(14).fill(0)])
     const g = new Float32Array(16)
@@ -66,7 +66,7 @@ describe('L-BFGS', () => {
     expect(best).toBeLessThan(0.1)
   })
 
-  test('takes the penalty of weight decay into loss and gradient', () => {
+  test('adds the weight decay to the loss and the gradient', () => {
     const { w } = minimise(bowl, new Array<number>(16).fill(0), optim.lbfgs({ weightDecay: 2 }), 60)
     // Minimum of (i + 1)·(w − 1)² + w²: (i + 1) / (i + 2).
     w.forEach((value, i) => {

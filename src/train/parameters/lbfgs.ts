@@ -1,13 +1,15 @@
 /**
- * L-BFGS with a line search, as an update rule: each call gets the loss and the gradient at the point it asked for, and leaves the next point to try in the
- * parameters. Every rank that gets the same sums takes the same decisions, so it spreads like any other rule; a step of training is one evaluation.
+ * L-BFGS with a line search, as an update rule. Each call gets the loss and the gradient at the current trial point, and writes the next
+ * trial point to the parameters. So one training step is one evaluation. Ranks with the same sums make the same decisions, so it can be
+ * distributed like any other optimiser.
  *
  *     try w₀ + α·d  ─ loss too high ──▸ smaller α
  *                   ─ still steep ────▸ larger α
- *                   ─ good ───────────▸ w₀ moves there, (s, y) is remembered, d anew
+ *                   ─ good ───────────▸ w₀ moves there, (s, y) is stored, new d
  *
  * @see Liu, Nocedal, On the limited memory BFGS method for large scale optimization, Mathematical Programming 45, 1989
- * @see Lewis, Overton, Nonsmooth optimization via quasi-Newton methods, Mathematical Programming 141, 2013 (the bisection of the line search)
+ * @see Lewis, Overton, Nonsmooth optimization via quasi-Newton methods, Mathematical Programming 141, 2013 (the bisection of the line
+ * search)
  * @packageDocumentation
  */
 import type { Kernels } from '../../kernels/kernels.ts'
@@ -16,23 +18,23 @@ import type { LbfgsSpec } from '../../nn/optimizer-spec.ts'
 
 type Flat = F32 | F64
 
-/** Divides a direction by what is known of the curvature beforehand, in place. */
+/** Multiplies a direction by an approximate inverse Hessian, in place. */
 export type Precondition = (direction: Flat) => void
 
 /**
- * What the search remembers between calls, in the first elements of its own slot, which is never shorter (a layout pads parameters to 16 elements): it
- * is saved and restored with the others.
+ * The state of the line search is stored in the first elements of its own slot, so that checkpoints save it like any other slot. The slot
+ * is long enough, because a layout pads parameters to 16 elements.
  */
 const word = { phase: 0, loss: 1, slope: 2, step: 3, low: 4, high: 5, trials: 6, pairs: 7, next: 8 } as const
 
-/** Evaluations of one line search, at most; then the best way left is downhill. */
+/** The maximum number of evaluations per line search. If all fail, the search restarts with steepest descent. */
 const maxTrials = 20
 
 /**
- * One call of the rule.
- * @param slots - Search, origin, gradient at the origin, direction, then `history` differences of points and as many of gradients
- * @param loss - At `w`, over all rows
- * @param precondition - Where the curvature is roughly known, the search begins with it
+ * One step of L-BFGS.
+ * @param slots - The search state, the origin, its gradient, the direction, then `history` differences of points and as many of gradients
+ * @param loss - The loss at `w`, over all rows
+ * @param precondition - The initial inverse Hessian, if it is roughly known
  */
 export function lbfgsUpdate(
   kernels: Kernels,
@@ -65,7 +67,7 @@ export function lbfgsUpdate(
     return
   }
   if (isTooHigh) {
-    // No way down along this direction: what is remembered misleads. From the origin, straight down.
+    // The loss does not fall along this direction, so the history is misleading. Restart from the origin with steepest descent.
     search[word.pairs] = 0
     kernels.copy(origin, w)
     kernels.copy(slope, g)
@@ -101,7 +103,7 @@ export function lbfgsUpdate(
     kernels.axpy(next, direction, w)
   }
 
-  /** Stores s = w − w₀ and y = g − g₀ where they are of use: sᵀy > 0. */
+  /** Stores s = w − w₀ and y = g − g₀ if they satisfy the curvature condition sᵀy > 0. */
   function remember(): void {
     const at = search[word.next]
     const [s, y] = [points[at], gradients[at]]
@@ -110,7 +112,7 @@ export function lbfgsUpdate(
     kernels.copy(g, y)
     kernels.axpy(-1, slope, y)
     if (!(kernels.dot(s, y) > 1e-10 * kernels.dot(y, y))) {
-      // Nothing to remember; where all places were taken, the oldest pair lay here.
+      // The pair is dropped. If the history was full, it has overwritten the oldest pair.
       search[word.pairs] = Math.min(spec.history - 1, search[word.pairs])
       return
     }
@@ -118,7 +120,7 @@ export function lbfgsUpdate(
     search[word.pairs] = Math.min(spec.history, search[word.pairs] + 1)
   }
 
-  /** d = −H·g by the two loops. */
+  /** d = −H·g, by the two-loop recursion. */
   function chooseDirection(): void {
     const pairs = search[word.pairs]
     const latest = Array.from({ length: pairs }, (_, k) => (search[word.next] - 1 - k + 2 * spec.history) % spec.history)
@@ -151,12 +153,15 @@ export function lbfgsUpdate(
   }
 }
 
-/** Whether the next point is the first of a new direction: the last one was accepted. */
+/** Whether the last trial point was accepted, so that the next one starts a new direction. */
 export function lbfgsHasMoved([search]: readonly Flat[]): boolean {
   return search[word.trials] === 0
 }
 
-/** The last point that a search has accepted: what the model is after the last step. A run that is stopped before stays at its trial, so that it can go on. */
+/**
+ * The last accepted point, which becomes the model after the final step. A run that stops earlier keeps its trial point, so that it can be
+ * resumed.
+ */
 export function lbfgsAccepted<F extends Flat>(slots: readonly F[]): F {
   return slots[1]
 }

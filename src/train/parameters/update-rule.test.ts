@@ -39,7 +39,7 @@ const spec = (name: string, decay: boolean, update?: ParameterSpec['update']): P
   ...(update === undefined ? {} : { update }),
 })
 
-/** Runs the rule on a layout whose parameters all begin alike and get the same gradients. */
+/** Takes five steps with a layout whose parameters all have the same start and the same gradients. */
 function afterFive(rule: OptimizerSpec, specs: readonly ParameterSpec[]): Record<string, number[]> {
   const trained = specs.filter(({ update }) => update !== 'nothing').map(({ name }) => name)
   const layout = layoutParameters(specs, [trained])
@@ -61,11 +61,11 @@ function expectClose(got: readonly number[] | undefined, expected: readonly numb
 }
 
 describe.each(Object.entries(rules))('%s', (name, rule) => {
-  test('takes the steps of the reference', () => {
+  test('matches the reference', () => {
     expectClose(afterFive(rule, [spec('w', true)]).w, golden.after[name] as number[])
   })
 
-  test('leaves decay off where it does not belong, takes statistics as they are, and does not touch what is frozen', () => {
+  test('decays only weights, applies statistics directly, and leaves frozen parameters unchanged', () => {
     const specs = [spec('w', true), spec('b', false), spec('mean', false, 'statistic'), spec('old', true, 'nothing')]
     const after = afterFive(rule, specs)
     expectClose(after.w, golden.after[name] as number[])
@@ -78,7 +78,7 @@ describe.each(Object.entries(rules))('%s', (name, rule) => {
   })
 })
 
-test('clipping leaves statistics out of the norm and untouched', () => {
+test('clipping ignores running statistics', () => {
   const layout = layoutParameters([spec('w', true), spec('mean', false, 'statistic')], [['w', 'mean']])
   const flat = (): F32 => {
     const gradient = new Float32Array(layout.length)
@@ -99,7 +99,7 @@ test('clipping leaves statistics out of the norm and untouched', () => {
   ])
 })
 
-test('the rows that are known are all that a rule visits, where zero gradients change nothing', () => {
+test('a rule that ignores zero gradients visits only the touched rows', () => {
   const [plain, decaying] = [optim.adagrad({ learningRate: 0.1 }), optim.adagrad({ learningRate: 0.1, weightDecay: 0.01 })]
   const [sgd, momentum] = [optim.sgd({ learningRate: 0.1 }), optim.sgd({ learningRate: 0.1, momentum: 0.9 })]
   const weight = { update: 'optimizer', decay: true } as const

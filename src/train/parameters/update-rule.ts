@@ -4,14 +4,14 @@ import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
 import { lbfgsUpdate } from './lbfgs.ts'
 
-/** A table whose gradient is zero but for rows that are known. */
+/** A table whose gradient is zero except in known rows. */
 export interface TouchedRows {
   readonly range: ParameterRange
-  /** The rows, any of them any number of times: an array for each use of the table. */
+  /** The row numbers, which may repeat. There is one array for each use of the table. */
   readonly numbers: readonly Int32Array[]
 }
 
-/** The optimiser's state arrays, as long as the parameters, made by `make` in the order in which its rule takes them, with their first values. */
+/** Creates and initialises the optimiser's state arrays (slots), in the order in which its rule expects them. */
 export function makeSlots(optimizer: OptimizerSpec, make: (name: string) => F32): F32[] {
   return slotsOf(optimizer).map(({ name, initial }) => {
     const slot = make(name)
@@ -20,11 +20,12 @@ export function makeSlots(optimizer: OptimizerSpec, make: (name: string) => F32)
 }
 
 /**
- * Applies an update rule to the elements `[start, end)` of the flat parameters, on a worker or at a store alike. `update` counts from 1.
- * The layout says which parts decay, which are running statistics (w ← w − g, whatever the optimiser). A rule may use the gradient
- * as scratch memory.
- * @param loss - At the parameters, for rules that search along a line
- * @param touched - Tables of which only these rows are visited, with [start, end) the whole; their gradient is zero afterwards
+ * Applies an optimiser to the elements `[start, end)` of the flat parameters, on a worker or a parameter server. `update` counts from 1.
+ * The layout determines which parts decay, and which are running statistics (w ← w − g with every optimiser). The gradient may be
+ * overwritten.
+ * @param loss - The loss at the current parameters, for line searches
+ * @param touched - Tables in which only these rows are updated; `[start, end)` must then cover everything. Their gradient is zero
+ * afterwards.
  */
 export function applyRule(
   kernels: Kernels,
@@ -56,7 +57,7 @@ export function applyRule(
   }
 }
 
-/** True for a rule that leaves a parameter and its slots exactly as they are where the gradient is zero: rows that nobody used can be passed over. */
+/** Whether a zero gradient leaves a parameter and its slots unchanged, so that unused rows can be skipped. */
 export function passesOverZeros(optimizer: OptimizerSpec, { update, decay }: Pick<ParameterRange, 'update' | 'decay'>): boolean {
   if (update !== 'optimizer' || (decay && optimizer.weightDecay !== 0)) return false
   return optimizer.kind === 'adagrad' || (optimizer.kind === 'sgd' && optimizer.momentum === 0)
@@ -67,11 +68,11 @@ interface Part {
   end: number
   readonly update: ParameterRange['update']
   readonly decay: boolean
-  /** Of a table of which only some rows are visited. */
+  /** Set for a table in which only some rows are updated. */
   readonly touched?: TouchedRows
 }
 
-/** What the parts of a range depend on, and the parts. */
+/** A cached result of {@link partsOf}, with its arguments. */
 interface KnownParts {
   readonly start: number
   readonly end: number
@@ -80,10 +81,10 @@ interface KnownParts {
   readonly parts: readonly Part[]
 }
 
-/** Parts that were worked out before, by tables or layout: a step works nothing out. */
+/** The cache of {@link partsOf}, by touched tables or layout, so that a step allocates nothing. */
 const known = new WeakMap<object, KnownParts[]>()
 
-/** The elements `[start, end)` in as few parts as the rule allows: neighbours that are treated alike are one. */
+/** Splits `[start, end)` into as few parts as possible. Neighbouring parameters with the same treatment form one part. */
 function partsOf(
   layout: ParameterLayout,
   start: number,

@@ -9,8 +9,8 @@ import { trainingGraph } from '../../nn/training-graph.ts'
 import type { BuildContext } from './parts.ts'
 
 /**
- * What the `build` of a system is told of a model and of the run.
- * @param batchRows - rows of the global batch
+ * Collects the facts about the model and the run that the `build` of a system gets.
+ * @param batchRows - The global batch size
  */
 export function buildContext(
   model: Model,

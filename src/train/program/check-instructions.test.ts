@@ -5,7 +5,7 @@ import { checkInstructions } from './check-instructions.ts'
 import { averageParameters, computeGradients, trainingProgram } from './parts.ts'
 import { every, type Instruction, type Program } from './program.ts'
 
-/** What a user without a compiler may write. */
+/** Builds a Program from anything, as a user without type checks could. */
 const step = (...body: readonly unknown[]): Program => trainingProgram(context, { evaluates: 'replica' }, ...(body as Instruction[]))
 
 function lineOf(program: unknown): string {
@@ -61,13 +61,13 @@ describe('checkInstructions', () => {
     expect(message).toContain(line)
   })
 
-  it('finds what is missing in a list with holes', () => {
+  it('finds a hole in a sparse array', () => {
     const body = new Array<Instruction>(2)
     body[0] = { do: 'batch' }
     expect(lineOf({ ...step(), body })).toContain('at body[1] — expected an instruction, got undefined')
   })
 
-  it('refuses what is no Program at all', () => {
+  it('rejects values that are not a Program', () => {
     expect(lineOf(undefined)).toContain('expected what trainingProgram(context, { … }, …step) gives, got undefined')
     expect(lineOf(computeGradients())).toContain('got an array of 2')
     expect(lineOf({ ...step(), drain: undefined })).toContain('at drain — expected an array of instructions, got undefined')

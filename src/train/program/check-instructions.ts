@@ -1,6 +1,6 @@
 /**
- * Finds what is no instruction in what a `build` returned, before anything starts: a part that was not spread, a kind or a field that does not exist,
- * a buffer that ranks of this kind do not have. Every fault is one line with its position in the Program (`body[0].body[3]`).
+ * Validates the result of a `build` before the run starts. It finds parts that were not spread, and unknown instructions, fields and
+ * buffers. Each error gives its position in the Program, such as `body[0].body[3]`.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -26,8 +26,8 @@ type Fields = Readonly<Record<string, Field>>
 const loops: Readonly<Record<Loop['loop'], Fields>> = {
   repeat: { times: atLeast(0), by: optional(atLeast(1)), body: instructionList },
   on: { ranks, body: instructionList },
-  // Who does not have a portion is not there to exchange anything.
-  taken: { portion: atLeast(0), body: like('an array of instructions that compute alone', isComputing) },
+  // Ranks that do not own the portion skip the body, so it must not communicate.
+  taken: { portion: atLeast(0), body: like('an array of instructions that do not communicate', isComputing) },
   every: { period: atLeast(1), body: instructionList },
   unlessInterrupted: { body: instructionList },
 }
@@ -43,30 +43,30 @@ const frame: Fields = {
   groups: optional(plain),
   splits: optional(plain),
   learns: optional(word('serial')),
-  store: optional(like('{ shards, admission }, with a spring asp, with backup one shard', isStore)),
+  store: optional(like('{ shards, admission }, with the rule elastic admission asp, with backup one shard', isStore)),
   replicasDiffer: flag,
   divisor: word('global', 'local'),
 }
 
 /**
- * @param system - id for the message
- * @throws {ConfigError} with one line: system, position, expected, got
+ * @param system - The system's id, for the error message
+ * @throws {ConfigError} with the system, the position, and the expected and actual value
  */
 export function checkInstructions(system: string, program: unknown): asserts program is Program {
   if (!isPlain(program) || 'do' in program || 'loop' in program)
-    return refuse('', 'what trainingProgram(context, { … }, …step) gives', shortly(program), mendOf(program))
+    return refuse('', 'what trainingProgram(context, { … }, …step) gives', shortly(program), adviceFor(program))
   const known = Object.fromEntries(Object.entries(instructions).map(([name, { fields }]) => [name, fields as Fields]))
   checkFields(program, frame, '', nothingDeclared)
   const declared = declaredBy(program as unknown as Program)
   for (const part of ['setup', 'body', 'drain'] as const) checkList(program[part] as readonly unknown[], part)
 
   function checkList(body: readonly unknown[], path: string): void {
-    // An array with holes has no entries there: forEach would skip what the executor would not.
+    // `forEach` would skip the holes of a sparse array, but the executor would not.
     for (let n = 0; n < body.length; n++) checkOne(body[n], `${path}[${n}]`)
   }
 
   function checkOne(value: unknown, at: string): void {
-    if (!isPlain(value) || !('do' in value || 'loop' in value)) return refuse(at, 'an instruction', shortly(value), mendOf(value))
+    if (!isPlain(value) || !('do' in value || 'loop' in value)) return refuse(at, 'an instruction', shortly(value), adviceFor(value))
     const isLoop = 'loop' in value
     const table: Readonly<Record<string, Fields | undefined>> = isLoop ? loops : known
     const name = isLoop ? value['loop'] : value['do']
@@ -90,8 +90,8 @@ export function checkInstructions(system: string, program: unknown): asserts pro
     }
   }
 
-  function refuse(at: string, expected: string, got: string, mend: string): never {
-    throw new ConfigError(`${system}: build returned a wrong Program${at && ` at ${at}`} — expected ${expected}, got ${got}${mend}`, {
+  function refuse(at: string, expected: string, got: string, advice: string): never {
+    throw new ConfigError(`${system}: build returned a wrong Program${at && ` at ${at}`} — expected ${expected}, got ${got}${advice}`, {
       system,
       at,
     })
@@ -110,7 +110,7 @@ function declaredBy({ pieces = {}, arrays = {}, groups = {}, buckets }: Program)
   }
 }
 
-/** For the fields of the Program itself, which name nothing. */
+/** For the fields of the Program itself, which refer to no names. */
 const nothingDeclared: Declared = { own: [], arrays: [], edges: new Set(), pieces: [], groups: [], buckets: 1 }
 
 function guess(typed: unknown, names: readonly string[]): string {
@@ -118,12 +118,12 @@ function guess(typed: unknown, names: readonly string[]): string {
   return nearest === undefined ? '' : ` (did you mean ${nearest}?)`
 }
 
-/** What to do about the usual slips. */
-function mendOf(value: unknown): string {
+/** Advice for common mistakes. */
+function adviceFor(value: unknown): string {
   if (Array.isArray(value)) return ' (spread it: ...part)'
   if (typeof value === 'function') return ` (call it: ${value.name || 'part'}(…))`
   if (typeof value === 'string') return ` (write { do: '${value}' })`
-  return value instanceof Promise ? ' (a build does not wait: it returns the Program itself)' : ''
+  return value instanceof Promise ? ' (build must not be async: return the Program itself)' : ''
 }
 
 function shortly(value: unknown): string {
@@ -132,7 +132,7 @@ function shortly(value: unknown): string {
   if (value instanceof Promise) return 'a Promise'
   if (typeof value === 'string') return `'${value}'`
   if (typeof value !== 'object' || value === null) return String(value)
-  return `an object with ${Object.keys(value).join(', ') || 'nothing in it'}`
+  return `an object with ${Object.keys(value).join(', ') || 'no keys'}`
 }
 
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -152,9 +152,9 @@ function isStore(value: unknown): boolean {
   if (!isPlain(value) || !isWhole(value['shards'], 1) || !isPlain(value['admission'])) return false
   const { kind, staleness, spare } = value['admission']
   const rule = value['rule']
-  // A spring changes what is pushed at once: nobody may be made to wait for others in between.
+  // The `elastic` rule changes the pushed array immediately, so a push cannot wait for other ranks.
   if (isPlain(rule) && rule['kind'] === 'elastic' && kind !== 'asp') return false
-  // Two shards might take the gradients of different ranks.
+  // With several shards, each might use the gradients of different ranks.
   if (kind === 'backup') return isWhole(spare, 0) && value['shards'] === 1
   return kind === 'bsp' || kind === 'asp' || (kind === 'ssp' && isWhole(staleness, 0))
 }

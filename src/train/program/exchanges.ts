@@ -1,6 +1,6 @@
 /**
- * What ranks need to talk: groups, tags, and what is still under way. They know arrays by name only, so the same instructions
- * (train/program/instructions/exchanges.ts) run for networks and classical learners, and before the start for ranks whose arrays are empty.
+ * The communication state of one rank: its groups, its tags and its pending requests. Instructions refer to arrays only by name, so the
+ * same code (instructions/exchanges.ts) runs in training and in dry runs.
  * @packageDocumentation
  */
 import { ProtocolError } from '../../errors.ts'
@@ -15,34 +15,34 @@ import { isAsynchronous, type Program } from './program.ts'
 import type { LetterMemory, ReplayBuffer } from './replay-buffer.ts'
 import { TableRows } from './table-rows.ts'
 
-/** Exchange of one bucket by the thread beside the rank, where the fabric has one. */
+/** All-reduces buckets on the rank's service thread, if the fabric has one. */
 export interface OverlapChannel {
-  /** Hands the bucket over; the service thread starts at once. */
+  /** Queues a bucket. The service thread starts at once. */
   post(bucket: number): void
   /** Completes when everything that was posted has been exchanged. */
   join(): Request
 }
 
-/** A post, and room for the entries that another rank writes. */
+/** The channel for byte messages, and memory for the replay entries that another rank writes. */
 export interface Letters extends Pick<LetterMemory, 'room'> {
   readonly post: Post
 }
 
 export class Exchanges {
   readonly comm: Communicator
-  /** The one that carries the tail. */
+  /** The bucket that includes the tail. */
   readonly lastBucket: number
-  /** Overlapped sums, and messages from flat arrays: until `join`. */
+  /** Overlapped sums and messages from flat arrays. `join` waits for them. */
   readonly pending: Request[] = []
-  /** Where ranks write to each other, and what this one has of another: see `instructions/replays.ts`. */
+  /** The channel and the buffer for replayed batches; see `instructions/replays.ts`. */
   letters?: Letters
   replays?: ReplayBuffer
-  /** Where a message of one word arrives. */
+  /** The receive buffer for a flag. */
   readonly word = new Int32Array(1)
   readonly #program: Program
   readonly #rank: number
   readonly #groups = new Map<string, Communicator>()
-  /** Messages under way, by the frame that they read. */
+  /** The pending sends of each frame. */
   readonly #sent: Request[][]
   readonly #tags: readonly string[]
   readonly #tables = new Map<string, TableRows>()
@@ -58,7 +58,10 @@ export class Exchanges {
     this.#tags = names.filter((name) => name.startsWith(edgePrefix))
   }
 
-  /** Makes the groups that the Program declares; every rank takes part in every grouping. @param memory - Where ranks write letters */
+  /**
+   * Creates the groups that the Program declares. Every rank takes part in every split. @param memory - Buffers for byte messages, if the
+   * Program needs them
+   */
   *open(memory?: LetterMemory): RankTask {
     if (memory) this.letters = { post: this.comm.openPost(memory.outbox), room: memory.room }
     for (const [name, parts] of Object.entries(this.#program.groups ?? {})) {
@@ -69,37 +72,37 @@ export class Exchanges {
     }
   }
 
-  /** All ranks, or those of this rank's part of a grouping. */
+  /** The communicator of this rank's group in a grouping, or of all ranks. */
   among(grouping: string | undefined): Communicator {
     return grouping === undefined ? this.comm : (this.#groups.get(grouping) as Communicator)
   }
 
-  /** Waits until nothing is under way that reads what the next `batch` will overwrite. */
+  /** Waits for the sends that still read the frame which the next `batch` overwrites. */
   *beginFrame(): RankTask {
     this.#frame = (this.#frame + 1) % this.#sent.length
     yield* all(this.#sent[this.#frame] as Request[])
   }
 
   /**
-   * Where a message from an array is kept until it has gone. What flat arrays hold may change at any time, so they must be joined; values
-   * of a frame stay until it is begun again.
+   * The list that holds a pending send from an array. A flat array may change at any time, so its sends must be joined. The values of a
+   * frame stay valid until the frame is reused.
    */
   underWay(name: string, ago: number): Request[] {
     const { length } = this.#sent
     return isFlat(name) ? this.pending : (this.#sent[(this.#frame + length - ago) % length] as Request[])
   }
 
-  /** Of messages from an array: those from flat ones share a tag, for they go in order. */
+  /** The tag for messages from an array. Flat arrays share one tag, because their messages arrive in order. */
   tagOf(name: string): number {
     return isFlat(name) ? this.#tags.length : this.#tags.indexOf(name)
   }
 
-  /** Of messages that only say whether another follows. */
+  /** The tag of the flag that announces whether a changed array follows. */
   get newsTag(): number {
     return this.#tags.length + 1
   }
 
-  /** This rank's part of a table that is dealt out. */
+  /** This rank's shard of an embedding table. */
   tableOf(name: string, rank: AnyRank): TableRows {
     const owners = this.among(this.#program.splits?.[name]?.over)
     const table = this.#tables.get(name) ?? new TableRows(owners, rank.rangeOf?.(name) as ParameterRange, rank.diskOf?.(name))
@@ -107,7 +110,7 @@ export class Exchanges {
     return table
   }
 
-  /** The largest of the wishes of all ranks, in place. */
+  /** Replaces the flags to stop and to save by their maximum over all ranks. */
   agreeOn(wishes: I32): Request {
     return this.comm.start(
       { kind: 'allReduce', data: wishes, op: 'max' },
@@ -115,7 +118,7 @@ export class Exchanges {
     )
   }
 
-  /** Tells all ranks a number. @returns those of all, by rank */
+  /** All-gathers one number per rank. */
   *tell(own: number): RankTask<number[]> {
     const all = new Float64Array(this.comm.size)
     all[this.#rank] = own
@@ -123,7 +126,7 @@ export class Exchanges {
     return [...all]
   }
 
-  /** Waits for everything that was not waited for. */
+  /** Waits for all pending requests. */
   joined(): RankTask {
     return all(this.pending)
   }
@@ -135,7 +138,7 @@ export class Exchanges {
   }
 }
 
-/** Waits for requests, oldest first, and forgets them. */
+/** Waits for requests, oldest first, and removes them from the list. */
 function* all(requests: Request[]): RankTask {
   while (requests.length > 0) yield requests.shift() as Request
 }

@@ -1,7 +1,7 @@
 /**
- * Runs a Program on one rank. It knows loops and the clock; what an instruction does is a row of a table (train/program/instructions), and a rank may be one that
- * computes (train/trainer/trainer.ts), that is only checked (train/dry-run/idle-rank.ts) or simulated (train/dry-run/simulated-rank.ts). Nothing here
- * blocks: what must be waited for is yielded, so the same executor runs on rank threads, which block, and on `virtual`, which interleaves.
+ * Runs a Program on one rank. The executor handles loops and timing, and the rules in instructions/ define the instructions. The rank may
+ * train (`Trainer`), check for deadlocks (`IdleRank`) or simulate costs (`SimulatedRank`). Nothing here blocks: every wait is yielded. So
+ * the same executor runs on threads, which block, and on `virtual`, which interleaves its ranks.
  * @packageDocumentation
  */
 import type { Request } from '../../fabric/communicator.ts'
@@ -13,25 +13,25 @@ import type { StepClock } from './step-clock.ts'
 
 /** One rank, as the executor sees it. */
 export interface Machine {
-  /** Steps done; a resumed run starts above 0. */
+  /** The number of completed steps. A resumed run starts above 0. */
   readonly step: number
-  /** Steps among them that others made without this rank. */
+  /** How many of these steps the others took without this rank. */
   readonly skipped: number
-  /** Ranks agreed that this pass is the last, */
+  /** The ranks have agreed that this pass is the last. */
   readonly stopping: boolean
-  /** and that it was because somebody asked for it. */
+  /** The reason for stopping is a request of the user. */
   readonly interrupted: boolean
   readonly clock: Pick<StepClock, 'start' | 'now' | 'book'>
-  /** Whether a portion of the global batch is this rank's. */
+  /** Whether this rank computes a portion of the global batch. */
   takes(portion: number): boolean
-  /** Does what the rule of the instruction says of ranks of this kind; what it returns is waited for. */
+  /** Executes an instruction by its rule for this kind of rank. The executor waits for the result. */
   perform(instruction: BasicInstruction): Work
 }
 
 /** One rank's run of a Program. The train clock starts after `setup`. */
 export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 'comm' | 'status'>, machine: Machine): RankTask {
   const { clock } = machine
-  /** Batches, or parts of them, that this rank has begun. */
+  /** The number of batches or micro-batches that this rank has begun. */
   let begun = 0
   yield* run(program.setup)
   yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
@@ -42,7 +42,7 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
   function* run(body: readonly Instruction[], pass = () => 0): RankTask {
     for (const instruction of body) {
       if (!('loop' in instruction)) {
-        // In place: a generator for each instruction is felt in the steps of a small network.
+        // This is inlined, because a generator per instruction measurably slows down small networks.
         const from = clock.now()
         if (instruction.do === 'batch') begun++
         rank.status(instruction.do, machine.step)
@@ -54,12 +54,12 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
         else clock.book(activity, instruction.do, from)
       } else if (instruction.loop === 'repeat') {
         const { times, by = 1 } = instruction
-        // A resumed rank continues the count where it stood, and one that was late where the others are, so that `every` fires on the same steps.
+        // A resumed rank continues its count, and a late rank adopts that of the others, so that `every` fires on the same steps.
         let n = (body === program.body ? machine.step : 0) - machine.skipped
         for (; n + machine.skipped < times && !machine.stopping; n += by) {
           const { skipped } = machine
           yield* run(instruction.body, () => n + machine.skipped + 1)
-          // What a loop inside has skipped is among the steps that this pass stands for.
+          // Steps that an inner loop skipped are already among the `by` steps of this pass.
           if (instruction.by !== undefined) n -= machine.skipped - skipped
         }
       } else if (instruction.loop === 'on') {
@@ -73,7 +73,7 @@ export function* execute(program: Program, rank: Pick<RankEnvironment, 'rank' | 
   }
 }
 
-/** Yields a request, if there is one, so that the fabric waits for it as it can. */
+/** Waits for a request, if there is one. */
 export function* wait(request: Request | undefined): RankTask {
   if (request !== undefined) yield request
 }

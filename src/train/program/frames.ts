@@ -1,5 +1,5 @@
 /**
- * What batches in flight need. A rank has as many frames as its Program looks back; `batch` begins the next, over the oldest one.
+ * A frame holds the buffers of one batch in flight. A rank has as many frames as its Program looks back, and `batch` reuses the oldest one.
  * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
@@ -21,7 +21,10 @@ import type { Run } from './instructions/batches.ts'
 import type { ParameterLayout } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from './program.ts'
 
-/** How many frames a rank has: one more than it looks back, and one whose messages are on their way while the next of a stream of batches begins. */
+/**
+ * The number of frames of a rank: the largest `ago` plus one. A pipeline that sends needs another one, whose messages are in flight while
+ * the next batch begins.
+ */
 export function frameCount(program: Program, rank: number): number {
   let most = 0
   let [streams, sends] = [false, false]
@@ -33,7 +36,7 @@ export function frameCount(program: Program, rank: number): number {
   return most + 1 + (streams && sends ? 1 : 0)
 }
 
-/** Which parts of global batches a rank reads: `[part, of]`, each once. */
+/** The distinct parts of a global batch that a rank reads, as `[part, of]`. */
 export function batchParts(program: Program, rank: number, worldSize: number): readonly (readonly [number, number])[] {
   const parts = new Map<string, readonly [number, number]>()
   for (const instruction of instructionsOf(program, rank)) {
@@ -44,20 +47,20 @@ export function batchParts(program: Program, rank: number, worldSize: number): r
   return [...parts.values()]
 }
 
-/** A piece as a rank runs it: on its rows of a frame, with the gradients of tables handed out as rows. */
+/** A subgraph as a rank runs it: on some rows of a frame, and with the gradients of tables returned as rows. */
 export interface PieceRun {
   readonly instruction: Run
-  /** As the Program has it. */
+  /** The graph in the Program. */
   readonly whole: Graph
-  /** As it is compiled. */
+  /** The graph that is compiled. */
   readonly graph: Graph
   readonly uses: readonly RowUse[]
-  /** Rows of the frame. */
+  /** The range of rows in the frame. */
   readonly start: number
   readonly end: number
 }
 
-/** What a rank runs on frames of so many rows, by instruction: those that differ in nothing but the frame share an entry. */
+/** The runs of a rank by instruction, for frames of `rows` rows. Instructions that differ only in their frame share an entry. */
 export function runsOf(program: Program, rank: number, rows: number): ReadonlyMap<Run, PieceRun> {
   const runs = new Map<Run, PieceRun>()
   const known = new Map<string, PieceRun>()
@@ -79,20 +82,23 @@ function pieceOf(whole: Graph, rows: number, adds: boolean): Pick<PieceRun, 'gra
   return { graph: adds ? addingUp(graph) : graph, uses }
 }
 
-/** What one frame holds beside its rows. */
+/** The arrays of one frame, apart from its batch. */
 export interface FrameMemory {
-  /** What pieces hand on, to each other or to the rank, by name. */
+  /** The values that subgraphs pass to each other or to the rank, by name. */
   readonly values: Readonly<Record<string, NumericArray>>
-  /** Arrays that the Program declares in frames. */
+  /** The arrays that the Program declares with `inFrames`. */
   readonly copies: Readonly<Record<string, F32>>
 }
 
 const handedOn = [edgePrefix, rowsPrefix, rowGradientPrefix]
 
-/** Value in which the rows of a table's gradient are summed before they are added to what is there: as the gradient of a rank is. */
+/**
+ * The name of the scratch array in which the row gradients of a table are summed before they are accumulated. This gives the same rounding
+ * as a sum over ranks.
+ */
 export const partOf = (table: string): string => `part:${table}`
 
-/** Kind and length of what pieces hand on on one rank, by name. @param rows - of each frame */
+/** The dtype and length of the values that a rank's subgraphs pass on, by name. @param rows - Rows per frame */
 export function valueSizes(program: Program, rank: number, rows: number): ReadonlyMap<string, readonly [DType, number]> {
   const sizes = new Map<string, readonly [DType, number]>()
   for (const { instruction, whole, graph, uses, start, end } of new Set(runsOf(program, rank, rows).values())) {
@@ -109,12 +115,12 @@ export function valueSizes(program: Program, rank: number, rows: number): Readon
   return sizes
 }
 
-/** In the model segment. @param rows - of each frame */
+/** Allocates the frames of a rank in the model segment. @param rows - Rows per frame */
 export function frameMemory(program: Program, rank: number, rows: number, layout: ParameterLayout, allocate: Allocate): FrameMemory[] {
   const sizes = valueSizes(program, rank, rows)
   const make = ([name, [dtype, length]]: readonly [string, readonly [DType, number]]) => [name, allocate(dtype, length, name)] as const
   const isPart = ([name]: readonly [string, unknown]): boolean => name.startsWith(partOf(''))
-  // Runs follow each other: one such array serves all frames.
+  // Runs do not overlap, so all frames share these scratch arrays.
   const shared = [...sizes].filter(isPart).map(make)
   const own = [...sizes].filter((size) => !isPart(size))
   return Array.from({ length: frameCount(program, rank) }, () => ({

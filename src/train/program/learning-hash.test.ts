@@ -20,7 +20,7 @@ function build(id: string, options: Record<string, unknown> = {}, { worldSize = 
 }
 const hash = (...of: Parameters<typeof build>) => learningHash(build(...of))
 
-/** Of the first release: checkpoints that were written then are gone on from for ever. */
+/** The hashes of the first release. They must never change, because its checkpoints contain them. */
 const released = {
   serial: 'e39797a6e7886521e2f439143e057384503202a2cc8304cc35d05d864d8fac6b',
   served: 'a6eec9b96d2e2063999a51f798fd674b39e51fe6e68755574ab6d36590237998',
@@ -48,7 +48,7 @@ describe('learningHash', () => {
     expect(hash(id, options)).toBe(expected)
   })
 
-  it('of a program of the user’s, from the parts that were there', () => {
+  it('of a custom phased Program is that of the first release', () => {
     const alone = [...computeGradients(), ...applyUpdate()]
     const options = { evaluates: 'average', replicasDiffer: true, divisor: 'local' } as const
     const asked = [...alone, every(4, ...averageParameters('ring')), { do: 'agree', by: 'exchange' } as const]
@@ -60,15 +60,18 @@ describe('learningHash', () => {
     expect(learningHash(program)).toBe('839ec57f149b1252270400037c695eacf391d40fa4d607de9df0ccbfa624fbed')
   })
 
-  it.each(['bsp', 'local', 'avg1', 'ssp', 'km-lloyd'])('of %s does not depend on length, cadence or ranks', (id) => {
-    expect(hash(id, {}, { steps: 400, evaluateEvery: 7, worldSize: 3 })).toBe(hash(id))
-  })
+  it.each(['bsp', 'local', 'avg1', 'ssp', 'km-lloyd'])(
+    'of %s does not depend on the steps, the evaluation interval or the workers',
+    (id) => {
+      expect(hash(id, {}, { steps: 400, evaluateEvery: 7, worldSize: 3 })).toBe(hash(id))
+    },
+  )
 
-  it('is the same wherever only the sum of the gradients is made otherwise', () => {
+  it('does not depend on how gradients are summed', () => {
     expect(new Set([hash('solo'), hash('bsp'), hash('bsp', { allReduce: 'ring' }), hash('hvd', { bucketBytes: 1024 })]).size).toBe(1)
   })
 
-  it('differs where something else is learned', () => {
+  it('differs between learning algorithms', () => {
     const all = [
       hash('bsp'),
       hash('local'),

@@ -3,8 +3,8 @@ import { ruleOf } from './instructions/table.ts'
 import type { Instruction, Program } from './program.ts'
 
 /**
- * Fingerprint of what a Program learns, which a run that goes on from a checkpoint must share with the run that wrote it. Left out is what may change in
- * between: how long the run is, when it is scored or saved, over how many ranks and shards it is spread, and how gradients are summed over them.
+ * The fingerprint of a Program's learning algorithm. A run can resume only from a checkpoint with the same fingerprint. It leaves out what
+ * may change: the number of steps, when to evaluate or save, the number of ranks and shards, and how gradients are summed.
  */
 export function learningHash({ body, store, divisor, learns, ownParameters = [] }: Program): string {
   const learned = JSON.stringify({ body: learns === 'serial' ? serial : learning(body), admission: store?.admission, divisor })
@@ -12,7 +12,7 @@ export function learningHash({ body, store, divisor, learns, ownParameters = [] 
   return createHash('sha256').update(learned).update(own.join()).digest('hex')
 }
 
-/** What {@link learning} says of one process. */
+/** The result of {@link learning} for a single worker. */
 const serial = [{ loop: 'repeat', inner: [{ do: 'batch' }, 'gradients', { do: 'update' }] }]
 
 function learning(body: readonly Instruction[]): unknown[] {

@@ -1,9 +1,12 @@
 import { rng } from '../../rng.ts'
 
-/** By rank: whom it knows; mutual. */
+/** The neighbours of each rank. Links go in both directions. */
 export type Neighbours = readonly (readonly number[])[]
 
-/** Who knows whom among `size` peers, the same on every rank that has the seed. `scale-free`: Barabási and Albert, two links a newcomer. */
+/**
+ * Builds a graph of `size` ranks. The same seed gives the same graph on every rank. `scale-free` is the Barabási–Albert model with two
+ * links per new node.
+ */
 export function overlay(kind: 'ring' | 'scale-free' | 'full', size: number, seed = 0): Neighbours {
   const links = Array.from({ length: size }, () => new Set<number>())
   const link = (a: number, b: number): void => {

@@ -16,7 +16,7 @@ const together: Instruction[] = [...alone, ...averageParameters('native')]
 const options = { evaluates: 'average', replicasDiffer: true, divisor: 'local' } as const
 
 describe('phasedProgram', () => {
-  it('counts the steps of the whole run, and the last phase ends it', () => {
+  it('counts steps from the start of the run, and ends with the last phase', () => {
     const { body } = phasedProgram(
       context,
       options,
@@ -27,15 +27,15 @@ describe('phasedProgram', () => {
     expect(body.map((loop) => 'times' in loop && loop.times)).toEqual([25, 33, 100])
   })
 
-  it('with one phase is trainingProgram', () => {
+  it('equals trainingProgram with one phase', () => {
     expect(phasedProgram(context, options, { until: 1, step: together })).toEqual(trainingProgram(context, options, ...together))
   })
 
-  it.each([[[]], [[0.5]], [[0.5, 0.5, 1]], [[0.6, 0.4, 1]], [[0, 1]], [[Number.NaN, 1]]])('refuses phases that end at %j', (ends) => {
+  it.each([[[]], [[0.5]], [[0.5, 0.5, 1]], [[0.6, 0.4, 1]], [[0, 1]], [[Number.NaN, 1]]])('rejects phases that end at %j', (ends) => {
     expect(() => phasedProgram(context, options, ...ends.map((until) => ({ until, step: alone })))).toThrow(/expected rising shares/)
   })
 
-  it('is refused when ranks that stop alone in one phase are missed in the next', () => {
+  it('can hang if ranks stop alone in one phase and the next phase needs them', () => {
     const first = [...alone, { do: 'agree', by: 'alone' } as const]
     const hanging = phasedProgram(context, options, { until: 0.5, step: first }, { until: 1, step: together })
     expect(() => checkProgram(hanging, 2, 'mine')).toThrow(/^mine: can hang — /)

@@ -1,4 +1,4 @@
-/** What a network computes on flat arrays. */
+/** Instructions that compute on flat arrays. */
 import type { Request } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
 import type { F32 } from '../../../memory/dtype.ts'
@@ -6,7 +6,7 @@ import { clipGradient, clipNorm, clipValues, squaresOf } from '../../parameters/
 import { array, atLeast, like, optional, word } from './fields.ts'
 import type { InstructionRule, ShortForm, WorkingRank } from './rule.ts'
 
-/** A number, or one that moves: this rank's share of the global batch, a multiple of the learning rate, `c / (step + 1)^power`. */
+/** A constant, a multiple of this rank's fraction of the global batch, a multiple of the learning rate, or `falling / (step + 1)^power`. */
 export type Factor = number | { readonly share: number } | { readonly rate: number } | { readonly falling: number; readonly power: number }
 
 const factorNames = ['share', 'rate', 'falling']
@@ -14,15 +14,15 @@ const isFactor = (value: unknown): boolean =>
   typeof value === 'number' || (typeof value === 'object' && value !== null && factorNames.includes(Object.keys(value)[0] as string))
 const factor = like('a number, { share }, { rate } or { falling, power }', isFactor)
 
-/** into = Σ factor·array, over the whole of flat arrays. */
+/** into = Σ factor·array, element by element. */
 export interface Combine {
   readonly do: 'combine'
   readonly into: string
   readonly terms: readonly (readonly [Factor, string])[]
   readonly ago?: number
-  /** Only where the one term is farther than that from what is there: an event. */
+  /** Writes only if the L2 distance between the single term and `into` exceeds this threshold. */
   readonly beyond?: Factor
-  /** Of running statistics alone, such as those of a batch norm. */
+  /** Changes only running statistics, such as those of a batch norm. */
   readonly only?: 'statistics'
 }
 
@@ -53,7 +53,7 @@ export const combine: InstructionRule<Combine, WorkingRank> = {
       if (Math.sqrt(Math.max(0, squared)) <= rank.factor(beyond)) return
     }
     news.add(into)
-    // What is written is read first; without it the first term starts the sum.
+    // If `into` is among the terms, it starts the sum, because it is overwritten. Otherwise the first term does.
     const own = terms.findIndex(([, name]) => name === into)
     const first = Math.max(0, own)
     const addUp = (target: F32, sources: readonly F32[]): void => {
@@ -72,7 +72,7 @@ export const combine: InstructionRule<Combine, WorkingRank> = {
   },
 }
 
-/** Where ranks hold parts of the gradient, its norm is that of all parts, each counted once. */
+/** Clips a sharded gradient by its global norm, in which every parameter counts once. */
 function* clipTogether(rank: WorkingRank): RankTask {
   const { kernels, job, sums } = rank
   const { ranges } = job.layout
@@ -104,7 +104,7 @@ export const weigh: ShortForm<Weigh> = {
   standsFor: ({ buffer }) => [{ do: 'combine', into: buffer, terms: [[{ share: 1 }, buffer]] }],
 }
 
-/** Clips the gradient where the job asks for it. `update` does so itself: this is for who makes something of the gradient before. */
+/** Clips the gradient if the job asks for it. `update` clips, too, so this is needed only if the gradient is used before. */
 export interface Clip {
   readonly do: 'clip'
 }
@@ -121,7 +121,7 @@ export const clip: InstructionRule<Clip, WorkingRank> = {
   },
 }
 
-/** Clips the gradient where the job asks for it, then applies the update rule to the replica: the only writer of parameters and slots. */
+/** Clips the gradient if the job asks for it, and applies the optimiser to the replica. */
 export interface Update {
   readonly do: 'update'
 }

@@ -1,4 +1,4 @@
-/** What a network computes on a batch. */
+/** Instructions that load a batch and run the network on it. */
 import type { RankTask } from '../../../fabric/launch.ts'
 import { bytesOf } from '../../../memory/bytes-of.ts'
 import { recv } from './exchanges.ts'
@@ -9,12 +9,12 @@ import type { AnyRank, InstructionRule, ShortForm, WorkingRank } from './rule.ts
 /** Begins a frame with rows of the next global batch. */
 export interface Batch {
   readonly do: 'batch'
-  /** Part `part` of `of` (default: this rank's of all ranks'). */
+  /** Loads part `part` of `of` equal parts (default: this rank's part of all ranks). */
   readonly part?: number
   readonly of?: number
-  /** Of so many batches later, where a pipeline has several under way. */
+  /** Loads the batch that is this many steps ahead, for a pipeline with several batches in flight. */
   readonly ahead?: number
-  /** Not the next one, but one that another rank has written. */
+  /** Loads a batch that another rank has written, instead of the next one. */
   readonly replays?: Replays
 }
 
@@ -45,16 +45,16 @@ function* begun({ replays }: Batch, rank: AnyRank): RankTask {
   if (replays) yield* recv.perform({ do: 'recv', values: replays.values, from: replays.from }, rank) as RankTask
 }
 
-/** Runs a piece of the Program's graphs on a frame. */
+/** Runs one of the Program's subgraphs on a frame. */
 export interface Run {
   readonly do: 'run'
   readonly piece: string
   readonly ago?: number
-  /** The array that it reads as parameters (default `parameters`). */
+  /** The array to use as parameters (default: `parameters`). */
   readonly weights?: string
-  /** Loss and gradients are added to what is there. */
+  /** Adds the loss and the gradients to their current values. */
   readonly adds?: boolean
-  /** Part `part` of `of` of the frame's rows (default: all). */
+  /** Uses part `part` of `of` equal parts of the frame's rows (default: all rows). */
   readonly part?: number
   readonly of?: number
 }
@@ -73,12 +73,12 @@ export const run: InstructionRule<Run, WorkingRank> = {
   simulated: ({ piece, of = 1 }, rank) => rank.spend(rank.costs.run(piece, rank.rows / of)),
 }
 
-/** Forward and backward: writes loss and gradients. With several micro-batches, one after another, added up. */
+/** The forward and backward pass, which writes the loss and the gradients. Micro-batches run one after another and are summed. */
 export interface Gradients {
   readonly do: 'gradients'
-  /** Segment k of a model cut by `bucket`, all of it when absent. */
+  /** Runs only the segment of the backward pass that finishes this bucket (default: the whole pass). */
   readonly segment?: number
-  /** Added to what is there, as where a rank has several portions of a batch. */
+  /** Adds to the current gradient, for a rank that computes several portions of a batch. */
   readonly adds?: boolean
 }
 
@@ -95,7 +95,7 @@ export const gradients: ShortForm<Gradients> = {
     })
     const whole = (parts: number): Run[] => Array.from({ length: parts }, (_, part) => segments.map((name) => piece(name, part))).flat()
     if (segment === undefined) return whole(of)
-    // What a bucket is summed with over the ranks is complete after the last micro-batch: only that one comes bucket by bucket.
+    // A bucket is complete only after the last micro-batch, so only that micro-batch runs bucket by bucket.
     return [...(segment === 0 ? whole(of - 1) : []), piece(segments[segment] as string, of - 1)]
   },
 }

@@ -1,8 +1,8 @@
-/** What ranks do between their steps: they count them, agree to stop or to save, score and save. */
+/** Instructions that run between steps: counting, agreeing to stop or to save, evaluating and saving. */
 import { flag, optional, word, wordOf } from './fields.ts'
 import { type InstructionRule, nothing, type WorkingRank } from './rule.ts'
 
-/** Counts the step, its samples and times; throttled to the driver. */
+/** Counts the step, and reports it to the driver at a limited rate. */
 export interface Report {
   readonly do: 'report'
 }
@@ -15,7 +15,7 @@ export const report: InstructionRule<Report, WorkingRank> = {
   simulated: (_, rank) => rank.report(),
 }
 
-/** Ranks learn whether to stop or to save: from the tail of what was summed, by a small exchange of its own, or each alone. */
+/** Decides whether to stop or to save: from the tail of the last sum, by a small all-reduce, or on each rank alone. */
 export interface Agree {
   readonly do: 'agree'
   readonly by: 'tail' | 'exchange' | 'alone'
@@ -32,12 +32,13 @@ export const agree: InstructionRule<Agree, WorkingRank> = {
   },
 }
 
-/** Scores the model, rows shared out over the ranks. */
+/** Scores the model. The ranks share the rows. */
 export interface Evaluate {
   readonly do: 'evaluate'
   /**
-   * `replica`: this rank's parameters, which all ranks share; `average`: of the averaged parameters; `snapshot`: rank 0 only copies, nobody waits;
-   * `snapshots`: all ranks score the copies; `learner`: what a classical learner reports; or an array that the Program declares.
+   * The parameters to score. `replica`: those that all ranks have. `average`: the mean over the ranks. `snapshot`: rank 0 only copies them,
+   * and no rank waits. `snapshots`: all ranks score these copies. `learner`: the score of a statistic system. Any other value names a
+   * declared array.
    */
   readonly of: 'replica' | 'average' | 'snapshot' | 'snapshots' | 'learner' | (string & {})
 }
@@ -50,7 +51,10 @@ export const evaluate: InstructionRule<Evaluate, WorkingRank> = {
   checked: ({ of }, rank) => (of === 'snapshot' ? undefined : rank.meet(`evaluate ${of}`)),
 }
 
-/** Saves, if `agree` said so or `always`. What is saved follows from the Program: one replica, every rank's, or the store. */
+/**
+ * Saves a checkpoint if `agree` decided so, or `always`. The Program determines its content: one replica, that of every rank, or the
+ * parameter server.
+ */
 export interface Checkpoint {
   readonly do: 'checkpoint'
   readonly always?: boolean

@@ -6,11 +6,11 @@ const counts = (speeds: readonly number[], portions: number): number[] => {
   return speeds.map((_, rank) => owners.filter((owner) => owner === rank).length)
 }
 
-it('ranks of the same speed take turns', () => {
+it('dealPortions alternates between ranks of equal speed', () => {
   expect(dealPortions([3, 3, 3], 7)).toEqual([0, 1, 2, 0, 1, 2, 0])
 })
 
-it('shares follow the speeds, and nobody is left without', () => {
+it('dealPortions follows the speeds, and gives every rank at least one portion', () => {
   expect(counts([5, 5, 5, 1], 16)).toEqual([5, 5, 5, 1])
   expect(counts([2, 1, 1], 16)).toEqual([8, 4, 4])
   expect(counts([1000, 1], 8)).toEqual([7, 1])

@@ -1,11 +1,11 @@
-/** Ranks that compute as many portions of each batch as they are fast (Ye et al. 2020). */
+/** Dynamic batch sizes: faster ranks compute more portions of each batch (Ye et al. 2020). */
 import { atLeast } from './fields.ts'
 import { type InstructionRule, nothing, type WorkingRank } from './rule.ts'
 
-/** Ranks tell each other how fast they compute, and deal the portions of the next batches out accordingly. */
+/** The ranks exchange their speeds, and reassign the portions of the next batches accordingly. */
 export interface Deal {
   readonly do: 'deal'
-  /** Of each global batch. */
+  /** The number of portions per global batch. */
   readonly portions: number
 }
 
@@ -25,10 +25,10 @@ export const deal: InstructionRule<Deal, WorkingRank> = {
 }
 
 /**
- * Who computes which portions of a global batch, all of the same size: portion r is rank r's, each further one goes to the rank that will be done with it first.
- * So the slowest rank ends as early as portions of that size allow.
- * @param speeds - Portions that each rank computes in a second
- * @returns rank by portion
+ * Assigns equally sized portions of a global batch to ranks. Rank r gets portion r, and each further portion goes to the rank that would
+ * finish it first. This minimises the time of the slowest rank.
+ * @param speeds - Portions per second of each rank
+ * @returns the rank of each portion
  */
 export function dealPortions(speeds: readonly number[], portions: number): number[] {
   const owners = speeds.map((_, rank) => rank)

@@ -1,4 +1,4 @@
-/** Sums, messages and meetings of ranks. */
+/** Instructions for collectives and messages. */
 import { type AllReduceAlgorithm, allReduceAlgorithms, blockRange } from '../../../fabric/communicator.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
@@ -24,14 +24,14 @@ export const broadcast: InstructionRule<Broadcast> = exchange({
 export interface AllReduce {
   readonly do: 'allReduce'
   readonly buffer: string
-  /** One bucket of the layout only. */
+  /** Sums only this bucket. */
   readonly bucket?: number
   readonly algorithm: AllReduceAlgorithm
-  /** The rank goes on meanwhile, until `join`. */
+  /** The rank continues while the sum runs. `join` waits for it. */
   readonly overlap?: boolean
-  /** Over the ranks of this rank's part of a declared grouping only. */
+  /** Sums only within this rank's group of a declared grouping. */
   readonly over?: string
-  /** Sends codes; what is summed is what they decode to, in rank order, the same on every rank. The tail travels as it is. */
+  /** Compresses the buffer. The decoded values are summed in rank order, so every rank gets the same result. The tail is not compressed. */
   readonly codec?: CodecSpec
   readonly ago?: number
 }
@@ -46,14 +46,14 @@ const summed: InstructionRule<AllReduce> = exchange({
     codec: optional({ expected: () => codecForms, accepts: (value, { own }) => isCodecSpec(value, own) }),
     ago: optional(atLeast(0)),
   },
-  // How gradients are summed does not change what is learned, unless they are coded.
+  // The all-reduce algorithm for gradients does not change what is learned, but compression does.
   learned: ({ buffer, codec }) => (buffer === 'gradients' ? codec && { codec } : `sum ${buffer}`),
   *perform({ buffer, bucket, algorithm, overlap, over, codec, ago }, rank) {
     const { exchanges } = rank
     if (codec && bucket !== undefined && exchanges.lastBucket > 0)
-      throw new ConfigError('allReduce: codes are of all layers at once — expected a codec or a bucket, got both')
+      throw new ConfigError('allReduce: a codec compresses all layers at once — expected a codec or a bucket, got both')
     if (bucket === undefined || bucket === exchanges.lastBucket) rank.beforeSum(buffer)
-    // The thread beside the rank sums gradients over all ranks; anything else is under way from here.
+    // The service thread handles only uncompressed gradients over all ranks. This thread starts all other sums.
     const isItsWork = buffer === 'gradients' && over === undefined && codec === undefined
     if (overlap && isItsWork && rank.overlap) return rank.overlap.post(bucket ?? 0)
     const comm = exchanges.among(over)
@@ -75,7 +75,7 @@ export const allReduce: InstructionRule<AllReduce> = {
   },
 }
 
-/** Puts together what every rank has a part of, in rank order. */
+/** Concatenates the parts of all ranks, in rank order. */
 export interface AllGather extends InParts {
   readonly do: 'allGather'
 }
@@ -84,11 +84,11 @@ interface InParts {
   readonly from: string
   readonly into: string
   readonly over: string
-  /** Elements that stay together, those of a row: parts are equal, the first ones larger by a row where they must be. */
+  /** The length of a row, which is never split. Parts are equal, except that the first ones may have one more row. */
   readonly width?: number
-  /** Or the elements of each part. */
+  /** The length of each part, as an alternative to `width`. */
   readonly lengths?: readonly number[]
-  /** The parameter that is dealt out: a flat array has this rank's part of it. */
+  /** The sharded parameter, if this rank's part is in a flat array. */
   readonly parameter?: string
 }
 
@@ -112,7 +112,7 @@ export const allGather: InstructionRule<AllGather> = exchange({
   },
 })
 
-/** Sums an array over the ranks and hands each its part: the way back of `allGather`. `from` is scratch afterwards. */
+/** Sums an array over the ranks and gives each rank its part. This is the backward pass of `allGather`. `from` is overwritten. */
 export interface ReduceScatter extends InParts {
   readonly do: 'reduceScatter'
 }
@@ -128,7 +128,7 @@ export const reduceScatter: InstructionRule<ReduceScatter> = exchange({
   },
 })
 
-/** An array that has room for all parts, and the elements of each. */
+/** The view that holds all parts, and the length of each. */
 function wholeOf(whole: NumericArray, { width = 1, lengths }: InParts, ranks: number) {
   if (lengths) return { whole: whole.subarray(0, sumOf(lengths)) as NumericArray, lengths }
   const each = Array.from({ length: ranks }, (_, rank) => {
@@ -147,7 +147,7 @@ function partIn(rank: AnyRank, name: string, { parameter }: InParts, length: num
 
 const sumOf = (lengths: readonly number[]): number => lengths.reduce((sum, length) => sum + length, 0)
 
-/** Until every overlapped exchange has completed, and every message from a flat array has gone. */
+/** Waits for all overlapped collectives, and for all sends from flat arrays. */
 export interface Join {
   readonly do: 'join'
 }
@@ -173,20 +173,20 @@ export const barrier: InstructionRule<Barrier> = exchange({
   },
 })
 
-/** Hands values of a frame to another rank, without waiting for it: a frame is not begun again before they have gone. */
+/** Sends values of a frame to another rank without waiting. The frame is not reused before they have been sent. */
 export interface Send {
   readonly do: 'send'
   readonly values: readonly string[]
   readonly to: number
-  /** Only these elements, from the first to before the last: some rows of what the receiver has no more of, or more. */
+  /** Sends only the elements `[start, end)`, for a receiver that has a different number of rows. */
   readonly part?: readonly [start: number, end: number]
   readonly ago?: number
-  /** On both ends: an array that its last `combine` left as it was is not sent again; the receiver keeps what it has. */
+  /** Skips an array that its last `combine` left unchanged, so that the receiver keeps its copy. Set it on both sides. */
   readonly news?: boolean
 }
 
 const partOfArray = optional(
-  like('start and end of some elements', (value) => Array.isArray(value) && value.length === 2 && value.every((each) => isWhole(each, 0))),
+  like('a range [start, end]', (value) => Array.isArray(value) && value.length === 2 && value.every((each) => isWhole(each, 0))),
 )
 
 export const send: InstructionRule<Send> = exchange({

@@ -1,4 +1,4 @@
-/** Batches that one rank writes and another learns from whenever it likes. */
+/** Batches that one rank writes and another rank trains on at its own pace. */
 import { edgePrefix } from '../../../graph/graph.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
 import { bytesOf } from '../../../memory/bytes-of.ts'
@@ -9,7 +9,7 @@ import { atLeast, isWhole, like, names } from './fields.ts'
 import type { InstructionRule, WorkingRank } from './rule.ts'
 import { skip } from './stores.ts'
 
-/** Writes values of the last frame to another rank, which reads them in a `batch` with `replays`. Waits only while many letters lie unread. */
+/** Sends values of the last frame to another rank, which reads them in a `batch` with `replays`. It waits only if the outbox is full. */
 export interface Write {
   readonly do: 'write'
   readonly values: readonly string[]
@@ -24,12 +24,12 @@ export const write: InstructionRule<Write, WorkingRank> = {
     yield post.send(to, entryTag, bytesOf(Int32Array.of(rank.step, rank.frames.number)))
     for (const name of values) yield post.send(to, valueTag, bytesOf(rank.array(name)))
   },
-  // Ranks that only count steps keep pace: there, an entry is a message.
+  // In dry runs the ranks keep in step, so an entry is an ordinary message.
   checked: ({ values, to }, rank) => send.perform({ do: 'send', values, to }, rank),
   simulated: ({ values, to }, rank) => send.perform({ do: 'send', values, to }, rank),
 }
 
-/** A batch is one of the last `entries` that rank `from` has written, with these values of it: the one that was used least, and not more than `uses` times. */
+/** Takes `values` from the least used of the last `entries` batches that rank `from` has written. A batch is used at most `uses` times. */
 export interface Replays {
   readonly values: readonly string[]
   readonly from: number
@@ -45,7 +45,10 @@ export const replaysField = like('{ values, from, entries, uses }', (value) => {
   return areEdges && isWhole(from, 0) && isWhole(entries, 1) && isWhole(uses, 1)
 })
 
-/** What to learn from next. This rank's steps are those of the writer: it makes more while nothing new comes, and fewer where it is slower. */
+/**
+ * Returns the next entry to train on. This rank counts the writer's steps, so it repeats a step while nothing new arrives, and skips steps
+ * if it is slower.
+ */
 export function* nextEntry({ from, entries, uses }: Replays, rank: WorkingRank): RankTask<Entry> {
   const { exchanges, clock } = rank
   const { post, room } = exchanges.letters as Letters

@@ -1,6 +1,6 @@
 /**
- * What one kind of instruction is: its fields, what it counts as, what a rank does for it, and what of that happens on ranks that compute
- * nothing, together in one place. The table of all of them is `table.ts`.
+ * A rule defines one kind of instruction: its fields, how its time is booked, and what it does in training, in the deadlock check and in a
+ * simulation. The interfaces here list what rules need from each kind of rank. `table.ts` lists all rules.
  * @packageDocumentation
  */
 import type { AllReduceAlgorithm, Request } from '../../../fabric/communicator.ts'
@@ -20,27 +20,25 @@ import type { Agree } from './control.ts'
 import type { FieldsOf } from './fields.ts'
 import type { BasicInstruction } from './table.ts'
 
-/** What an instruction has begun: it is waited for. */
+/** The result of an instruction. The executor waits for it. */
 export type Work = RankTask | Promise<void> | void
 
-/**
- * What every rank has: one that works, one that is checked before the start, one that is simulated. So exchanges are the same code on all.
- */
+/** The part that all kinds of rank share, so that they can communicate with the same code. */
 export interface AnyRank {
   readonly exchanges: Exchanges
-  /** An array by its name; of the frame of `ago` batches before the last, where frames have one each. */
+  /** An array by name. For a value of a frame, `ago` selects an earlier batch. */
   array(name: string, where?: { readonly bucket?: number | undefined; readonly ago?: number | undefined }): NumericArray
-  /** Called just before an array is summed: puts this rank's wishes into its tail. */
+  /** Writes this rank's flags to stop and to save into the tail of an array, just before it is summed. */
   beforeSum(name: string): void
   /** Whether the last `combine` into an array changed it. */
   isNews(name: string): boolean
-  /** Where this rank's part of a parameter lies in its flat arrays. */
+  /** The position of this rank's shard of a parameter in its flat arrays. */
   rangeOf?(name: string): ParameterRange
-  /** This rank's part of a table that lies on disk. */
+  /** This rank's shard of a table, if it is on disk. */
   diskOf?(name: string): DiskTable | undefined
-  /** Sums that travel as codes. */
+  /** Computes compressed sums. */
   readonly coded?: CodedSums | undefined
-  /** The thread beside the rank, where the fabric has one. */
+  /** The rank's service thread, if the fabric has one. */
   readonly overlap?: OverlapChannel | undefined
 }
 
@@ -144,30 +142,30 @@ export interface InstructionCosts {
   code?(spec: CodecSpec, elements: number, ranks: number): number
 }
 
-/** What the rule of any instruction says. */
+/** The fields that all rules have. */
 interface AnyRule<I extends { readonly do: string }> {
   readonly fields: FieldsOf<I>
   readonly activity: Activity
-  /** What the fingerprint of what is learned says of it: default the instruction as it stands; undefined: nothing. */
+  /** The instruction's contribution to `learningHash`, or undefined for none (default: the instruction itself). */
   learned?(instruction: I): unknown
 }
 
-/** Everything about one kind of instruction. `R`: the ranks that know it. */
+/** The rule for one kind of instruction. `R` is the interface that `perform` needs. */
 export interface InstructionRule<I extends { readonly do: string }, R = AnyRank> extends AnyRule<I> {
-  /** What a rank does; what it returns is waited for. */
+  /** Executes the instruction in training. */
   perform(instruction: I, rank: R): Work
-  /** What of it happens before the start, on ranks that only find out whether they meet; default nothing. */
+  /** Executes it in the deadlock check (default: nothing). */
   checked?(instruction: I, rank: CheckedRank): Work
-  /** What of it happens on ranks that only know what things cost; default nothing. */
+  /** Executes it in a simulation (default: nothing). */
   simulated?(instruction: I, rank: TimedRank): Work
 }
 
-/** An instruction that others take the place of before ranks start (see `short-forms.ts`). */
+/** An instruction that is replaced by others before the ranks start (see `short-forms.ts`). */
 export interface ShortForm<I extends { readonly do: string }> extends AnyRule<I> {
   standsFor(instruction: I, spelling: Spelling): readonly BasicInstruction[]
 }
 
-/** An exchange that ranks make whether they compute or not. */
+/** The rule for an instruction that communicates in the same way on all kinds of rank. */
 export function exchange<I extends { readonly do: string }>(
   rule: Omit<InstructionRule<I>, 'activity' | 'checked' | 'simulated'>,
 ): InstructionRule<I> {

@@ -1,15 +1,15 @@
-/** What neighbours hand each other. */
+/** The halo exchange between neighbouring ranks. */
 import { array, like, wordOf } from './fields.ts'
 import { exchange, type InstructionRule } from './rule.ts'
 
-/** Ranks of a group stand in a row: each hands `from` to the one `by` places on, and has in `into` what comes from the other side. */
+/** Each rank of a group sends `from` to rank + `by`, and receives `into` from rank − `by`. */
 export interface Shift {
   readonly do: 'shift'
   readonly from: string
   readonly into: string
   readonly over: string
   readonly by: 1 | -1
-  /** What stands in `into` where nobody hands anything over. */
+  /** The value that fills `into` on the rank at the edge, which has no sender. */
   readonly ends: number
 }
 

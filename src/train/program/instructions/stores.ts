@@ -1,10 +1,10 @@
-/** What ranks do with the declared store (Li et al. 2014). */
+/** Instructions for the parameter server (Li et al. 2014). */
 import type { RankTask } from '../../../fabric/launch.ts'
 import { clipGradient } from '../../parameters/clip-gradient.ts'
 import { array, optional } from './fields.ts'
 import type { DryRank, InstructionRule, WorkingRank } from './rule.ts'
 
-/** Sends an array (default: the gradient) to the store and advances this rank's clock. */
+/** Sends an array (default: the gradient) to the parameter server, and advances this rank's clock. */
 export interface Push {
   readonly do: 'push'
   readonly buffer?: string
@@ -28,12 +28,12 @@ export const push: InstructionRule<Push, WorkingRank> = {
     yield rank.carry('push')
     rank.spend(rank.costs.update?.(rank.layout.length) ?? 0)
     rank.clocks.push(rank.rank)
-    // What a spring leaves of the pushed array is its answer.
+    // With the `elastic` rule, the server replies with the updated array.
     if (rank.hasSprings) yield rank.carry('pull')
   },
 }
 
-/** Reads the parameters from the store as soon as its admission rule lets this rank go on. */
+/** Reads the parameters from the server as soon as its admission rule allows it. */
 export interface Pull {
   readonly do: 'pull'
 }
@@ -42,7 +42,7 @@ export const pull: InstructionRule<Pull, WorkingRank> = {
   fields: {},
   activity: 'exchange',
   *perform(_, rank) {
-    // The tail comes back summed where the store sums what is pushed; `agree` reads it from the parameters then.
+    // A server that sums pushes returns the summed tail with the parameters, so `agree` must read it there.
     rank.lastSummed = 'parameters'
     if (rank.store) skip(rank, (yield* rank.store.pull(rank.flat('parameters'), rank.step + 1)) - rank.step - 1)
   },
@@ -54,7 +54,7 @@ export const pull: InstructionRule<Pull, WorkingRank> = {
   },
 }
 
-/** Who was late goes on with the others, and leaves them the steps that they made meanwhile. */
+/** Advances a late rank by the steps that the others took without it. */
 export function skip(rank: { step: number; skipped: number }, steps: number): void {
   rank.step += steps
   rank.skipped += steps
@@ -64,7 +64,7 @@ function* admitted({ clocks, rank, until }: DryRank): RankTask {
   yield until(`a pull at clock ${clocks.of(rank, 'pull')}`, () => clocks.admits(rank))
 }
 
-/** This rank pushes no more: its clock no longer holds others back. */
+/** Declares that this rank will push no more, so that the others do not wait for it. */
 export interface Retire {
   readonly do: 'retire'
 }

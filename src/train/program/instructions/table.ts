@@ -9,7 +9,7 @@ import { shift } from './shift.ts'
 import { pull, push, retire } from './stores.ts'
 import { arrangeRows, fetchRows, giveRows, noteRows } from './tables.ts'
 
-/** Every instruction by its name. A new one is its type, its rule beside it, and a row here. */
+/** All instructions by name. To add one, write its type and its rule, and list it here. */
 export const instructions = {
   batch,
   run,
@@ -51,15 +51,15 @@ interface Call {
   readonly stage: 'setup' | 'body' | 'drain'
 }
 
-/** What an instruction is called, and the instruction of that name. */
+/** The names of the instructions, and the instruction type for a name. */
 export type InstructionKind = keyof Rules | Call['do']
 export type InstructionOf<K extends InstructionKind> = K extends keyof Rules ? RuledBy<Rules[K]> : Call
 type RuledBy<R> = R extends { perform(instruction: infer I, rank: never): unknown } ? I : R extends ShortForm<infer I> ? I : never
 
-/** One thing that a rank does: everything but a loop. */
+/** An instruction that is not a loop. */
 export type BasicInstruction = { readonly [K in InstructionKind]: InstructionOf<K> }[InstructionKind]
 
-/** The rule of an instruction, for any rank: which instructions a rank knows was checked before the start. */
+/** The rule of an instruction. The instruction was validated before the start. */
 export function ruleOf({ do: kind }: BasicInstruction): InstructionRule<BasicInstruction, unknown> & Partial<ShortForm<BasicInstruction>> {
   return instructions[kind as keyof Rules] as unknown as InstructionRule<BasicInstruction, unknown>
 }

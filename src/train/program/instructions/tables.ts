@@ -1,10 +1,10 @@
-/** Rows of a table that is dealt out over the ranks. */
+/** Instructions for embedding tables that are sharded over the ranks. */
 import type { RankTask } from '../../../fabric/launch.ts'
 import type { F32 } from '../../../memory/dtype.ts'
 import { array, text, word } from './fields.ts'
 import type { InstructionRule, TimedRank, WorkingRank } from './rule.ts'
 
-/** Rows from their owners. */
+/** Fetches rows from the ranks that own them. */
 export interface FetchRows {
   readonly do: 'fetchRows'
   readonly table: string
@@ -21,7 +21,7 @@ export const fetchRows: InstructionRule<FetchRows, WorkingRank> = {
   simulated: ({ into }, rank) => swap(rank, into),
 }
 
-/** Their gradients back to the owners, who add them up. */
+/** Sends the gradients of the fetched rows to their owners, which add them up. */
 export interface GiveRows {
   readonly do: 'giveRows'
   readonly table: string
@@ -36,7 +36,7 @@ export const giveRows: InstructionRule<GiveRows> = {
   simulated: ({ from }, rank) => swap(rank, from),
 }
 
-/** Owners of a table on disk hear which rows a batch reads, before the first step. */
+/** Tells the owners of a table on disk which rows a batch reads. It runs before the first step. */
 export interface NoteRows {
   readonly do: 'noteRows'
   readonly table: string
@@ -50,7 +50,10 @@ export const noteRows: InstructionRule<NoteRows> = {
   checked: ({ table }, rank) => rank.meet(`rows of ${table}`),
 }
 
-/** They put rows into the same blocks that noted batches read together; or anywhere, as a hash would. */
+/**
+ * Reorders a table on disk. `together` puts rows that the noted batches read together into the same blocks, and `hash` places them
+ * randomly.
+ */
 export interface ArrangeRows {
   readonly do: 'arrangeRows'
   readonly table: string
@@ -63,10 +66,7 @@ export const arrangeRows: InstructionRule<ArrangeRows, WorkingRank> = {
   perform: ({ table, by }, rank) => rank.diskOf(table)?.arrange(by),
 }
 
-/**
- * Every rank has a part of the rows of every other one: as many bytes as if no two were the same, and as if all batches were as small as
- * the last.
- */
+/** Simulates the exchange of rows as an even all-to-all. It assumes that no row repeats, and that all ranks have the smallest batch. */
 function* swap(rank: TimedRank, name: string): RankTask {
   const { comm } = rank.exchanges
   const values = rank.array(name)
