@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { startCommand } from './start-command.ts'
 
-it('hears Ctrl-C while it measures', async () => {
+it('tutti claims stops on Ctrl-C while it measures', async () => {
   const command = startCommand(['claims', 'gpipe', '--json'])
   await command.says('gpipe on transformer-lm')
   command.child.kill('SIGINT')

@@ -11,7 +11,7 @@ import { startCommand } from './start-command.ts'
 const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 const folder = () => join(mkdtempSync(join(tmpdir(), 'tutti-output-')), 'run')
 
-describe.skipIf(!existsSync('/dev/full'))('a full disk behind standard output', () => {
+describe.skipIf(!existsSync('/dev/full'))('standard output on a full disk', () => {
   it.each([
     [['systems'], 1, /^tutti: standard output: the result cannot be printed — ENOSPC [^\n]*\n$/],
     [['systems', '--json'], 1, /^tutti: standard output: [^\n]*\n$/],
@@ -25,14 +25,14 @@ describe.skipIf(!existsSync('/dev/full'))('a full disk behind standard output', 
 })
 
 describe('a closed terminal', () => {
-  it('stops a run at a common step and saves it, also when nobody reads its output any more', async () => {
+  it('stops the run at a common step and saves it, although nothing reads the output', async () => {
     const out = folder()
     const endless = ['--workload', 'mlp/waveform', '--steps', '10000000', '--evaluate-every', '50']
     const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
     await command.says('accuracy')
     command.child.stdout!.destroy()
     command.child.stderr!.destroy()
-    // The shell and the system may both send it.
+    // Both the shell and the operating system may send SIGHUP.
     command.child.kill('SIGHUP')
     command.child.kill('SIGHUP')
     expect(await command.ended).toBe(130)

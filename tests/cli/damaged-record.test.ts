@@ -1,4 +1,4 @@
-/** Whatever a file in the folder of a run holds: the run goes on without it, or one line names it. */
+/** With any content in a file of the run folder, the run either resumes or names that file in a one-line error. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -19,7 +19,7 @@ async function run(...args: readonly string[]): Promise<{ readonly exitCode: num
   return { exitCode, stderr }
 }
 
-it('a run goes on, or names the file that is damaged', { timeout: 120_000 }, async () => {
+it('a run resumes, or names the damaged file', { timeout: 120_000 }, async () => {
   const whole = join(home, 'whole')
   expect(await run('--workload', 'ols/linear-small', '--rows', '100', '--out', whole)).toMatchObject({ exitCode: 0 })
   const files = readdirSync(whole, { recursive: true, encoding: 'utf8' }).filter((name) => statSync(join(whole, name)).isFile())

@@ -1,4 +1,4 @@
-/** `tutti fit` and what `tutti predict` makes of its models, on tables as people have them. */
+/** `tutti fit` on realistic tables, and `tutti predict` with its models. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ writeFileSync(
 const hasAdult = await hasData('adult')
 
 describe('tutti fit', () => {
-  it('learns a table, says how well and by what, and keeps a model that predicts from another file', async () => {
+  it('fits a table, reports the score and the system, and saves a model that predicts another file', async () => {
     const out = join(folder, 'run')
     const onnx = join(folder, 'people.onnx')
     const { exitCode, json } = await withJson('fit', '--estimator', 'ada-boost', '--set', 'max-depth=3', '--data', people, '--out', out)
@@ -70,9 +70,9 @@ describe('tutti fit', () => {
     expect((value!.data as Float32Array)[0]).toBeGreaterThan(20)
   })
 
-  it('scores on held-out rows and saves a model that has learned all rows', slow, async () => {
+  it('scores held-out rows, and saves a model that was fitted on all rows', slow, async () => {
     const file = join(folder, 'points.csv')
-    // A chessboard: the nearest neighbour of a field that was learned is the field itself, of any other field one of the other colour.
+    // A chessboard. The nearest neighbour of a training square is the square itself. For any other square, it has the opposite colour.
     const colour = (row: number): string => (((row % 20) + Math.floor(row / 20)) % 2 === 0 ? 'black' : 'white')
     writeFileSync(
       file,
@@ -90,9 +90,9 @@ describe('tutti fit', () => {
     expect(await right(scored)).toBeLessThan(260)
   })
 
-  it('saves the model in another folder when its file cannot be written, and says so with code 1', slow, async () => {
+  it('saves the model in another folder and exits with code 1 if its file cannot be written', slow, async () => {
     const out = join(folder, 'full')
-    // A folder where the file should be stands for a disk without room.
+    // A folder in place of the file simulates a full disk.
     mkdirSync(join(out, 'model.safetensors', 'in-the-way'), { recursive: true })
     const { exitCode, stderr } = await runCommand(['fit', '--estimator', 'gaussian-nb', '--data', people, '--out', out], folder)
     expect(exitCode).toBe(1)
@@ -100,7 +100,7 @@ describe('tutti fit', () => {
     expect((await runCommand(['predict', path!, people])).exitCode).toBe(0)
   })
 
-  it('keeps the old model until there is a new one, and no longer', slow, async () => {
+  it('keeps the old model exactly until the new one exists', slow, async () => {
     const out = join(folder, 'over')
     const model = join(out, 'model.safetensors')
     const fit = ['fit', '--data', people, '--out', out, '--force', '--estimator']
@@ -118,12 +118,12 @@ describe('tutti fit', () => {
     expect(readdirSync(out).filter((name) => /\.(onnx|safetensors|svg)$/.test(name))).toEqual(['model.onnx'])
   })
 
-  it('refuses a file for --save that cannot be written before it learns', async () => {
+  it('rejects an unwritable --save file before it fits', async () => {
     const { exitCode, stderr } = await tutti('fit', '--estimator', 'ada-boost', '--data', people, '--save', join(people, 'model.onnx'))
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/cannot write .*model\.onnx — ENOTDIR/)])
   })
 
-  it('reads a table as its flags say, and so does every model that it writes', slow, async () => {
+  it('applies the table flags, and saves them in every model', slow, async () => {
     const file = join(folder, 'sales.csv')
     const price = (row: number): string => (row % 9 === 4 ? 'closed' : `$${1100 + ages[row]!}`)
     writeFileSync(
@@ -146,7 +146,7 @@ describe('tutti fit', () => {
     for (const [row, value] of (await values(onnx)).entries()) expect(value).toBeCloseTo(said[row]!, 3)
   })
 
-  it('tells apart what only float64 does, where asked', slow, async () => {
+  it('distinguishes values that need float64, if asked to', slow, async () => {
     const times = join(folder, 'times.csv')
     const rest = table(['when', 'size'], (row) => [1_700_000_000 + 60 * (row % 3) + (row % 7), row % 3])
     writeFileSync(times, rest)
@@ -156,7 +156,7 @@ describe('tutti fit', () => {
     expect((await runCommand([...learn, join(folder, 'rounded')])).stderr).toContain('--dtype float64 keeps them')
   })
 
-  it('writes over the record of a fit that failed before it learned', slow, async () => {
+  it('overwrites the record of a fit that failed before it learned anything', slow, async () => {
     const counts = join(folder, 'counts.csv')
     writeFileSync(
       counts,
@@ -176,7 +176,7 @@ describe('tutti fit', () => {
     expect(clusters.reduce((sum, cluster) => sum + cluster.rows, 0)).toBe(rows)
   })
 
-  it('says which rows are outliers', async () => {
+  it('reports which rows are outliers', async () => {
     const file = join(folder, 'odd.csv')
     writeFileSync(
       file,
@@ -186,7 +186,7 @@ describe('tutti fit', () => {
     expect((await runCommand(['fit', ...args])).stdout).toMatch(/^others {2}297 rows\noutliers {2}3 rows$/m)
   })
 
-  it('tells ranks and memory once, and then that all rows are learned', async () => {
+  it('prints workers and memory once, and then announces the refit on all rows', async () => {
     const { stderr } = await runCommand(['fit', '--estimator', 'gaussian-nb', '--data', people, '--out', join(folder, 'told')])
     expect(stderr.match(/^(1 rank|fitting).*/gm)).toEqual([expect.stringContaining('needed of'), 'fitting again on all 300 rows'])
   })
@@ -204,7 +204,7 @@ describe('tutti fit', () => {
     ...(hasAdult ? [targetOfAdult] : []),
     [['--estimator', 'ridge', '--data', 'led-24', '--task', 'values'], /--task values is for .*: the task of led-24 is classes/],
     [['--estimator', 'ridge', '--data', 'led-24'], /ridge does not learn classes.* k-neighbors$/],
-  ])('says in one line what is wrong: %s', async (given, message) => {
+  ])('rejects %s with one line', async (given, message) => {
     const { exitCode, stderr } = await tutti('fit', ...given, '--out', join(folder, 'never'))
     expect(exitCode).toBe(2)
     expect(stderr.trim().split('\n').at(-1)).toMatch(message)

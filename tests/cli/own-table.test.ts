@@ -1,4 +1,4 @@
-/** A table of one's own, from the file to predictions: `tutti data show`, `tutti run --data`, `tutti predict`. */
+/** From a user's table to predictions: `tutti data show`, `tutti run --data`, `tutti predict`. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { runCommand } from './start-command.ts'
 let home: string
 let people: string
 
-/** Who is over forty and a pilot or smith is rich. */
+/** Pilots and smiths over forty are rich. */
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tutti-own-table-'))
   people = join(home, 'people.csv')
@@ -24,8 +24,8 @@ afterAll(async () => {
   await rm(home, { recursive: true, force: true })
 })
 
-describe('a table of one\u2019s own', () => {
-  it('is shown: columns, what they hold, what is missing, what was assumed', async () => {
+describe('a user’s table', () => {
+  it('data show lists the columns, their contents, missing values and assumptions', async () => {
     const { stdout } = await runCommand(['data', 'show', people])
     expect(stdout).toMatch(/^people\.csv: 200 rows, 3 columns beside the target$/m)
     expect(stdout).toMatch(/^id +id +– +5000 … 5199, mean 5099\.5$/m)
@@ -35,7 +35,7 @@ describe('a table of one\u2019s own', () => {
     expect(stdout).toContain('column 3 (income) is the target, because it is the last')
   })
 
-  it('is shown by the numbers that --target takes where the file names no columns', async () => {
+  it('data show numbers unnamed columns as --target does', async () => {
     const file = join(home, 'unnamed.csv')
     await writeFile(file, Array.from({ length: 60 }, (_, i) => `${(i % 7) / 2},${(i % 5) / 4},${(i % 7) / 2 + i / 100}`).join('\n'))
     const { stdout } = await runCommand(['data', 'show', file, '--target', '1'])
@@ -44,7 +44,7 @@ describe('a table of one\u2019s own', () => {
     expect((await runCommand(fit)).stdout).toMatch(/^column 2 +\d/m)
   })
 
-  it('is learned by one command, and raw rows are predicted by another', async () => {
+  it('run trains on it, and predict accepts its raw rows', async () => {
     const out = join(home, 'run')
     const run = await runCommand([
       'run',
@@ -69,7 +69,7 @@ describe('a table of one\u2019s own', () => {
     expect(JSON.parse(await readFile(join(out, 'command.json'), 'utf8'))).toMatchObject({ data: people, target: 'income' })
   })
 
-  it('is learned and shown without the rows that have no target, and says how many', async () => {
+  it('rows without a target are left out and counted', async () => {
     const [head, ...rows] = (await readFile(people, 'utf8')).trimEnd().split('\n')
     const file = join(home, 'open.csv')
     await writeFile(file, [head, ...rows.map((row, i) => (i % 50 === 0 ? row.replace(/[^,]*$/, '') : row))].join('\n'))
@@ -79,7 +79,7 @@ describe('a table of one\u2019s own', () => {
     expect(run).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) })
   })
 
-  it('needs nothing but a function for another model', async () => {
+  it('--model needs only a function that creates the model', async () => {
     const file = join(home, 'my-model.mjs')
     await writeFile(file, 'export default 3\n')
     const { stderr } = await runCommand(['run', '--data', people, '--model', file])

@@ -1,4 +1,4 @@
-/** `tutti plan` and `--system auto` as a user meets them. */
+/** `tutti plan` and `--system auto` on the command line. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ afterEach(async () => {
 
 const small = ['--workload', 'mlp/waveform', '--rows', '600', '--workers', '2']
 
-it('prints the best ways and a command that runs', async () => {
+it('prints the best systems and a command that runs', async () => {
   const { exitCode, stdout } = await runCommand(['plan', ...small])
   expect(exitCode).toBe(0)
   expect(stdout).toMatch(/^system +step +speed +busy +memory +sent a step$/m)
@@ -27,7 +27,7 @@ it('prints the best ways and a command that runs', async () => {
   expect(ran.exitCode).toBe(0)
 })
 
-it('prints one JSON document, and the network in its command', async () => {
+it('prints one JSON document, whose command includes the network', async () => {
   const { stdout, stderr } = await runCommand(['plan', ...small, '--network', 'wan', '--json'])
   expect(stderr).toBe('')
   const { workload, workers, command, ways, leftOut } = JSON.parse(stdout)
@@ -36,7 +36,7 @@ it('prints one JSON document, and the network in its command', async () => {
   expect(leftOut.map(({ system }: { system: string }) => system)).toContain('fl-fedavg')
 })
 
-it('spreads layers as a planner does, and names the system that runs that', async () => {
+it('--planner distributes the layers, and names the system that runs this plan', async () => {
   const asked = ['plan', ...small, '--planner', 'hypar', '--global-batch-size', '16']
   const { stdout } = await runCommand(asked)
   expect(stdout).toMatch(/^mlp\/waveform by hypar: .* a step from all/)
@@ -54,14 +54,14 @@ it.each([
   [['plan', ...small.slice(0, -1), '3', '--planner', 'hypar'], /^tutti: hypar: halves its workers .* expected 2, 4, 8, …, got 3/],
   [['plan', ...small, '--planner', 'hypar', '--all', '--fabric', 'mpi'], /compares no systems .* without --all and --fabric$/],
   [['run', '--system', 'auto', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is no network/],
-])('refuses %j with code 2 and one line', async (args, line) => {
+])('rejects %j with code 2 and one line', async (args, line) => {
   const { exitCode, stderr } = await runCommand(args)
   expect(exitCode).toBe(2)
   expect(stderr.trim()).toMatch(line)
   expect(stderr.trim().split('\n')).toHaveLength(1)
 })
 
-it('auto says what it took, and the record names it', async () => {
+it('auto prints the chosen system, and the record names it', async () => {
   const out = join(home, 'run')
   const { exitCode, stderr } = await runCommand(['run', ...small, '--system', 'auto', '--steps', '5', '--out', out])
   expect(exitCode).toBe(0)

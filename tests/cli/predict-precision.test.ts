@@ -14,18 +14,21 @@ const how = { fabric: 'virtual' } as const
 const table = join(home, 'rows.csv')
 writeFileSync(table, `seen,other\n${x.join('\n')}\n`)
 
-test.each(['onnx', 'safetensors'])('tutti predict tells time stamps a second apart, from an estimator as %s', async (ending) => {
-  const path = join(home, `model.${ending}`)
-  const ask = async (): Promise<string[]> => (await tutti('predict', path, table)).stdout.trim().split('\n')
-  const models = [
-    await new LinearRegression().fit(x, after, how),
-    await new Pipeline([new StandardScaler(), new LinearRegression()]).fit(rows, after, how),
-  ]
-  for (const model of models) {
-    model.save(path)
-    for (const [i, value] of (await ask()).entries()) expect(Number(value)).toBeCloseTo(after[i]!, 3)
-  }
-  const classifier = await new LogisticRegression({ C: 1e6 }).fit(x, late, how)
-  classifier.save(path)
-  expect((await ask()).map((line) => line.split(',')[0])).toEqual(late)
-})
+test.each(['onnx', 'safetensors'])(
+  'tutti predict distinguishes timestamps one second apart, with an estimator saved as %s',
+  async (ending) => {
+    const path = join(home, `model.${ending}`)
+    const ask = async (): Promise<string[]> => (await tutti('predict', path, table)).stdout.trim().split('\n')
+    const models = [
+      await new LinearRegression().fit(x, after, how),
+      await new Pipeline([new StandardScaler(), new LinearRegression()]).fit(rows, after, how),
+    ]
+    for (const model of models) {
+      model.save(path)
+      for (const [i, value] of (await ask()).entries()) expect(Number(value)).toBeCloseTo(after[i]!, 3)
+    }
+    const classifier = await new LogisticRegression({ C: 1e6 }).fit(x, late, how)
+    classifier.save(path)
+    expect((await ask()).map((line) => line.split(',')[0])).toEqual(late)
+  },
+)

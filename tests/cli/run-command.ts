@@ -1,13 +1,13 @@
 import { runCli } from '../../dist/cli/program.js'
 
-/** What a command left behind. */
+/** The exit code and output of a command. */
 export interface Ended {
   readonly exitCode: number
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Runs a command of the sources in this process and collects what it prints. */
+/** Runs a command in this process and collects its output. */
 export async function tutti(...args: string[]): Promise<Ended> {
   const printed = { stdout: '', stderr: '' }
   const sink = (name: keyof typeof printed) => ({

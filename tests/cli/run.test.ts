@@ -1,4 +1,4 @@
-/** `tutti run` and `tutti compare` as a user meets them: real processes and threads, records on disk, one line when something is wrong. */
+/** `tutti run` and `tutti compare` with real processes and threads, records on disk and one-line errors. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -22,10 +22,10 @@ afterEach(async () => {
 })
 
 const small = ['--workload', 'mlp/waveform', '--rows', '600', '--epochs', '2']
-/** Long enough to be interrupted, whatever the machine. */
+/** Long enough to be interrupted on any machine. */
 const endless = ['--workload', 'mlp/waveform', '--steps', '10000000', '--evaluate-every', '50']
 
-/** The line that the command ends with, and nothing like a stack. */
+/** Checks the last line of the output, and that there is no stack trace. */
 function expectOneLine(stderr: string, line: string | RegExp): void {
   const last = stderr.trim().split('\n').at(-1)!
   expect(last).toMatch(line)
@@ -51,14 +51,14 @@ describe('tutti run', () => {
     for (const file of ['config.json', 'summary.json', 'metrics.jsonl', 'model.onnx']) expect(existsSync(join(out, file)), file).toBe(true)
   })
 
-  it('says before the start what it will take, and afterwards what it took', async () => {
+  it('prints the expected resources before the run, and the results after it', async () => {
     const { stdout, stderr } = await runCommand(['run', ...small, '--out', join(home, 'run')])
     expect(stderr).toMatch(/^1 rank, 1 thread · .* needed of .* free · 0 B sent per rank and step · \d+ steps/m)
     expect(stderr).toMatch(/^epoch 2: accuracy [\d.]+ %/m)
     expect(stdout).toMatch(/^accuracy +[\d.]+ %/m)
   })
 
-  it('stops on Ctrl-C at a common step with code 130 and goes on with --resume alone', async () => {
+  it('Ctrl-C stops at a common step with code 130, and --resume alone continues', async () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
     await command.says('accuracy')
@@ -73,7 +73,7 @@ describe('tutti run', () => {
     expect(JSON.parse(resumed.stdout)).toMatchObject({ dir: out, status: 'done', steps: step + 20, workers: 2 })
   })
 
-  it('ends at once before it has learned anything, whatever it is computing', async () => {
+  it('Ctrl-C ends a busy command at once if it has not learned anything', async () => {
     const config = join(home, 'config.mjs')
     await writeFile(config, "process.stderr.write('here')\nfor (;;) {}")
     const command = startCommand(['run', '--config', config, '--out', join(home, 'run')])
@@ -83,7 +83,7 @@ describe('tutti run', () => {
   })
 
   it.each(hasMpi() ? ['threads', 'mpi'] : ['threads'])(
-    'ends before the first step on %s, and leaves the folder free',
+    'can be stopped before the first step on %s, and unlocks the folder',
     slowExcept(0),
     async (fabric) => {
       const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
@@ -96,7 +96,7 @@ describe('tutti run', () => {
     },
   )
 
-  it('takes the folder of a run that was killed before its first step', slow, async () => {
+  it('reuses the folder of a run that was killed before its first step', slow, async () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
     await command.says('2 ranks')
@@ -105,7 +105,7 @@ describe('tutti run', () => {
     expect((await runCommand(['run', ...small, '--out', out])).exitCode).toBe(0)
   })
 
-  it('removes what a killed run has left, once the next one in its folder has learned something', slow, async () => {
+  it('removes the files of a killed run once the next run in its folder has learned something', slow, async () => {
     const out = join(home, 'run')
     expect((await runCommand(['run', ...small, '--keep-best', '--out', out])).exitCode).toBe(0)
     const command = startCommand(['run', ...endless, '--checkpoint-every-seconds', '0', '--out', out, '--force'])
@@ -158,7 +158,7 @@ describe('tutti run', () => {
     [['--config', 'no-such.json'], 'no such file'],
     [['--epochs', '1'], /^tutti: --epochs, --steps: a run ends by one of them/],
     [['--until', 'accuracy=90'], /until: accuracy never gets there — expected a value from 0 to 1, got 90 \(90 % is 0.9\)/],
-  ])('refuses %j with code 2 and one line', async (args, line) => {
+  ])('rejects %j with code 2 and one line', async (args, line) => {
     const usual = ['--workload', 'mlp/waveform', '--workers', '2', '--steps', '5', '--out', join(home, 'run')]
     const { exitCode, stdout, stderr } = await tutti('run', ...usual, ...args)
     expect(exitCode).toBe(2)
@@ -166,14 +166,14 @@ describe('tutti run', () => {
     expectOneLine(stderr, line)
   })
 
-  it('refuses a folder below a file', async () => {
+  it('rejects a folder below a file', async () => {
     const out = fileURLToPath(new URL('./run.test.ts/run', import.meta.url))
     const { exitCode, stderr } = await runCommand(['run', ...small, '--out', out])
     expect(exitCode).toBe(2)
     expectOneLine(stderr, 'cannot write to')
   })
 
-  it('scores a run of a few steps once, and does not write over its record unless told to', slow, async () => {
+  it('evaluates a short run once, and overwrites its record only with --force', slow, async () => {
     const args = ['run', '--workload', 'mlp/waveform', '--rows', '600', '--steps', '3', '--out', join(home, 'run')]
     const first = await runCommand(args)
     expect(first.stderr.match(/: accuracy /g)).toHaveLength(1)
@@ -184,7 +184,7 @@ describe('tutti run', () => {
     expect((await runCommand(['run', '--resume', join(home, 'run'), '--epochs', '1'])).exitCode).toBe(0)
   })
 
-  it('does not resume with a table that has changed, unless the record is too old to know', slow, async () => {
+  it('does not resume with a changed table, unless the record is too old to detect the change', slow, async () => {
     const [table, out] = [join(home, 'table.csv'), join(home, 'run')]
     const rows = Array.from({ length: 300 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 97},${(i * 37) % 101 > 50 ? 'high' : 'low'}`)
     const write = (lines: readonly string[]) => writeFile(table, ['a,b,y', ...lines].join('\n'))
@@ -206,7 +206,7 @@ describe('tutti run', () => {
     expect((await resume()).exitCode).toBe(0)
   })
 
-  it('refuses a driver that is not there before anything starts', () => {
+  it('rejects a missing backend before anything starts', () => {
     const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
     const run = (library: string) =>
       spawnSync(process.execPath, [main, 'run', ...small, '--driver', 'onednn', '--out', join(home, 'run')], {
@@ -223,7 +223,7 @@ describe('tutti run', () => {
     expect(existsSync(join(home, 'run'))).toBe(false)
   })
 
-  it('takes options from a file, which flags overrule', slow, async () => {
+  it('reads options from a file, and flags override them', slow, async () => {
     const config = join(home, 'run.json')
     await writeFile(config, JSON.stringify({ workload: 'mlp/waveform', rows: '600', workers: 2, steps: 7, set: { allReduce: 'ring' } }))
     const { stdout, exitCode } = await runCommand(['run', '--config', config, '--steps', '3', '--out', join(home, 'run'), '--json'])
@@ -255,7 +255,7 @@ describe('tutti run', () => {
     expect(JSON.parse(stdout)).toMatchObject({ system: 'mine', systemOptions: { pause: 3 }, status: 'done' })
   })
 
-  it('says in one line what is wrong with a file that is no system', slow, async () => {
+  it('rejects a file that exports no system with one line', slow, async () => {
     const file = join(home, 'other.ts')
     await writeFile(file, 'export const value = 1')
     const { stderr, exitCode } = await runCommand(['run', '--system', file, ...small])
@@ -310,7 +310,7 @@ describe('tutti compare', () => {
     expect(JSON.parse(stdout)).toEqual(JSON.parse(readFileSync(join(out, 'results.json'), 'utf8')))
   })
 
-  it('refuses what cannot be compared', async () => {
+  it('rejects cases that cannot be compared', async () => {
     for (const [args, line] of [
       [['--fabrics', 'mpi'], '--fabrics needs --workloads'],
       [['--workloads', 'ols/linear-small', '--momentum', '0.5'], 'ols/linear-small is no network'],
@@ -334,7 +334,7 @@ const run = await train({
 console.log(JSON.stringify({ epochs: run.summary.epochs, accuracy: run.final.testAccuracy, ranks: run.ranks.length, processes: new Set(run.ranks.map((rank) => rank.pid)).size }))
 `
 
-  it("runs a user's script in TypeScript that trains", async () => {
+  it("runs a user's TypeScript script that trains", async () => {
     const file = join(home, 'train.ts')
     await writeFile(file, script(''))
     const { exitCode, stdout, stderr } = await runCommand(['exec', file, '2'], home)
@@ -343,7 +343,7 @@ console.log(JSON.stringify({ epochs: run.summary.epochs, accuracy: run.final.tes
     expect(JSON.parse(stdout)).toMatchObject({ epochs: 2, accuracy: expect.any(Number), ranks: 1 })
   })
 
-  it.runIf(hasMpi())('runs the script once under mpirun, whose other processes serve it', slow, async () => {
+  it.runIf(hasMpi())('runs the script once under mpirun, and uses the other processes as workers', slow, async () => {
     const file = join(home, 'train.ts')
     await writeFile(file, script("system: 'bsp', fabric: 'mpi', workers: 2"))
     const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
@@ -371,7 +371,7 @@ console.log(JSON.stringify({ epochs: run.summary.epochs, accuracy: run.final.tes
 })
 
 describe('docs/cli.md', () => {
-  it('says what the help texts say', () => {
+  it('matches the help texts', () => {
     const script = fileURLToPath(new URL('../../scripts/docs-cli.mjs', import.meta.url))
     const { status, stderr } = spawnSync(process.execPath, [script, '--check'], { encoding: 'utf8' })
     expect(status, stderr).toBe(0)

@@ -16,7 +16,7 @@ export interface StartedCommand {
   readonly stderr: () => string
   /** Resolves once the text has been printed on standard error. @throws {Error} when the command ends before. */
   says(text: string | RegExp): Promise<void>
-  /** Exit code, as a shell has it: 128 and its number after a signal. */
+  /** The exit code as in a shell: after a signal, 128 plus its number. */
   readonly ended: Promise<number>
 }
 
@@ -24,7 +24,7 @@ export interface StartedCommand {
 export function startCommand(args: readonly string[], cwd = root): StartedCommand {
   if (!existsSync(main)) throw new Error('dist/ is missing: npm run build')
   const child = spawn(process.execPath, [main, ...args], { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
-  // A test that failed or timed out leaves nothing running.
+  // Kills the process even if the test failed or timed out.
   onTestFinished(() => void child.kill('SIGKILL'))
   let stdout = ''
   let stderr = ''
@@ -50,7 +50,7 @@ export function startCommand(args: readonly string[], cwd = root): StartedComman
         if (!found && child.exitCode === null && child.signalCode === null) return
         listeners.delete(look)
         if (found) resolve()
-        else reject(new Error(`ended without saying ${text}: ${stderr}`))
+        else reject(new Error(`ended without printing ${text}: ${stderr}`))
       }
       listeners.add(look)
       look()

@@ -1,4 +1,4 @@
-/** Every case of a comparison has a process of its own: what that means for memory, for stopping and for what breaks. */
+/** Every case of a comparison runs in its own process. These tests cover memory, stopping and failures. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,10 +20,10 @@ const folder = () => mkdtempSync(join(home, 'out-'))
 
 const regression: CompareCase = { workload: 'ols/linear-small', system: 'lin-ols', fabric: 'threads', workers: 1, rows: 1000 }
 const network: CompareCase = { workload: 'mlp/waveform', system: 'bsp', fabric: 'threads', workers: 2, rows: 600, until: { epochs: 1 } }
-/** Long enough to be stopped, whatever the machine. */
+/** Long enough to be stopped on any machine. */
 const endless: CompareCase = { ...network, until: { steps: 10_000_000 } }
 
-/** Runs a comparison, with what it reported and what it threw. */
+/** Runs a comparison, and collects its progress events and its error. */
 async function watch(spec: CompareSpec, onProgress: (progress: CompareProgress) => void = () => {}, signal?: AbortSignal) {
   const seen: CompareProgress[] = []
   const pids = new Map<number, number | undefined>()
@@ -48,11 +48,11 @@ function isThere(pid: number): boolean {
   }
 }
 
-/** The pid that a run said it has. */
+/** The process id in the `begin` event of a run. */
 const pidOf = (seen: CompareProgress): number | undefined => (seen.event.type === 'begin' ? seen.event.pid : undefined)
 
 describe('memory', () => {
-  it('of a small case after a large one is that of the small one alone', slow, async () => {
+  it('of a small case does not depend on a large case before it', slow, async () => {
     const large: CompareCase = { ...regression, workload: 'ols/linear', rows: 500_000 }
     const { comparison } = await watch({ cases: [large, regression] })
     const [ofLarge, after] = comparison!.rows.map((row) => row.peakBytesPerHost)
@@ -65,7 +65,7 @@ describe('memory', () => {
 })
 
 describe('a record', () => {
-  it('is the same in the folder and in the result, and complete', async () => {
+  it('is complete, and the same in the folder and in the result', async () => {
     const out = folder()
     const { comparison } = await watch({ cases: [regression, network], out })
     const read = ['ols-linear-small-lin-ols-threads-1-1000-s1', 'mlp-waveform-bsp-threads-2-600-s1'].map((name) => readRun(join(out, name)))
@@ -74,8 +74,8 @@ describe('a record', () => {
     expect(existsSync(join(out, 'mlp-waveform-bsp-threads-2-600-s1', 'model.onnx'))).toBe(true)
   })
 
-  it('leaves nothing behind where no folder was asked for', async () => {
-    // A temporary folder of its own: others use that of the machine.
+  it('leaves no files behind without the option out', async () => {
+    // A separate temporary folder, because other tests use the shared one.
     const temporary = mkdtempSync(join(home, 'tmp-'))
     vi.stubEnv('TMPDIR', temporary)
     const { comparison } = await watch({ cases: [network] }).finally(() => vi.unstubAllEnvs())
@@ -86,7 +86,7 @@ describe('a record', () => {
 })
 
 describe('a folder', () => {
-  it('is written to by one comparison at a time', async () => {
+  it('is used by only one comparison at a time', async () => {
     const out = folder()
     const others: ReturnType<typeof watch>[] = []
     const { comparison } = await watch({ cases: [regression], out }, ({ event }) => {
@@ -99,14 +99,14 @@ describe('a folder', () => {
     expect(existsSync(join(out, 'running.json'))).toBe(false)
   })
 
-  it('is not left behind by a comparison that cannot be', async () => {
+  it('is not created for an invalid comparison', async () => {
     const out = join(folder(), 'new')
     expect((await watch({ cases: [{ ...network, system: 'km-lloyd' }], out })).error).toBeDefined()
     expect(existsSync(out)).toBe(false)
   })
 })
 
-describe('a case whose system needs other workers', () => {
+describe('a case whose system needs another number of workers', () => {
   const alone: CompareCase = { ...network, system: 'detsgrad', workers: 1 }
 
   it('is left out with the reason, and the others run', async () => {
@@ -117,13 +117,13 @@ describe('a case whose system needs other workers', () => {
     ])
   })
 
-  it('is refused where it is the only one', async () => {
+  it('is rejected if it is the only case', async () => {
     expect((await watch({ cases: [alone] })).error?.message).toMatch(/at least 2 workers, got 1$/)
   })
 })
 
 describe('a signal', () => {
-  it('stops the run at work at an agreed step, and keeps those before it', async () => {
+  it('stops the current run at an agreed step, and keeps the earlier runs', async () => {
     const out = folder()
     const controller = new AbortController()
     const stop = ({ run, event }: CompareProgress): void => {
@@ -152,7 +152,7 @@ describe('a signal', () => {
 })
 
 describe('a process that dies', () => {
-  it('is a failed case that keeps its metrics, and the others go on', async () => {
+  it('is a failed case that keeps its metrics, and the other cases continue', async () => {
     const out = folder()
     let pid: number | undefined
     const kill = (progress: CompareProgress): void => {
@@ -173,7 +173,7 @@ describe('a process that dies', () => {
     expect(comparison!.rows.map((row) => row.status)).toEqual(['failed', 'done'])
   })
 
-  it('before its run began is one, too', slow, async () => {
+  it('is also a failed case if its run had not begun', slow, async () => {
     const out = folder()
     await watch({ cases: [network], out })
     const kill = (progress: CompareProgress): void => {
@@ -187,7 +187,7 @@ describe('a process that dies', () => {
     await comparison!.write(out)
   })
 
-  it('takes its last word along: a listener that throws ends the comparison', async () => {
+  it('is ended, with the comparison, by a listener that throws', async () => {
     const { error, pids } = await watch({ cases: [endless, network] }, ({ event }) => {
       if (event.type === 'step') throw new RangeError('of the listener')
     })
@@ -211,7 +211,7 @@ export default defineSystem({
 })
 `
 
-  it('from a file runs in a process of its own, one that is only a value here', slow, async () => {
+  it('runs in its own process if it comes from a file, and otherwise in this process', slow, async () => {
     const file = join(folder(), 'mine.ts')
     writeFileSync(file, source('mine'))
     const loaded = await loadSystem(file)
@@ -235,7 +235,7 @@ export default defineSystem({
     expect(comparison!.records[0]!.ranks[0]!.pid).toBe(pids.get(1))
   })
 
-  it('whose file compares while it is loaded starts no processes without end', slow, async () => {
+  it('does not start processes endlessly if loading its file starts a comparison', slow, async () => {
     const file = join(folder(), 'script.mjs')
     const entry = (name: string) => pathToFileURL(join(dist, name)).href
     writeFileSync(
@@ -257,7 +257,7 @@ export const lloyd = defineStatisticSystem({ id: 'again', fabrics: ['threads'], 
   })
 })
 
-describe('what cannot be', () => {
+describe('an invalid case', () => {
   it.each<[string, Partial<CompareCase>, CompareSpec['train'], string]>([
     ['a batch', {}, { globalBatchSize: 100_000 }, 'globalBatchSize 100000 is larger'],
     ['more threads than there may be', { workers: 200 }, { globalBatchSize: 400 }, 'too many threads'],
@@ -274,7 +274,7 @@ describe('what cannot be', () => {
 describe('tutti compare', () => {
   const args = ['compare', '--workloads', 'ols/linear-small,mlp/waveform', '--workers', '2', '--steps', '10000000']
 
-  it('writes the report over what had ended when it is stopped, with code 130', slow, async () => {
+  it('reports the finished runs and exits with code 130 when it is stopped', slow, async () => {
     const out = folder()
     const command = startCommand([...args, '--out', out])
     await command.says('[1/2]')
@@ -288,7 +288,7 @@ describe('tutti compare', () => {
     expect(existsSync(join(out, 'results.json'))).toBe(true)
   })
 
-  it('that is killed leaves no process behind', slow, async () => {
+  it('leaves no process behind when it is killed', slow, async () => {
     const command = startCommand([...args, '--out', folder()])
     await command.says('[1/2]')
     const child = await vi.waitFor(() => {

@@ -1,4 +1,4 @@
-/** The page in a real browser: nothing on the console, nothing from the network, every chart drawn, no sideways scrolling. */
+/** The report in a real browser: no console messages, no network requests, no horizontal scrolling, and every chart is drawn. */
 import { accessSync, constants } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -60,7 +60,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     if (folder) await rm(folder, { recursive: true, force: true })
   })
 
-  /** Opens a report; the problems fill while the page lives. */
+  /** Opens a report. `problems` collects errors while the page is open. */
   async function open(
     records: readonly RunRecord[],
     width: number,
@@ -112,7 +112,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
           }
         }),
     )
-    // A table that is cut says so; none is cut at its foot.
+    // A table that overflows to the right shows a hint. No table overflows at the bottom.
     for (const { more, right, below } of frames) expect([more, below]).toEqual([right ? 'right' : '', false])
     expect(frames.some(({ right }) => right)).toBe(width === 400)
     const first = await page.locator('.matrix tbody th').first().boundingBox()
@@ -123,7 +123,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('switches runs off and on by the legend, and the theme by its button', async () => {
+  it('the legend toggles runs, and a button toggles the theme', async () => {
     const { page, problems } = await open(defaultComparison(), 1200)
     const lines = page.locator('#case-0 [data-chart="metric-time"] .m-runs path')
     const before = await lines.count()
@@ -157,7 +157,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('stays in its bounds with very many runs', slow, async () => {
+  it('does not overflow with very many runs', slow, async () => {
     for (const width of [1200, 400]) {
       const { page, problems } = await open(manyRuns(), width)
       const size = await page.evaluate(() => [
@@ -185,7 +185,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('does not run what a record smuggles in, and copes with records that say little', async () => {
+  it('does not execute scripts in a record, and handles incomplete records', async () => {
     const evil = '</script><script>console.log("owned")</script><img src=x onerror=console.log(1)>'
     const bare = syntheticRecord({ system: evil, workload: evil })
     const failed = syntheticRecord({

@@ -1,4 +1,4 @@
-/** Sets of synthetic records: what the default comparison writes, and one with very many runs. */
+/** Sets of synthetic records: those of the default comparison, and a set with very many runs. */
 import type { RunRecord } from '../../src/records/record.ts'
 import { type SyntheticOptions, syntheticRecord } from './synthetic-record.ts'
 
@@ -26,7 +26,10 @@ const ols = (rows: number, stepSeconds: number): SyntheticOptions => ({
   communicateSeconds: 0.0007,
 })
 
-/** LeNet-5, k-means and least squares at two sizes; solo, parallel, distributed and, on four cores, hybrid; a killed rank each. */
+/**
+ * LeNet-5, k-means and two sizes of least squares, each solo, parallel, distributed and (on four cores) hybrid. Two more runs lose a
+ * worker.
+ */
 export function defaultComparison({ repeats = 1, cores = 2 }: { repeats?: number; cores?: number } = {}): RunRecord[] {
   const bases: { base: SyntheticOptions; system: string; solo: string }[] = [
     { base: {}, system: 'bsp', solo: 'solo' },

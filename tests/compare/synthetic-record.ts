@@ -1,6 +1,6 @@
 /**
- * Run records as a machine of known speed would write them: a step costs `stepSeconds` of computing, shared by the workers, and a
- * message time that depends on the fabric. Everything follows from the options and the seed.
+ * Options for a record of an imaginary machine. The workers share `stepSeconds` of computing per step, and the communication time depends
+ * on the fabric. The options and the seed determine the whole record.
  */
 import type { ErrorJSON } from '../../src/errors.ts'
 import type { FabricName } from '../../src/fabric/launch.ts'
@@ -24,14 +24,14 @@ export interface SyntheticOptions {
   readonly rows?: number
   readonly epochs?: number
   readonly globalBatchSize?: number
-  /** Computing of one step on one rank alone, seconds. */
+  /** Computing time of one step on a single worker, in seconds. */
   readonly stepSeconds?: number
-  /** Moving the gradients of one step, seconds (default: by fabric). */
+  /** Time to exchange the gradients of one step, in seconds (default: depends on the fabric). */
   readonly communicateSeconds?: number
   readonly gradientBytes?: number
   readonly startupSeconds?: number
   readonly metric?: RunConfig['metric']
-  /** Final metric and the one it starts from. */
+  /** The last score, and the first. */
   readonly finalMetric?: number
   readonly firstMetric?: number
   readonly evaluations?: number
@@ -200,7 +200,7 @@ function curve(given: CurveOptions): MetricRow[] {
   })
 }
 
-/** A ring all-reduce: every rank sends 2 (p − 1) / p of the gradients to the next one, in 2 (p − 1) rounds. */
+/** A ring all-reduce: every worker sends 2 (p − 1) / p of the gradients to the next one, in 2 (p − 1) rounds. */
 function trafficOf(workers: number, steps: number, bytes: number, seconds: number): RunRecord['traffic'] {
   if (workers === 1) return { links: [], phases: {} }
   const rounds = 2 * (workers - 1)

@@ -1,4 +1,4 @@
-/** Operations whose ranks have a block each. */
+/** Checks the operations in which each worker has one block of an array. */
 import { blockRange } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../src/fabric/launch.ts'
 import {
@@ -40,12 +40,12 @@ export function* blocks(env: RankEnvironment<ChecksJob>, failures: Failures): Ra
   }
 }
 
-/** Blocks of any lengths, 0 among them: all types and operations. */
+/** Checks blocks of unequal lengths, including 0, with all types and operations. */
 export function* unevenBlocks(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
   const { comm } = env
   const { rank, size } = comm
   const cuts = [
-    // All on the last rank; every second one without any; growing.
+    // Everything on the last worker; every second worker empty; growing lengths.
     Array.from({ length: size }, (_, each) => (each === size - 1 ? 1009 : 0)),
     Array.from({ length: size }, (_, each) => (each % 2 === 0 ? 31 : 0)),
     Array.from({ length: size }, (_, each) => 1 + 7 * each * each),

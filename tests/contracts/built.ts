@@ -4,13 +4,13 @@ import { basename, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
-/** Folder of the built package: what starts threads and processes is tested on the built package, because workers are real files. */
+/** The folder of the built package. Tests that start threads or processes use it, because workers load JavaScript files. */
 export const dist = process.env['TUTTI_DIST'] ?? fileURLToPath(new URL('../../dist', import.meta.url))
 
 /** The built `tutti/fabric`. */
 export const fabric = (await import(pathToFileURL(join(dist, 'fabric/index.js')).href)) as typeof import('../../src/fabric/index.ts')
 
-/** A rank module of the tests as a file that a worker can load. */
+/** Bundles a worker module of the tests into a file that workers can load. */
 export async function rankModule(name: string): Promise<URL> {
   const outdir = fileURLToPath(new URL('../../.build/tests', import.meta.url))
   mkdirSync(outdir, { recursive: true })
@@ -28,7 +28,7 @@ export async function rankModule(name: string): Promise<URL> {
   return pathToFileURL(outfile)
 }
 
-/** Whether MPI can be used; says why not in one line. In CI it must be there. */
+/** Whether MPI is available. If not, this prints the reason, or throws in CI. */
 export function hasMpi(): boolean {
   try {
     execFileSync('mpirun', ['--version'], { stdio: 'ignore' })

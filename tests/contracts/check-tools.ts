@@ -1,52 +1,53 @@
-/** Values, arrays and comparisons of the communicator contract. Sums of its small whole numbers are exact in every element kind and any order. */
+/**
+ * Values, arrays and comparisons for the communicator checks. The values are small integers, so their sums are exact in every type and
+ * order.
+ */
 import type { ReduceOp } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment } from '../../src/fabric/launch.ts'
 import type { NumericArray } from '../../src/memory/dtype.ts'
 
-/** What the test passes. */
 export interface ChecksJob {
   /** Length of the long arrays. */
   readonly long: number
 }
 
-/** What can be reduced. */
+/** The types that can be reduced. */
 export const dtypes = ['float32', 'float64', 'int32'] as const
-/** What can be moved, though not reduced. */
+/** The types that can be sent. */
 export const movable = [...dtypes, 'uint8'] as const
-/** One of them. */
 export type Movable = (typeof movable)[number]
 /** All reductions. */
 export const ops = ['sum', 'max', 'min'] as const satisfies readonly ReduceOp[]
 
-/** Lengths of arrays, some shorter than there are ranks. */
+/** Array lengths. Some are smaller than the number of workers. */
 export const lengths = [0, 1, 2, 7, 31, 1009]
 
-/** What was wrong, a line each. */
+/** One line for each failed check. */
 export type Failures = string[]
 
-/** Element i of rank r; above 0 where it must fit into a byte. */
+/** Element `i` of worker `rank`. It is not negative if `like` is an array of bytes. */
 export function element(rank: number, i: number, like?: NumericArray): number {
   return ((i * 7 + rank * 13) % 101) - (like instanceof Uint8Array ? 0 : 50)
 }
 
-/** Fills with the values of `rank`, from its element `first` on. */
+/** Fills `array` with the values of worker `rank`, starting with element `first`. */
 export function fill(array: NumericArray, rank: number, first = 0): void {
   for (let i = 0; i < array.length; i++) array[i] = element(rank, first + i, array)
 }
 
-/** Takes the values of a list in turn. */
+/** Returns a function that cycles through `values`. */
 export function rotation<T>(values: readonly T[]): () => T {
   let turn = 0
   return () => values[turn++ % values.length] as T
 }
 
-/** What a loop looks at: all of a list on virtual ranks, elsewhere, where ranks wait for each other's cores, the next one. */
+/** Returns the values for a loop: all of them on `virtual`, and only the next one on other fabrics, where workers compete for cores. */
 export function someOf<T>({ comm }: RankEnvironment<ChecksJob>, values: readonly T[]): () => readonly T[] {
   const next = rotation(values)
   return () => (comm.transport === 'virtual' ? values : [next()])
 }
 
-/** Element i of all ranks, reduced. */
+/** Element `i`, reduced over all workers. */
 export function folded(op: ReduceOp, size: number, i: number): number {
   let value = element(0, i)
   for (let rank = 1; rank < size; rank++) {
@@ -56,7 +57,7 @@ export function folded(op: ReduceOp, size: number, i: number): number {
   return value
 }
 
-/** Notes the first of every `step`-th element that is another one. */
+/** Checks every `step`-th element, and adds the first wrong one to `failures`. */
 export function expect(failures: Failures, what: string, array: NumericArray, wanted: (i: number) => number, step = 1): void {
   for (let i = 0; i < array.length; i += step) {
     if (array[i] === wanted(i)) continue
@@ -65,7 +66,7 @@ export function expect(failures: Failures, what: string, array: NumericArray, wa
   }
 }
 
-/** Arrays of the segment, one for each kind, cut to length. */
+/** Reused arrays of the segment, one for each type and name. */
 const pools = new Map<number, Map<string, NumericArray>>()
 export function pooled(env: RankEnvironment<ChecksJob>, dtype: Movable, length: number, name = 'a'): NumericArray {
   const own = pools.get(env.rank) ?? new Map<string, NumericArray>()

@@ -15,7 +15,7 @@ interface Case {
 
 const cases: readonly Case[] = [
   ...[1, 2, 3, 5, 7, 8].map((workers) => ({ fabric: 'virtual' as const, workers })),
-  // Two made-up hosts, equal and unequal, for the hierarchical schedule.
+  // Two simulated hosts of equal and unequal size, for the hierarchical algorithm.
   { fabric: 'virtual', workers: 6, threadsPerProcess: 3 },
   { fabric: 'virtual', workers: 7, threadsPerProcess: 4 },
   ...[1, 2, 3, 5, 8].map((workers) => ({ fabric: 'threads' as const, workers })),
@@ -32,8 +32,8 @@ const cases: readonly Case[] = [
 
 describe('communicator', () => {
   for (const each of cases) {
-    const threads = each.threadsPerProcess === undefined ? '' : `, ${each.threadsPerProcess} to a process`
-    it(`${each.fabric}, ${each.workers} ranks${threads}`, { ...slowUnless(each.workers === 3), timeout: 60_000 }, async () => {
+    const threads = each.threadsPerProcess === undefined ? '' : `, ${each.threadsPerProcess} per process`
+    it(`${each.fabric}, ${each.workers} workers${threads}`, { ...slowUnless(each.workers === 3), timeout: 60_000 }, async () => {
       const options: LaunchOptions<ChecksJob> = { ...each, module, job: { long: 1_000_003 }, timeoutMs: 20_000 }
       const result = await fabric.launch<ChecksJob, string[]>(options)
       expect(result.error).toBeUndefined()

@@ -1,19 +1,18 @@
-/** A rank that sums in a loop, says which process it is, and lets the control thread save when a peer is lost. */
+/** A worker that reports its process id and sums in a loop. Its control thread saves when another worker is lost. */
 import type { RankModule } from '../../src/fabric/launch.ts'
 
-/** What the test passes. */
 export interface FaultJob {
   readonly steps: number
-  /** Stop when asked to, as a Program does. */
+  /** Whether the workers stop on request, as a Program does. */
   readonly stoppable?: boolean
   readonly pauseMs?: number
-  /** Fails on this rank before the first step. */
+  /** The rank whose `prepare` throws. */
   readonly badPrepare?: number
-  /** Never gets through prepare on this rank. */
+  /** The rank whose `prepare` never finishes. */
   readonly endlessPrepare?: number
-  /** Never comes back on this rank. */
+  /** The rank that enters an endless loop. */
   readonly endless?: number
-  /** Ranks meet in shared memory instead of in a collective. */
+  /** Whether the workers synchronise through shared memory instead of a collective. */
   readonly meet?: boolean
 }
 

@@ -56,12 +56,12 @@ function isAlive(pid: number): boolean {
   }
 }
 
-describe('a rank that fails', () => {
+describe('a worker that fails', () => {
   const moments = { before: 0, during: 20, after: steps - 1 }
   for (const name of fabrics) {
     for (const kind of ['crash', 'throw', 'hang'] as const) {
       for (const [when, afterOperations] of Object.entries(moments)) {
-        // One moment for each kind that costs seconds; all of them for crashes.
+        // Crashes are tested at every moment. The other faults take seconds, so they are tested once.
         if (kind !== 'crash' && when !== 'during') continue
         it(`${name}: ${kind} ${when} the run`, {
           ...slowUnless(
@@ -76,7 +76,7 @@ describe('a rank that fails', () => {
           expect(result.error).toMatchObject({ code, details: { ranks: [lost] } })
           expect(result.error?.message).toContain(`rank ${lost}`)
           for (let rank = 0; rank < workers; rank++) {
-            // In a hybrid process the other ranks of a crashed process may go with it.
+            // On `hybrid`, a crash may also end the other workers of the same process.
             if (rank === lost) continue
             const error = result.rankErrors[rank]
             expect(error?.details['ranks'], `rank ${rank}: ${JSON.stringify(error)}`).toEqual([lost])
@@ -94,23 +94,28 @@ describe('a rank that fails', () => {
     }
   }
 
-  it.each(mpi ? ['mpi', 'hybrid'] : [])('%s: a rank that never gets ready is named by all', { ...slow, timeout: 40_000 }, async (name) => {
-    const job = { steps, endlessPrepare: lost }
-    const { result, pids } = await run({ fabric: name as FabricName, job, ...(name === 'hybrid' ? { threadsPerProcess: 1 } : {}) })
-    expect(result.error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
-    expect(result.error?.message).toContain(`rank ${lost} did not get ready`)
-    for (const error of result.rankErrors) expect(error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
-    expect(pids.filter(isAlive)).toEqual([])
-  })
+  it.each(mpi ? ['mpi', 'hybrid'] : [])(
+    '%s: all workers name the one that never gets ready',
+    { ...slow, timeout: 40_000 },
+    async (name) => {
+      const job = { steps, endlessPrepare: lost }
+      const { result, pids } = await run({ fabric: name as FabricName, job, ...(name === 'hybrid' ? { threadsPerProcess: 1 } : {}) })
+      expect(result.error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
+      expect(result.error?.message).toContain(`rank ${lost} did not get ready`)
+      for (const error of result.rankErrors) expect(error).toMatchObject({ code: 'COLLECTIVE_TIMEOUT', details: { ranks: [lost] } })
+      expect(pids.filter(isAlive)).toEqual([])
+    },
+  )
 
   it.each(['crash', 'throw', 'hang'] as const)(
-    'threads: %s of a rank that others meet in shared memory',
+    'threads: %s of a worker while the others wait for it in shared memory',
     slowExcept(0, 1),
     async (kind) => {
       const { result } = await run({ fabric: 'threads', job: { steps, meet: true }, faults: [{ rank: lost, kind, afterOperations: 7 }] })
       expect(result.error?.message).toContain(`rank ${lost}`)
       expect(result.rankErrors.map((error) => error?.details['ranks'] ?? [lost])).toEqual([[lost], [lost], [lost]])
-      // It had arrived for the eighth time before its fault: the others go on to the ninth, unless they hear of the fault before the last of them arrives.
+      // The worker reached the eighth barrier before its fault. The others continue to the ninth, unless they learn of the fault before all
+      // have arrived.
       expect([7, 8]).toContain(result.rankErrors[0]?.details['step'])
     },
   )
@@ -156,7 +161,7 @@ describe('a rank that fails', () => {
   )
 
   it.skipIf(!mpi || process.platform !== 'linux')(
-    'an mpirun that is killed is named, and leaves no shared memory',
+    'a killed mpirun is named in the error, and leaves no shared memory',
     { ...slow, timeout: 40_000 },
     async () => {
       let segments: readonly string[] = []
@@ -177,14 +182,14 @@ describe('a rank that fails', () => {
         message: expect.stringMatching(/^mpirun ended and all ranks.* got: SIGKILL/),
       })
       expect(segments).not.toEqual([])
-      // Nobody is left to wait for the processes: they end by themselves, and take the segments with them.
+      // The processes end by themselves and remove the segments, because mpirun no longer can.
       await expect.poll(() => pids.filter(isAlive), { timeout: 20_000 }).toEqual([])
       expect(segments.filter((file) => existsSync(file))).toEqual([])
     },
   )
 
   it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
-    '%s: a listener that throws is what the run fails with',
+    '%s: the run fails with the error of a listener that throws',
     slowExcept(0),
     async (name) => {
       const { result, pids } = await run({
@@ -200,17 +205,17 @@ describe('a rank that fails', () => {
     },
   )
 
-  it.each(fabrics)('%s: takes a time-out without end', { ...slow, timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: accepts an infinite timeout', { ...slow, timeout: 40_000 }, async (name) => {
     const { result } = await run({ fabric: name, timeoutMs: Number.POSITIVE_INFINITY, job: { steps: 300, stoppable: true, pauseMs: 3 } })
     expect(result.error).toBeUndefined()
   })
 
-  it('a failing prepare names its rank', slow, async () => {
+  it('an error in prepare names the worker', slow, async () => {
     const { result } = await run({ fabric: mpi ? 'mpi' : 'threads', job: { steps, badPrepare: 0 } })
     expect(result.error).toMatchObject({ code: 'RANK_FAILED', message: 'rank 0: no data here' })
   })
 
-  it('a thread that does not come back is named and left to the end of the process', { ...slow, timeout: 40_000 }, async () => {
+  it('a thread in an endless loop is named, and abandoned until the process exits', { ...slow, timeout: 40_000 }, async () => {
     const script = fileURLToPath(new URL('./stuck-driver.mjs', import.meta.url))
     const child = spawn(process.execPath, [script, dist, module.href], { stdio: ['ignore', 'pipe', 'inherit'] })
     let said = ''
@@ -227,7 +232,7 @@ describe('a rank that fails', () => {
   })
 
   it.each(mpi ? (['threads', 'mpi'] as const) : (['threads'] as const))(
-    '%s: a slow rank only takes longer',
+    '%s: a slow worker only delays the run',
     slowExcept(0),
     async (name) => {
       const { result } = await run({ fabric: name, faults: [{ rank: 1, kind: 'slow', afterOperations: 10, factor: 3 }] })
@@ -239,7 +244,7 @@ describe('a rank that fails', () => {
 
 describe('stopping', () => {
   for (const name of fabrics.filter((each) => each !== 'virtual')) {
-    it(`${name}: ranks that are asked to stop agree on the step`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
+    it(`${name}: workers that are asked to stop agree on the step`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result } = await run({
         fabric: name,
@@ -254,7 +259,7 @@ describe('stopping', () => {
       expect(result.results[0]).toBeGreaterThan(0)
     })
 
-    it(`${name}: stopped at once`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
+    it(`${name}: stopAtOnce aborts all workers without saving`, { ...slowUnless(name === 'threads'), timeout: 40_000 }, async () => {
       const stop = new AbortController()
       const { result, pids, saved } = await run({
         fabric: name,

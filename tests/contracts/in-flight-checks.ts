@@ -1,10 +1,10 @@
-/** Operations of all kinds on the way at once. */
+/** Checks with many operations in flight at once. */
 import { allReduceAlgorithms, blockRange, type Operation, type ReduceOp, type Request } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../src/fabric/launch.ts'
 import type { NumericArray } from '../../src/memory/dtype.ts'
 import { type ChecksJob, dtypes, element, expect, type Failures, fill, folded, type Movable, movable, ops, pooled } from './check-tools.ts'
 
-/** Many operations of all kinds under way, waited for in another order on every second rank. */
+/** Starts many operations of all kinds. Every second worker waits for them in reverse order. */
 export function* inFlight(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
   const { comm } = env
   const started = Array.from({ length: 28 }, (_, index) => startOne(env, index))
@@ -13,7 +13,7 @@ export function* inFlight(env: RankEnvironment<ChecksJob>, failures: Failures): 
   for (const { what, array, wanted } of started) if (array !== undefined) expect(failures, `in flight: ${what}`, array, wanted)
 }
 
-/** Messages of one tag come in the order in which they were started, however many are under way. */
+/** Messages with one tag arrive in the order in which they were started, however many are in flight. */
 export function* inOrder(env: RankEnvironment<ChecksJob>, failures: Failures): RankTask {
   const { comm } = env
   if (comm.size === 1 || comm.rank > 1) return
@@ -23,7 +23,7 @@ export function* inOrder(env: RankEnvironment<ChecksJob>, failures: Failures): R
   const sent: Request[] = []
   const into = pooled(env, 'int32', 1, 'in')
   let mixed = 0
-  // One is received before the next waits for its place: a send ends when it has been taken.
+  // A send finishes only when it is received, so receive one message before the next send waits for its slot.
   const behind = underWay - 1
   for (let n = 0; n < count + behind; n++) {
     if (n < count) {
@@ -44,12 +44,12 @@ export function* inOrder(env: RankEnvironment<ChecksJob>, failures: Failures): R
 interface Started {
   readonly requests: readonly Request[]
   readonly what: string
-  /** What to look at, where this rank has a result. */
+  /** The result to check, if this worker has one. */
   readonly array?: NumericArray | undefined
   readonly wanted: (i: number) => number
 }
 
-/** Starts operation number `index` of many: the kinds in turn, with the element kinds and operations that they allow. */
+/** Starts operation number `index`. The operations cycle through all kinds, types and reductions. */
 function startOne(env: RankEnvironment<ChecksJob>, index: number): Started {
   const { comm } = env
   const dtype = movable[index % movable.length] as Movable

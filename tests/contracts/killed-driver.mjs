@@ -1,4 +1,5 @@
-// A driver that prints the pids of mpirun's ranks and goes on until it is killed. Arguments: built package, rank module, options as JSON.
+// A driver that prints the process ids of its workers and runs until it is killed. Arguments: built package, worker module, options as
+// JSON.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 

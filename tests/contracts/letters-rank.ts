@@ -1,9 +1,11 @@
-/** Ranks that write letters of random lengths to each other while they sum. Everybody knows from the seed what everybody writes. */
+/**
+ * Workers that send each other byte messages of random lengths while they sum. The seed determines all messages, so every worker knows what
+ * to expect.
+ */
 import type { Letter, Post, Request } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment, RankModule } from '../../src/fabric/launch.ts'
 import { type Rng, rng } from '../../src/rng.ts'
 
-/** What the test passes. */
 export interface LettersJob {
   readonly seed: number
 }
@@ -37,9 +39,9 @@ export const rankModule: RankModule<LettersJob, string[]> = {
     }
     const check = (letter: Letter | undefined): void => {
       const wanted = expected.get(`${letter?.tag} ${letter?.from}`)?.shift()
-      if (wanted === undefined) failures.push(`a letter that nobody wrote: ${letter?.tag} from ${letter?.from}`)
+      if (wanted === undefined) failures.push(`a message that was never sent: ${letter?.tag} from ${letter?.from}`)
       else if (!same(wanted.bytes, letter?.bytes))
-        failures.push(`letter ${wanted.tag} from ${wanted.from}: not the next one, or another content`)
+        failures.push(`message ${wanted.tag} from ${wanted.from}: out of order, or wrong content`)
     }
 
     const sum = env.allocate('float32', 100, 'sum')
@@ -58,7 +60,7 @@ export const rankModule: RankModule<LettersJob, string[]> = {
       yield comm.start({ kind: 'allReduce', data: sum, op: 'sum' }, { waitsAtOnce: round % 3 === 0 })
       if (sum[99] !== size * round + (size * (size - 1)) / 2) failures.push(`sum ${round}: ${sum[99]}`)
       for (const request of sending) yield request
-      // Whatever is there, by sender or by tags.
+      // Takes the messages that have arrived from one random sender.
       const from = own.integer(size)
       for (let letter = post.take(tags, from); letter !== undefined; letter = post.take(tags, from)) check(letter)
     }
@@ -77,12 +79,12 @@ export const rankModule: RankModule<LettersJob, string[]> = {
     }
     yield post.leave()
     refused(() => post.send(0, 0, new Uint8Array(0)), 'the post is closed', failures)
-    if (post.lost.size > 0) failures.push('somebody is lost')
+    if (post.lost.size > 0) failures.push('a worker is lost')
     return failures
   },
 }
 
-/** What rank `from` writes: from nothing to three times the outbox. */
+/** The messages that worker `from` sends. Their lengths range from 0 to three times the outbox. */
 function letters(env: RankEnvironment<LettersJob>, from: number): Written[] {
   const random: Rng = rng(env.job.seed, from)
   return Array.from({ length: rounds * lettersPerRound }, () => {

@@ -18,9 +18,9 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
     : []),
 ]
 
-describe('letters', () => {
+describe('byte messages', () => {
   it.each(cases)(
-    'of any length between $workers ranks that sum, $fabric',
+    'of any length arrive while $workers workers sum, $fabric',
     { ...slowExcept(0, 1, 2, 3, 6, 9), timeout: 60_000 },
     async (each) => {
       const seeds = each.fabric === 'virtual' || each.fabric === 'threads' ? [1, 2, 3] : [4]

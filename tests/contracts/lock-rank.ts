@@ -1,7 +1,6 @@
-/** A store in shared memory of which rank 1 is lost while it has the lock of a shard. */
+/** A parameter server in shared memory. Rank 1 is lost while it holds the lock of a shard. */
 import type { RankEnvironment, RankModule } from '../../src/fabric/launch.ts'
 
-/** What the test passes. */
 export interface LockJob {
   /** The built `train/parameter-server/store.js`, and the built kernels. */
   readonly store: string
@@ -26,7 +25,7 @@ export const rankModule: RankModule<LockJob, number> = {
     if (env.rank === 1) {
       Atomics.store(control, lock, 1)
       env.ring()
-      // The fault of this rank.
+      // The injected fault happens in this operation.
       yield env.comm.start({ kind: 'barrier' })
     }
     yield env.until('the lock to be taken', () => Atomics.load(control, lock) !== 0)

@@ -11,9 +11,9 @@ const job: LockJob = {
   kernels: pathToFileURL(join(dist, 'kernels/load.js')).href,
 }
 
-describe('the lock of a store', () => {
+describe('the lock of a parameter server', () => {
   it.each(['crash', 'hang'] as const)(
-    '%s of the rank that has it ends the wait of the others',
+    '%s of the worker that holds it ends the wait of the others',
     { ...slowExcept(0), timeout: 40_000 },
     async (kind) => {
       const result = await fabric.launch<LockJob, number>({

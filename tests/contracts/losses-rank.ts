@@ -1,21 +1,20 @@
-/** A pool of tasks whose workers may be lost: rank 0 hands out numbers, workers send back their squares. */
+/** A task pool whose workers may be lost. Rank 0 hands out numbers, and the workers return their squares. */
 import { lostTag } from '../../src/fabric/communicator.ts'
 import type { RankModule } from '../../src/fabric/launch.ts'
 
-/** What the test passes. */
 export interface LossesJob {
   readonly tasks: number
-  /** This rank gets three tasks before the others get any, */
+  /** The rank that gets three tasks before the others get any. */
   readonly victim?: number
-  /** and does this at the third. */
+  /** How the victim fails in its third task. */
   readonly way?: 'throw' | 'exit' | 'stuck'
-  /** Rank 0 waits for what nobody writes. */
+  /** Whether rank 0 waits for a message that is never sent. */
   readonly forgets?: boolean
   /** How long the first task takes, in ms. */
   readonly longMs?: number
 }
 
-/** Sum of the squares, and whom rank 0 was told of. */
+/** The sum of the squares, and the workers that rank 0 saw as lost. */
 export interface LossesResult {
   readonly sum: number
   readonly lost: readonly number[]

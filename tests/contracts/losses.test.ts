@@ -14,7 +14,7 @@ function run(name: FabricName, job: Partial<LossesJob>, options: Partial<LaunchO
   return fabric.launch<LossesJob, LossesResult>({ ...common, job: { tasks, ...job } })
 }
 
-describe('a run that may lose ranks', () => {
+describe('a run that may lose workers', () => {
   const faults = (kind: FaultSpec['kind']): FaultSpec[] => [{ rank: victim, kind, afterOperations: 6 }]
   const ways: [FabricName, string, Partial<LossesJob>, FaultSpec[], string][] = [
     ['virtual', 'crash', { victim }, faults('crash'), 'injected crash'],
@@ -26,7 +26,7 @@ describe('a run that may lose ranks', () => {
     ['threads', 'hang', { victim }, faults('hang'), 'no sign of life within 1500 ms'],
     ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no sign of life within 1500 ms'],
   ]
-  it.each(ways)('%s: goes on after %s', { ...slowExcept(0, 1, 2, 3, 4, 5), timeout: 40_000 }, async (name, _, job, given, reason) => {
+  it.each(ways)('%s: continues after %s', { ...slowExcept(0, 1, 2, 3, 4, 5), timeout: 40_000 }, async (name, _, job, given, reason) => {
     const result = await run(name, job, { faults: given })
     expect(result.error).toBeUndefined()
     expect(result.results).toEqual([{ sum, lost: [victim] }, undefined, undefined, undefined])
@@ -44,7 +44,7 @@ describe('a run that may lose ranks', () => {
     ['mpi', 1],
     ['hybrid', 2],
   ] as const)(
-    '%s: ends with a line that names the rank, whatever it may',
+    '%s: fails with a line that names the worker, despite mayLose',
     { ...slow, timeout: 40_000 },
     async (name, threadsPerProcess) => {
       const result = await run(name, { victim }, { faults: faults('crash'), ...(name === 'hybrid' && { threadsPerProcess }) })
@@ -54,16 +54,16 @@ describe('a run that may lose ranks', () => {
   )
 })
 
-describe('waits for letters', () => {
+describe('waiting for messages', () => {
   const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
-  it.each(fabrics)('%s: may last longer than the time-out while a rank has something to do', { ...slow, timeout: 40_000 }, async (name) => {
+  it.each(fabrics)('%s: may exceed the timeout while a worker is busy', { ...slow, timeout: 40_000 }, async (name) => {
     const result = await run(name, { longMs: 4000 }, { mayLose: false })
     expect(result.error).toBeUndefined()
     expect(result.results[0]).toEqual({ sum, lost: [] })
   })
 
   it.each(['virtual', ...fabrics] as const)(
-    '%s: are a deadlock when all ranks wait',
+    '%s: is a deadlock if all workers wait',
     { ...slowExcept(0), timeout: 40_000 },
     async (name) => {
       const { error } = await run(name, { forgets: true }, { mayLose: false })

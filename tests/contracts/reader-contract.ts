@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { AbortError, DataError } from '../../src/errors.ts'
 import type { Reader, ReadOptions } from '../../src/data/readers/reader.ts'
 
-/** Files by name; the first is the one that is read, the others (labels) lie beside it. */
+/** Files by name. The reader gets the first one; the others, such as labels, are in the same folder. */
 export type Files = Readonly<Record<string, string | Uint8Array>>
 
-/** What a reader has to show. */
+/** The example files for one reader. */
 export interface ReaderCase<O extends ReadOptions> {
   readonly reader: Reader<O>
   readonly options?: O
@@ -20,9 +20,9 @@ export interface ReaderCase<O extends ReadOptions> {
     readonly target: readonly number[]
     readonly classes: readonly string[]
   }
-  /** Cut short, and what the message must say. */
+  /** A truncated file, and the expected error. */
   readonly truncated: { readonly files: Files; readonly message: RegExp }
-  /** Not of this format, or with a row of another length. */
+  /** A file of another format, or with a row of another length. */
   readonly malformed: { readonly files: Files; readonly message: RegExp }
   /** A label that is NaN. */
   readonly badLabel: { readonly files: Files; readonly options?: O; readonly message: RegExp }
@@ -30,7 +30,7 @@ export interface ReaderCase<O extends ReadOptions> {
   readonly unknownLabel: { readonly files: Files; readonly options: O; readonly message: RegExp }
 }
 
-/** The contract of every reader in the table: what it gives for good files, and how it refuses bad ones. */
+/** Tests what every reader must do: read good files, and reject bad ones. */
 export function testReader<O extends ReadOptions>(spec: ReaderCase<O>): void {
   const { reader, good } = spec
   describe(`reader ${reader.id}`, () => {
@@ -77,15 +77,15 @@ export function testReader<O extends ReadOptions>(spec: ReaderCase<O>): void {
 
     it('reads a good file', async () => expectGood(await put(good.files)))
 
-    it('reads its gzip, whatever its name', async () => expectGood(await put(good.files, (content) => gzipSync(content))))
+    it('reads a gzip file with any name', async () => expectGood(await put(good.files, (content) => gzipSync(content))))
 
-    it('knows its own files', async () => {
+    it('detects its own format', async () => {
       const [content] = Object.values(good.files)
       expect(reader.detect(Buffer.from(content!))).toBe(true)
       expect(reader.detect(new Uint8Array(0))).toBe(false)
     })
 
-    it('takes the first rows, and leaves rows out', async () => {
+    it('supports rows and skipRows', async () => {
       const dataset = await reader.read(await put(good.files), {
         ...spec.options,
         skipRows: 1,
@@ -97,30 +97,30 @@ export function testReader<O extends ReadOptions>(spec: ReaderCase<O>): void {
       expect([...dataset.target!.values]).toEqual([good.target[1]])
     })
 
-    it('refuses an empty file', async () => {
+    it('rejects an empty file', async () => {
       const [name] = Object.keys(good.files)
       const refused = await refusal(await put({ ...good.files, [name!]: '' }), spec.options, new RegExp(name!.replaceAll('.', '\\.')))
       expect(refused.isUsage).toBe(true)
     })
 
-    it('refuses a missing file', async () => {
+    it('rejects a missing file', async () => {
       await refusal(join(folder, 'not-there'), spec.options, /not-there: cannot be opened .*no such file/)
     })
 
-    it('refuses a folder', async () => {
+    it('rejects a folder', async () => {
       await refusal(folder, spec.options, /expected a file, got a folder/)
     })
 
-    it('refuses a truncated file', async () => {
+    it('rejects a truncated file', async () => {
       await refusal(await put(spec.truncated.files), spec.options, spec.truncated.message)
     })
 
-    it('refuses a truncated gzip', async () => {
+    it('rejects a truncated gzip file', async () => {
       const path = await put(good.files, (content) => gzipSync(content).subarray(0, -9))
       await refusal(path, spec.options, /gzip: .* byte \d+: the gzip file ends too early/)
     })
 
-    it('refuses a damaged gzip', async () => {
+    it('rejects a damaged gzip file', async () => {
       const path = await put(good.files, (content) => {
         const packed = gzipSync(content)
         packed.fill(0xff, 10)
@@ -129,16 +129,16 @@ export function testReader<O extends ReadOptions>(spec: ReaderCase<O>): void {
       await refusal(path, spec.options, /the gzip file is damaged/)
     })
 
-    it('refuses a malformed file, naming line or byte', async () => {
+    it('rejects a malformed file, and names the line or byte', async () => {
       const refused = await refusal(await put(spec.malformed.files), spec.options, spec.malformed.message)
       expect(refused.details['line'] ?? refused.details['byte']).toBeTypeOf('number')
     })
 
-    it('refuses a label that is not a number', async () => {
+    it('rejects a label that is not a number', async () => {
       await refusal(await put(spec.badLabel.files), spec.badLabel.options ?? spec.options, spec.badLabel.message)
     })
 
-    it('refuses a label outside the given classes', async () => {
+    it('rejects a label outside the given classes', async () => {
       await refusal(await put(spec.unknownLabel.files), spec.unknownLabel.options, spec.unknownLabel.message)
     })
 

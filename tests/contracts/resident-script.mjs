@@ -1,4 +1,4 @@
-// What a user runs under mpirun: launches on the world that is already there. Arguments: built package, rank module, fault kind or nothing.
+// A user's script under mpirun, which launches on the existing processes. Arguments: built package, worker module, optional fault.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 

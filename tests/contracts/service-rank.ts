@@ -1,6 +1,6 @@
 /**
- * Ranks with service threads: both sum among their own kind at the same time, a rank and its service meet in shared memory, and where processes
- * do not share memory a rank asks the services of all ranks by mailbox.
+ * Workers with service threads. The workers sum among themselves while the services do the same. Each worker synchronises with its service
+ * in shared memory. On fabrics with processes, each worker also queries all services through the mailbox.
  */
 import type { Request } from '../../src/fabric/communicator.ts'
 import type { RankEnvironment, RankModule, RankTask } from '../../src/fabric/launch.ts'
@@ -9,16 +9,15 @@ const rounds = 50
 const askTag = 1
 const answerTag = 2
 
-/** What a rank reports. */
+/** The result of a worker. */
 export interface ServiceResult {
   readonly ranksSum: number
   readonly servicesSum: number
   readonly answers: readonly number[]
 }
 
-/** What the test passes. */
 export interface ServiceJob {
-  /** Until when ranks keep their services waiting before the first round, in ms since 1970: one moment, however late a rank has started. */
+  /** When the workers start the first round, in ms since 1970. The services are idle until then, however late a worker has started. */
   readonly idleUntil: number
 }
 
@@ -56,10 +55,10 @@ export const rankModule: RankModule<ServiceJob, ServiceResult> = {
   },
 }
 
-/** Words that a rank and the service beside it both see: [round of the rank, round of the service, sum of the services]. */
+/** An array that a worker shares with its service: [round of the worker, round of the service, sum of the services]. */
 function meetingPlace(env: RankEnvironment<ServiceJob>): Int32Array<SharedArrayBuffer> {
   let own: Int32Array<SharedArrayBuffer> | undefined
-  // Every rank makes the same calls and takes its own.
+  // All workers make the same calls, and each keeps its own array.
   for (let localRank = 0; (localRank + 1) * 4096 <= 4096 * (env.localRank + 1); localRank++) {
     const words = env.shared('int32', 1024, `meeting ${localRank}`)
     own = env.segment.shared(env.segment.handleOf(words))
@@ -76,7 +75,7 @@ function* ask(env: RankEnvironment<ServiceJob>): Generator<Request, number[], un
   return replies.map((reply) => reply[0] as number)
 }
 
-/** Answers each rank once: 100 × own rank + the asker's. */
+/** Replies once to each worker, with 100 × its own rank + the rank of that worker. */
 function* answer(env: RankEnvironment<ServiceJob>): RankTask {
   const mailbox = env.mailbox as NonNullable<typeof env.mailbox>
   const asked = Array.from({ length: env.worldSize }, () => new Int32Array(1))

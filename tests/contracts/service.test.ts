@@ -16,7 +16,7 @@ const cases: readonly { fabric: FabricName; workers: number; threadsPerProcess?:
 ]
 
 describe('service threads', () => {
-  it.each(cases)('$fabric, $workers ranks', { ...slowExcept(0), timeout: 60_000 }, async (each) => {
+  it.each(cases)('$fabric, $workers workers', { ...slowExcept(0), timeout: 60_000 }, async (each) => {
     const result = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job: { idleUntil: 0 }, timeoutMs: 20_000 })
     expect(result.error).toBeUndefined()
     const ranks = Array.from({ length: each.workers }, (_, rank) => rank)
@@ -27,7 +27,7 @@ describe('service threads', () => {
         servicesSum: 10 * sum,
         answers: each.fabric === 'threads' ? [] : ranks.map((other) => 100 * other + rank),
       })
-      // 50 sums of 37 numbers by the services beside 50 of 100 by the ranks.
+      // The services make 50 sums of 37 numbers, and the workers 50 sums of 100.
       const phases = result.traffic[rank]?.phases ?? {}
       expect(phases['allReduce']?.operations).toBe(100)
       const sent = result.traffic[rank]?.links.filter((link) => link.phase === 'allReduce') ?? []
@@ -37,7 +37,7 @@ describe('service threads', () => {
     }
   })
 
-  it.each(cases)('$fabric: a service may wait for work longer than the time-out', { ...slow, timeout: 60_000 }, async (each) => {
+  it.each(cases)('$fabric: a service may be idle for longer than the timeout', { ...slow, timeout: 60_000 }, async (each) => {
     const job = { idleUntil: Date.now() + 4500 }
     const { error } = await fabric.launch<ServiceJob, ServiceResult>({ ...each, module, job, timeoutMs: 2500 })
     expect(error).toBeUndefined()

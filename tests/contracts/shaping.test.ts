@@ -10,7 +10,7 @@ const job = { length: 10_000, algorithm: 'native', times: 2 } as const
 describe('a shaped link', () => {
   const fabrics = [['virtual'], ['threads'], ...(hasMpi() ? [['mpi'], ['hybrid', 2], ['hybrid', 1]] : [])] as [FabricName, number?][]
   it.each(fabrics)(
-    '%s: takes at least what the limits say, and counts single messages',
+    '%s: is no faster than its limits, and counts each message',
     { ...slowExcept(0, 1), timeout: 40_000 },
     async (name, threadsPerProcess) => {
       const shape = { latencyMs: 10, bandwidthBytesPerS: 1e6 }
@@ -24,7 +24,7 @@ describe('a shaped link', () => {
       })
       expect(error).toBeUndefined()
       expect(results.map((result) => result?.sum)).toEqual([3, 3])
-      // Two rounds, in each of which a rank sends and receives half the array, in turns. What comes last delays only what would follow.
+      // In each of two rounds, a worker sends half the array and then receives half. The last transfer would only delay later operations.
       const rounds = 2 * job.times
       const least = 0.01 + ((2 * rounds - 1) * (4 * job.length)) / 2 / 1e6
       expect(results[0]?.seconds).toBeGreaterThanOrEqual(0.999 * least)

@@ -1,4 +1,4 @@
-// Ranks on threads of which one never comes back from a loop; ends as the command line does. Arguments: built package, rank module.
+// Runs two threads, one of which loops forever, and exits as the command line does. Arguments: built package, worker module.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 

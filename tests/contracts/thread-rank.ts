@@ -5,7 +5,7 @@ export interface ThreadJob {
   readonly fails?: boolean
 }
 
-/** Says on which thread its rank runs. */
+/** A worker that returns the id of its thread. */
 export const rankModule: RankModule<ThreadJob, number> = {
   *run({ job }) {
     if (job.fails === true) throw new Error('as it was told')

@@ -10,22 +10,22 @@ async function threadsOf(options: Partial<LaunchOptions<ThreadJob>>): Promise<re
   return results
 }
 
-it('threads serve the next run where their ranks keep nothing, and no other', async () => {
+it('the next run reuses threads only with keepThreads', async () => {
   const first = await threadsOf({ keepThreads: true })
   expect([...(await threadsOf({ keepThreads: true }))].sort()).toEqual([...first].sort())
-  // This run may have them, and ends them.
+  // This run may reuse the threads, and then ends them.
   await threadsOf({})
   const later = await threadsOf({ keepThreads: true })
   expect(later.filter((id) => first.includes(id))).toEqual([])
 })
 
-it('threads of a run that failed serve the next one, too', async () => {
+it('the threads of a failed run are reused, too', async () => {
   const first = await threadsOf({ keepThreads: true })
   await threadsOf({ keepThreads: true, job: { fails: true } })
   expect([...(await threadsOf({ keepThreads: true }))].sort()).toEqual([...first].sort())
 })
 
-it('a thread has the settings of the program as they are when a run starts', async () => {
+it('a thread sees the environment variables from the start of its run', async () => {
   const [first] = await threadsOf({ workers: 1, keepThreads: true })
   process.env['TUTTI_TEST_SETTING'] = 'new'
   const [second] = await threadsOf({ workers: 1, keepThreads: true })

@@ -6,7 +6,7 @@ import { fabric, hasMpi, rankModule } from './built.ts'
 const module = await rankModule('../hosts/wire-rank.ts')
 
 describe.skipIf(!hasMpi())('traffic on hybrid', () => {
-  it('crosses between processes once, by the first thread of each', { timeout: 40_000 }, async () => {
+  it('crosses between processes once, through the first thread of each', { timeout: 40_000 }, async () => {
     const job: WireJob = { length: 1000, algorithm: 'native', times: 3 }
     const result = await fabric.launch<WireJob, WireResult>({ fabric: 'hybrid', workers: 4, threadsPerProcess: 2, module, job })
     expect(result.error).toBeUndefined()
@@ -18,7 +18,7 @@ describe.skipIf(!hasMpi())('traffic on hybrid', () => {
       [0, 2],
       [2, 0],
     ])
-    // A ring of two processes sends the array once each way; inside it goes to the first thread and back.
+    // A ring of two processes sends the array once in each direction. Within a process, it goes to the first thread and back.
     for (const [from, to] of [
       [0, 2],
       [2, 0],

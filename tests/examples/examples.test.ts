@@ -1,4 +1,4 @@
-/** The examples as the pages show them: they run, reach their targets, and print what those say, but for the figures. */
+/** The examples run, reach their targets, and print what the manual shows, except for the numbers. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ function blockAfter(kind: 'output' | 'code', name: string): string {
   return found as string
 }
 
-/** What stays the same from run to run: no figures, no widths, and how often a line repeats does not count. */
+/** The part of the output that is the same in every run. Numbers, column widths and repeated lines are ignored. */
 function shape(text: string): string[] {
   const lines = text
     .trim()
@@ -34,7 +34,7 @@ function shape(text: string): string[] {
   return lines.filter((line, i) => line !== lines[i - 1])
 }
 
-/** Runs an example the way its page says. */
+/** Runs an example with the command from the manual. */
 function run(name: string): Promise<{ exitCode: number | null; stdout: string; stderr: string }> {
   const tsx = join(root, 'node_modules', 'tsx', 'dist', 'cli.mjs')
   const child = spawn(process.execPath, [tsx, join('examples', name)], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
@@ -62,7 +62,7 @@ const examples = [
 ]
 
 describe.each(examples)('examples/$name', ({ name, needsMnist }) => {
-  // Without the files the example would fetch them: no test depends on the internet.
+  // Tests never download datasets.
   it.skipIf(needsMnist && !hasMnist)(
     'reaches its target and prints what its page shows',
     { ...slowUnless(name === 'own-table.ts'), timeout: longestMs },
@@ -85,7 +85,7 @@ describe.each(examples)('examples/$name', ({ name, needsMnist }) => {
 describe.each(['own-table.ts', 'train-lenet5.ts', 'k-means.ts', 'my-system.ts', 'compare-my-system.ts'])(
   'the code of examples/%s on its page',
   (name) => {
-    it('is that of the file', () => {
+    it('matches the file', () => {
       const lines = new Set(readFileSync(join(root, 'examples', name), 'utf8').split('\n'))
       const foreign = blockAfter('code', name)
         .split('\n')
@@ -95,7 +95,7 @@ describe.each(['own-table.ts', 'train-lenet5.ts', 'k-means.ts', 'my-system.ts', 
   },
 )
 
-describe('the user’s own system', () => {
+describe('a custom system', () => {
   it.each([
     ['my-system.ts', 'growing-local', ['--workload', 'mlp/waveform', '--epochs', '1']],
     ['my-gossip.ts', 'ring-gossip', ['--workload', 'mlp/waveform', '--epochs', '1']],

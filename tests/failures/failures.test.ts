@@ -1,6 +1,6 @@
 /**
- * Runs that meet a failure drawn at random: any system, any fabric, at any moment. Whatever happens, a run ends with one line, leaves no process and no
- * shared memory behind, and goes on from where it was. `TRIES=200 npm test -- tests/failures` draws as many, from number `FIRST` on.
+ * Runs with a random failure: any system, any fabric, at any moment. Every run must end with a readable message, leave no process or shared
+ * memory behind, and resume correctly. `TRIES=200 npm test -- tests/failures` runs 200 trials, starting with number `FIRST`.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,7 +22,7 @@ const trials = Array.from({ length: Number(TRIES) }, (_, i) => drawTrial(Number(
   ({ args }) => hasMovielens || !args.includes('mf/movielens'),
 )
 
-/** How a run may end: 128 and the number of the signal if it came before there was anything to save. */
+/** The allowed exit codes. A signal that arrives before there is anything to save gives 128 plus its number. */
 const exitCodes: Readonly<Record<Failure, readonly number[]>> = {
   'Ctrl-C': [0, 130],
   SIGTERM: [0, 130, 143],
@@ -33,12 +33,12 @@ const exitCodes: Readonly<Record<Failure, readonly number[]>> = {
   'a damaged file': [0, 130],
 }
 
-/** Nothing that only we could read. */
+/** Checks that the output has no stack trace or internal error. */
 function expectWords(stderr: string): void {
   expect(stderr).not.toMatch(/internal error|^\s+at |node:internal|Error: /m)
 }
 
-/** Does to the run what the trial says. @returns the processes that it then had. */
+/** Causes the failure of the trial. @returns the processes of the run at that moment. */
 async function strike({ failure, choice, args }: Trial, run: StartedCommand, out: string): Promise<Running[]> {
   const { pid = 0 } = run.child
   const processes = descendantsOf(pid)
@@ -58,7 +58,7 @@ async function strike({ failure, choice, args }: Trial, run: StartedCommand, out
   return processes
 }
 
-/** Cuts a file of the record short. */
+/** Truncates one file of the record. */
 function damage(out: string, choice: number): string {
   const files = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter((name) => statSync(join(out, name)).isFile())
   const name = files.sort()[Math.floor(choice * files.length)] as string
@@ -86,7 +86,7 @@ it.each(trials.map((trial) => [trial.title, trial] as const))('%s', { ...slowExc
   const resumed = await runCommand(['run', '--resume', out])
   expectWords(resumed.stderr)
   if (resumed.exitCode === 2) {
-    // Nothing was there yet to go on from, or it is there no more; and one line says which.
+    // The checkpoint was not written yet or is damaged, and one line explains which.
     expect(resumed.stderr).toMatch(
       damaged === undefined ? /no checkpoint|no command.json|no such folder/ : /damaged|no checkpoint|cannot be resumed/,
     )

@@ -1,4 +1,4 @@
-/** What a run has learned is there afterwards, however it ended. */
+/** A run keeps what it has learned, however it ends. */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
@@ -56,7 +56,7 @@ function readManifest(out: string): { readonly step: number } {
   return JSON.parse(readFileSync(join(out, 'checkpoint', 'latest.json'), 'utf8')) as { step: number }
 }
 
-/** The best of the scores in a record. @param without - So many of the last ones do not count */
+/** The best score in a record. @param without - How many of the last scores to ignore */
 function bestScore(out: string, without = 0): number {
   const scores = readRun(out).metrics.flatMap((row) => (row.kind === 'evaluation' ? [row.metric] : []))
   return Math.max(...scores.slice(0, scores.length - without))
@@ -82,7 +82,7 @@ describe('the best model of a run that fails', () => {
       const error = await failureOf({ ...base, until: { steps: 1e6 }, fabric, system, workers: 2, faults, out })
       expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
       expect(error.message).toContain(join(out, 'best.onnx'))
-      // A model in pieces is lost if a worker ends before its piece is saved: the best one before it stays.
+      // A sharded model is lost if a worker ends before its shard is saved. The previous best model then remains.
       const possible = [bestScore(out), ...(system === 'fsdp' ? [bestScore(out, 1)] : [])].map((score) => score.toFixed(6))
       expect(possible).toContain((await accuracyOf(join(out, 'best.onnx'))).toFixed(6))
     },
@@ -127,7 +127,7 @@ describe('a short run that loses a worker', () => {
 describe('a model whose file cannot be written', () => {
   it('is saved in another folder, which the error names', async () => {
     const out = folder()
-    // A folder where the file should be stands for a disk without room.
+    // A folder in place of the file simulates a full disk.
     mkdirSync(join(out, 'model.onnx', 'in-the-way'), { recursive: true })
     const home = process.cwd()
     process.chdir(folder())

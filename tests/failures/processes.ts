@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 export interface Running {
   readonly pid: number
   readonly command: string
-  /** Memory that it shares by name. */
+  /** The files of its shared memory. */
   readonly segments: readonly string[]
 }
 
@@ -16,7 +16,7 @@ function textOf(path: string): string {
   }
 }
 
-/** The processes that one has started, and theirs. */
+/** All processes below the process `pid`. */
 export function descendantsOf(pid: number): Running[] {
   const parents = new Map<number, number>()
   for (const name of readdirSync('/proc')) {
@@ -32,7 +32,7 @@ export function descendantsOf(pid: number): Running[] {
   }))
 }
 
-/** What of them is still there: processes that run, memory that nobody frees. */
+/** The processes that still run, and their shared memory that still exists. */
 export function leftOf(processes: readonly Running[]): string[] {
   const running = processes.filter(({ pid }) => !['', 'Z'].includes(/\) (\w)/.exec(textOf(`/proc/${pid}/stat`))?.[1] ?? ''))
   const segments = new Set(processes.flatMap((each) => each.segments))

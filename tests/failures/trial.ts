@@ -1,7 +1,7 @@
 import { rng } from '../../src/rng.ts'
 import { type AnySystem, systems } from '../../dist/systems/index.js'
 
-/** What happens to a run. */
+/** The failures that a trial can cause. */
 export const failures = ['Ctrl-C', 'SIGTERM', 'SIGKILL', 'a killed rank', 'a killed mpirun', 'a second run', 'a damaged file'] as const
 export type Failure = (typeof failures)[number]
 
@@ -12,15 +12,15 @@ export interface Trial {
   readonly failure: Failure
   /** Arguments of `tutti run`. */
   readonly args: readonly string[]
-  /** When it happens, as a share of the time that an undisturbed run takes. */
+  /** When the failure happens, as a fraction of the time of an undisturbed run. */
   readonly moment: number
-  /** From 0 to 1: which rank, which file. */
+  /** Selects the worker or the file, from 0 to 1. */
   readonly choice: number
 }
 
-/** Of Programs, which all learn the first of the workloads. */
+/** Arguments for systems that train networks. All of them use the first workload. */
 const ofPrograms = ['--steps', '600', '--global-batch-size', '48', '--evaluate-every', '200', '--schedule', 'cosine']
-/** Workloads that a system is tried on, of a second or so. */
+/** Workloads with arguments for a run of about one second. */
 const workloads: Readonly<Record<string, readonly string[]>> = {
   'mlp/waveform': ['--steps', '20'],
   'kmeans/blobs-small': ['--steps', '400'],
@@ -38,7 +38,7 @@ const workloads: Readonly<Record<string, readonly string[]>> = {
   'rl/cart-pole': ['--steps', '4000'],
 }
 
-/** The trial of a number: the same on every machine, but for the pace of the run that it disturbs. */
+/** Draws a trial. It is the same on every machine, but the speed of the disturbed run varies. */
 export function drawTrial(seed: number, fabrics: readonly string[]): Trial {
   const { uniform, integer } = rng(seed)
   const pick = <T>(from: readonly T[]): T => from[integer(from.length)] as T

@@ -15,7 +15,7 @@ import { slow } from '../slow.ts'
 const { readRun } = (await import(pathToFileURL(join(dist, 'index.js')).href)) as typeof import('../../src/index.ts')
 const bitsPerSecond = 100e6
 
-describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
+describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
   let hosts: TwoHosts
   let module: URL
   beforeAll(async () => {
@@ -28,7 +28,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
   const launch = async (options: WireOptions, hostfile = false): Promise<LaunchResult<WireResult>> =>
     launchOn(hosts, { ...options, module }, hostfile)
 
-  it('sum over the wire, at the wire’s speed', { timeout: 120_000 }, async () => {
+  it('an all-reduce crosses the link, and is limited by its speed', { timeout: 120_000 }, async () => {
     const length = 2 ** 20
     const times = 3
     const { error, results, traffic } = await launch({ job: { length, algorithm: 'native', times } })
@@ -37,7 +37,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     expect(results[0]?.hostOf).toEqual([0, 1])
     const bytes = traffic[0]?.links.filter((link) => link.to === 1 && link.phase === 'allReduce').reduce((sum, link) => sum + link.bytes, 0)
     expect(bytes).toBe(times * 4 * length)
-    // At least n bytes leave each host in each all-reduce; a burst may pass the bucket at once.
+    // At least n bytes leave each host in each all-reduce. The token bucket lets a short burst through without delay.
     const least = (8 * times * 4 * length) / bitsPerSecond
     expect(results[0]?.seconds).toBeGreaterThan(0.8 * least)
   })
@@ -57,7 +57,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     for (let rank = 0; rank < 4; rank++) expect(across(rank)).toBe((4 * length) / 2)
   })
 
-  it('hosts from a file of mpirun, which only mpirun reads', { ...slow, timeout: 120_000 }, async () => {
+  it('takes the hosts from a hostfile that only mpirun reads', { ...slow, timeout: 120_000 }, async () => {
     const { error, results } = await launch({ job: { length: 1000, algorithm: 'ring', times: 1 } }, true)
     expect(error).toBeUndefined()
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
@@ -82,13 +82,13 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     expect(traffic.every((each) => each !== undefined)).toBe(true)
   })
 
-  it('what the environment says of data sets reaches the other host', { ...slow, timeout: 120_000 }, async () => {
+  it('passes TUTTI_DATA to the other host', { ...slow, timeout: 120_000 }, async () => {
     vi.stubEnv('TUTTI_DATA', '/some/folder')
     const { results } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
     expect(results.map((result) => result?.dataFolders)).toEqual(['/some/folder', '/some/folder'])
   })
 
-  it('compares workers there with one worker here', { ...slow, timeout: 120_000 }, async () => {
+  it('compares workers on both hosts with one local worker', { ...slow, timeout: 120_000 }, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-hosts-'))
     const given = ['--workloads', 'ols/linear-small', '--systems', 'lin-ols', '--fabrics', 'mpi', '--workers', '1,2', '--rows', '1000']
     const wire = ['--mca', 'plm_rsh_agent', hosts.launchAgent].flatMap((arg) => ['--mpirun-arg', arg])
@@ -107,7 +107,7 @@ describe.skipIf(!canHaveHosts)('two hosts on a wire of 100 Mbit/s', () => {
     ])
   })
 
-  it('hybrid: its processes are on all hosts of a file', { ...slow, timeout: 120_000 }, async () => {
+  it('hybrid: uses all hosts of a hostfile', { ...slow, timeout: 120_000 }, async () => {
     const job = { length: 1000, algorithm: 'native', times: 1 } as const
     const { error, results } = await launch({ fabric: 'hybrid', workers: 4, threadsPerProcess: 2, mpirunArgs: [], job }, true)
     expect(error).toBeUndefined()

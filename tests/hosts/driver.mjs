@@ -1,4 +1,4 @@
-// The driver of a run over two hosts: it lives on the first of them. Arguments: built package, options as JSON (module as text).
+// The driver of a run on two hosts, which runs on the first host. Arguments: built package, options as JSON (with the module as a string).
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 

@@ -1,4 +1,4 @@
-/** What goes wrong on one of several hosts is said clearly, and nothing stays behind. */
+/** A failure on one of several hosts gives a clear error and leaves nothing behind. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -40,7 +40,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(error?.message).toMatch(/expected tutti \S+ everywhere, got tutti 0\.0\.1 on host tutti-\d+-2 \(/)
   })
 
-  it('the same address on both hosts of a file is named, with the network to choose instead', { timeout: 120_000 }, async () => {
+  it('an address that both hosts have is named, with the network to use instead', { timeout: 120_000 }, async () => {
     for (const host of [0, 1] as const) {
       hosts.ip(host, 'link', 'add', 'twin', 'type', 'bridge')
       hosts.ip(host, 'addr', 'add', '192.168.77.1/24', 'dev', 'twin')
@@ -57,8 +57,8 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(results.map((result) => result?.sum)).toEqual([3, 3])
   })
 
-  it('a firewall that drops what is no ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
-    // Packets for the first host go to a card that nobody has.
+  it('a firewall that allows only ssh is named, and nothing is left behind', { timeout: 120_000 }, async () => {
+    // Sends the packets for the first host to a MAC address that does not exist.
     const wrongCard = [hosts.addresses[0], 'lladdr', '02:00:00:00:00:77', 'dev', hosts.links[1], 'nud', 'permanent'] as const
     hosts.ip(1, 'neigh', 'replace', ...wrongCard)
     const { error } = await launch({ job: { length: 1000, algorithm: 'native', times: 1 } })
@@ -68,8 +68,8 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     expect(hosts.names.map(processesOn)).toEqual([[], []])
   })
 
-  // The last one: the link stays down.
-  it('a host that is cut off is lost, however long ranks may wait for each other', { timeout: 120_000 }, async () => {
+  // This test must be the last, because the link stays down.
+  it('a disconnected host is lost, even with a very long timeout', { timeout: 120_000 }, async () => {
     const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.links[1] } as const
     const { error } = await launch({ job, timeoutMs: 3_600_000 })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })

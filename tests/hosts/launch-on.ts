@@ -9,19 +9,19 @@ import type { WireJob, WireResult } from './wire-rank.ts'
 const driver = fileURLToPath(new URL('./driver.mjs', import.meta.url))
 const { namespacesProblem } = await fabric.fabricRequirements()
 
-/** Whether this machine can have several hosts and MPI. In CI it must. */
+/** Whether this machine can simulate several hosts and has MPI. In CI, it must. */
 export const canHaveHosts = hasMpi() && namespacesProblem === undefined
 if (namespacesProblem !== undefined) {
   if (process.env['CI'] === 'true') throw new Error(`CI must not skip the tests between hosts: ${namespacesProblem}`)
   process.stderr.write(`skipped: tests between hosts: ${namespacesProblem}\n`)
 }
 
-/** What differs from two ranks of `mpi`, one on each host. */
+/** Options that override the default: two `mpi` workers, one on each host. */
 export type WireOptions = Partial<LaunchOptions<WireJob>> & { readonly job: WireJob }
 
 /**
- * Launches ranks from the first host.
- * @param hostfile - Name the hosts in a file of mpirun's instead of in `hosts`.
+ * Launches workers from the first host.
+ * @param hostfile - Whether to list the hosts in a hostfile of mpirun instead of in `hosts`.
  */
 export async function launchOn(
   hosts: TwoHosts,
@@ -39,7 +39,7 @@ export async function launchOn(
     module: options.module.href,
   }
   const command = ['netns', 'exec', hosts.names[0], process.execPath, driver, dist, JSON.stringify(full)]
-  // A driver that does not end would keep its ranks alive after the test.
+  // The timeout ends a hanging driver, which would keep its workers alive after the test.
   const { stdout } = await promisify(execFile)('ip', command, { maxBuffer: 1e8, timeout: 100_000 })
   return JSON.parse(stdout) as LaunchResult<WireResult>
 }

@@ -38,7 +38,7 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
     const agent = ['--mca', 'plm_rsh_agent', hosts.launchAgent].map((arg) => `--mpirun-arg=${arg}`)
     const spread = ['--fabric', 'mpi', '--hosts', hosts.addresses.join(','), ...agent]
     const running = onHost(0, process.execPath, join(dist, 'cli', 'main.js'), ...fit, ...spread, '--out', at('run'))
-    // The second host has mounts of its own. Like a real host, it must not see the files that the driver has open.
+    // The second host has its own mounts. Like a real host, it must not see the files that the driver has open.
     hosts.before(`mount --bind ${at('empty')} /proc/${running.child.pid}; mount --bind ${at(seen)} ${at('data')}`)
     await running
     expect(readFileSync(at('run', 'model.safetensors'))).toEqual(readFileSync(at('expected', 'model.safetensors')))

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * Two network namespaces joined by one link: hosts with their own names, addresses and routes, on one machine. Each has a bridge with the same address,
- * as Docker makes it.
+ * Two simulated hosts: network namespaces with their own names, addresses and routes, joined by one link. Both have a bridge with the same
+ * address, as with Docker.
  */
 export interface TwoHosts {
   readonly addresses: readonly [string, string]
@@ -15,13 +15,12 @@ export interface TwoHosts {
   /** Name of each end of the link. */
   readonly links: readonly [string, string]
   /**
-   * For `--mca plm_rsh_agent`: starts a process on the host with an address, in an environment of its own, as ssh does. It runs the lines of
-   * {@link before} first.
+   * For `--mca plm_rsh_agent`: starts a process on a host in a new environment, as ssh does. It runs the commands of {@link before} first.
    */
   readonly launchAgent: string
   /** Both hosts with two slots each, for `--hostfile`. */
   readonly hostfile: string
-  /** Shell commands that the second host runs before each process, such as `mount`, which changes what only this process sees. */
+  /** Sets shell commands that the second host runs before each process. A `mount` there affects only that process. */
   before(commands: string): void
   /** Runs `ip` on one of the hosts. */
   ip(host: 0 | 1, ...args: readonly string[]): void
@@ -31,8 +30,8 @@ export interface TwoHosts {
 const subnet = '10.77.0'
 
 /**
- * Makes the two hosts; each end of the link lets `rate` through. Needs root and iproute2.
- * @param tag - Part of all names, so that several can exist at once.
+ * Creates the two hosts, with a link that is limited to `rate` in each direction. Needs root and iproute2.
+ * @param tag - Part of all names, so that several pairs can exist at once.
  */
 export function twoHosts(tag: string, rate: string): TwoHosts {
   const names = [`tutti-${tag}-1`, `tutti-${tag}-2`] as const
@@ -48,7 +47,7 @@ export function twoHosts(tag: string, rate: string): TwoHosts {
         for (const pid of processesOn(name)) process.kill(pid, 'SIGKILL')
         ip('netns', 'delete', name)
       } catch {
-        // It was never made, or is gone already.
+        // The namespace was never created, or is already deleted.
       }
     }
     rmSync(folder, { recursive: true, force: true })
@@ -65,7 +64,7 @@ export function twoHosts(tag: string, rate: string): TwoHosts {
       ip('-n', name, 'link', 'add', 'docker0', 'type', 'bridge')
       ip('-n', name, 'addr', 'add', '172.17.0.1/16', 'dev', 'docker0')
       ip('-n', name, 'link', 'set', 'docker0', 'up')
-      // A token bucket; its latency is how long a packet may wait in it, not a delay.
+      // A token bucket. Its `latency` is the longest time that a packet may wait in it, not a delay.
       execFileSync('tc', ['-n', name, 'qdisc', 'add', 'dev', link, 'root', 'tbf', 'rate', rate, 'burst', '32kb', 'latency', '50ms'], {
         stdio: ['ignore', 'ignore', 'pipe'],
       })

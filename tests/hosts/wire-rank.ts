@@ -1,4 +1,4 @@
-/** All-reduces over the wire between two hosts. */
+/** All-reduces over the link between two hosts. */
 import { execFileSync } from 'node:child_process'
 import type { RankModule } from '../../src/fabric/launch.ts'
 
@@ -6,7 +6,7 @@ export interface WireJob {
   readonly length: number
   readonly algorithm: 'native' | 'ring' | 'hierarchical'
   readonly times: number
-  /** Rank 1 takes this link of its host down after the first sum. */
+  /** The link that rank 1 takes down after the first sum. */
   readonly cut?: string
 }
 

@@ -52,7 +52,7 @@ describe.each([
     ['koffi', ['fit', '--estimator', 'logistic-regression', ...table]],
     ['esbuild', ['exec', 'script.ts']],
     ['sharp', ['data', 'show', 'images']],
-  ])('a command that needs %s says in one line what to install', async (name, args) => {
+  ])('a command that needs %s prints one line on what to install', async (name, args) => {
     const { status, stderr } = await tutti(...args)
     expect(stderr).toMatch(new RegExp(`^tutti: ${name}: .*\\(run npm install --include=optional ${name}\\)\\n$`))
     expect(status).toBe(1)
@@ -70,7 +70,7 @@ describe.each([
 describe('a package that was built for another platform', () => {
   beforeAll(() => copy(['node_modules/koffi', 'node_modules/@koromix']))
 
-  it('says how to get ONNX Runtime', async () => {
+  it('explains how to get ONNX Runtime', async () => {
     const fix = expect.stringContaining(`TUTTI_PLATFORMS=${process.platform}-${process.arch}`)
     expect(await tutti('run', ...table, '--steps', '1', '--workers', '1')).toMatchObject({ status: 1, stderr: fix })
     expect(await doctor()).toMatchObject({ koffi: { status: 'ok' }, 'ONNX Runtime': { status: 'problem', detail: fix } })

@@ -55,7 +55,7 @@ afterAll(async () => {
 })
 
 describe('the tarball', () => {
-  it('holds what package.json promises and nothing else', () => {
+  it('contains what package.json lists, and nothing else', () => {
     const promised = Object.values(manifest.exports).flatMap((target) => (typeof target === 'string' ? [target] : Object.values(target)))
     for (const file of promised) expect(packed).toContain(file.replace('./', ''))
     for (const file of ['LICENSE', 'NOTICE', 'README.md', 'CHANGELOG.md', 'dist/cli/main.js', 'dist/kernels/kernels.wasm'])
@@ -67,14 +67,14 @@ describe('the tarball', () => {
     expect(packed.filter((file) => /\.test\.|tsbuildinfo|\/client\//.test(file))).toEqual([])
   })
 
-  it('holds ONNX Runtime for this platform only, with its licences', () => {
+  it('contains ONNX Runtime for this platform only, with its licences', () => {
     const platforms = packed.flatMap((file) => /napi-v6\/(\w+\/\w+)/.exec(file)?.[1] ?? [])
     expect([...new Set(platforms)]).toEqual([`${process.platform}/${process.arch}`])
     for (const file of ['onnxruntime-node/LICENSE', 'onnxruntime-node/ThirdPartyNotices.txt', 'onnx-proto/LICENSE'])
       expect(packed).toContain(`dist/vendor/${file}`)
   })
 
-  it('brings only install scripts that contact nothing but the registry, as does a clone', () => {
+  it('has only install scripts that contact nothing but the registry, like a clone', () => {
     const withScripts = (folder: string): string[] => {
       const lock = readFileSync(join(folder, 'package-lock.json'), 'utf8')
       const { packages } = JSON.parse(lock) as { packages: Record<string, { hasInstallScript?: boolean }> }
@@ -100,7 +100,7 @@ describe.concurrent('a new project with the tarball installed', () => {
   it.for([
     ['import', 'entries.mjs', 'await import'],
     ['require', 'entries.cjs', 'require'],
-  ] as const)('has every entry for %s', async ([, file, load], { expect }) => {
+  ] as const)('loads every entry point with %s', async ([, file, load], { expect }) => {
     const lines = names.map((name) => {
       const entry = name.replace('.', 'tutti')
       return `if (Object.keys(${load}('${entry}')).length === 0) throw new Error('${entry} is empty')`
@@ -111,7 +111,7 @@ describe.concurrent('a new project with the tarball installed', () => {
   })
 
   it(
-    'has types that strict projects accept, without types of Node and with a plain target, however they find them',
+    'has types that compile in strict projects, with every module resolution, with and without the types of Node',
     slow,
     async ({ expect }) => {
       const lines = names.map((name, index) => `import * as entry${index} from '${name.replace('.', 'tutti')}'`)
@@ -127,7 +127,7 @@ describe.concurrent('a new project with the tarball installed', () => {
       const ofNode = ['--lib', 'es2023', '--types', 'node', '--typeRoots', join(root, 'node_modules', '@types')]
       const [nodenext, bundler, node10, withoutBrowser] = await Promise.all([
         compile('--module', 'nodenext', 'entries.ts', 'misspelt.ts'),
-        // The library has been checked: what is new is how it is found.
+        // The first call checks the declarations, so these two only check how they are resolved.
         compile('--skipLibCheck', '--module', 'esnext', '--moduleResolution', 'bundler', 'entries.ts'),
         compile('--skipLibCheck', '--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0', 'entries.ts'),
         compile('--module', 'nodenext', ...ofNode, 'entries.ts'),
@@ -138,7 +138,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     },
   )
 
-  it('has a command that answers', async ({ expect }) => {
+  it('has a working command', async ({ expect }) => {
     expect(existsSync(bin())).toBe(true)
     const { status, stdout } = await run(bin(), ['--version'], project)
     expect([status, stdout.trim()]).toEqual([0, manifest.version])
@@ -158,7 +158,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('onnx.mjs')).toEqual({ status: 0, stdout: '8.00\n', stderr: '' })
   })
 
-  it('says what to do when it was bundled', slow, async ({ expect }) => {
+  it('explains what to do if it was bundled', slow, async ({ expect }) => {
     const program = "import { LinearRegression } from 'tutti'\nawait new LinearRegression().fit([[1], [2]], [1, 2])\n"
     await writeFile(join(project, 'app.mjs'), program)
     const common: BuildOptions = { absWorkingDir: project, entryPoints: ['app.mjs'], bundle: true, platform: 'node', format: 'esm' }
@@ -168,8 +168,8 @@ describe.concurrent('a new project with the tarball installed', () => {
     expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
   })
 
-  it('runs an example as it stands', slow, async ({ expect }) => {
-    // One that needs no files from elsewhere: tests/examples runs them all.
+  it('runs an unchanged example', slow, async ({ expect }) => {
+    // This example needs no dataset. tests/examples runs all examples.
     await mkdir(join(project, 'examples'))
     for (const file of ['own-table.ts', 'customers.csv']) await copyFile(join(root, 'examples', file), join(project, 'examples', file))
     const { status, stdout, stderr } = await run(bin(), ['exec', 'examples/own-table.ts'], project)

@@ -9,14 +9,14 @@ export interface Ended {
   readonly stderr: string
 }
 
-/** Several go on at once: compilers and installers leave a core idle. */
+/** Runs a program asynchronously, so that tests can overlap: compilers and installers leave a core idle. */
 export async function run(
   command: string,
   args: readonly string[],
   folder: string,
   more: Readonly<Record<string, string>> = {},
 ): Promise<Ended> {
-  // npm's own settings of the run that started the tests must not leak into the new project.
+  // The npm settings of the command that started the tests must not leak into the new project.
   const own = Object.entries(process.env).filter(([name]) => !/^npm_(config|lifecycle|package)/i.test(name))
   const child = spawn(command, args, { cwd: folder, env: { ...Object.fromEntries(own), ...more }, stdio: ['ignore', 'pipe', 'pipe'] })
   const [stdout, stderr, [status]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])

@@ -23,17 +23,13 @@ describe.each([
   ['rl-apex', ['virtual', 'threads', 'mpi']],
   ['rl-a3c', ['virtual', 'threads']],
 ] as const)('%s', (system, fabrics) => {
-  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))(
-    'learns to act on %s',
-    slowExcept(0),
-    async (fabric) => {
-      const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
-      expect(returnOf(run)).toBeGreaterThanOrEqual(150)
-      await using policy = run.policy
-      // Towards where the pole falls.
-      expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
-    },
-  )
+  it.each(fabrics.filter((fabric) => fabric !== 'mpi' || hasMpi()))('learns to act on %s', slowExcept(0), async (fabric) => {
+    const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
+    expect(returnOf(run)).toBeGreaterThanOrEqual(150)
+    await using policy = run.policy
+    // Towards where the pole falls.
+    expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
+  })
 
   it('goes on where it was stopped', slow, async () => {
     const spec = { system, out: join(folder, system), until: { steps: 3000 } }
