@@ -11,7 +11,7 @@ import { usesBatchStatistics } from './batch-norm-form.ts'
 import * as nn from './index.ts'
 import { modelFromJSON } from './model.ts'
 
-/** A small residual net: the normalised value is used twice, images and rows are normalised. */
+/** A small residual network. It uses a normalised value twice, and normalises both images and rows. */
 const model = nn.model('normalised', { image: [2, 4, 4] }, ({ image }) => {
   const h = nn.relu(nn.batchNorm(nn.conv2d(image, 3, 3, { name: 'c1', padding: 1, bias: false }), { name: 'b1' }))
   const branch = nn.batchNorm(nn.conv2d(h, 3, 3, { name: 'c2', padding: 1, bias: false }), { name: 'b2', momentum: 0.3 })
@@ -35,7 +35,7 @@ const run = (graph: Graph, batchSize: number, inputs: Record<string, Float64Arra
 describe('batch norm in training', () => {
   const graph = nn.trainingGraph(model, 'cross-entropy')
 
-  test('gives every running statistic an output, and declares which parameters the optimiser changes', () => {
+  test('has an output for every running statistic, and marks these parameters as statistics', () => {
     expect(graph.outputs.map(({ name }) => name).sort()).toEqual(['loss', ...model.parameters.map(({ name }) => `gradient:${name}`)].sort())
     expect(model.parameters.filter(({ update }) => update === 'statistic').map(({ name }) => name)).toEqual(
       ['b1', 'b2', 'b3'].flatMap((layer) => [`${layer}.running_mean`, `${layer}.running_var`]),
@@ -43,7 +43,7 @@ describe('batch norm in training', () => {
     expect(model.numParameters).toBe(2 * 3 * 9 + 3 * 3 * 9 + 3 * 6 + 3 * 3 + 3)
   })
 
-  test('gradients go through the statistics: they equal central differences', () => {
+  test('gradients flow through the statistics and match central differences', () => {
     const inputs = feeds(graph, 4, { weight: [1, 0.5, 2, 1], divisor: [4] })
     const result = run(graph, 4, inputs)
     const lossAt = (name: string, j: number, delta: number): number => {
@@ -90,7 +90,7 @@ describe('batch norm in training', () => {
     }
   })
 
-  test('running statistics move by momentum towards the mean of the parts, the variance divided by n − 1', () => {
+  test('running statistics move by momentum towards the mean over micro-batches, with unbiased variance', () => {
     const image = Array.from({ length: 6 * 32 }, (_, j) => u(8, 1, 0, j) * (1 + (j % 7)))
     const part = (from: number, to: number): Record<string, Float64Array> => {
       const inputs = feeds(graph, to - from, {
@@ -103,7 +103,7 @@ describe('batch norm in training', () => {
     }
     const parts = [part(0, 2), part(2, 6)]
     const rawStatistics = (from: number, to: number): { mean: number; variance: number } => {
-      // The value that b1 normalises, its channel 1, from the definition.
+      // Computes channel 1 of the input of b1 from the definition.
       const weight = feeds(graph, 1)['param:c1.weight'] as Float64Array
       const values: number[] = []
       for (let n = from; n < to; n++) {
@@ -135,7 +135,7 @@ describe('batch norm in training', () => {
     }
   })
 
-  test('positions without a target do not count in the share of a batch', () => {
+  test('positions without a target do not count towards the weight of a batch', () => {
     const pixels = nn.model('pixels', { image: [1, 2, 2] }, ({ image }) => {
       const h = nn.batchNorm(nn.conv2d(image, 2, 1, { name: 'c' }), { name: 'b' })
       return h.builder.add('reshape', [h.builder.add('transpose', [h], { permutation: [0, 2, 3, 1] })], { shape: ['batch*4', 2] })
@@ -150,7 +150,7 @@ describe('batch norm in training', () => {
 })
 
 describe('batch norm in evaluation', () => {
-  test('uses the running statistics, and rows do not see each other', () => {
+  test('uses the running statistics, so rows are independent', () => {
     const graph = nn.inferenceGraph(model)
     const both = run(graph, 2, feeds(graph, 2, Object.fromEntries(['b1', 'b2', 'b3'].map((b) => [`param:${b}.running_var`, [1, 2, 0.5]]))))
     const inputs = feeds(graph, 2, Object.fromEntries(['b1', 'b2', 'b3'].map((b) => [`param:${b}.running_var`, [1, 2, 0.5]])))
@@ -158,7 +158,7 @@ describe('batch norm in evaluation', () => {
     expect(Array.from(alone.output as Float64Array)).toEqual(Array.from((both.output as Float64Array).slice(3)))
   })
 
-  test('stays in training where the running statistics are frozen', () => {
+  test('is also used in training if the running statistics are frozen', () => {
     const json = JSON.parse(JSON.stringify(model)) as nn.ModelJSON
     const frozen = modelFromJSON({
       ...json,

@@ -1,5 +1,5 @@
 /**
- * Batch norm in training: the statistics of the batch take the place of the running ones, which follow them.
+ * Batch norm during training: it normalises with the statistics of the batch, and updates the running statistics.
  * @packageDocumentation
  */
 import type { GraphBuilder, Value } from '../graph/builder.ts'
@@ -9,46 +9,47 @@ import type { LossInputs } from './losses.ts'
 import { positionRows } from './losses.ts'
 import type { Model } from './model.ts'
 
-/** What {@link withBatchStatistics} and {@link addStatisticSteps} read of a model. */
+/** The fields of a model that this file needs. */
 type Normalised = Pick<Model, 'graph' | 'parameters'>
 
-/** The batch norms whose statistics follow the batches: those whose running statistics are not frozen. */
-function livingNorms({ graph, parameters }: Normalised): NodeOf<'batchNorm'>[] {
+/** The batch norms whose running statistics are not frozen. */
+function unfrozenNorms({ graph, parameters }: Normalised): NodeOf<'batchNorm'>[] {
   const statistics = new Set(parameters.filter(({ update }) => update === 'statistic').map(({ name }) => parameterPrefix + name))
   return graph.nodes.filter((node) => node.op === 'batchNorm').filter(({ inputs }) => inputs.slice(3).every((id) => statistics.has(id)))
 }
 
-/** True when a step of training depends on which rows share a batch: it must not hold rows that are not there. */
+/** Whether a training step depends on which rows are in the same batch. If so, the batch must not be padded. */
 export function usesBatchStatistics(model: Normalised): boolean {
-  return livingNorms(model).length > 0
+  return unfrozenNorms(model).length > 0
 }
 
-/** Values of a channel in one row, of the batch norm that has fewest: 1 for one on features, the pixels for one on images; without such norms infinite. */
+/** The smallest number of values per channel and row in any unfrozen batch norm: 1 for features, H·W for images, Infinity if none. */
 export function leastNormalisedValues(model: Normalised): number {
-  return Math.min(...livingNorms(model).map(({ shape }) => elementsPerSample(shape.slice(2))))
+  return Math.min(...unfrozenNorms(model).map(({ shape }) => elementsPerSample(shape.slice(2))))
 }
 
-/** The forward graph with batch norms that take the statistics of the batch. */
+/** Returns the forward graph in which unfrozen batch norms use the statistics of the batch. */
 export function withBatchStatistics(model: Normalised): Graph {
-  const living = new Set(livingNorms(model).map(({ id }) => id))
+  const unfrozen = new Set(unfrozenNorms(model).map(({ id }) => id))
   const inTraining = (node: Node): Node => {
-    if (node.op !== 'batchNorm' || !living.has(node.id)) return node
+    if (node.op !== 'batchNorm' || !unfrozen.has(node.id)) return node
     return { ...node, op: 'batchNormTrain', inputs: node.inputs.slice(0, 3), attrs: { epsilon: node.attrs.epsilon } }
   }
   return { ...model.graph, nodes: model.graph.nodes.map(inTraining) }
 }
 
 /**
- * Adds an output `gradient:<name>` for every running statistic: what a step takes off it. It is a partial sum like the loss, weighted by the
- * share of this batch in the whole one: over ranks and micro-batches the statistic moves by momentum towards the mean of theirs.
+ * Adds an output `gradient:<name>` for every running statistic: the amount that a step subtracts from it. Like the loss, it is weighted by
+ * this batch's fraction of the global batch. The sum over workers and micro-batches thus moves the statistic, by `momentum`, towards the
+ * mean of their statistics.
  */
 export function addStatisticSteps(builder: GraphBuilder, model: Normalised, inputs: LossInputs): void {
-  const living = livingNorms(model)
-  if (living.length === 0) return
+  const unfrozen = unfrozenNorms(model)
+  if (unfrozen.length === 0) return
   const share = shareOfBatch(builder, inputs)
-  // A norm that is used at several places takes one step for each of them.
+  // If a batch norm is used several times, the updates of all uses are added.
   const steps = new Map<string, Value>()
-  for (const { inputs: operands, attrs, shape, layer } of living) {
+  for (const { inputs: operands, attrs, shape, layer } of unfrozen) {
     const [x, , , mean, variance] = operands.map((id) => builder.value(id)) as [Value, Value, Value, Value, Value]
     const statistics = builder.add('batchStatistics', [x], {}, layer)
     for (const [statistic, running] of [
@@ -63,7 +64,7 @@ export function addStatisticSteps(builder: GraphBuilder, model: Normalised, inpu
   for (const [running, step] of steps) builder.output(gradientPrefix + running.slice(parameterPrefix.length), step)
 }
 
-/** Σ weight / divisor over what the loss counts: rows, or positions whose target is not −1. */
+/** Σ weight / divisor over the items that count in the loss: rows, or positions whose target is not −1. */
 function shareOfBatch(builder: GraphBuilder, inputs: LossInputs): Value {
   if (inputs.target.dtype !== 'int32')
     return builder.add('div', [builder.add('reduceSum', [inputs.weight], { dims: [0] }), inputs.divisor], {})

@@ -1,5 +1,5 @@
 /**
- * The two forms of a model's one forward graph: how it computes while it trains, and how it computes afterwards.
+ * Derives the training form and the inference form from the forward graph of a model.
  * @packageDocumentation
  */
 import { elementsPerSample, isBatchDim, maskPrefix } from '../graph/graph.ts'
@@ -7,17 +7,17 @@ import type { Dim, Graph, Node, Shape } from '../graph/graph.ts'
 import { withBatchStatistics } from './batch-norm-form.ts'
 import type { Model } from './model.ts'
 
-/** The forward graph while it trains: every dropout has its mask, batch norms take the statistics of the batch. */
+/** The forward graph for training: every dropout has a mask input, and batch norms use the statistics of the batch. */
 export function trainingForm(model: Pick<Model, 'graph' | 'parameters'>): Graph {
   return withMasks(withBatchStatistics(model))
 }
 
-/** The forward graph of a trained model: without dropout. */
+/** The forward graph for inference, without dropout. */
 export function inferenceForm(graph: Graph): Graph {
   return withoutDropout(graph)
 }
 
-/** Gives every dropout its mask: sample after sample, whatever the order of the extents that it masks, so that it is a function of the sample. */
+/** Adds a mask input for every dropout. The batch is always the first dimension of a mask, so that a mask depends only on its sample. */
 function withMasks(graph: Graph): Graph {
   const inputs = [...graph.inputs]
   let next = 1 + Math.max(0, ...graph.nodes.map(({ id }) => Number(id.slice(1))))
@@ -35,7 +35,7 @@ function withMasks(graph: Graph): Graph {
   return { ...graph, inputs, nodes }
 }
 
-/** Takes dropouts out: their users read what they would have masked. */
+/** Removes dropout nodes. Their consumers read the unmasked input instead. */
 function withoutDropout(graph: Graph): Graph {
   const replaced = new Map<string, string>()
   const resolve = (id: string): string => replaced.get(id) ?? id
@@ -48,7 +48,7 @@ function withoutDropout(graph: Graph): Graph {
   return { ...graph, nodes, outputs: graph.outputs.map((output) => ({ ...output, value: resolve(output.value) })) }
 }
 
-/** The mask inputs of a training graph: shapes and rates by input name, for whoever fills them. */
+/** Lists the mask inputs of a training graph, with the names, shapes and rates that are needed to fill them. */
 export function maskInputs(
   model: Model,
 ): { readonly name: string; readonly layer: string; readonly rate: number; readonly shape: Shape; readonly elementsPerSample: number }[] {

@@ -5,9 +5,10 @@ import { Model } from './model.ts'
 import type { InputShapes } from './model.ts'
 
 /**
- * The model with parameters that training leaves as they are; batch norms whose running statistics are frozen normalise by them in training, too.
- * @param pattern - Names of parameters, `*` for any characters: `features.*`; or several such patterns
- * @throws {ConfigError} CONFIG when a pattern fits no parameter
+ * Returns a copy of the model in which training does not change the matching parameters. A batch norm with frozen running statistics uses
+ * them during training, too.
+ * @param pattern - One or more parameter names, in which `*` matches any characters: `features.*`
+ * @throws {ConfigError} CONFIG if a pattern matches no parameter
  */
 export function freeze<I extends InputShapes>(model: Model<I>, pattern: string | readonly string[]): Model<I> {
   const patterns = typeof pattern === 'string' ? [pattern] : pattern
@@ -17,12 +18,12 @@ export function freeze<I extends InputShapes>(model: Model<I>, pattern: string |
     if (model.parameters.some(({ name }) => fit(name))) return fit
     const names = model.parameters.map(({ name }) => name)
     const beginning = names.some((name) => name.startsWith(`${each}.`))
-    const mend = beginning ? `did you mean ${each}.*?` : '* stands for any characters'
+    const hint = beginning ? `did you mean ${each}.*?` : '* matches any characters'
     const some = names.length > 8 ? `${names.slice(0, 8).join(', ')}, …` : names.join(', ')
-    throw new ConfigError(`freeze: no parameter is called ${each} — expected one of ${some} (${mend})`)
+    throw new ConfigError(`freeze: unknown parameter ${each} — expected one of ${some} (${hint})`)
   })
   const fitting = (name: string): boolean => fits.some((fit) => fit(name))
-  // Mean and variance of one norm go together: by one of them alone nothing can be normalised.
+  // A batch norm needs both its mean and its variance, so freezing one freezes both.
   const twins = model.graph.nodes.flatMap(({ op, inputs }) =>
     op === 'batchNorm' ? [inputs.slice(3, 5).map((id) => id.slice(parameterPrefix.length))] : [],
   )
@@ -36,7 +37,7 @@ const patternKind: Kind = {
   fits: (value) => Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'string'),
 }
 
-/** Whether a name is of a pattern. */
+/** Returns a function that tests whether a name matches `pattern`. */
 function matcherOf(pattern: string): (name: string) => boolean {
   const parts = pattern.split('*').map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&'))
   const expression = new RegExp(`^${parts.join('.*')}$`)

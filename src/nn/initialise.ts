@@ -3,16 +3,16 @@ import { u, z } from '../rng.ts'
 import { fans, parameterLength } from './parameter.ts'
 import type { ParameterSpec } from './parameter.ts'
 
-/** Stream of the counter-based generator that initial parameters are drawn from. */
+/** The random number stream for initial parameters. */
 export const initialisationStream = 10
 
 /**
- * Writes the initial values of all parameters. Element j of parameter number i is a function of (seed, i, j) alone, so every rank that
- * has the seed has the same model.
+ * Writes the initial values of all parameters. Element j of parameter i depends only on (seed, i, j), so all workers with the same seed get
+ * the same model.
  *
  * @param write - One array per parameter name
- * @throws {ConfigError} CONFIG when an array is missing
- * @throws {ShapeError} SHAPE when an array has another length
+ * @throws {ConfigError} CONFIG if an array is missing
+ * @throws {ShapeError} SHAPE if an array has the wrong length
  */
 export function initialise(specs: readonly ParameterSpec[], seed: number, write: Readonly<Record<string, Float32Array>>): void {
   specs.forEach((spec, row) => {
@@ -22,11 +22,11 @@ export function initialise(specs: readonly ParameterSpec[], seed: number, write:
   })
 }
 
-/** The same for one parameter. @param row - Its place among those of the model */
+/** Writes the initial values of one parameter. @param row - Index of the parameter in the model */
 export function initialiseOne(spec: ParameterSpec, row: number, seed: number, values: Float32Array): void {
   const length = parameterLength(spec)
   if (values.length !== length) {
-    throw new ShapeError(`initialise: the array for ${spec.name} has another length — expected ${length}, got ${values.length}`)
+    throw new ShapeError(`initialise: the array for ${spec.name} has the wrong length — expected ${length}, got ${values.length}`)
   }
   const draw = sampler(spec, seed, row)
   for (let j = 0; j < length; j++) values[j] = draw(j)

@@ -9,7 +9,7 @@ const wide = nn.model('wide', { numbers: [2], image: [1, 2, 2], words: [3] }, ({
   nn.dense(nn.concat([numbers, nn.flatten(nn.conv2d(image, 2, 2)), nn.dense(words, 2, { bias: false })], 1), 2),
 )
 
-it('a model that gets whole rows gives what it gives for their parts', async () => {
+it('the joined model gives the same outputs as the model with separate inputs', async () => {
   const values = Object.fromEntries(wide.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec))]))
   initialise(wide.parameters, 3, values)
   const joined = joinInputs(wide)
@@ -23,14 +23,14 @@ it('a model that gets whole rows gives what it gives for their parts', async () 
   expect(await whole.predict(Float32Array.from(rows.flat()))).toEqual(expected)
 })
 
-it('inputs of different kinds cannot share a row', () => {
+it('rejects inputs with different dtypes', () => {
   const mixed = nn.model('mixed', { x: [2], id: { shape: [1], dtype: 'int32' } }, ({ x, id }) =>
     nn.dense(nn.concat([x, nn.flatten(nn.embedding(id, 5, 2))], 1), 2),
   )
   expect(() => joinInputs(mixed)).toThrow(/mixed: input id takes int32 and x float32/)
 })
 
-it('an input may be called x', () => {
+it('accepts an input named x', () => {
   const named = nn.model('named', { x: [2], y: [1] }, ({ x, y }) => nn.dense(nn.concat([x, y], 1), 2))
   expect(Object.keys(joinInputs(named).inputs)).toEqual(['x'])
 })

@@ -3,8 +3,8 @@ import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { type InputShapes, inputType, Model } from './model.ts'
 
 /**
- * The same model with one input, `x`, that gets whole rows: the first input reads the first columns, the next one those after them.
- * @throws {ConfigError} when some inputs take numbers and others ids: rows are of one kind
+ * Returns the same model with a single input `x`. The original inputs read consecutive columns of `x`, in order.
+ * @throws {ConfigError} if the inputs have different dtypes, because a row has only one
  */
 export function joinInputs(model: Model): Model {
   const inputs = Object.entries(model.inputs).map(([name, spec]) => ({ name, ...inputType(spec) }))
@@ -13,7 +13,7 @@ export function joinInputs(model: Model): Model {
   const other = inputs.find((input) => input.dtype !== dtype)
   if (other !== undefined)
     throw new ConfigError(
-      `${model.name}: input ${other.name} takes ${other.dtype} and ${first} ${dtype} — expected one kind, for all come from the same rows (nn.dense of a one-hot part is an embedding)`,
+      `${model.name}: input ${other.name} takes ${other.dtype} and ${first} ${dtype} — expected one dtype, because all inputs come from the same rows (replace the embedding with nn.dense on one-hot columns)`,
     )
   const { graph } = model
   const others = graph.inputs.filter(({ name }) => !(name in model.inputs))

@@ -1,6 +1,6 @@
 /**
- * Losses as partial sums, Σᵢ weightᵢ·ℓᵢ / divisor over the rows of a batch: with the same divisor everywhere, the sum over ranks and
- * micro-batches is the mean over the whole batch, whatever their sizes are.
+ * Every loss is a partial sum, Σᵢ weightᵢ·ℓᵢ / divisor over the rows of a batch. All workers and micro-batches use the same divisor, so
+ * their losses add up to the mean over the global batch, even if their sizes differ.
  * @packageDocumentation
  */
 import { ConfigError, ShapeError } from '../errors.ts'
@@ -9,55 +9,56 @@ import { elementsPerSample, formatShape, isBatchDim, perSample } from '../graph/
 import type { Shape, TensorType } from '../graph/graph.ts'
 
 /**
- * What is minimised.
+ * The available losses.
  *
- * - `cross-entropy`: −log softmax(output)[target] of every row of scores. Output `[rows, classes]`; rows is the batch, or a multiple of it:
- *   several positions a sample (the tokens of a text, the pixels of an image). Target int32 `[batch]` or `[batch, positions]`; positions whose
- *   target is −1 do not count. The divisor counts positions.
- * - `binary-cross-entropy`: −log σ(output) where the target is 1, −log(1 − σ(output)) where it is 0. Output `[batch]` or `[batch, 1]`, target float32.
- * - `mean-squared-error`: mean over the outputs of (output − target)², target float32 of the output's shape.
+ * - `cross-entropy`: −log softmax(output)[target] for each row of logits. The output is `[batch, classes]`, or `[batch*positions, classes]`
+ *   if a sample has several positions, such as tokens or pixels. The target is int32 `[batch]` or `[batch, positions]`. Positions with
+ *   target −1 are ignored. The divisor counts positions.
+ * - `binary-cross-entropy`: −log σ(output) for target 1, −log(1 − σ(output)) for target 0. The output is `[batch]` or `[batch, 1]`, and
+ *   the target is float32.
+ * - `mean-squared-error`: the mean of (output − target)² over the outputs. The target is float32 with the shape of the output.
  */
 export const lossNames = ['cross-entropy', 'binary-cross-entropy', 'mean-squared-error'] as const
 
 /** Name of a loss. */
 export type LossName = (typeof lossNames)[number]
 
-/** @throws {ConfigError} CONFIG when there is no loss of this name */
+/** Checks the name of a loss. @throws {ConfigError} CONFIG if it is unknown */
 export function requireLoss(name: string): LossName {
   const found = lossNames.find((loss) => loss === name)
-  if (found === undefined) throw new ConfigError(`loss: there is no ${JSON.stringify(name)} — expected one of ${lossNames.join(', ')}`)
+  if (found === undefined) throw new ConfigError(`loss: unknown loss ${JSON.stringify(name)} — expected one of ${lossNames.join(', ')}`)
   return found
 }
 
-/** Positions of one sample that a loss counts: rows of scores for cross-entropy, 1 otherwise. */
+/** The number of loss terms per sample: the rows of logits for cross-entropy, otherwise 1. */
 export function positionsPerSample(loss: LossName, output: Shape): number {
   const [rows] = output
   return loss === 'cross-entropy' && rows !== undefined ? perSample(rows) : 1
 }
 
 /**
- * The target that a loss compares a model's output with.
- * @param model - Named in errors
- * @throws {ShapeError} SHAPE when the output does not fit the loss
+ * Returns the shape and dtype of the target for a loss and an output shape.
+ * @param model - The model name, for errors
+ * @throws {ShapeError} SHAPE if the output does not fit the loss
  */
 export function targetType(model: string, loss: LossName, output: Shape): TensorType {
   if (loss === 'mean-squared-error') return { shape: output, dtype: 'float32' }
   if (loss === 'binary-cross-entropy') {
     if (output[0] === 'batch' && elementsPerSample(output) === 1) return { shape: ['batch'], dtype: 'float32' }
     throw new ShapeError(
-      `${model}: binary-cross-entropy takes one score a sample — expected [batch] or [batch, 1], got ${formatShape(output)}`,
+      `${model}: binary-cross-entropy takes one logit per sample — expected [batch] or [batch, 1], got ${formatShape(output)}`,
     )
   }
   if (output.length !== 2 || !isBatchDim(output[0])) {
     throw new ShapeError(
-      `${model}: cross-entropy takes rows of scores — expected [batch, classes], or [batch*positions, classes], got ${formatShape(output)}`,
+      `${model}: cross-entropy takes rows of logits — expected [batch, classes], or [batch*positions, classes], got ${formatShape(output)}`,
     )
   }
   const positions = perSample(output[0])
   return { shape: positions === 1 ? ['batch'] : ['batch', positions], dtype: 'int32' }
 }
 
-/** What a loss is computed from: `target` of {@link targetType}, `weight` float32 `[batch]`, `divisor` float32 `[]`. */
+/** The inputs of a loss: `target` as in {@link targetType}, `weight` float32 `[batch]`, `divisor` float32 `[]`. */
 export interface LossInputs {
   readonly output: Value
   readonly target: Value
@@ -65,7 +66,7 @@ export interface LossInputs {
   readonly divisor: Value
 }
 
-/** Adds a loss to a graph: a scalar. */
+/** Adds a loss to a graph, and returns its scalar value. */
 export function addLoss(builder: GraphBuilder, loss: LossName, inputs: LossInputs): Value {
   const { output, divisor } = inputs
   switch (loss) {
@@ -80,7 +81,7 @@ export function addLoss(builder: GraphBuilder, loss: LossName, inputs: LossInput
   }
 }
 
-/** Target and weight of every row of scores: those of a sample, once for each of its positions. */
+/** Returns one target and one weight per row of logits. The weight of a sample is repeated for each of its positions. */
 export function positionRows(builder: GraphBuilder, { output, target, weight }: Omit<LossInputs, 'divisor'>): Omit<LossInputs, 'divisor'> {
   const rows = output.shape[0]
   const positions = rows === undefined ? 1 : perSample(rows)

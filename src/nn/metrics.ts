@@ -1,6 +1,6 @@
 /**
- * Metrics: what an evaluation reports and early stopping watches, computed from sums over the evaluation rows, so that ranks can share
- * the rows out and add up.
+ * Metrics for evaluation and early stopping. Each is computed from sums over the rows, so workers can evaluate different rows and add their
+ * sums.
  * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
@@ -8,29 +8,28 @@ import type { GraphBuilder, Value } from '../graph/builder.ts'
 import { positionRows } from './losses.ts'
 import type { LossInputs, LossName } from './losses.ts'
 
-/** One metric. */
 interface Metric {
   readonly better: 'higher' | 'lower'
-  /** Least and greatest value that it can have. */
+  /** The minimum and maximum value. */
   readonly range: readonly [number, number]
-  /** Losses with which it makes sense. */
+  /** The losses that the metric can be used with. */
   readonly losses: readonly LossName[]
-  /** Numbers that a batch adds up beside its loss, as a graph; absent where the loss is enough. */
+  /** Adds the nodes that compute the metric's sums for a batch. Absent if the metric depends only on the loss. */
   tally?(builder: GraphBuilder, inputs: Omit<LossInputs, 'divisor'>): Value
   /**
-   * The metric of all rows.
+   * Computes the score over all rows.
    * @param loss - Mean loss
-   * @param tally - Sums of the tallies
-   * @param weight - What the mean loss was divided by
+   * @param tally - The results of `tally`, summed over all batches
+   * @param weight - The divisor of the mean loss
    */
   value(loss: number, tally: ArrayLike<number>, weight: number): number
 }
 
 const anyLoss: readonly LossName[] = ['cross-entropy', 'binary-cross-entropy', 'mean-squared-error']
 
-/** Every metric by name. */
+/** All metrics by name. */
 export const metrics = {
-  /** Share of positions whose largest score is the target's. */
+  /** Fraction of the positions at which the target has the largest logit. */
   accuracy: {
     better: 'higher',
     range: [0, 1],
@@ -41,9 +40,9 @@ export const metrics = {
     },
     value: (_, tally, weight) => (tally[0] as number) / weight,
   },
-  /** e to the mean loss: how many words a language model hesitates between. */
+  /** exp(mean loss), the usual metric for language models. */
   perplexity: { better: 'lower', range: [1, Infinity], losses: ['cross-entropy'], value: (loss) => Math.exp(loss) },
-  /** Mean over the classes of |predicted ∩ true| / |predicted ∪ true|; a class that is neither predicted nor true is left out. */
+  /** Mean over the classes of |predicted ∩ true| / |predicted ∪ true|. Classes that are neither predicted nor true are skipped. */
   meanIou: {
     better: 'higher',
     range: [0, 1],
@@ -56,39 +55,39 @@ export const metrics = {
   },
   /** The mean loss itself. */
   loss: { better: 'lower', range: [0, Infinity], losses: anyLoss, value: (loss) => loss },
-  /** Root of the mean squared error. */
+  /** Root mean squared error. */
   rmse: { better: 'lower', range: [0, Infinity], losses: ['mean-squared-error'], value: (loss) => Math.sqrt(loss) },
 } as const satisfies Readonly<Record<string, Metric>>
 
 /** Name of a metric. */
 export type MetricName = keyof typeof metrics
 
-/** The metric of this name. */
+/** Returns the definition of a metric. */
 export function metricOf(name: MetricName): Metric {
   return metrics[name]
 }
 
-/** Whether a score is better than another; NaN is better than none. */
+/** Whether `value` is a better score than `than`. False if either is NaN. */
 export function isBetter(name: MetricName, value: number, than: number): boolean {
   return metricOf(name).better === 'higher' ? value > than : value < than
 }
 
-/** @throws {ConfigError} CONFIG when a metric can never have the value that a run is to end at */
+/** @throws {ConfigError} CONFIG if `value`, the goal of a run, is outside the range of the metric */
 export function requireReachable(name: MetricName, value: number): void {
   const [least, most] = metricOf(name).range
   if (value >= least && value <= most) return
-  const expected = most === Infinity ? `from ${least} on` : `from ${least} to ${most}`
-  const mend = most === 1 && value <= 100 && value > 1 ? ` (${value} % is ${value / 100})` : ''
-  throw new ConfigError(`until: ${name} never gets there — expected a value ${expected}, got ${value}${mend}`)
+  const expected = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`
+  const hint = most === 1 && value <= 100 && value > 1 ? ` (${value} % is ${value / 100})` : ''
+  throw new ConfigError(`until: ${name} can never reach this value — expected a value ${expected}, got ${value}${hint}`)
 }
 
-/** What is reported where nothing else is asked for. */
+/** The metric that is reported if the user chooses none. */
 export function defaultMetric(loss: LossName): MetricName {
   if (loss === 'cross-entropy') return 'accuracy'
   return loss === 'mean-squared-error' ? 'rmse' : 'loss'
 }
 
-/** @throws {ConfigError} CONFIG when there is no metric of this name, or the loss has no use for it */
+/** @throws {ConfigError} CONFIG if the metric is unknown or cannot be used with the loss */
 export function requireMetric(name: string, loss: LossName): MetricName {
   const usable = (Object.keys(metrics) as MetricName[]).filter((metric) => metricOf(metric).losses.includes(loss))
   const found = usable.find((metric) => metric === name)
@@ -97,7 +96,7 @@ export function requireMetric(name: string, loss: LossName): MetricName {
   return found
 }
 
-/** @param counts - `[3, classes]`: right, predicted, true */
+/** @param counts - `[3, classes]`: the numbers of correct predictions, all predictions and true targets */
 function meanIntersectionOverUnion(counts: ArrayLike<number>): number {
   const classes = counts.length / 3
   let sum = 0

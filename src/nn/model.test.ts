@@ -26,13 +26,13 @@ describe('nn.model', () => {
       .summary()
       .split('\n')
       .map((line) => line.replaceAll(/ {2,}/g, ' | ').trim())
-    // 28·28·6 results of 25 products and a bias: 4704·(2·25 + 1).
+    // 28·28·6 outputs, each with 25 products and a bias: 4704·(2·25 + 1).
     expect(lines).toContain('c1 | conv | [batch, 6, 28, 28] | 156 | 239,904 | 18,816')
     expect(lines).toContain('c5 | dense | [batch, 120] | 48,120 | 96,120 | 480')
     expect(lines.slice(-3)).toEqual(['total | 61,706 | 839,558 | 58,408', 'trained | 61,706', 'frozen | 0'])
   })
 
-  test('the summary tells what is trained from what is frozen, and running statistics from both', () => {
+  test('the summary counts trained parameters, frozen parameters and running statistics separately', () => {
     const net = nn.model('normed', { image: [1, 6, 6] }, ({ image }) =>
       nn.dense(nn.flatten(nn.batchNorm(nn.conv2d(image, 4, 3, { name: 'c' }), { name: 'b' })), 3, { name: 'd' }),
     )
@@ -60,7 +60,7 @@ describe('nn.model', () => {
     expect(svg).not.toMatch(/NaN|undefined/)
   })
 
-  test('survives JSON', () => {
+  test('survives a JSON round trip', () => {
     const lenet = nn.lenet5()
     const copy = nn.modelFromJSON(JSON.parse(JSON.stringify(lenet)))
     expect(copy.toJSON()).toEqual(lenet.toJSON())
@@ -92,7 +92,7 @@ describe('nn.model', () => {
     expect(build((x) => nn.conv2d(nn.flatten(x), 4, 3))).toThrow(/^conv2d-1: conv2d takes images/)
   })
 
-  test('refuses names that are taken or cannot be used, and options out of range', () => {
+  test('rejects duplicate or invalid names, and options out of range', () => {
     const build = (f: (x: nn.Tensor) => nn.Tensor) => () => nn.model('m', { x: [4] }, ({ x }) => f(x))
     expect(build((x) => nn.dense(nn.dense(x, 4, { name: 'a' }), 4, { name: 'a' }))).toThrow(/the layer name a is taken/)
     expect(build((x) => nn.dense(x, 4, { name: 'a b' }))).toThrow(ConfigError)
@@ -105,7 +105,7 @@ describe('nn.model', () => {
     expect(stray.numParameters).toBe(0)
   })
 
-  test('refuses tensors of another model', () => {
+  test('rejects tensors of another model', () => {
     let leaked: nn.Tensor | undefined
     nn.model('first', { x: [4] }, ({ x }) => {
       leaked = x

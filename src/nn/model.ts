@@ -10,18 +10,18 @@ import { flopsPerSample, parameterCounts, summarise } from './summary.ts'
 import { isTensor, shownTensor, Trace } from './trace.ts'
 import type { CarriedSpec, Tensor } from './trace.ts'
 
-/** Shape of one sample of an input, with the kind of its elements where they are no float32: `{ shape: [35], dtype: 'int32' }` for tokens. */
+/** The shape of one sample of an input. Add a dtype if it is not float32: `{ shape: [35], dtype: 'int32' }` for tokens. */
 export type InputSpec = readonly number[] | { readonly shape: readonly number[]; readonly dtype: 'float32' | 'int32' }
 
-/** One sample of each input, by name. */
+/** The sample shapes of all inputs, by name. */
 export type InputShapes = Readonly<Record<string, InputSpec>>
 
-/** Shape and element kind of an input. */
+/** Returns the shape and dtype of an input. */
 export function inputType(input: InputSpec): { readonly shape: readonly number[]; readonly dtype: 'float32' | 'int32' } {
   return 'dtype' in input ? input : { shape: input, dtype: 'float32' }
 }
 
-/** A model as JSON: everything but derived figures. */
+/** A model as JSON, without the derived counts. */
 export interface ModelJSON {
   readonly format: 'tutti-model'
   readonly version: 1
@@ -29,27 +29,28 @@ export interface ModelJSON {
   readonly inputs: InputShapes
   readonly graph: Graph
   readonly parameters: readonly ParameterSpec[]
-  /** Absent: none. */
+  /** Absent if the model has no carried states. */
   readonly carried?: readonly CarriedSpec[]
 }
 
 /**
- * A model: a named forward graph and the parameters that it reads. Plain data in all its fields, immutable, equal to another when their
- * JSON is; it holds no parameter values. Sent to other threads and hosts as JSON ({@link modelFromJSON}).
+ * A named forward graph and the specifications of its parameters, without their values. A model is immutable plain data, and two models are
+ * equal if their JSON is equal. It is sent to other threads and hosts as JSON; see {@link modelFromJSON}.
  */
 export class Model<I extends InputShapes = InputShapes> {
   readonly name: string
   /** Shape of one sample of each input. */
   readonly inputs: I
   /**
-   * Inputs: the model's own, `param:<name>` for each parameter and `carry:<name>` for each carried state. Outputs: `output`, and `carried:<name>`.
+   * The forward graph. Its inputs are the model's inputs, `param:<name>` for each parameter and `carry:<name>` for each carried state. Its
+   * outputs are `output` and `carried:<name>`.
    */
   readonly graph: Graph
-  /** In the order in which the layers were called. */
+  /** The parameters, in the order in which the layers were called. */
   readonly parameters: readonly ParameterSpec[]
-  /** States that one batch hands to the next: graph inputs `carry:<name>`, zeros for the first batch, and outputs `carried:<name>`. */
+  /** States that are carried from one batch to the next, as inputs `carry:<name>` (initially zeros) and outputs `carried:<name>`. */
   readonly carried: readonly CarriedSpec[]
-  /** Number of stored elements, trained and frozen, without running statistics; {@link Model.summary} tells them apart. */
+  /** Number of trained and frozen parameter values, without running statistics. {@link Model.summary} lists them separately. */
   readonly numParameters: number
   /** Floating-point operations of the forward pass for one sample (matrix products and convolutions). Training costs about three times as much. */
   readonly flopsPerSample: number
@@ -65,12 +66,12 @@ export class Model<I extends InputShapes = InputShapes> {
     this.flopsPerSample = flopsPerSample(json.graph)
   }
 
-  /** A table of the layers: output shape of one batch, stored elements, operations and activation bytes of one sample; at its end what is trained. */
+  /** Returns a table with each layer's output shape, parameters, and operations and activation bytes per sample, followed by totals. */
   summary(): string {
     return summarise(this)
   }
 
-  /** A picture of the layers and what they read, as SVG: top to bottom, in colours that follow the reader's light or dark theme. */
+  /** Returns an SVG diagram of the layers and their connections, from top to bottom. It adapts to a light or dark theme. */
   picture(): string {
     return drawModel(this)
   }
@@ -82,13 +83,13 @@ export class Model<I extends InputShapes = InputShapes> {
 }
 
 /**
- * Builds a model by calling `build` once with symbolic inputs. Shapes are checked while it runs, with the layer's name in the error.
+ * Builds a model by calling `build` once with symbolic inputs. Shapes are checked during the call, and errors name the layer.
  *
- * @param name - For reports and files
+ * @param name - Used in reports and files
  * @param inputs - Shape of one sample of each input: `{ image: [1, 28, 28] }` gives `[batch, 1, 28, 28]`
- * @param build - The forward pass, from inputs to the output
- * @throws {ShapeError} SHAPE naming the layer whose input does not fit
- * @throws {ConfigError} CONFIG for names that are taken, options that cannot be, inputs that are never read, and a function that gives no output
+ * @param build - The forward pass, from the inputs to the output
+ * @throws {ShapeError} SHAPE if the input of a layer has the wrong shape
+ * @throws {ConfigError} CONFIG for duplicate names, invalid options or unused inputs, or if `build` returns no tensor
  * @example
  * ```ts
  * const perceptron = nn.model('perceptron', { x: [4] }, ({ x }) => nn.dense(nn.relu(nn.dense(x, 64)), 2))
@@ -111,10 +112,8 @@ export function model<const I extends InputShapes>(
   if (symbols.length === 0) throw new ConfigError(`${name}: the model has no input — expected at least one`)
   const output: Tensor = build(namedInputs(name, Object.fromEntries(symbols)) as { readonly [K in keyof I]: Tensor })
   if (!isTensor(output)) {
-    const mend = output === undefined ? ' (is a return missing?)' : ''
-    throw new ConfigError(
-      `${name}: the function gives no output — expected that it returns what a layer returned, got ${shownTensor(output)}${mend}`,
-    )
+    const hint = output === undefined ? ' (is a return missing?)' : ''
+    throw new ConfigError(`${name}: the function returned no output — expected the tensor of a layer, got ${shownTensor(output)}${hint}`)
   }
   if (!isBatchDim(output.shape[0])) {
     throw new ShapeError(`${name}: the output has no row per sample — expected [batch, …], got ${formatShape(output.shape)}`)
@@ -125,14 +124,16 @@ export function model<const I extends InputShapes>(
   const read = new Set([...graph.nodes.flatMap((node) => node.inputs), output.id])
   const unread = symbols.find(([input]) => !read.has(input))
   if (unread !== undefined) {
-    throw new ConfigError(`${name}: the input ${unread[0]} is never read — expected that the output depends on it (or leave it out)`)
+    throw new ConfigError(
+      `${name}: the input ${unread[0]} is never read — expected the output to depend on it (use the input, or remove it)`,
+    )
   }
   return new Model({ name, inputs, graph, parameters: trace.parameters, carried: trace.carried })
 }
 
-const modelName: Kind = { expected: 'a text that is not empty', fits: (value) => typeof value === 'string' && value.trim() !== '' }
+const modelName: Kind = { expected: 'a non-empty string', fits: (value) => typeof value === 'string' && value.trim() !== '' }
 const buildFunction: Kind = { expected: 'a function from inputs to the output', fits: (value) => typeof value === 'function' }
-/** Names of inputs that a training graph adds. */
+/** Names that the training graph uses for its own inputs and outputs. */
 const ownInputs = ['output', 'loss', 'correct', 'target', 'weight', 'divisor']
 
 function checkedInput(model: string, input: string, spec: unknown): ReturnType<typeof inputType> {
@@ -152,18 +153,20 @@ function checkedInput(model: string, input: string, spec: unknown): ReturnType<t
   const where = `${model}: the input ${input}`
   requireOptions(where, others, { shape: true, dtype: true })
   if (!Array.isArray(shape)) {
-    const mend = typeof shape === 'number' ? ` (write [${shape}])` : ''
-    throw new ShapeError(`${where} has no usable shape — expected that of one sample, such as [1, 28, 28], got ${shown(shape)}${mend}`)
+    const hint = typeof shape === 'number' ? ` (write [${shape}])` : ''
+    throw new ShapeError(
+      `${where} has an invalid shape — expected the shape of one sample, such as [1, 28, 28], got ${shown(shape)}${hint}`,
+    )
   }
   if (shape.some((dim) => !Number.isInteger(dim) || dim < 1)) {
-    throw new ShapeError(`${where} has no usable shape — expected positive integers, without the batch, got ${shown(shape)}`)
+    throw new ShapeError(`${where} has an invalid shape — expected positive integers, without the batch, got ${shown(shape)}`)
   }
   if (dtype !== 'float32' && dtype !== 'int32')
-    throw new DTypeError(`${where} cannot hold its elements — expected dtype float32 or int32, got ${shown(dtype)}`)
+    throw new DTypeError(`${where} has an unsupported dtype — expected float32 or int32, got ${shown(dtype)}`)
   return { shape, dtype }
 }
 
-/** The inputs of a model function, which says so when it asks for one that there is not. */
+/** Wraps the inputs so that reading an unknown one throws a helpful error. */
 function namedInputs(model: string, inputs: Readonly<Record<string, Tensor>>): Readonly<Record<string, Tensor>> {
   return new Proxy(inputs, {
     get(own, input) {
@@ -174,11 +177,11 @@ function namedInputs(model: string, inputs: Readonly<Record<string, Tensor>>): R
   })
 }
 
-/** Rebuilds a model from its JSON. @throws {ConfigError} CONFIG when it is none, or of another version */
+/** Rebuilds a model from its JSON. @throws {ConfigError} CONFIG if the JSON is not a model, or has another version */
 export function modelFromJSON(json: ModelJSON): Model {
   if (json?.format !== 'tutti-model' || json.version !== 1) {
     throw new ConfigError(
-      `model: the JSON is no model of ours — expected format tutti-model, version 1, got ${json?.format}, version ${json?.version}`,
+      `model: the JSON is not a tutti model — expected format tutti-model, version 1, got ${json?.format}, version ${json?.version}`,
     )
   }
   checkGraph(json.graph)

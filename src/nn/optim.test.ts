@@ -32,7 +32,7 @@ describe('optim', () => {
     ]).toEqual([[], ['momentum'], ['first-moment', 'second-moment']])
   })
 
-  test('refuses values out of range', () => {
+  test('rejects values out of range', () => {
     expect(() => optim.sgd({ learningRate: -1 })).toThrow(ConfigError)
     expect(() => optim.sgd({ learningRate: Number.NaN })).toThrow(ConfigError)
     expect(() => optim.sgd({ learningRate: 1, momentum: 1 })).toThrow(ConfigError)
@@ -78,13 +78,13 @@ describe('options', () => {
       'schedule.warmup: schedule cannot be used — expected such as schedule.cosine(), got "cosine" (use schedule.cosine())',
     ],
     ['warm-up steps', () => schedule.warmup('3' as never), 'schedule: steps cannot be used — expected a positive integer, got "3"'],
-  ])('refuse %s', (_, make, message) => {
+  ])('reject %s', (_, make, message) => {
     expect(make).toThrow(message)
   })
 })
 
-describe('adaptive rules', () => {
-  test('keep what they need between steps', () => {
+describe('adaptive optimisers', () => {
+  test('declare their state arrays', () => {
     expect(slotsOf(optim.adagrad({ initialAccumulator: 0.1 }))).toEqual([{ name: 'squared-sum', initial: 0.1 }])
     expect(slotNames(optim.rmsprop())).toEqual(['mean-square'])
     expect(slotNames(optim.rmsprop({ centered: true, momentum: 0.9 }))).toEqual(['mean-square', 'mean', 'momentum'])
@@ -92,7 +92,7 @@ describe('adaptive rules', () => {
     expect(slotNames(optim.lamb())).toEqual(['first-moment', 'second-moment'])
   })
 
-  test('refuse values out of range', () => {
+  test('reject values out of range', () => {
     expect(() => optim.rmsprop({ decay: 1 })).toThrow(ConfigError)
     expect(() => optim.adagrad({ epsilon: -1 })).toThrow(ConfigError)
     expect(() => optim.lamb({ beta1: -0.1 })).toThrow(ConfigError)
@@ -152,12 +152,12 @@ describe('initialise', () => {
     expect([...c]).toEqual([3, 3, 3, 3, 3, 3, 3])
   })
 
-  test('is a function of the seed', () => {
+  test('depends only on the seed', () => {
     expect(draw(1)).toEqual(draw(1))
     expect(draw(2).g).not.toEqual(draw(1).g)
   })
 
-  test('names arrays that are missing or too short, and shapes without fans', () => {
+  test('rejects missing or short arrays, and shapes without a fan-in', () => {
     expect(() => initialise(specs, 1, {})).toThrow(/no array for g/)
     expect(() => initialise([specs[2] as ParameterSpec], 1, { c: new Float32Array(6) })).toThrow(/expected 7, got 6/)
     expect(() => initialise([spec('b', [7], init.heNormal())], 1, { b: new Float32Array(7) })).toThrow(ConfigError)

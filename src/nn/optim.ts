@@ -5,92 +5,92 @@ import type { AdagradSpec, AdamSpec, LambSpec, LarsSpec, LbfgsSpec, RmspropSpec,
 /** Options of {@link optim.sgd}. */
 export interface SgdOptions {
   readonly learningRate: number
-  /** Default 0. */
+  /** Momentum factor, at least 0 and below 1 (default: 0). */
   readonly momentum?: number
-  /** Look ahead by one momentum step (default false; needs momentum). */
+  /** Whether to use Nesterov momentum; needs `momentum` above 0 (default: false). */
   readonly nesterov?: boolean
-  /** L2 penalty on the weights, added to the gradient (default 0). */
+  /** L2 penalty on the weights, added to the gradient (default: 0). */
   readonly weightDecay?: number
 }
 
 /** Options of {@link optim.adam} and {@link optim.adamW}. */
 export interface AdamOptions {
-  /** Default 1e-3. */
+  /** Learning rate (default: 1e-3). */
   readonly learningRate?: number
-  /** Default 0.9. */
+  /** Decay rate of the running mean of the gradient (default: 0.9). */
   readonly beta1?: number
-  /** Default 0.999. */
+  /** Decay rate of the running mean of the squared gradient (default: 0.999). */
   readonly beta2?: number
-  /** Default 1e-8. */
+  /** Added to the denominator (default: 1e-8). */
   readonly epsilon?: number
-  /** Default 0 (adamW: 0.01). */
+  /** An L2 penalty for `adam`, and decoupled weight decay for `adamW` (default: 0 for `adam`, 0.01 for `adamW`). */
   readonly weightDecay?: number
 }
 
 /** Options of {@link optim.adagrad}. */
 export interface AdagradOptions {
-  /** Default 0.01. */
+  /** Learning rate (default: 0.01). */
   readonly learningRate?: number
-  /** Default 0. */
+  /** Initial value of the sum of squared gradients (default: 0). */
   readonly initialAccumulator?: number
-  /** Default 1e-10. */
+  /** Added to the denominator (default: 1e-10). */
   readonly epsilon?: number
-  /** L2 penalty on the weights, added to the gradient (default 0). */
+  /** L2 penalty on the weights, added to the gradient (default: 0). */
   readonly weightDecay?: number
 }
 
 /** Options of {@link optim.rmsprop}. */
 export interface RmspropOptions {
-  /** Default 0.01. */
+  /** Learning rate (default: 0.01). */
   readonly learningRate?: number
-  /** Share of the old mean square that a step keeps (default 0.99). */
+  /** Decay rate of the running mean of the squared gradient (default: 0.99). */
   readonly decay?: number
-  /** Default 1e-8. */
+  /** Added to the denominator (default: 1e-8). */
   readonly epsilon?: number
-  /** Default `outside`, as PyTorch; `inside`: TensorFlow, A3C, IMPALA. */
+  /** Adds ε `outside` the square root, as in PyTorch, or `inside`, as in TensorFlow, A3C and IMPALA (default: `outside`). */
   readonly epsilonPlacement?: 'outside' | 'inside'
-  /** Default false; DQN: true. */
+  /** Whether to subtract the squared mean gradient, as DQN does (default: false). */
   readonly centered?: boolean
-  /** Default 0. */
+  /** Momentum factor (default: 0). */
   readonly momentum?: number
-  /** L2 penalty on the weights, added to the gradient (default 0). */
+  /** L2 penalty on the weights, added to the gradient (default: 0). */
   readonly weightDecay?: number
 }
 
 /** Options of {@link optim.lars}. */
 export interface LarsOptions {
   readonly learningRate: number
-  /** Default 0.9. */
+  /** Momentum factor (default: 0.9). */
   readonly momentum?: number
-  /** Default 0. */
+  /** L2 penalty on the weights (default: 0). */
   readonly weightDecay?: number
-  /** Length of an update relative to that of its layer (default 0.001). */
+  /** Trust coefficient: the norm of an update relative to the norm of its layer's weights (default: 0.001). */
   readonly trust?: number
 }
 
 /** Options of {@link optim.lbfgs}. */
 export interface LbfgsOptions {
-  /** Default 10. */
+  /** Number of past updates that approximate the curvature (default: 10). */
   readonly history?: number
-  /** c₁ (default 1e-4). */
+  /** The constant c₁ of the Wolfe conditions (default: 1e-4). */
   readonly sufficientDecrease?: number
-  /** c₂ (default 0.9). */
+  /** The constant c₂ of the Wolfe conditions (default: 0.9). */
   readonly curvature?: number
-  /** L2 penalty on all parameters (default 0). */
+  /** L2 penalty on all parameters (default: 0). */
   readonly weightDecay?: number
 }
 
 /** Options of {@link optim.lamb}. */
 export interface LambOptions {
-  /** Default 1e-3. */
+  /** Learning rate (default: 1e-3). */
   readonly learningRate?: number
-  /** Default 0.9. */
+  /** Decay rate of the running mean of the gradient (default: 0.9). */
   readonly beta1?: number
-  /** Default 0.999. */
+  /** Decay rate of the running mean of the squared gradient (default: 0.999). */
   readonly beta2?: number
-  /** Default 1e-6. */
+  /** Added to the denominator (default: 1e-6). */
   readonly epsilon?: number
-  /** Decoupled (default 0.01). */
+  /** Decoupled weight decay (default: 0.01). */
   readonly weightDecay?: number
 }
 
@@ -143,7 +143,7 @@ export const optim = {
     requireFraction('rmsprop', { decay, momentum })
     return { kind: 'rmsprop', learningRate, decay, epsilon, epsilonPlacement, centered, momentum, weightDecay }
   },
-  /** Parameters without weight decay (biases, norms) keep the base rate. @throws {ConfigError} CONFIG for values out of range */
+  /** Parameters without weight decay, such as biases, use the base learning rate. @throws {ConfigError} CONFIG for values out of range */
   lars(options: LarsOptions): LarsSpec {
     requireOptions('lars', options, { learningRate: true, momentum: true, weightDecay: true, trust: true })
     const { learningRate, momentum = 0.9, weightDecay = 0, trust = 0.001 } = options
@@ -151,7 +151,7 @@ export const optim = {
     requireFraction('lars', { momentum })
     return { kind: 'lars', learningRate, momentum, weightDecay, trust }
   },
-  /** Parameters without weight decay (biases, norms) keep the base rate. @throws {ConfigError} CONFIG for values out of range */
+  /** Parameters without weight decay, such as biases, use the base learning rate. @throws {ConfigError} CONFIG for values out of range */
   lamb(options: LambOptions = {}): LambSpec {
     requireOptions('lamb', options, { learningRate: true, beta1: true, beta2: true, epsilon: true, weightDecay: true })
     const { learningRate = 1e-3, beta1 = 0.9, beta2 = 0.999, epsilon = 1e-6, weightDecay = 0.01 } = options
@@ -159,7 +159,10 @@ export const optim = {
     requireFraction('lamb', { beta1, beta2 })
     return { kind: 'lamb', learningRate, beta1, beta2, epsilon, weightDecay }
   },
-  /** Takes all rows in every step (`globalBatchSize` = rows); a step is one evaluation of the line search. @throws {ConfigError} CONFIG for values out of range */
+  /**
+   * Full-batch L-BFGS: `globalBatchSize` must be the number of rows. Each step is one evaluation of the line search.
+   * @throws {ConfigError} CONFIG for values out of range
+   */
   lbfgs(options: LbfgsOptions = {}): LbfgsSpec {
     requireOptions('lbfgs', options, { history: true, sufficientDecrease: true, curvature: true, weightDecay: true })
     const { history = 10, sufficientDecrease = 1e-4, curvature = 0.9, weightDecay = 0 } = options
@@ -186,7 +189,7 @@ function adam(name: string, options: AdamOptions, defaultDecay: number, decouple
 function requireAtLeastZero(optimizer: string, values: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(values)) {
     if (!kinds.notNegative.fits(value)) {
-      throw new ConfigError(`${optimizer}: ${name} cannot be used — expected a number from 0 on, got ${shown(value)}`)
+      throw new ConfigError(`${optimizer}: ${name} cannot be used — expected a number of at least 0, got ${shown(value)}`)
     }
   }
 }

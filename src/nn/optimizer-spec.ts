@@ -7,7 +7,7 @@ export interface SgdSpec {
   readonly weightDecay: number
 }
 
-/** Adam; `decoupled` weight decay (AdamW) shrinks the parameter itself instead of adding to the gradient. */
+/** Adam. With `decoupled` (AdamW), weight decay shrinks the parameter directly instead of being added to the gradient. */
 export interface AdamSpec {
   readonly kind: 'adam'
   readonly learningRate: number
@@ -22,15 +22,15 @@ export interface AdamSpec {
 export interface AdagradSpec {
   readonly kind: 'adagrad'
   readonly learningRate: number
-  /** First value of a. */
+  /** Initial value of a. */
   readonly initialAccumulator: number
   readonly epsilon: number
   readonly weightDecay: number
 }
 
 /**
- * RMSProp: s ← decay·s + (1 − decay)·g², w ← w − rate·g / √s. The published variants differ, and are not interchangeable, in where ε stands and in
- * whether the squared mean is taken off.
+ * RMSProp: s ← decay·s + (1 − decay)·g², w ← w − rate·g / √s. The published variants differ in where they add ε and in whether they
+ * subtract the squared mean. They are not interchangeable.
  */
 export interface RmspropSpec {
   readonly kind: 'rmsprop'
@@ -39,19 +39,19 @@ export interface RmspropSpec {
   readonly epsilon: number
   /** `outside`: √s + ε. `inside`: √(s + ε). */
   readonly epsilonPlacement: 'outside' | 'inside'
-  /** s less the square of the running mean of g. */
+  /** Whether the square of the running mean of g is subtracted from s. */
   readonly centered: boolean
   readonly momentum: number
   readonly weightDecay: number
 }
 
-/** Layer-wise rates by trust ratio: `lars` over momentum, `lamb` over Adam. */
+/** Layer-wise learning rates from a trust ratio. `lars` applies them to SGD with momentum, and `lamb` to Adam. */
 export interface LarsSpec {
   readonly kind: 'lars'
   readonly learningRate: number
   readonly momentum: number
   readonly weightDecay: number
-  /** η: length of an update relative to that of its layer. */
+  /** η: the norm of an update relative to the norm of its layer's weights. */
   readonly trust: number
 }
 
@@ -65,31 +65,31 @@ export interface LambSpec {
   readonly weightDecay: number
 }
 
-/** L-BFGS with a weak Wolfe line search, over all rows at once. */
+/** Full-batch L-BFGS with a weak Wolfe line search. */
 export interface LbfgsSpec {
   readonly kind: 'lbfgs'
-  /** Scale of the first trial of each search: 1 but for experiments. */
+  /** Initial step size of each line search; normally 1. */
   readonly learningRate: number
-  /** Pairs of differences that stand for the curvature. */
+  /** Number of past updates that approximate the curvature. */
   readonly history: number
-  /** c₁: share of the promised decrease that a step must bring. */
+  /** c₁: the fraction of the predicted decrease that a step must achieve. */
   readonly sufficientDecrease: number
-  /** c₂: share of the slope that may be left. */
+  /** c₂: the fraction of the slope that may remain after a step. */
   readonly curvature: number
   readonly weightDecay: number
 }
 
-/** An optimiser as plain data: the rule is run by whoever holds the parameters. */
+/** An optimiser as plain data. The worker that stores the parameters applies the update rule. */
 export type OptimizerSpec = SgdSpec | AdamSpec | AdagradSpec | RmspropSpec | LarsSpec | LambSpec | LbfgsSpec
 
-/** An array, as long as the parameters, that an optimiser keeps between steps. */
+/** A state array of an optimiser, with one element per parameter value. */
 export interface Slot {
   readonly name: string
-  /** First value of its elements. */
+  /** Initial value of its elements. */
   readonly initial: number
 }
 
-/** The arrays of an optimiser, in the order in which its rule takes them. */
+/** The state arrays of an optimiser, in the order in which its update rule takes them. */
 export function slotsOf(spec: OptimizerSpec): readonly Slot[] {
   const zero = (name: string): Slot => ({ name, initial: 0 })
   switch (spec.kind) {
@@ -118,12 +118,12 @@ export function slotsOf(spec: OptimizerSpec): readonly Slot[] {
   }
 }
 
-/** Names of an optimiser's arrays. */
+/** The names of an optimiser's state arrays. */
 export function slotNames(spec: OptimizerSpec): readonly string[] {
   return slotsOf(spec).map(({ name }) => name)
 }
 
-/** True where a rule looks at whole parameters (their norms), so that nobody may hold a part of one. */
+/** Whether the optimiser needs norms of complete parameters, so that a parameter cannot be split across shards. */
 export function needsWholeParameters(spec: OptimizerSpec): boolean {
   return spec.kind === 'lars' || spec.kind === 'lamb' || spec.kind === 'lbfgs'
 }

@@ -1,7 +1,7 @@
 import { ConfigError } from '../errors.ts'
 
 /**
- * How a parameter gets its first values; plain data. `fanIn` and `fanOut` are the numbers of inputs and outputs that one unit sees.
+ * The distribution of a parameter's initial values, as plain data. `fanIn` and `fanOut` are the numbers of inputs and outputs of one unit.
  * `glorot-uniform`: U(±√(6/(fanIn + fanOut))). `he-normal`: N(0, 2/fanIn). `he-uniform`: U(±√(6/fanIn)).
  * `uniform`: U(±limit). `normal`: N(0, std²). `constant`: every element is `value`.
  * @see Glorot, Bengio, Understanding the difficulty of training deep feedforward neural networks, AISTATS 2010
@@ -15,7 +15,7 @@ export type Initializer =
   | { readonly kind: 'normal'; readonly std: number }
   | { readonly kind: 'constant'; readonly value: number }
 
-/** Initialisers, as layers take them: `nn.dense(x, 10, { init: nn.init.glorotUniform() })`. */
+/** Initialisers to pass to layers: `nn.dense(x, 10, { init: nn.init.glorotUniform() })`. */
 export const init = {
   glorotUniform: (): Initializer => ({ kind: 'glorot-uniform' }),
   heNormal: (): Initializer => ({ kind: 'he-normal' }),
@@ -28,16 +28,16 @@ export const init = {
 
 /** One stored tensor of a model. */
 export interface ParameterSpec {
-  /** Layer and role: `c1.weight`, `c1.bias`. */
+  /** The layer name and a suffix: `c1.weight`, `c1.bias`. */
   readonly name: string
   readonly shape: readonly number[]
   readonly init: Initializer
   /** Whether weight decay applies: true for weights, false for biases. */
   readonly decay: boolean
   /**
-   * Who changes it (default `'optimizer'`). `'statistic'`: a running statistic, such as the mean of a batch norm. Its "gradient" is what a
-   * step takes off it, w ← w − g, with no rate, momentum, decay or clipping; a sum over ranks is the statistic of the whole batch, and whatever
-   * averages or stores parameters does the same with it. `'nothing'`: frozen; it has no gradient.
+   * How the parameter is updated (default: `'optimizer'`). `'nothing'` freezes it, so it has no gradient. `'statistic'` marks a running
+   * statistic, such as the mean of a batch norm. Its "gradient" g is applied directly, w ← w − g, without learning rate, momentum, decay or
+   * clipping. The sum of g over workers gives the update for the global batch. It is averaged and stored like any other parameter.
    */
   readonly update?: 'optimizer' | 'statistic' | 'nothing'
 }
@@ -48,7 +48,7 @@ export function parameterLength(spec: ParameterSpec): number {
 }
 
 /**
- * Inputs and outputs that one unit of a weight sees: `[out, in]` of a dense layer, `[out, in, …]` of a convolution.
+ * The fan-in and fan-out of a weight: `[out, in]` for a dense layer, `[out, in, …]` for a convolution.
  * @throws {ConfigError} CONFIG for other shapes
  */
 export function fans(spec: ParameterSpec): { fanIn: number; fanOut: number } {

@@ -3,7 +3,7 @@ import type { Model } from './model.ts'
 import { layerRows } from './summary.ts'
 import type { LayerRow } from './summary.ts'
 
-/** Pixels: a box, the gaps between boxes, how far a line that passes boxes stands out. */
+/** Sizes in pixels. `skip` is how far a skip connection bends out to the right. */
 const box = { width: 190, height: 40, gapX: 40, gapY: 28, margin: 16, skip: 48 }
 
 interface Placed {
@@ -12,7 +12,7 @@ interface Placed {
   readonly y: number
 }
 
-/** The picture behind `Model.picture`: one box a layer, one line for each value that another layer reads. */
+/** Implements `Model.picture`: one box per layer, and one line for each value that another layer reads. */
 export function drawModel(model: Model): string {
   const rows = layerRows(model)
   const placed = place(rows)
@@ -37,7 +37,7 @@ const style = [
   'text{fill:#e8edf4}text.small{fill:#a9b6c8}path{stroke:#8593a8}}',
 ].join('')
 
-/** Every layer one level below the lowest that it reads; a level's boxes stand side by side, near what they read. */
+/** Puts every layer one level below its lowest input. The boxes of a level are side by side, ordered by the columns of their inputs. */
 function place(rows: readonly LayerRow[]): Placed[] {
   const levels: LayerRow[][] = []
   const levelOf = new Map<string, number>()
@@ -51,9 +51,9 @@ function place(rows: readonly LayerRow[]): Placed[] {
   const widest = Math.max(...levels.map((level) => level.length))
   const columnOf = new Map<string, number>()
   return levels.flatMap((level, depth) => {
-    const wish = (row: LayerRow): number =>
+    const meanInputColumn = (row: LayerRow): number =>
       row.reads.reduce((sum, name) => sum + (columnOf.get(name) ?? 0), 0) / Math.max(1, row.reads.length)
-    const sorted = level.toSorted((a, b) => wish(a) - wish(b))
+    const sorted = level.toSorted((a, b) => meanInputColumn(a) - meanInputColumn(b))
     return sorted.map((row, i) => {
       const column = i + (widest - level.length) / 2
       columnOf.set(row.name, column)
@@ -74,7 +74,7 @@ function boxOf({ row, x, y }: Placed): string {
   ].join('')
 }
 
-/** From the lower edge of one box to the upper edge of the next; past boxes in between along their right side. */
+/** Connects the bottom of one box to the top of the next. A line that skips levels runs along the right side. */
 function line(from: Placed | undefined, to: Placed): string[] {
   if (from === undefined) return []
   if (!passesBoxes(from, to)) {

@@ -8,7 +8,7 @@ const rows = Float32Array.of(1, 0, 0, 0, 1, 0, 0, 0, 1, 1, 1, 1, 2, 2, 2)
 const answers = [1.5, -1.5, 2.5, -0.5, 3.5, 0.5, 6.5, -0.5, 12.5, -0.5]
 
 describe('Predictor', () => {
-  test.each([1, 2, 5, 64])('gives the same answers in batches of %i', async (batchSize) => {
+  test.each([1, 2, 5, 64])('gives the same predictions with batch size %i', async (batchSize) => {
     await using predictor = await nn.Predictor.open(model, values, { batchSize })
     const { shape, values: got } = await predictor.predict(rows)
     expect([shape, predictor.shape]).toEqual([[5, 2], [2]])
@@ -17,7 +17,7 @@ describe('Predictor', () => {
     expect((await predictor.predict([])).values).toHaveLength(0)
   })
 
-  test('answers each of several that ask at once, and closes after them', async () => {
+  test('serves concurrent calls, and close waits for them', async () => {
     const predictor = await nn.Predictor.open(model, values, { batchSize: 2 })
     const asked = Array.from({ length: 5 }, (_, row) => predictor.predict(rows.subarray(3 * row, 3 * row + 3)))
     await Promise.all([predictor.close(), ...asked])
@@ -25,7 +25,7 @@ describe('Predictor', () => {
     expect(got.flatMap((each) => [...each.values])).toEqual(answers)
   })
 
-  test('says how many positions a row has', async () => {
+  test('shape includes the positions of a row', async () => {
     const positions = nn.model('positions', { x: [2, 3] }, ({ x }) =>
       nn.dense(x.builder.add('reshape', [x], { shape: ['batch*2', 3] }), 2, { name: 'd' }),
     )
@@ -38,7 +38,7 @@ describe('Predictor', () => {
     expect([...got]).toEqual(answers.slice(0, 4))
   })
 
-  test('refuses what does not fit, by name', async () => {
+  test('names the parameter or input that does not fit', async () => {
     await expect(nn.Predictor.open(model, { 'd.weight': values['d.weight'] })).rejects.toThrow(
       new ConfigError('predict: the values of d.bias do not fit — expected 2 elements, got none'),
     )

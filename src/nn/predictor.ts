@@ -14,38 +14,40 @@ import { inferenceGraph } from './training-graph.ts'
 
 /** Options of {@link Predictor.open}. */
 export interface PredictorOptions {
-  /** Rows that are computed at once (default 64); the last rows of a call are filled up. */
+  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64). */
   readonly batchSize?: number
-  /** Default 1. */
+  /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
 }
 
-/** What a model says of some rows. */
+/** The predictions of a model for some rows. */
 export interface Predictions {
-  /** Rows, then the shape of one row's answer: `[5, 10]`, ten scores for each of five rows. Positions of a row come before its scores: `[5, 64, 65]`. */
+  /** The number of rows, then the shape of one prediction: `[5, 10]` for ten classes, or `[5, 64, 65]` for 64 positions with 65 classes. */
   readonly shape: readonly number[]
-  /** Row after row. */
+  /** The outputs, in row-major order. */
   readonly values: F32
-  /** Of a classifier whose classes have names: that of the most likely one, for each row. */
+  /** The most likely class of each row. Only for classifiers with named classes. */
   readonly labels?: readonly string[]
-  /** Of such a classifier: the probability of each class, row after row, in the order of `classes` of the model. */
+  /** The probability of each class, row by row, in the order of the model's `classes`. Only for classifiers with named classes. */
   readonly probabilities?: F32
 }
 
-/** Rows of numbers: one after the other in one array, or a list. */
+/** Rows of numbers, either in one flat array or as a list of rows. */
 type RowsOfInput = ArrayLike<number> | readonly Numbers[]
 
-/** Rows as a model takes them, of several inputs for each by name. */
+/** The input rows of a model. For a model with several inputs, an object with the rows of each input by name. */
 export type InputRows = RowsOfInput | Readonly<Record<string, RowsOfInput>>
 
-/** What a model is asked, and what it says. */
+/** Converts rows before a prediction, and the predictions after it. */
 export interface RowForm {
-  /** Elements of rows in any form; what it does not know, as it is. */
+  /** Converts rows to numbers. Returns rows in an unknown form unchanged. */
   read(rows: InputRows | TableRows): InputRows
   answer(predictions: Predictions): Predictions
 }
 
-/** A trained model that is ready to answer, batch by batch. Close it, or bind it with `await using`: native memory is not collected. */
+/**
+ * A compiled model for repeated predictions. Close it or declare it with `await using`, because its native memory is not garbage-collected.
+ */
 export class Predictor implements AsyncDisposable {
   readonly #executable: Executable
   readonly #bound: Bound
@@ -53,13 +55,13 @@ export class Predictor implements AsyncDisposable {
   readonly #parameters: Readonly<Record<string, NumericArray>>
   readonly #output: F32
   readonly #batchSize: number
-  /** Of the int32 inputs. */
+  /** The valid ids of each int32 input. */
   readonly #ranges: ReadonlyMap<string, TokenRanges>
   readonly #form: RowForm
-  /** Shape of the answer to one row. */
+  /** Shape of the prediction for one row. */
   readonly shape: readonly number[]
-  /** Resolves when all that was asked for has been answered: questions share one batch, and take turns. */
-  #answered: Promise<unknown> = Promise.resolve()
+  /** Resolves when all pending calls have finished. Calls share one batch buffer, so they run one at a time. */
+  #pending: Promise<unknown> = Promise.resolve()
 
   private constructor(
     executable: Executable,
@@ -86,7 +88,7 @@ export class Predictor implements AsyncDisposable {
   /**
    * Compiles the inference form of a model.
    * @param values - Parameter values by name
-   * @throws {ConfigError} CONFIG when a parameter has no values, or the batch size is no positive integer
+   * @throws {ConfigError} CONFIG if a parameter has no values, or the batch size is not a positive integer
    */
   static async open(
     model: Model,
@@ -122,31 +124,31 @@ export class Predictor implements AsyncDisposable {
   }
 
   /**
-   * Answers for rows, normalised as in training. State that a language model carries begins at zero in every batch.
-   * @param rows - Row after row, or a list of rows; of a model with several inputs, such for each by name; of a trained model also what its `predict` takes. They are read
-   *   until the promise resolves.
-   * @throws {ShapeError} SHAPE when the elements are no whole rows
-   * @throws {ConfigError} CONFIG for bytes, whose scale only a data set knows
-   * @throws {DataError} DATA when an element of an int32 input is no whole number, or none of the table that it picks a row of; when another is too large for float32
+   * Predicts rows, which are normalised as in training. The carried state of a language model starts at zero in every batch.
+   * @param rows - A flat array or a list of rows, or an object of these by input name. A predictor from a trained model also accepts
+   *   everything that the model's `predict` accepts. Do not change the rows until the promise resolves.
+   * @throws {ShapeError} SHAPE if the number of elements is not a multiple of the row length
+   * @throws {ConfigError} CONFIG for bytes, because only a dataset knows how to scale them
+   * @throws {DataError} DATA if an id is not an integer or is outside its embedding table, or if a number is too large for float32
    */
   async predict(rows: InputRows | TableRows): Promise<Predictions> {
     const named = this.#named(this.#form.read(rows))
     for (const [name, given] of Object.entries(named)) {
       if (!(this.#inputs[name] instanceof Float32Array) || !(given instanceof Uint8Array)) continue
       throw new ConfigError(
-        `predict: the bytes of ${name} are not scaled as in training — expected a data set, or a Float32Array of numbers as the model learned them`,
+        `predict: the bytes of ${name} are not scaled as in training — expected a dataset, or a Float32Array that is scaled like the training rows`,
       )
     }
     const count = this.#countRows(named)
     for (const [name, given] of Object.entries(named))
       if (this.#inputs[name] instanceof Float32Array) requireFloats(given, given.length / count, `predict: ${name} cannot be used`)
     for (const [name, ranges] of this.#ranges) requireTokens(named[name] ?? [], ranges, `predict: ${name} cannot be used`)
-    const answer = this.#answered.then(() => this.#compute(named, count))
-    this.#answered = answer.catch(() => undefined)
-    return this.#form.answer(await answer)
+    const result = this.#pending.then(() => this.#compute(named, count))
+    this.#pending = result.catch(() => undefined)
+    return this.#form.answer(await result)
   }
 
-  /** Whether it was opened with these parameter values, to the last bit. */
+  /** Whether the predictor was opened with exactly these parameter values. */
   holds(values: Readonly<Record<string, Float32Array>>): boolean {
     const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer => Buffer.from(buffer, byteOffset, byteLength)
     return Object.entries(this.#parameters).every(([name, own]) =>
@@ -167,9 +169,9 @@ export class Predictor implements AsyncDisposable {
     return { shape: [count, ...this.shape], values }
   }
 
-  /** Waits for what was asked for. Idempotent. */
+  /** Waits for pending calls, then frees the native memory. Can be called more than once. */
   async close(): Promise<void> {
-    await this.#answered
+    await this.#pending
     await this.#executable.close()
   }
 
@@ -184,8 +186,8 @@ export class Predictor implements AsyncDisposable {
       const unknown = Object.keys(rows).find((name) => !names.includes(name))
       if (unknown === undefined && names.every((name) => name in rows))
         return Object.fromEntries(Object.entries(rows).map(([name, given]) => [name, inOneArray(given)]))
-      const mend = 'values' in rows ? ' (of a data set: give the data set itself)' : ''
-      throw new ConfigError(`predict: the inputs do not fit — expected ${names.join(', ')}, got ${Object.keys(rows).join(', ')}${mend}`)
+      const hint = 'values' in rows ? ' (pass the dataset itself, not one of its fields)' : ''
+      throw new ConfigError(`predict: the inputs do not fit — expected ${names.join(', ')}, got ${Object.keys(rows).join(', ')}${hint}`)
     }
     const [only, ...others] = names
     if (only === undefined || others.length > 0)
@@ -197,7 +199,7 @@ export class Predictor implements AsyncDisposable {
     const counts = Object.entries(named).map(([name, given]) => {
       const width = (this.#inputs[name] as NumericArray).length / this.#batchSize
       if (given.length % width !== 0)
-        throw new ShapeError(`predict: ${name} holds no whole rows — expected a multiple of ${width} elements, got ${given.length}`)
+        throw new ShapeError(`predict: ${name} has an incomplete row — expected a multiple of ${width} elements, got ${given.length}`)
       return given.length / width
     })
     const [count = 0] = counts
@@ -207,7 +209,7 @@ export class Predictor implements AsyncDisposable {
   }
 }
 
-/** A number that float32 does not hold would be infinite for the model, and its prediction NaN. A missing value stays missing. */
+/** Rejects numbers that overflow float32, because they would give NaN predictions. Missing values (NaN) are allowed. */
 function requireFloats(values: ArrayLike<number>, width: number, what: string): void {
   for (let i = 0; i < values.length; i++) {
     const value = values[i]!
@@ -227,7 +229,7 @@ function inOneArray(rows: RowsOfInput): ArrayLike<number> {
   return isListOfRows(rows) ? flatten(rows, 'predict') : (rows as ArrayLike<number>)
 }
 
-/** Numbers, lists of them, or objects of these; a Promise and a file's name are neither. */
+/** Whether `rows` is an array of numbers, a list of rows, or an object of these. A promise or a file name is not. */
 function isRows(rows: unknown): boolean {
   if (isListOfRows(rows)) return true
   if (typeof rows !== 'object' || rows === null || 'then' in rows) return false
@@ -236,7 +238,7 @@ function isRows(rows: unknown): boolean {
 
 function wrongRows(rows: unknown): ConfigError {
   return new ConfigError(
-    `predict: the rows cannot be read — expected a data set or numbers, row after row or as a list of rows, got ${shown(rows)} (files: data.readFile)`,
+    `predict: the rows cannot be read — expected a dataset, a flat array of numbers or a list of rows, got ${shown(rows)} (read files with data.readFile)`,
   )
 }
 
@@ -246,7 +248,7 @@ function requireValues(values: Readonly<Record<string, Float32Array>>, name: str
   throw new ConfigError(`predict: the values of ${name} do not fit — expected ${length} elements, got ${array?.length ?? 'none'}`)
 }
 
-/** Rows `[first, first + size)` of `given`; the rest of the batch repeats the first row, so that no row is out of range. */
+/** Copies rows `[first, first + size)` of `given`. Pads the batch with the first of them, so that all ids are valid. */
 function fillRows(into: NumericArray, given: ArrayLike<number>, first: number, size: number, batchSize: number): void {
   const width = into.length / batchSize
   for (let i = 0; i < batchSize; i++) {

@@ -3,7 +3,7 @@ import { nearestName } from '../nearest-name.ts'
 import { shown } from '../option-checks.ts'
 import type { ScheduleSpec } from './schedule.ts'
 
-/** What a schedule of each kind has beside its kind, and the call that makes it. */
+/** For each kind of schedule, its numeric fields and the call that creates it. */
 const forms = {
   constant: { fields: [], call: 'constant()' },
   step: { fields: ['every', 'factor'], call: 'step({ every })' },
@@ -14,13 +14,15 @@ const forms = {
 } as const satisfies Readonly<Record<ScheduleSpec['kind'], { readonly fields: readonly string[]; readonly call: string }>>
 
 /**
- * Checks what stands for a schedule: one that `schedule` made, or its like with all fields.
- * @param where - Named in errors
- * @throws {ConfigError} CONFIG for a name, a function that was not called, an unknown kind, fields that are no numbers
+ * Checks that `given` is a schedule from `schedule`, or an object with all the same fields.
+ * @param where - Prefix of error messages
+ * @throws {ConfigError} CONFIG for a string, an uncalled function, an unknown kind, or fields that are not numbers
  */
 export function requireSchedule(where: string, given: unknown): asserts given is ScheduleSpec {
-  const refuse = (mend: string): never => {
-    throw new ConfigError(`${where}: schedule cannot be used — expected such as schedule.cosine(), got ${shown(given)} (${mend})`)
+  const refuse = (hint: string): never => {
+    throw new ConfigError(
+      `${where}: schedule cannot be used — expected a schedule such as schedule.cosine(), got ${shown(given)} (${hint})`,
+    )
   }
   const callOf = (name: string): string => {
     const kind = nearestName(name, Object.keys(forms)) as keyof typeof forms | undefined
@@ -28,7 +30,7 @@ export function requireSchedule(where: string, given: unknown): asserts given is
   }
   if (typeof given === 'string') return refuse(`use ${callOf(given)}`)
   if (typeof given === 'function') return refuse(`call it: ${callOf(given.name)}`)
-  if (typeof given !== 'object' || given === null || !('kind' in given)) return refuse('schedule has all of them')
+  if (typeof given !== 'object' || given === null || !('kind' in given)) return refuse('use a function of schedule')
   const { kind } = given as { readonly kind: unknown }
   if (!Object.hasOwn(forms, String(kind))) return refuse(`use ${callOf(String(kind))}`)
   const { fields, call } = forms[kind as keyof typeof forms]

@@ -1,7 +1,7 @@
 import { kinds, requireKind, requireOptions } from '../option-checks.ts'
 import { requireSchedule } from './require-schedule.ts'
 
-/** How the learning rate moves, as plain data. */
+/** A learning-rate schedule as plain data. */
 export type ScheduleSpec =
   | { readonly kind: 'constant' }
   | { readonly kind: 'step'; readonly every: number; readonly factor: number }
@@ -12,9 +12,11 @@ export type ScheduleSpec =
 
 /** Learning-rate schedules: `schedule.warmup(100, schedule.cosine())`. */
 export const schedule = {
-  /** Always the base rate. */
+  /** Keeps the base rate. */
   constant: (): ScheduleSpec => ({ kind: 'constant' }),
-  /** Times `factor` (default 0.1) after every `every` steps. @throws {ConfigError} CONFIG unless `every` is a positive integer */
+  /**
+   * Multiplies the rate by `factor` (default: 0.1) every `every` steps. @throws {ConfigError} CONFIG unless `every` is a positive integer
+   */
   step(options: { readonly every: number; readonly factor?: number }): ScheduleSpec {
     requireOptions('schedule.step', options, { every: true, factor: kinds.number })
     const { every, factor = 0.1 } = options
@@ -22,14 +24,17 @@ export const schedule = {
     return { kind: 'step', every, factor }
   },
   /**
-   * Half a cosine from the base rate to `floor` times it (default 0) over the whole run.
+   * Cosine decay over the whole run, from the base rate to `floor` × the base rate (default `floor`: 0).
    * @see Loshchilov, Hutter, SGDR: stochastic gradient descent with warm restarts, ICLR 2017
    */
   cosine(options: { readonly floor?: number } = {}): ScheduleSpec {
     requireOptions('schedule.cosine', options, { floor: kinds.notNegative })
     return { kind: 'cosine', floor: options.floor ?? 0 }
   },
-  /** Base rate · (1 − progress)^power over the whole run (default 1: a straight line to 0). @throws {ConfigError} CONFIG unless `power` is above 0 */
+  /**
+   * Base rate · (1 − progress)^power over the whole run. The default `power` of 1 gives a linear decay to 0.
+   * @throws {ConfigError} CONFIG unless `power` is above 0
+   */
   polynomial(options: { readonly power?: number } = {}): ScheduleSpec {
     requireOptions('schedule.polynomial', options, { power: kinds.positive })
     return { kind: 'polynomial', power: options.power ?? 1 }
@@ -44,8 +49,8 @@ export const schedule = {
     return { kind: 'inverse-sqrt', steps }
   },
   /**
-   * Grows linearly over the first `steps` steps, on top of another schedule (default constant).
-   * @param from - Share of the rate that it begins with (default 0)
+   * Multiplies another schedule (default: constant) by a factor that rises linearly to 1 over the first `steps` steps.
+   * @param from - The initial factor (default: 0)
    * @throws {ConfigError} CONFIG unless `steps` is a positive integer
    */
   warmup(steps: number, then: ScheduleSpec = { kind: 'constant' }, from = 0): ScheduleSpec {
@@ -57,10 +62,10 @@ export const schedule = {
 } as const
 
 /**
- * The learning rate of one step.
- * @param baseRate - The optimiser's own rate
- * @param step - From 0
- * @param totalSteps - Length of the whole run; steps beyond it keep the last rate
+ * Computes the learning rate of one step.
+ * @param baseRate - The learning rate of the optimiser
+ * @param step - Counted from 0
+ * @param totalSteps - Length of the run. Cosine and polynomial schedules keep their final rate after it
  */
 export function learningRateAt(spec: ScheduleSpec, baseRate: number, step: number, totalSteps: number): number {
   switch (spec.kind) {

@@ -1,10 +1,10 @@
 import { outputNamed } from '../graph/graph.ts'
 import type { Model } from './model.ts'
 
-/** How the scores of a row become probabilities. */
+/** What a classifier outputs: probabilities, log-probabilities, or logits (`'scores'`). */
 export type Scores = 'probabilities' | 'logarithms' | 'scores'
 
-/** What the last operator of a model says about its scores. */
+/** Determines the kind of output from the last operator of a model. */
 export function scoresOf({ graph }: Pick<Model, 'graph'>): Scores {
   const id = outputNamed(graph, 'output').value
   const last = graph.nodes.find((node) => node.id === id)?.op
@@ -12,13 +12,13 @@ export function scoresOf({ graph }: Pick<Model, 'graph'>): Scores {
   return last === 'logSoftmax' ? 'logarithms' : 'scores'
 }
 
-/** Whether a model gives one score for each of so many classes. */
+/** Whether the output of a model is `[batch, classes]`, with at least two classes. */
 export function scoresClasses({ graph }: Pick<Model, 'graph'>, classes: number): boolean {
   const [rows, ...rest] = outputNamed(graph, 'output').shape
   return rows === 'batch' && rest.length === 1 && rest[0] === classes && classes > 1
 }
 
-/** The probability of each class, by the scores of one row. */
+/** Converts the output for one row to class probabilities. */
 export function probabilitiesOf(row: ArrayLike<number>, scores: Scores): number[] {
   const all = Array.from(row)
   if (scores === 'probabilities') return all

@@ -4,7 +4,7 @@ import { ruleOf } from '../graph/ops/table.ts'
 import type { Model } from './model.ts'
 import { parameterLength } from './parameter.ts'
 
-/** Floating-point operations that a graph spends on one sample in matrix products and convolutions; multiply and add count as two. */
+/** Floating-point operations per sample in matrix products and convolutions. A multiply-add counts as two. */
 export function flopsPerSample(graph: Graph): number {
   const types = valueTypes(graph)
   return graph.nodes.reduce((sum, node) => sum + nodeFlops(node, types), 0)
@@ -15,19 +15,19 @@ export interface LayerRow {
   readonly name: string
   /** Operators, in order; `input` for an input. */
   readonly ops: readonly string[]
-  /** Of the layer's last value. */
+  /** Shape of the layer's last value. */
   readonly shape: Shape
-  /** Elements that it stores: weights, biases, running statistics. A shared parameter counts where it is used first. */
+  /** Number of weights, biases and running statistics. A shared parameter counts in the first layer that uses it. */
   readonly parameters: number
   /** Floating-point operations of the forward pass for one sample. */
   readonly flops: number
-  /** Bytes of the values that it computes for one sample: what training keeps for backward, at most. */
+  /** Bytes of the layer's values per sample. This is an upper bound on what training keeps for the backward pass. */
   readonly activationBytes: number
   /** Layers and inputs whose values it reads. */
   readonly reads: readonly string[]
 }
 
-/** The layers of a model in the order in which they compute, its inputs first. */
+/** The inputs of a model, followed by its layers in execution order. */
 export function layerRows({ graph, parameters }: Pick<Model, 'graph' | 'parameters'>): LayerRow[] {
   const types = valueTypes(graph)
   const lengths = new Map(parameters.map((spec) => [parameterPrefix + spec.name, parameterLength(spec)]))
@@ -61,12 +61,12 @@ export function layerRows({ graph, parameters }: Pick<Model, 'graph' | 'paramete
   return [...rows.values()]
 }
 
-/** A reshape is the same memory with other extents. */
+/** A reshape needs no memory, because it shares that of its input. */
 function isView(node: Node): boolean {
   return node.op === 'reshape'
 }
 
-/** Stored elements by who changes them. Running statistics of a batch norm count apart, frozen or not. */
+/** Counts trained values, frozen values and running statistics. Frozen running statistics count as statistics. */
 export function parameterCounts({ graph, parameters }: Pick<Model, 'graph' | 'parameters'>): {
   readonly trained: number
   readonly frozen: number
@@ -81,7 +81,7 @@ export function parameterCounts({ graph, parameters }: Pick<Model, 'graph' | 'pa
   return counts
 }
 
-/** The table behind `Model.summary`. */
+/** Implements `Model.summary`. */
 export function summarise(model: Model): string {
   const rows = layerRows(model)
   const sum = (of: (row: LayerRow) => number): number => rows.reduce((total, row) => total + of(row), 0)
@@ -101,7 +101,7 @@ export function summarise(model: Model): string {
   return `${model.name}\n${table(head, cells, totals)}`
 }
 
-/** `conv, batchNorm`; a long list is cut: `concat, matmul × 35, …`. */
+/** Formats operators as `conv, batchNorm`, and shortens a long list: `concat, matmul × 35, …`. */
 function opsText(ops: readonly string[]): string {
   const counts = new Map<string, number>()
   for (const op of ops) counts.set(op, (counts.get(op) ?? 0) + 1)
@@ -119,7 +119,7 @@ function grouped(value: number): string {
   return value.toLocaleString('en-US')
 }
 
-/** Aligned columns with a rule under the head and over the totals; numbers from the fourth column on. */
+/** Formats a table with rules below the header and above the totals. Columns from the fourth on are right-aligned. */
 function table(head: readonly string[], rows: readonly (readonly string[])[], totals: readonly (readonly string[])[]): string {
   const widths = head.map((_, c) => Math.max(...[head, ...rows, ...totals].map((row) => (row[c] ?? '').length)))
   const line = (row: readonly string[]): string =>

@@ -14,7 +14,7 @@ const values = Object.fromEntries(
 )
 
 describe('namedTensors', () => {
-  test('keeps our names', () => {
+  test('keeps the names with the naming tutti', () => {
     const tensors = namedTensors(model, values, 'tutti')
     expect(Object.keys(tensors)).toEqual(model.parameters.map(({ name }) => name))
   })
@@ -50,7 +50,7 @@ describe('namedTensors', () => {
     expect([...tensors['gru.bias_hh_l0']!.values]).toEqual([0, 0, 0, 0, 0, 0, ...candidate])
   })
 
-  test('knows a recurrent layer that stands alone, as in files of other programs', () => {
+  test('converts a single recurrent layer without a layer number, as in imported files', () => {
     const parameter = (name: string, shape: number[]) => ({ name, shape, init: nn.init.zeros(), decay: true })
     const parameters = [
       parameter('lstm.weight', [8, 3]),

@@ -1,37 +1,36 @@
 /**
- * Parameters under the names that PyTorch's modules, and with them Hugging Face's files, have. Most of ours are these already: `<layer>.weight`
- * `[out, in, …]`, `<layer>.bias`, `<layer>.running_mean`, `<layer>.running_var`. The others:
+ * Converts parameter names to those of PyTorch's modules, which Hugging Face files also use. Most names are already the same:
+ * `<layer>.weight` `[out, in, …]`, `<layer>.bias`, `<layer>.running_mean`, `<layer>.running_var`. These differ:
  *
- *   ours                                          theirs
- *   layer norm `.gain`                            `.weight`
+ *   tutti                                           PyTorch
+ *   layer norm `.gain`                              `.weight`
  *   layer k of an LSTM or GRU `<layer>.<k>.weight`  `<layer>.weight_ih_l<k>`
- *   `<layer>.<k>.recurrent`                       `<layer>.weight_hh_l<k>`
- *   `<layer>.<k>.bias`                            `<layer>.bias_ih_l<k>`, beside a second bias `<layer>.bias_hh_l<k>` of zeros
- *   GRU `<layer>.<k>.candidateBias`               the last third of `<layer>.bias_hh_l<k>`
+ *   `<layer>.<k>.recurrent`                         `<layer>.weight_hh_l<k>`
+ *   `<layer>.<k>.bias`                              `<layer>.bias_ih_l<k>`, plus a second bias `<layer>.bias_hh_l<k>` of zeros
+ *   GRU `<layer>.<k>.candidateBias`                 the last third of `<layer>.bias_hh_l<k>`
  *
- * The layers of a file of another program are one node each, `<layer>.weight`, `<layer>.recurrent`, …: their k is 0.
- *
- * Gates stand in the same order in both. @packageDocumentation
+ * Imported recurrent layers have no number (`<layer>.weight`, `<layer>.recurrent`, …), so they use k = 0. The gate order is the same.
+ * @packageDocumentation
  */
 import type { Model } from './model.ts'
 import type { ParameterSpec } from './parameter.ts'
 
-/** A tensor of a file. */
+/** A tensor in a file. */
 export interface StoredTensor {
   readonly shape: readonly number[]
   readonly values: Float32Array
 }
 
-/** Naming of tensors in files: ours, or that of PyTorch and Hugging Face. */
+/** The naming schemes for tensors in files: tutti's, or that of PyTorch and Hugging Face. */
 export const tensorNamings = ['tutti', 'hugging-face'] as const
 
 /** See {@link tensorNamings}. */
 export type TensorNaming = (typeof tensorNamings)[number]
 
-/** A layer of a recurrent stack, or one that stands alone. */
+/** Matches a parameter of a recurrent layer, with or without a layer number. */
 const ofRecurrence = /^(.*?)(?:\.(\d+))?\.(weight|recurrent|bias|candidateBias)$/
 
-/** The parameters of a model by the names of a naming. Names that would meet stay ours. */
+/** The parameters of a model under a naming scheme. A parameter keeps its name if the new one is already taken. */
 export function namedTensors(
   { parameters }: Pick<Model, 'parameters'>,
   values: Readonly<Record<string, Float32Array>>,
@@ -53,9 +52,9 @@ function plainName(name: string, specs: ReadonlyMap<string, ParameterSpec>): str
   return theirs !== name && specs.has(theirs) ? name : theirs
 }
 
-/** What a parameter is to a recurrent layer. */
+/** The parsed name of a recurrent layer's parameter. */
 interface Recurrent {
-  /** What our names of its parameters begin with. */
+  /** The common prefix of the layer's parameter names in tutti. */
   readonly own: string
   readonly layer: string
   readonly k: string
@@ -76,7 +75,7 @@ function recurrentTensors(
 ): Record<string, StoredTensor> {
   if (role === 'weight') return { [`${layer}.weight_ih_l${k}`]: own }
   if (role === 'recurrent') return { [`${layer}.weight_hh_l${k}`]: own }
-  // It is part of the second bias, which goes with the first.
+  // `candidateBias` is part of the second bias, which is written together with `bias`.
   if (role === 'candidateBias') return {}
   const second = new Float32Array(own.values.length)
   const candidate = values[`${prefix}.candidateBias`]

@@ -6,14 +6,14 @@ import { requireTokens, tokenRanges } from './token-range.ts'
 const rowsOf = (model: nn.Model, input: string) => tokenRanges(model.graph, input).map((range) => range?.rows)
 
 describe('tokenRanges', () => {
-  test('are the rows of the table that an input picks from', () => {
+  test('are the row counts of the embedding table that an input indexes', () => {
     const model = nn.model('words', { tokens: { shape: [3], dtype: 'int32' } }, ({ tokens }) =>
       nn.dense(nn.flatten(nn.embedding(tokens, 9, 2)), 2),
     )
     expect(rowsOf(model, 'tokens')).toEqual([9, 9, 9])
   })
 
-  test('follow slices, transposes and reshapes, and leave open what nothing picks by', () => {
+  test('follow slices, transposes and reshapes, and are undefined for unused elements', () => {
     const model = nn.model('pieces', { ids: { shape: [2, 3], dtype: 'int32' } }, ({ ids }) => {
       const turned = nn.transpose(ids, [0, 2, 1]) // [batch, 3, 2]: 0 3 | 1 4 | 2 5
       const a = nn.embedding(nn.reshape(nn.slice(turned, 1, 0, 1), [2]), 5, 4, { name: 'a' }) // elements 0 and 3
@@ -23,7 +23,7 @@ describe('tokenRanges', () => {
     expect(rowsOf(model, 'ids')).toEqual([5, undefined, undefined, 5, 7, undefined])
   })
 
-  test('are the smaller of two tables, and know the models of the library', () => {
+  test('are separate for the users and items of matrixFactorisation', () => {
     const model = nn.matrixFactorisation({ users: 6, items: 4, factors: 2 })
     const [input] = Object.keys(model.inputs) as [string]
     expect(rowsOf(model, input)).toEqual([6, 4])
@@ -39,13 +39,13 @@ describe('requireTokens', () => {
     [[0, 1.5], 'whole numbers, got 1.5 in row 0, column 1'],
     [[0, 0, 1.5, 0], 'whole numbers from 0 to 8 (rows of words.weight), got 1.5 in row 1, column 0'],
     [[Number.NaN, 0], 'got NaN in row 0, column 0'],
-  ])('refuses %j', (values, message) => {
+  ])('rejects %j', (values, message) => {
     const check = () => requireTokens(values, ranges, 'predict: tokens cannot be used')
     expect(check).toThrow(DataError)
     expect(check).toThrow(message)
   })
 
-  test('takes what is in range', () => {
+  test('accepts ids in range', () => {
     expect(() => requireTokens(Float32Array.of(0, -5, 8, 1e6), ranges, 'predict')).not.toThrow()
   })
 })

@@ -3,25 +3,25 @@ import { elementsPerSample, isBatchDim, parameterPrefix, perSample } from '../gr
 import type { Graph, Node, Shape } from '../graph/graph.ts'
 import { upTo } from '../up-to.ts'
 
-/** What an element of a row may be: a number from 0 to `rows` − 1 of a table. */
+/** The valid ids for one element of a row: 0 to `rows` − 1 of an embedding table. */
 export interface TokenRange {
-  /** The parameter, or the layer that uses it. */
+  /** Name of the table's parameter, or of the layer that uses it. */
   readonly table: string
   readonly rows: number
 }
 
-/** By element of a row: the smallest table that it picks rows of, or undefined where the graph says nothing of it. */
+/** For each element of a row, the smallest table that it indexes, or undefined if none is known. */
 export type TokenRanges = readonly (TokenRange | undefined)[]
 
 /**
- * Which numbers an int32 input may hold, read from the graph: its elements are followed through slices, reshapes and transposes to the tables
- * that they pick rows of. Elements that are computed with before are left open.
+ * Finds the valid ids of an int32 input. It follows the elements through slices, reshapes and transposes to the embedding tables that they
+ * index. Elements that pass through other operators get no range.
  */
 export function tokenRanges(graph: Graph, input: string): TokenRanges {
   const shapes = new Map<string, Shape>(graph.inputs.map(({ name, shape }) => [name, shape]))
   const width = elementsPerSample(shapes.get(input) ?? [])
   const ranges = new Array<TokenRange | undefined>(width).fill(undefined)
-  /** Value → which elements of a row it holds. */
+  /** For each value, the elements of an input row that it contains. */
   const places = new Map<string, readonly number[]>([[input, upTo(width)]])
   for (const node of graph.nodes) {
     shapes.set(node.id, node.shape)
@@ -31,18 +31,18 @@ export function tokenRanges(graph: Graph, input: string): TokenRanges {
       for (const place of places.get(second) ?? []) if (range.rows < (ranges[place]?.rows ?? Infinity)) ranges[place] = range
       continue
     }
-    const held = places.get(first)
-    const moved = held && movedBy(node, held, shapes.get(first) ?? [])
+    const elements = places.get(first)
+    const moved = elements && movedBy(node, elements, shapes.get(first) ?? [])
     if (moved !== undefined) places.set(node.id, moved)
   }
   return ranges
 }
 
 /**
- * Looks through rows of numbers.
- * @param values - Row after row
- * @param what - Beginning of the message, such as `predict: tokens cannot be used`
- * @throws {DataError} DATA naming row, column, number and range of the first that is none of its table's
+ * Checks that all ids are integers within their range.
+ * @param values - The rows in one flat array
+ * @param what - Start of the error message, such as `predict: tokens cannot be used`
+ * @throws {DataError} DATA with the row, column, value and range of the first invalid id
  */
 export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, what: string, firstRow = 0): void {
   for (let i = 0; i < values.length; i++) {
@@ -50,7 +50,7 @@ export function requireTokens(values: ArrayLike<number>, ranges: TokenRanges, wh
     const range = ranges[i % ranges.length]
     if (Number.isInteger(value) && (range === undefined || (value >= 0 && value < range.rows))) continue
     const [row, column] = [firstRow + Math.floor(i / ranges.length), i % ranges.length]
-    const expected = range === undefined ? 'whole numbers' : `whole numbers from 0 to ${range.rows - 1} (rows of ${range.table})`
+    const expected = range === undefined ? 'integers' : `integers from 0 to ${range.rows - 1} (rows of ${range.table})`
     throw new DataError(`${what} — expected ${expected}, got ${value} in row ${row}, column ${column}`, { row, column, value })
   }
 }
@@ -59,19 +59,19 @@ function tableName(value: string, { layer }: Node): string {
   return value.startsWith(parameterPrefix) ? value.slice(parameterPrefix.length) : (layer ?? value)
 }
 
-/** The elements that a node hands on, in its order; undefined where it computes something else. */
-function movedBy(node: Node, held: readonly number[], shape: Shape): readonly number[] | undefined {
+/** The input elements in the output of a node, in order. Undefined if the node does more than rearrange them. */
+function movedBy(node: Node, elements: readonly number[], shape: Shape): readonly number[] | undefined {
   const extents = shape.map(perSample)
   const isFirst = (dims: Shape): boolean => dims.findIndex(isBatchDim) <= 0
   switch (node.op) {
     case 'reshape':
-      // Samples stay pieces of their own only where they come one after the other.
-      return isFirst(shape) && isFirst(node.shape) ? held : undefined
+      // Samples stay contiguous only if the batch is the first dimension.
+      return isFirst(shape) && isFirst(node.shape) ? elements : undefined
     case 'slice': {
       const { dim, start, end } = node.attrs
       const inner = extents.slice(dim + 1).reduce((product, extent) => product * extent, 1)
       const extent = extents[dim] as number
-      return held.filter((_, i) => {
+      return elements.filter((_, i) => {
         const at = Math.floor(i / inner) % extent
         return at >= start && at < end
       })
@@ -84,7 +84,7 @@ function movedBy(node: Node, held: readonly number[], shape: Shape): readonly nu
             offsets.flatMap((offset) => Array.from({ length: extents[dim] as number }, (_, i) => offset + i * (strides[dim] as number))),
           [0],
         )
-        .map((offset) => held[offset] as number)
+        .map((offset) => elements[offset] as number)
     }
     default:
       return undefined

@@ -5,38 +5,38 @@ import { carriedPrefix, carryPrefix, formatShape, parameterPrefix, sameShape } f
 import { shown } from '../option-checks.ts'
 import type { ParameterSpec } from './parameter.ts'
 
-/** A value inside a model function: what layers take and return. Immutable; `shape` starts with `'batch'`. */
+/** A symbolic value inside a model function, which layers take and return. It is immutable, and its `shape` starts with `'batch'`. */
 export type Tensor = Value
 
-/** A state that one batch hands to the next, such as that of a recurrent layer over a running text. */
+/** A state that is carried from one batch to the next, such as the state of a recurrent layer on a continuous text. */
 export interface CarriedSpec {
   readonly name: string
-  /** Shape for one sample, that is, for one row of the batch. It starts as zeros. */
+  /** Shape for one row of the batch. The state starts as zeros. */
   readonly shape: readonly number[]
 }
 
-/** A parameter and what layers read it by. */
+/** A parameter and its value in the graph. */
 export interface Declared {
   readonly spec: ParameterSpec
   readonly value: Tensor
 }
 
-/** A run of a shared function: the first declares parameters, later ones take them in the same order. */
+/** One call of a shared function. The first call declares the parameters, and later calls reuse them in order. */
 interface SharedRun {
   readonly isFirst: boolean
   readonly parameters: Declared[]
-  /** The parameter that a later run takes next. */
+  /** Index of the parameter that a later call reuses next. */
   next: number
 }
 
-/** What a model function has declared so far: parameters, layer names, carried states. */
+/** Records the parameters, layer names and carried states that a model function declares. */
 export class Trace {
   readonly parameters: ParameterSpec[] = []
   readonly carried: CarriedSpec[] = []
   readonly #layers = new Set<string>()
   readonly #counters = new Map<string, number>()
   readonly #builder: GraphBuilder
-  /** The shared functions that run now, the innermost last. */
+  /** The calls of shared functions that are in progress, with the innermost last. */
   readonly #sharedRuns: SharedRun[] = []
   readonly #handedOn = new Set<string>()
 
@@ -45,7 +45,7 @@ export class Trace {
     traces.set(builder, this)
   }
 
-  /** Reserves a layer's name; without one, `kind` and a number. @throws {ConfigError} CONFIG when the name is taken or not usable */
+  /** Reserves a layer name (default: `kind` and a number). @throws {ConfigError} CONFIG if the name is taken or invalid */
   layer(kind: string, name: string | undefined): string {
     const number = (this.#counters.get(kind) ?? 0) + 1
     this.#counters.set(kind, number)
@@ -62,7 +62,7 @@ export class Trace {
     return layer
   }
 
-  /** In a later run of a shared function a layer is the next use of the one that the first run named. */
+  /** In later calls of a shared function, appends `-use2`, `-use3`, … to the layer name. */
   #nameOfUse(name: string): string {
     if (this.#sharedRuns.every(({ isFirst }) => isFirst)) return name
     let use = 2
@@ -70,7 +70,7 @@ export class Trace {
     return `${name}-use${use}`
   }
 
-  /** Declares a parameter and returns its value; in a later run of a shared function, the value that the first run declared. */
+  /** Declares a parameter and returns its value. In a later call of a shared function, returns the value from the first call. */
   parameter(spec: ParameterSpec): Tensor {
     const later = this.#sharedRuns.findLast(({ isFirst }) => !isFirst)
     const declared = later === undefined ? this.#declare(spec) : taken(later, spec)
@@ -85,9 +85,9 @@ export class Trace {
   }
 
   /**
-   * Runs a function that shares its parameters.
-   * @param known - What its first run declared; absent in the first run
-   * @throws {ConfigError} CONFIG when a later run declares others
+   * Calls a function that shares its parameters.
+   * @param known - The parameters from its first call; undefined in the first call
+   * @throws {ConfigError} CONFIG if a later call declares different parameters
    */
   shared<T>(known: readonly Declared[] | undefined, run: () => T): { readonly result: T; readonly parameters: readonly Declared[] } {
     const parameters = [...(known ?? [])]
@@ -97,7 +97,7 @@ export class Trace {
     try {
       const result = run()
       if (!now.isFirst && now.next !== parameters.length) {
-        throw new ConfigError(`share: a later run declared fewer parameters — expected ${parameters.length}, got ${now.next}`)
+        throw new ConfigError(`share: a later call declared fewer parameters — expected ${parameters.length}, got ${now.next}`)
       }
       return { result, parameters }
     } finally {
@@ -105,7 +105,7 @@ export class Trace {
     }
   }
 
-  /** A later run whose first run declared these by an inner shared function does not take them again itself. */
+  /** Advances the enclosing shared call past these parameters, because the inner shared function reuses them itself. */
   #passOver([first, ...others]: readonly Declared[]): void {
     const outer = this.#sharedRuns.findLast(({ isFirst }) => !isFirst)
     if (outer === undefined || first === undefined || outer.parameters[outer.next]?.value !== first.value) return
@@ -113,8 +113,8 @@ export class Trace {
   }
 
   /**
-   * Declares a state that is carried from batch to batch and returns its value before this batch: graph input `carry:<name>`, `[batch, …shape]`.
-   * @throws {ConfigError} CONFIG when the name is taken
+   * Declares a carried state and returns its current value, the graph input `carry:<name>` of shape `[batch, …shape]`.
+   * @throws {ConfigError} CONFIG if the name is taken
    */
   carry(name: string, shape: readonly number[]): Tensor {
     const value = this.#builder.input(carryPrefix + name, ['batch', ...shape], 'float32')
@@ -123,39 +123,39 @@ export class Trace {
   }
 
   /**
-   * Says what the next batch gets: graph output `carried:<name>`.
-   * @throws {ConfigError} CONFIG when no such state was declared
-   * @throws {ShapeError} SHAPE when the value has another shape
+   * Sets the state for the next batch, the graph output `carried:<name>`.
+   * @throws {ConfigError} CONFIG if the state was not declared
+   * @throws {ShapeError} SHAPE if the value has the wrong shape
    */
   carryOut(name: string, value: Tensor): void {
     const spec = this.carried.find((each) => each.name === name)
-    if (spec === undefined) throw new ConfigError(`nn: there is no carried state ${name} — expected a name that was declared before`)
+    if (spec === undefined) throw new ConfigError(`nn: unknown carried state ${name} — expected a name that nn.carry declared`)
     if (!sameShape(value.shape, ['batch', ...spec.shape])) {
       throw new ShapeError(
-        `nn: the carried state ${name} has another shape — expected ${formatShape(['batch', ...spec.shape])}, got ${formatShape(value.shape)}`,
+        `nn: the carried state ${name} has the wrong shape — expected ${formatShape(['batch', ...spec.shape])}, got ${formatShape(value.shape)}`,
       )
     }
     this.#builder.output(carriedPrefix + name, value)
     this.#handedOn.add(name)
   }
 
-  /** @throws {ConfigError} CONFIG when a carried state is never handed on */
+  /** @throws {ConfigError} CONFIG if a carried state has no value for the next batch */
   requireCarriedOut(model: string): void {
     const missing = this.carried.find(({ name }) => !this.#handedOn.has(name))
     if (missing === undefined) return
     throw new ConfigError(
-      `${model}: the carried state ${missing.name} is never handed on — expected a value for the next batch (nn.carryOut)`,
+      `${model}: the carried state ${missing.name} is never set — expected a value for the next batch (call nn.carryOut)`,
     )
   }
 }
 
-/** The next parameter that the first run declared. */
+/** Returns the next parameter from the first call, after checking its shape. */
 function taken(run: SharedRun, spec: ParameterSpec): Declared {
   const known = run.parameters[run.next++]
   if (known === undefined || !sameShape(known.spec.shape, spec.shape)) {
     const expected = known === undefined ? 'none' : `${known.spec.name} ${formatShape(known.spec.shape)}`
     throw new ConfigError(
-      `share: a later run declared another parameter — expected ${expected}, got ${spec.name} ${formatShape(spec.shape)}`,
+      `share: a later call declared a different parameter — expected ${expected}, got ${spec.name} ${formatShape(spec.shape)}`,
     )
   }
   return known
@@ -163,21 +163,21 @@ function taken(run: SharedRun, spec: ParameterSpec): Declared {
 
 const traces = new WeakMap<GraphBuilder, Trace>()
 
-/** @throws {ConfigError} CONFIG unless `value` is what a layer returns; a recurrent one returns two of them */
+/** @throws {ConfigError} CONFIG unless `value` is a tensor. A common mistake is to pass the whole result of a recurrent layer */
 export function requireTensor(where: string, value: unknown): asserts value is Tensor {
   if (isTensor(value)) return
-  throw new ConfigError(`${where}: what it reads is no value of a model — expected what a layer returned, got ${shownTensor(value)}`)
+  throw new ConfigError(`${where}: the input is not a tensor of a model — expected the result of a layer, got ${shownTensor(value)}`)
 }
 
-/** Whether this is a value inside of a model function. */
+/** Whether `value` is a tensor of a model function. */
 export function isTensor(value: unknown): value is Tensor {
   return typeof value === 'object' && value !== null && (value as Partial<Tensor>).builder instanceof GraphBuilder
 }
 
-/** What is no tensor, as an error shows it. */
+/** Describes a value that is not a tensor, for an error message. */
 export function shownTensor(value: unknown): string {
   if (typeof value !== 'object' || value === null || !isTensor((value as { sequence?: unknown }).sequence)) return shown(value)
-  return '{ sequence, state }, as nn.lstm and nn.gru give it (use .sequence)'
+  return '{ sequence, state } from nn.lstm or nn.gru (use .sequence)'
 }
 
 /** The trace that a tensor belongs to. @throws {ConfigError} CONFIG outside of a model function */

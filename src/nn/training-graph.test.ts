@@ -14,7 +14,7 @@ const withOutputs = (outputs: number) =>
   })
 const dropped = withOutputs(3)
 
-/** Reproducible values of every input; `overrides` by name. */
+/** Reproducible values for all inputs, except those named in `overrides`. */
 function feeds(graph: Graph, batchSize: number, overrides: Record<string, number[]>): Record<string, Float64Array> {
   return Object.fromEntries(
     bindBatch(graph, batchSize).inputs.map(({ name, shape }, i) => {
@@ -31,7 +31,7 @@ function run(graph: Graph, batchSize: number, overrides: Record<string, number[]
 const rows = { x: [0.1, 0.2, 0.3, 0.4, 0.5, -1, 0, 1, 0, -1, 1, 1, 1, 1, 1], target: [0, 2, 1] }
 
 describe('trainingGraph', () => {
-  test('has the inputs and outputs of the contract', () => {
+  test('has the documented inputs and outputs', () => {
     const graph = nn.trainingGraph(dropped, 'cross-entropy')
     expect(graph.inputs.map(({ name, shape, dtype }) => `${name} ${dtype}[${shape.join()}]`).sort()).toEqual(
       [
@@ -51,7 +51,7 @@ describe('trainingGraph', () => {
     expect(JSON.parse(JSON.stringify(graph))).toEqual(graph)
   })
 
-  test.each(nn.lossNames)('partial sums of uneven parts add up to the whole: %s', (loss) => {
+  test.each(nn.lossNames)('partial sums of unequal micro-batches add up to the full batch: %s', (loss) => {
     const model = loss === 'binary-cross-entropy' ? withOutputs(1) : dropped
     const graph = nn.trainingGraph(model, loss)
     const mask = (n: number) => Array.from({ length: 6 * n }, (_, i) => (i % 2) * 2)
@@ -100,7 +100,7 @@ describe('trainingGraph', () => {
   test.each([
     ['cross-entropy', nn.softmax, 3],
     ['binary-cross-entropy', nn.sigmoid, 1],
-  ] as const)('%s does not apply a last activation twice, and the model still answers with it', (loss, last, outputs) => {
+  ] as const)('%s does not apply a final activation twice, and inference still applies it', (loss, last, outputs) => {
     const scores = nn.model('scores', { x: [5] }, ({ x }) => nn.dense(x, outputs, { name: 'a' }))
     const shares = nn.model('shares', { x: [5] }, ({ x }) => last(nn.dense(x, outputs, { name: 'a' })))
     const given = { x: rows.x, target: outputs === 1 ? [0, 1, 1] : rows.target }
@@ -109,7 +109,7 @@ describe('trainingGraph', () => {
     expect(share).not.toEqual(score)
   })
 
-  test('refuses a loss that does not fit the output', () => {
+  test('rejects a loss that does not fit the output', () => {
     expect(() => nn.trainingGraph(dropped, 'binary-cross-entropy')).toThrow(/takes one score a sample/)
     const images = nn.model('images', { x: [1, 4, 4] }, ({ x }) => nn.conv2d(x, 2, 3))
     expect(() => nn.trainingGraph(images, 'cross-entropy')).toThrow(ShapeError)
@@ -118,7 +118,7 @@ describe('trainingGraph', () => {
 })
 
 describe('evaluationGraph and inferenceGraph', () => {
-  test('count hits, sum losses without a divisor, and leave dropout out', () => {
+  test('count correct predictions, sum losses without a divisor, and omit dropout', () => {
     const evaluation = nn.evaluationGraph(dropped, 'cross-entropy')
     const inference = nn.inferenceGraph(dropped)
     expect([...evaluation.nodes, ...inference.nodes].filter(({ op }) => op === 'dropout')).toEqual([])

@@ -1,6 +1,6 @@
 /**
- * The three graphs that run a model: training (loss and gradients), evaluation (loss and what a metric adds up) and inference. All are made
- * of the model's one forward graph.
+ * Derives three graphs from the forward graph of a model: training (loss and gradients), evaluation (loss and the sums for a metric) and
+ * inference.
  * @packageDocumentation
  */
 import { GraphBuilder } from '../graph/builder.ts'
@@ -17,14 +17,15 @@ import type { MetricName } from './metrics.ts'
 import type { Model } from './model.ts'
 
 /**
- * Loss and gradients as *partial sums*: Σᵢ weightᵢ·ℓᵢ / divisor over the rows of this batch. With the same divisor everywhere the sum over
- * ranks and micro-batches is the global mean, whatever their sizes are.
+ * Builds the graph that computes the loss and its gradients as *partial sums*: Σᵢ weightᵢ·ℓᵢ / divisor over the rows of this batch. If all
+ * workers and micro-batches use the same divisor, their results add up to the mean over the global batch, even if their sizes differ.
  *
- * Inputs: the model's inputs (already normalised), `target` (see `targetType`), `weight` float32 `[batch]`, `divisor` float32 scalar,
- * `mask:<layer>` float32 of the layer's shape for every dropout (0 or 1/(1 − rate)), its batch first, `param:<name>`.
- * Outputs: `loss` float32 scalar, `gradient:<name>` of every trained parameter's shape; that of a running statistic is what a step takes off it.
+ * Inputs: the model's inputs (already normalised), `param:<name>`, `target` (see `targetType`), `weight` float32 `[batch]`, `divisor`
+ * float32 scalar, and `mask:<layer>` for every dropout. A mask has the layer's shape with the batch first, and contains 0 or 1/(1 − rate).
+ * Outputs: `loss` float32 scalar, and `gradient:<name>` for every trained parameter. For a running statistic, this is the amount that a
+ * step subtracts.
  *
- * @throws {ShapeError} SHAPE when the model's output does not fit the loss
+ * @throws {ShapeError} SHAPE if the model's output does not fit the loss
  */
 export function trainingGraph(model: Pick<Model, 'name' | 'graph' | 'parameters'>, loss: LossName): Graph {
   const forward = trainingForm(model)
@@ -48,8 +49,8 @@ export function trainingGraph(model: Pick<Model, 'name' | 'graph' | 'parameters'
 }
 
 /**
- * Inputs: as {@link trainingGraph} without `divisor` and masks. Outputs: `loss` = Σᵢ weightᵢ·ℓᵢ, a float32 scalar, and `tally`, what the
- * metric adds up, where it needs more than the loss.
+ * Builds the graph for evaluation. Its inputs are those of {@link trainingGraph} without `divisor` and masks. Its outputs are `loss` = Σᵢ
+ * weightᵢ·ℓᵢ, a float32 scalar, and `tally`, the sums for the metric if it needs more than the loss.
  */
 export function evaluationGraph(model: Model, loss: LossName, metric: MetricName = defaultMetric(loss)): Graph {
   const forward = inferenceForm(model.graph)
@@ -63,7 +64,7 @@ export function evaluationGraph(model: Model, loss: LossName, metric: MetricName
   return builder.build()
 }
 
-/** Inputs: the model's inputs, `param:<name>`. Output: `output`. */
+/** Builds the graph for prediction. Inputs: the model's inputs and `param:<name>`. Output: `output`. */
 export function inferenceGraph(model: Model): Graph {
   return inferenceForm(model.graph)
 }
@@ -74,14 +75,14 @@ function lossInputs(builder: GraphBuilder, forward: Graph, name: string, loss: L
   return { output, target: builder.input('target', shape, dtype), weight: builder.input('weight', ['batch'], 'float32') }
 }
 
-/** What a last softmax or sigmoid takes, which these losses apply themselves: networks of other programs often end in one. */
+/** Skips a final softmax or sigmoid, because the loss applies it itself. Imported networks often end with one. */
 function scoresOf(builder: GraphBuilder, output: Value, loss: LossName): Value {
   const applied = { 'cross-entropy': 'softmax', 'binary-cross-entropy': 'sigmoid', 'mean-squared-error': undefined }[loss]
   const node = builder.node(output.id)
   return node !== undefined && node.op === applied ? builder.value(node.inputs[0] as string) : output
 }
 
-/** State that one batch hands to the next. */
+/** The outputs for carried states. */
 function carriedOutputs(forward: Graph): readonly GraphOutput[] {
   return forward.outputs.filter((output) => output.name !== 'output')
 }

@@ -15,7 +15,7 @@ export function relu6(x: Tensor, options: LayerOptions = {}): Tensor {
   return x.builder.add('clip', [x], { min: 0, max: 6 }, layer)
 }
 
-/** x where x > 0, else slope·x (default slope 0.01). */
+/** x if x > 0, otherwise slope·x (default slope: 0.01). */
 export function leakyRelu(x: Tensor, slope = 0.01, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'leakyRelu', options)
   requireKind(layer, 'slope', kinds.number, slope)
@@ -46,7 +46,7 @@ export function sigmoid(x: Tensor, options: LayerOptions = {}): Tensor {
   return x.builder.add('sigmoid', [x], {}, layer)
 }
 
-/** e^x, divided by its sum over the last dim. */
+/** e^x, divided by its sum over the last dimension. */
 export function softmax(x: Tensor, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'softmax', options)
   return x.builder.add('softmax', [x], {}, layer)

@@ -15,7 +15,7 @@ export function sub(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {
   return a.builder.add('sub', [a, b], {}, layer)
 }
 
-/** Product of two tensors, element by element, with broadcasting. */
+/** Element-wise product of two tensors, with broadcasting. */
 export function mul(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(a, 'mul', options)
   return a.builder.add('mul', [a, b], {}, layer)
@@ -28,14 +28,17 @@ export function scale(x: Tensor, factor: number, options: LayerOptions = {}): Te
   return x.builder.add('scale', [x], { factor }, layer)
 }
 
-/** Mean over `dims`, which disappear: `mean(x, [1])` of `[batch, steps, features]` is `[batch, features]`. The batch is none of them. */
+/**
+ * Mean over `dims`, which are removed: `mean(x, [1])` turns `[batch, steps, features]` into `[batch, features]`. `dims` must not include
+ * the batch.
+ */
 export function mean(x: Tensor, dims: readonly number[], options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'mean', options)
   requireIntegers(layer, 'dims', dims)
   return x.builder.add('reduceMean', [x], { dims }, layer)
 }
 
-/** Largest element over `dims`, which disappear; the batch is none of them. */
+/** Maximum over `dims`, which are removed. `dims` must not include the batch. */
 export function max(x: Tensor, dims: readonly number[], options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'max', options)
   requireIntegers(layer, 'dims', dims)

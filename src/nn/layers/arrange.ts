@@ -7,13 +7,13 @@ import type { Tensor } from '../trace.ts'
 import { nameLayer, requireIntegers } from './options.ts'
 import type { LayerOptions } from './options.ts'
 
-/** All dims of a sample in one: `[batch, …]` → `[batch, product]`. */
+/** Flattens each sample: `[batch, …]` → `[batch, product]`. */
 export function flatten(x: Tensor, options: LayerOptions = {}): Tensor {
   requireTensor('flatten', x)
   return rearrange(x, 'flatten', [elementsPerSample(x.shape)], options)
 }
 
-/** The same elements with other extents: `shape` is that of one sample, without the batch. */
+/** Reshapes each sample. `shape` does not include the batch dimension. */
 export function reshape(x: Tensor, shape: readonly number[], options: LayerOptions = {}): Tensor {
   return rearrange(x, 'reshape', shape, options)
 }
@@ -26,8 +26,8 @@ function rearrange(x: Tensor, kind: string, sample: readonly number[], options: 
 }
 
 /**
- * One row for each position of a sequence: `[batch, steps, features]` → `[batch*steps, features]`. A cross-entropy over the positions takes
- * scores in this form.
+ * Makes one row of each position of a sequence: `[batch, steps, features]` → `[batch*steps, features]`. A cross-entropy loss per position
+ * needs its logits in this form.
  * @throws {ShapeError} SHAPE unless x is a sequence
  */
 export function rows(x: Tensor, options: LayerOptions = {}): Tensor {
@@ -39,14 +39,14 @@ export function rows(x: Tensor, options: LayerOptions = {}): Tensor {
   return x.builder.add('reshape', [x], { shape: [timesBatch(steps * perSample(batch)), features] }, layer)
 }
 
-/** Dim d of the result is dim `permutation[d]` of x; the batch counts as dim 0. */
+/** Permutes dimensions: dimension d of the result is dimension `permutation[d]` of x. The batch is dimension 0. */
 export function transpose(x: Tensor, permutation: readonly number[], options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'transpose', options)
   requireIntegers(layer, 'permutation', permutation)
   return x.builder.add('transpose', [x], { permutation }, layer)
 }
 
-/** Tensors one after the other along `dim` (the batch is dim 0, and stays whole). */
+/** Concatenates tensors along `dim`. The batch is dimension 0 and cannot be used. */
 export function concat(tensors: readonly [Tensor, ...Tensor[]], dim: number, options: LayerOptions = {}): Tensor {
   if (!Array.isArray(tensors))
     throw new ConfigError(`concat: the tensors cannot be joined — expected an array of tensors, got ${shown(tensors)}`)
@@ -56,7 +56,7 @@ export function concat(tensors: readonly [Tensor, ...Tensor[]], dim: number, opt
   return first.builder.add('concat', tensors, { dim }, layer)
 }
 
-/** Positions `start` to `end` − 1 along `dim` (the batch is dim 0, and stays whole). */
+/** Selects positions `start` to `end` − 1 along `dim`. The batch is dimension 0 and cannot be sliced. */
 export function slice(x: Tensor, dim: number, start: number, end: number, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'slice', options)
   return x.builder.add('slice', [x], { dim, start, end }, layer)

@@ -7,42 +7,42 @@ import { dense } from './dense.ts'
 import { nameLayer, weightedOptions, requirePositive } from './options.ts'
 import type { LayerOptions, WeightedLayerOptions } from './options.ts'
 
-/** What is hidden from an attention. */
+/** Masks that hide keys from queries. */
 export interface AttentionMasks {
-  /** A position sees itself and what is before it (default false). */
+  /** Whether a position attends only to itself and earlier positions (default: false). */
   readonly causal?: boolean
-  /** `[batch, keys]`, 1 where a key is hidden from all queries (padding), 0 elsewhere: see {@link isPadding}. */
+  /** `[batch, keys]`: 1 hides a key from all queries, 0 keeps it. Use {@link isPadding} to hide padding. */
   readonly keyMask?: Tensor
 }
 
 /** Options of {@link attend}. */
 export interface AttendOptions extends LayerOptions, AttentionMasks {
-  /** Factor of the scores (default 1/√width). */
+  /** Factor for the attention scores (default: 1/√width). */
   readonly scale?: number
 }
 
 /** Options of {@link multiHeadAttention}. */
 export interface AttentionOptions extends WeightedLayerOptions, AttentionMasks {
-  /** What is looked at, `[batch, keys, width']` (default x itself). */
+  /** The sequence that provides keys and values, `[batch, keys, width']` (default: x, which gives self-attention). */
   readonly context?: Tensor
 }
 
-/** Score of a hidden key: e to it is 0 beside any score, and a row with nothing but hidden keys still has a softmax. */
+/** Score of a masked key. Its softmax weight is 0, but unlike −Infinity it gives no NaN if all keys are masked. */
 const hiddenScore = -1e9
 
-/** 1 where a text holds the padding number `value` (default 0), else 0: the `keyMask` of an attention. */
+/** Returns 1 where a token equals the padding id `value` (default: 0), otherwise 0. Use the result as `keyMask`. */
 export function isPadding(x: Tensor, value = 0, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'isPadding', options)
   return x.builder.add('equals', [x], { value }, layer)
 }
 
 /**
- * Each query's mean of the values, weighted by the softmax of its products with the keys.
+ * Scaled dot-product attention: softmax(scale · queries · keysᵀ) · values.
  * @param queries - `[…, queries, width]`
  * @param keys - `[…, keys, width]`
  * @param values - `[…, keys, width']`
  * @returns `[…, queries, width']`
- * @throws {ShapeError} SHAPE when they do not fit, or a causal mask does not apply
+ * @throws {ShapeError} SHAPE if the shapes do not match, or if `causal` is set and the numbers of queries and keys differ
  * @see Luong, Pham, Manning, Effective approaches to attention-based neural machine translation, EMNLP 2015 (dot products)
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017, 3.2.1 (the scale)
  */
@@ -70,7 +70,7 @@ function causalMask(scores: Tensor, layer: string): Tensor {
   return scores.builder.add('constant', [], { values, shape: [steps, keys], dtype: 'float32' }, layer)
 }
 
-/** The mask as an addend, with an extent of 1 for every dim between the batch and the keys. */
+/** Converts the mask to an additive one, with size 1 in every dimension between the batch and the keys. */
 function hiddenKeys(mask: Tensor, scores: Tensor, layer: string): Tensor {
   const [batch, keys] = mask.shape as [Dim, Dim]
   if (mask.shape.length !== 2 || batch !== scores.shape[0] || keys !== scores.shape.at(-1)) {
@@ -84,11 +84,11 @@ function hiddenKeys(mask: Tensor, scores: Tensor, layer: string): Tensor {
 }
 
 /**
- * Attention in several subspaces: queries, keys and values are projections of `width/heads` dims for each head.
+ * Multi-head attention. Each head projects queries, keys and values to `width/heads` dimensions.
  * @param x - `[batch, steps, width]`
- * @param heads - Divides the width
- * @returns `[batch, steps, width]`. Parameters: `<name>.query`, `<name>.key`, `<name>.value`, `<name>.out`, each `.weight` and `.bias`
- * @throws {ConfigError} CONFIG unless the heads divide the width
+ * @param heads - Number of heads; must divide the width
+ * @returns `[batch, steps, width]`. Parameters: `<name>.query`, `<name>.key`, `<name>.value`, `<name>.out`, each with `.weight` and `.bias`
+ * @throws {ConfigError} CONFIG unless `heads` divides the width
  * @throws {ShapeError} SHAPE unless x is a sequence
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017, 3.2.2
  */
@@ -101,8 +101,7 @@ export function multiHeadAttention(x: Tensor, heads: number, options: AttentionO
   if (x.shape.length !== 3 || typeof width !== 'number') {
     throw new ShapeError(`${layer}: attention takes a sequence — expected [batch, steps, width], got ${formatShape(x.shape)}`)
   }
-  if (width % heads !== 0)
-    throw new ConfigError(`${layer}: the heads cannot share the width — expected a divisor of ${width}, got ${heads}`)
+  if (width % heads !== 0) throw new ConfigError(`${layer}: heads does not divide the width — expected a divisor of ${width}, got ${heads}`)
   const { builder } = x
   const project = (from: Tensor, role: string): Tensor => {
     const [batch, steps] = from.shape as [Dim, number]

@@ -10,21 +10,22 @@ import type { LayerOptions } from './options.ts'
 
 /** Options of {@link batchNorm}. */
 export interface BatchNormOptions extends LayerOptions {
-  /** Added to the variance (default 1e-5). */
+  /** Added to the variance (default: 1e-5). */
   readonly epsilon?: number
-  /** Share of a batch in the running statistics (default 0.1). */
+  /** Weight of the current batch in the running statistics, 0 to 1 (default: 0.1). */
   readonly momentum?: number
-  /** First value of the scale γ (default 1); 0 in the last one of a residual branch makes the block start as the identity. */
+  /** Initial value of the scale γ (default: 1). Use 0 at the end of a residual branch to make the block start as the identity. */
   readonly gamma?: number
 }
 
 /**
- * Normalises every channel to mean β and deviation γ over the batch and all pixels. In training with the statistics of the batch (of the rows
- * of this rank and micro-batch), while running statistics follow them (the variance divided by n − 1); in evaluation with the running ones.
+ * Batch normalisation: normalises every channel to mean β and standard deviation γ over the batch and all pixels. Training uses the
+ * statistics of the current worker's micro-batch and updates the running statistics, with unbiased variance. Evaluation uses the running
+ * statistics.
  * @param x - `[batch, channels, …]`
- * @returns The shape of x. Parameters: `<name>.weight` (γ) and `<name>.bias` (β), which do not decay; `<name>.running_mean` and
- *   `<name>.running_var`, which the optimiser leaves alone. All `[channels]`
- * @throws {ShapeError} SHAPE unless x has channels
+ * @returns The shape of x. Parameters, all `[channels]`: `<name>.weight` (γ) and `<name>.bias` (β), without weight decay;
+ *   `<name>.running_mean` and `<name>.running_var`, which the optimiser does not change
+ * @throws {ShapeError} SHAPE unless x has a channel dimension
  * @see Ioffe, Szegedy, Batch normalization: accelerating deep network training by reducing internal covariate shift, ICML 2015
  */
 export function batchNorm(x: Tensor, options: BatchNormOptions = {}): Tensor {
@@ -33,7 +34,7 @@ export function batchNorm(x: Tensor, options: BatchNormOptions = {}): Tensor {
   const trace = traceOf(x)
   const channels = x.shape[1]
   if (x.shape.length < 2 || typeof channels !== 'number') {
-    throw new ShapeError(`${layer}: batchNorm takes channels — expected [batch, channels, …], got ${formatShape(x.shape)}`)
+    throw new ShapeError(`${layer}: wrong input shape for batchNorm — expected [batch, channels, …], got ${formatShape(x.shape)}`)
   }
   if (!(epsilon > 0 && momentum >= 0 && momentum <= 1)) {
     throw new ConfigError(

@@ -9,19 +9,19 @@ import type { Size, WeightedLayerOptions } from './options.ts'
 
 /** Options of {@link convTranspose2d}. */
 export interface ConvTranspose2dOptions extends WeightedLayerOptions {
-  /** Rows and columns that are cut off around the result (default 0). */
+  /** Rows and columns to remove from each side of the result (default: 0). */
   readonly padding?: Size
-  /** How many times the result is larger (default 1). */
+  /** Upsampling factor (default: 1). */
   readonly stride?: Size
-  /** Rows and columns more at the end of the result, less than the stride (default 0). */
+  /** Extra rows and columns at the end of the result; must be less than the stride (default: 0). */
   readonly outputPadding?: Size
 }
 
 /**
- * Transposed convolution ("deconvolution"): every pixel of x adds the filter, scaled by it, to the result. With kernel 2 and stride 2 it
- * doubles height and width.
+ * Transposed convolution ("deconvolution"): every pixel of x scales the filter and adds it to the result. With kernel 2 and stride 2, it
+ * doubles the height and width.
  * @param x - `[batch, in, height, width]`
- * @param channels - Channels of the result
+ * @param channels - Number of output channels
  * @param kernel - Height and width of the filters
  * @returns `[batch, channels, height', width']`, height' = (height − 1)·stride − 2·padding + kernel + outputPadding. Parameters:
  *   `<name>.weight` `[in, channels, kh, kw]`, `<name>.bias` `[channels]`

@@ -6,15 +6,15 @@ import type { Tensor } from '../trace.ts'
 import { nameLayer, weightedOptions, extents, requirePositive } from './options.ts'
 import type { Size, Size3, WeightedLayerOptions } from './options.ts'
 
-/** Options of {@link conv2d}; {@link conv3d} takes three numbers where this takes two. */
+/** Options of {@link conv2d}. For {@link conv3d}, sizes have three numbers instead of two. */
 export interface Conv2dOptions<S = Size> extends WeightedLayerOptions {
-  /** Rows and columns of zeros around the image (default 0). */
+  /** Zero padding on each side of the image (default: 0). */
   readonly padding?: S
-  /** Distance between positions (default 1). */
+  /** Step between filter positions (default: 1). */
   readonly stride?: S
-  /** Distance between the taps of a filter (default 1). */
+  /** Spacing between the elements of a filter (default: 1). */
   readonly dilation?: S
-  /** Groups of channels, each with filters of its own (default 1); as many as channels: a depthwise convolution. */
+  /** Number of channel groups with separate filters (default: 1). One group per channel gives a depthwise convolution. */
   readonly groups?: number
 }
 
@@ -77,7 +77,7 @@ function conv(
   return x.builder.add('conv', inputs, attrs, layer)
 }
 
-/** The number of channels of an image. @throws {ShapeError} SHAPE unless x has as many spatial dims */
+/** Returns the number of channels. @throws {ShapeError} SHAPE unless x has `spatial` spatial dimensions */
 export function channelsOf(x: Tensor, layer: string, kind: string, spatial: 2 | 3): number {
   const channels = x.shape[1]
   if (x.shape.length === spatial + 2 && typeof channels === 'number') return channels

@@ -10,15 +10,15 @@ import type { WeightedLayerOptions } from './options.ts'
 
 /** Options of {@link dense}. */
 export interface DenseOptions extends WeightedLayerOptions {
-  /** First values of the bias (default 0). */
+  /** Initialiser of the bias (default: zeros). */
   readonly biasInit?: Initializer
-  /** A weight declared elsewhere, `[units, features]`: see `nn.parameter`. */
+  /** An existing weight to use, `[units, features]`; see `nn.parameter`. */
   readonly weight?: Tensor
 }
 
 /**
- * x·Wᵀ + b.
- * @param x - `[batch, features]`, or a sequence `[batch, steps, features]`, every position of which is a row
+ * Fully connected layer: x·Wᵀ + b.
+ * @param x - `[batch, features]`, or a sequence `[batch, steps, features]`, in which case the layer is applied to every position
  * @param units - Number of outputs
  * @returns `[batch, units]` or `[batch, steps, units]`. Parameters: `<name>.weight` `[units, features]`, `<name>.bias` `[units]`
  * @throws {ShapeError} SHAPE unless x is a matrix or a sequence
@@ -33,7 +33,7 @@ export function dense(x: Tensor, units: number, options: DenseOptions = {}): Ten
   const isSequence = x.shape.length === 3 && batch !== undefined && typeof steps === 'number'
   if ((x.shape.length !== 2 && !isSequence) || typeof features !== 'number') {
     throw new ShapeError(
-      `${layer}: dense takes rows of features — expected [batch, features], got ${formatShape(x.shape)} (use nn.flatten)`,
+      `${layer}: wrong input shape for dense — expected [batch, features], got ${formatShape(x.shape)} (add nn.flatten before it)`,
     )
   }
   const rows = isSequence ? x.builder.add('reshape', [x], { shape: [timesBatch(steps * perSample(batch)), features] }, layer) : x

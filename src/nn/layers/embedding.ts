@@ -8,15 +8,15 @@ import type { LayerOptions } from './options.ts'
 
 /** Options of {@link embedding} and {@link positions}. */
 export interface EmbeddingOptions extends LayerOptions {
-  /** First values of the table (default N(0, 1)). */
+  /** Initialiser of the table (default: N(0, 1)). */
   readonly init?: Initializer
-  /** A table declared elsewhere, `[rows, width]`: see `nn.parameter`. */
+  /** An existing table to use, `[rows, width]`; see `nn.parameter`. */
   readonly weight?: Tensor
 }
 
 /**
- * A learned row for each number: words, users, categories.
- * @param x - int32 `[batch, …]`, numbers from 0 to rows − 1
+ * Looks up a learned vector for each id, such as a token, a user or a category.
+ * @param x - int32 `[batch, …]`, ids from 0 to rows − 1
  * @returns `[batch, …, width]`. Parameter: `<name>.weight` `[rows, width]`
  * @throws {DTypeError} DTYPE unless x is int32
  */
@@ -31,7 +31,7 @@ export function embedding(x: Tensor, rows: number, width: number, options: Embed
 }
 
 /**
- * Adds a learned row for each position of a sequence.
+ * Adds a learned positional embedding to a sequence.
  * @param x - `[batch, steps, width]`
  * @returns The same shape. Parameter: `<name>.weight` `[steps, width]`
  */

@@ -10,18 +10,18 @@ import type { LayerOptions } from './options.ts'
 
 /** Options of {@link groupNorm} and {@link instanceNorm}. */
 export interface GroupNormOptions extends LayerOptions {
-  /** Added to the variance (default 1e-5). */
+  /** Added to the variance (default: 1e-5). */
   readonly epsilon?: number
-  /** Whether channels are scaled and shifted afterwards (default true for groups, false for instances). */
+  /** Whether to learn a scale and a shift per channel (default: true for `groupNorm`, false for `instanceNorm`). */
   readonly affine?: boolean
 }
 
 /**
- * Normalises every sample over each of `groups` groups of channels and all pixels: like batch norm, but the same in training and evaluation
- * and for any batch size.
+ * Group normalisation: normalises each sample over each group of channels and all pixels. Unlike batch norm, it does not depend on the
+ * batch, and is the same in training and evaluation.
  * @param x - `[batch, channels, …]`
- * @returns The shape of x. Parameters: `<name>.weight` and `<name>.bias`, `[channels]`, which do not decay
- * @throws {ShapeError} SHAPE unless the groups divide the channels
+ * @returns The shape of x. Parameters: `<name>.weight` and `<name>.bias`, `[channels]`, without weight decay
+ * @throws {ShapeError} SHAPE unless `groups` divides the number of channels
  * @see Wu, He, Group normalization, ECCV 2018
  */
 export function groupNorm(x: Tensor, groups: number, options: GroupNormOptions = {}): Tensor {
@@ -29,9 +29,9 @@ export function groupNorm(x: Tensor, groups: number, options: GroupNormOptions =
 }
 
 /**
- * Normalises every channel of every sample over its pixels: group norm with one channel a group.
+ * Instance normalisation: normalises each channel of each sample over its pixels. This is group norm with one channel per group.
  * @param x - `[batch, channels, …]`
- * @returns The shape of x. Parameters, if affine: `<name>.weight` and `<name>.bias`, `[channels]`
+ * @returns The shape of x. Parameters, if `affine`: `<name>.weight` and `<name>.bias`, `[channels]`
  * @see Ulyanov, Vedaldi, Lempitsky, Instance normalization: the missing ingredient for fast stylization, arXiv 1607.08022, 2016
  */
 export function instanceNorm(x: Tensor, options: GroupNormOptions = {}): Tensor {
@@ -48,7 +48,7 @@ function normalise(x: Tensor, kind: string, groups: number, options: GroupNormOp
   requirePositive(layer, 'groups', groups)
   if (shape.length < 3 || channels % groups !== 0) {
     throw new ShapeError(
-      `${layer}: ${kind} takes images whose channels the groups divide — expected [batch, channels, …] and a divisor of the channels, got ${formatShape(shape)} and ${groups}`,
+      `${layer}: wrong input shape or groups for ${kind} — expected [batch, channels, …] and a divisor of the channels, got ${formatShape(shape)} and ${groups}`,
     )
   }
   const width = (channels / groups) * elementCount(size)

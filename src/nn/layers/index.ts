@@ -1,5 +1,5 @@
 /**
- * Layers: pure functions that take a tensor and return one, and add nodes and parameters to the model that is being built.
+ * Layers are functions from tensors to tensors. They add nodes and parameters to the model that is being built.
  * @packageDocumentation
  */
 export { gelu, leakyRelu, relu, relu6, sigmoid, silu, softmax, tanh } from './activations.ts'

@@ -6,7 +6,7 @@ const sequence = { x: [5, 8] } as const
 const build = (inputs: nn.InputShapes, layer: (x: nn.Tensor) => unknown) => () => nn.model('m', inputs, ({ x }) => layer(x!) as nn.Tensor)
 const given = (value: unknown): never => value as never
 
-describe('layers refuse', () => {
+describe('layers reject', () => {
   test.each<[string, () => unknown, string]>([
     [
       'unknown options',
@@ -85,7 +85,7 @@ describe('layers refuse', () => {
   })
 })
 
-describe('models refuse', () => {
+describe('models reject', () => {
   const dense = ({ x }: { readonly x: nn.Tensor }): nn.Tensor => nn.dense(x, 2)
   test.each<[string, () => unknown, string]>([
     [
@@ -126,7 +126,7 @@ describe('models refuse', () => {
     expect(run).toThrow(message)
   })
 
-  test('but take an output that is an input, and an int32 one', () => {
+  test('but accept an input as the output, and int32 inputs', () => {
     expect(nn.model('same', { x: [3] }, ({ x }) => x).graph.nodes).toEqual([])
     expect(nn.model('ids', { x: { shape: [3], dtype: 'int32' } }, ({ x }) => nn.embedding(x, 4, 2)).numParameters).toBe(8)
   })

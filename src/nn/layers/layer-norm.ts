@@ -7,12 +7,12 @@ import type { LayerOptions } from './options.ts'
 
 /** Options of {@link layerNorm}. */
 export interface LayerNormOptions extends LayerOptions {
-  /** Added to the variance (default 1e-5). */
+  /** Added to the variance (default: 1e-5). */
   readonly epsilon?: number
 }
 
 /**
- * Every row of the last dim with mean 0 and variance 1, then gain·x + bias.
+ * Layer normalisation: normalises the last dimension to mean 0 and variance 1, then computes gain·x + bias.
  * @param x - `[batch, …, features]`
  * @returns The same shape. Parameters: `<name>.gain` (ones) and `<name>.bias` (zeros), `[features]`
  * @see Ba, Kiros, Hinton, Layer normalization, arXiv 1607.06450, 2016

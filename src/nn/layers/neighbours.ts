@@ -6,14 +6,14 @@ import { nameLayer } from './options.ts'
 import type { LayerOptions } from './options.ts'
 
 /**
- * Edges of a graph: pairs of node numbers one after the other, each edge once, without direction; those of a data set are its `edges`:
+ * The undirected edges of a graph as a flat list of node pairs, with each edge listed once. You can pass the `edges` of a dataset:
  * `nn.neighbours(x, cora.edges)`.
  */
 export type Edges = ArrayLike<number> | { readonly values: ArrayLike<number> }
 
-/** What {@link Edges} must be. */
+/** The option check for {@link Edges}. */
 export const edgeList: Kind = {
-  expected: 'pairs of node numbers one after the other, [0, 1, 1, 2], or the edges of a data set',
+  expected: 'a flat list of node pairs, such as [0, 1, 1, 2], or the edges of a dataset',
   fits(value) {
     if (typeof value !== 'object' || value === null) return false
     const numbers = 'values' in value && !Array.isArray(value) && !ArrayBuffer.isView(value) ? value.values : value
@@ -25,18 +25,18 @@ export const edgeList: Kind = {
 /** Options of {@link neighbours}. */
 export interface NeighbourOptions extends LayerOptions {
   /**
-   * `symmetric` (default): with the node itself, weighted 1/√(dᵢ·dⱼ), where d counts neighbours and the node: D̃^(−½)·Ã·D̃^(−½)·x.
-   * `mean`: of the neighbours alone; zeros where there is none. `sum`: of the neighbours alone.
+   * How to aggregate (default: `symmetric`). `symmetric` includes the node itself and weights by 1/√(dᵢ·dⱼ), where d is the degree plus 1:
+   * D̃^(−½)·Ã·D̃^(−½)·x. `mean` and `sum` use only the neighbours, and give zeros for an isolated node.
    */
   readonly weights?: 'symmetric' | 'mean' | 'sum'
 }
 
 /**
- * Every node receives from its neighbours.
+ * Aggregates the features of each node's neighbours, as in a graph convolution.
  * @param x - `[batch, nodes, features]`
- * @param edges - Pairs of node numbers one after the other, each edge once, without direction; or `edges` of a data set, as Cora has them
+ * @param edges - A flat list of node pairs with each undirected edge once, or the `edges` of a dataset such as Cora
  * @returns The same shape
- * @throws {ShapeError} SHAPE unless x is one, or an edge names a node that is not there
+ * @throws {ShapeError} SHAPE if x has a different form, or an edge refers to a node that does not exist
  * @see Kipf, Welling, Semi-supervised classification with graph convolutional networks, ICLR 2017, equation 2 (`symmetric`)
  */
 export function neighbours(x: Tensor, edges: Edges, options: NeighbourOptions = {}): Tensor {
@@ -45,7 +45,7 @@ export function neighbours(x: Tensor, edges: Edges, options: NeighbourOptions = 
   const { weights = 'symmetric' } = options
   const nodes = x.shape[1]
   if (x.shape.length !== 3 || typeof nodes !== 'number') {
-    throw new ShapeError(`${layer}: neighbours takes the nodes of a graph — expected [batch, nodes, features], got ${formatShape(x.shape)}`)
+    throw new ShapeError(`${layer}: wrong input shape for neighbours — expected [batch, nodes, features], got ${formatShape(x.shape)}`)
   }
   const { builder } = x
   const { from, to, degrees } = pairsOf('length' in edges ? edges : edges.values, nodes, weights === 'symmetric')
@@ -60,13 +60,13 @@ export function neighbours(x: Tensor, edges: Edges, options: NeighbourOptions = 
   return weighted(sum(weighted(x, root)), root)
 }
 
-/** Both directions of every edge, sorted by receiver, and how many each node receives from. */
+/** Returns both directions of every edge, sorted by destination, and the in-degree of each node. */
 function pairsOf(edges: ArrayLike<number>, nodes: number, loops: boolean): { from: number[]; to: number[]; degrees: number[] } {
   const lists: number[][] = Array.from({ length: nodes }, (_, node) => (loops ? [node] : []))
   for (let e = 0; e + 1 < edges.length; e += 2) {
     const [a, b] = [edges[e] as number, edges[e + 1] as number]
     if (lists[a] === undefined || lists[b] === undefined) {
-      throw new ShapeError(`neighbours: an edge has no end — expected nodes from 0 to ${nodes - 1}, got ${a} and ${b}`)
+      throw new ShapeError(`neighbours: an edge refers to an unknown node — expected nodes from 0 to ${nodes - 1}, got ${a} and ${b}`)
     }
     lists[a].push(b)
     lists[b].push(a)

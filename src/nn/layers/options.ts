@@ -4,33 +4,33 @@ import type { Initializer } from '../parameter.ts'
 import { traceOf } from '../trace.ts'
 import type { Tensor } from '../trace.ts'
 
-/** One number for both sides, or vertical and horizontal. */
+/** One number for both dimensions, or `[height, width]`. */
 export type Size = number | readonly [number, number]
 
-/** One number for all sides, or depth, vertical and horizontal. */
+/** One number for all dimensions, or `[depth, height, width]`. */
 export type Size3 = number | readonly [number, number, number]
 
 /** Options of layers without parameters. */
 export interface LayerOptions {
-  /** Unique in the model; default the kind of layer and a number. */
+  /** Name of the layer; must be unique in the model (default: the layer type and a number). */
   readonly name?: string
 }
 
 /** Options of layers with a weight and a bias. */
 export interface WeightedLayerOptions extends LayerOptions {
-  /** First values of the weight (default He normal). The bias starts at 0. */
+  /** Initialiser of the weight (default: He normal). The bias starts at 0. */
   readonly init?: Initializer
-  /** Whether a bias is added (default true). */
+  /** Whether to add a bias (default: true). */
   readonly bias?: boolean
 }
 
-/** Options of a layer with a weight, as {@link nameLayer} checks them. */
+/** The checks for {@link WeightedLayerOptions}, to be passed to {@link nameLayer}. */
 export const weightedOptions = { init: kinds.object, bias: kinds.flag } as const satisfies KnownOptions
 
 /**
- * Begins a layer: checks what it is given, and reserves its name.
- * @param known - Its options beside the name
- * @throws {ConfigError} CONFIG when x is no tensor, an option is unknown or of another kind, or the name is taken
+ * Checks the input and the options of a new layer, and reserves its name.
+ * @param known - The options of the layer other than `name`
+ * @throws {ConfigError} CONFIG if x is not a tensor, an option is unknown or has the wrong type, or the name is taken
  */
 export function nameLayer(x: Tensor, kind: string, options: LayerOptions, known: KnownOptions = {}): string {
   const trace = traceOf(x, kind)
@@ -39,13 +39,13 @@ export function nameLayer(x: Tensor, kind: string, options: LayerOptions, known:
   return trace.layer(kind, name)
 }
 
-/** `size` for each of `rank` spatial dims. @throws {ConfigError} CONFIG unless these are so many integers from `smallest` on */
+/** Expands `size` to `rank` spatial dimensions. @throws {ConfigError} CONFIG unless it gives `rank` integers of at least `smallest` */
 export function extents(layer: string, what: string, size: Size | Size3, rank: 2 | 3, smallest: number): readonly number[] {
   const all = typeof size === 'number' ? new Array<number>(rank).fill(size) : size
   if (!Array.isArray(all))
     throw new ConfigError(`${layer}: ${what} cannot be used — expected a number, or ${rank} in an array, got ${shown(size)}`)
   if (all.length !== rank || all.some((extent) => !Number.isInteger(extent) || extent < smallest)) {
-    throw new ConfigError(`${layer}: ${what} cannot be used — expected ${rank} integers from ${smallest} on, got [${all.join(', ')}]`)
+    throw new ConfigError(`${layer}: ${what} cannot be used — expected ${rank} integers of at least ${smallest}, got [${all.join(', ')}]`)
   }
   return all
 }
@@ -55,8 +55,8 @@ export function requirePositive(layer: string, what: string, value: number): voi
   requireKind(layer, what, kinds.count, value)
 }
 
-/** @throws {ConfigError} CONFIG unless `value` is an array of whole numbers */
+/** @throws {ConfigError} CONFIG unless `value` is an array of integers */
 export function requireIntegers(layer: string, what: string, value: readonly number[]): void {
   const isList = Array.isArray(value) && value.every((each) => Number.isInteger(each))
-  if (!isList) throw new ConfigError(`${layer}: ${what} cannot be used — expected an array of whole numbers, got ${shown(value)}`)
+  if (!isList) throw new ConfigError(`${layer}: ${what} cannot be used — expected an array of integers, got ${shown(value)}`)
 }

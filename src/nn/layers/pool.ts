@@ -4,22 +4,22 @@ import type { Tensor } from '../trace.ts'
 import { nameLayer, extents } from './options.ts'
 import type { LayerOptions, Size, Size3 } from './options.ts'
 
-/** Options of the pools. */
+/** Options of {@link avgPool} and {@link maxPool}. */
 export interface PoolOptions extends LayerOptions {
-  /** Distance between windows (default the window's size). */
+  /** Step between windows (default: the window size). */
   readonly stride?: Size | Size3
-  /** Pixels around the image (default 0). */
+  /** Padding on each side of the image (default: 0). */
   readonly padding?: Size | Size3
 }
 
-/** Mean over windows of `kernel`; padding counts as zeros. `[batch, c, h, w]` → `[batch, c, h', w']`, or with three spatial dims. */
+/** Average pooling over windows of size `kernel`; padding counts as zeros. `[batch, c, h, w]` → `[batch, c, h', w']`, or the same in 3D. */
 export function avgPool(x: Tensor, kernel: Size | Size3, options: PoolOptions = {}): Tensor {
   return pool(x, 'avgPool', kernel, options)
 }
 
 /**
- * Maximum over windows of `kernel`; the first of equal pixels gets the gradient. `[batch, c, h, w]` → `[batch, c, h', w']`, or with three
- * spatial dims.
+ * Max pooling over windows of size `kernel`. In a tie, the first pixel gets the gradient. `[batch, c, h, w]` → `[batch, c, h', w']`, or the
+ * same in 3D.
  */
 export function maxPool(x: Tensor, kernel: Size | Size3, options: PoolOptions = {}): Tensor {
   return pool(x, 'maxPool', kernel, options)
@@ -50,17 +50,17 @@ export function globalAvgPool(x: Tensor, options: LayerOptions = {}): Tensor {
   return x.builder.add('reduceMean', [x], { dims }, layer)
 }
 
-/** Every pixel `factor` times along each side (nearest neighbour): `[batch, c, h, w]` → `[batch, c, factor·h, factor·w]`, or with three dims. */
+/** Nearest-neighbour upsampling: `[batch, c, h, w]` → `[batch, c, factor·h, factor·w]`, or the same in 3D. */
 export function upsample(x: Tensor, factor: Size | Size3 = 2, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'upsample', options)
   return x.builder.add('upsample', [x], { factor: extents(layer, 'factor', factor, spatialRank(x, layer, 'upsample'), 1) }, layer)
 }
 
-/** @throws {ShapeError} SHAPE unless x has two or three spatial dims */
+/** @throws {ShapeError} SHAPE unless x has two or three spatial dimensions */
 function spatialRank(x: Tensor, layer: string, kind: string): 2 | 3 {
   const rank = x.shape.length - 2
   if (rank === 2 || rank === 3) return rank
   throw new ShapeError(
-    `${layer}: ${kind} takes images or volumes — expected [batch, channels, height, width] or one dim more, got ${formatShape(x.shape)}`,
+    `${layer}: ${kind} takes images or volumes — expected [batch, channels, height, width] or [batch, channels, depth, height, width], got ${formatShape(x.shape)}`,
   )
 }

@@ -12,30 +12,31 @@ import type { LayerOptions } from './options.ts'
 
 /** Options of {@link lstm} and {@link gru}. */
 export interface RecurrentOptions extends LayerOptions {
-  /** Layers one above the other (default 1). */
+  /** Number of stacked layers (default: 1). */
   readonly layers?: number
-  /** First values of all weights and biases (default U(±1/√hidden)). */
+  /** Initialiser of all weights and biases (default: U(±1/√hidden)). */
   readonly init?: Initializer
-  /** State before the first step, as the layer returns it (default zeros). */
+  /** Initial state, with the shape of the returned `state` (default: zeros). */
   readonly state?: Tensor
-  /** Dropout between the layers (default 0, none). */
+  /** Dropout rate between the layers (default: 0). */
   readonly dropout?: number
 }
 
-/** What a recurrent layer returns. */
+/** The result of a recurrent layer. */
 export interface Recurrence {
   /** The top layer's output at every step, `[batch, steps, hidden]`. */
   readonly sequence: Tensor
-  /** All layers after the last step: `[batch, layers, 2, hidden]` of an LSTM (output, then cell), `[batch, layers, hidden]` of a GRU. */
+  /** The final state of all layers: `[batch, layers, 2, hidden]` for an LSTM (output, then cell), `[batch, layers, hidden]` for a GRU. */
   readonly state: Tensor
 }
 
 /**
- * Long short-term memory over a sequence. Gates in the order input, forget, candidate, output, with one bias vector each (some libraries
- * have two, whose sum is what counts).
+ * Long short-term memory over a sequence. The gate order is input, forget, candidate, output. Each gate has one bias vector, which
+ * corresponds to the sum of the two in PyTorch.
  * @param x - `[batch, steps, features]`
- * @returns Parameters of layer k, from 0: `<name>.<k>.weight` `[4·hidden, features]`, `.recurrent` `[4·hidden, hidden]`, `.bias` `[4·hidden]`
- * @throws {ShapeError} SHAPE unless x is a sequence and the state fits
+ * @returns Parameters of layer k, from 0: `<name>.<k>.weight` `[4·hidden, features]`, `.recurrent` `[4·hidden, hidden]`, `.bias`
+ * `[4·hidden]`
+ * @throws {ShapeError} SHAPE unless x is a sequence and `state` has the right shape
  * @see Hochreiter, Schmidhuber, Long short-term memory, Neural Computation 9(8), 1997
  */
 export function lstm(x: Tensor, hidden: number, options: RecurrentOptions = {}): Recurrence {
@@ -59,12 +60,13 @@ export function lstm(x: Tensor, hidden: number, options: RecurrentOptions = {}):
 }
 
 /**
- * Gated recurrent units over a sequence. Gates in the order reset, update, candidate; the reset gate acts after the recurrent product, and
- * the candidate has a second bias inside of it.
+ * Gated recurrent units over a sequence. The gate order is reset, update, candidate. The reset gate is applied after the recurrent product,
+ * to which the candidate adds a second bias.
  * @param x - `[batch, steps, features]`
- * @returns Parameters of layer k, from 0: `<name>.<k>.weight` `[3·hidden, features]`, `.recurrent` `[3·hidden, hidden]`, `.bias` `[3·hidden]`,
+ * @returns Parameters of layer k, from 0: `<name>.<k>.weight` `[3·hidden, features]`, `.recurrent` `[3·hidden, hidden]`, `.bias`
+ * `[3·hidden]`,
  *   `.candidateBias` `[hidden]`
- * @throws {ShapeError} SHAPE unless x is a sequence and the state fits
+ * @throws {ShapeError} SHAPE unless x is a sequence and `state` has the right shape
  * @see Cho et al., Learning phrase representations using RNN encoder-decoder for statistical machine translation, EMNLP 2014
  */
 export function gru(x: Tensor, hidden: number, options: RecurrentOptions = {}): Recurrence {
@@ -83,7 +85,7 @@ export function gru(x: Tensor, hidden: number, options: RecurrentOptions = {}): 
   })
 }
 
-/** One layer's cell, as the stack runs it. Sequences inside are time-major, states `[batch, …stateShape]`. */
+/** The cell of one layer in {@link stack}. Its sequences are time-major, and its states are `[batch, …stateShape]`. */
 interface Cell {
   readonly kind: 'lstm' | 'gru'
   readonly gates: number
@@ -133,7 +135,7 @@ function stack(x: Tensor, hidden: number, options: RecurrentOptions, cell: Cell)
   }
 }
 
-/** State of layer k, without the extent of the layers. */
+/** The state of layer k, without the layer dimension. */
 function layerOf(state: Tensor, k: number, layer: string): Tensor {
   const [batch, , ...rest] = state.shape as [Dim, ...number[]]
   const own = state.builder.add('slice', [state], { dim: 1, start: k, end: k + 1 }, layer)
@@ -149,6 +151,6 @@ function sequenceExtents({ shape }: Tensor, layer: string): [Dim, number] {
 function requireState(state: Tensor | undefined, expected: readonly Dim[], layer: string): void {
   if (state === undefined || formatShape(state.shape) === formatShape(expected)) return
   throw new ConfigError(
-    `${layer}: the state before the first step has another shape — expected ${formatShape(expected)}, got ${formatShape(state.shape)}`,
+    `${layer}: the initial state has the wrong shape — expected ${formatShape(expected)}, got ${formatShape(state.shape)}`,
   )
 }

@@ -10,7 +10,7 @@ const build =
 const parametersOf = (model: nn.Model): [string, string, boolean][] =>
   model.parameters.map(({ name, shape, decay }) => [name, shape.join('x'), decay])
 
-describe('layers of sequences', () => {
+describe('sequence layers', () => {
   test('name their parameters', () => {
     const both = build((x) => {
       const { sequence, state } = nn.lstm(x, 6, { name: 'l', layers: 2 })
@@ -38,12 +38,12 @@ describe('layers of sequences', () => {
     expect(names).toHaveLength(2 * 8 + 4 + 3 * 2)
   })
 
-  test('dropout inside of a stack has a mask for each layer', () => {
+  test('dropout between stacked layers has one mask per layer', () => {
     const model = build((x) => nn.lstm(x, 6, { name: 'l', layers: 3, dropout: 0.5 }).sequence)()
     expect(nn.maskInputs(model).map(({ name }) => name)).toEqual(['mask:l.0.dropout', 'mask:l.1.dropout'])
   })
 
-  test('dense takes every position of a sequence as a row', () => {
+  test('dense is applied to every position of a sequence', () => {
     const model = build((x) => nn.dense(x, 3, { name: 'd' }))()
     expect(model.graph.outputs[0]?.shape).toEqual(['batch', 5, 3])
     expect(parametersOf(model)).toEqual([
@@ -53,7 +53,7 @@ describe('layers of sequences', () => {
     expect(build((x) => nn.rows(x))().graph.outputs[0]?.shape).toEqual(['batch*5', 8])
   })
 
-  test('mistakes name the layer, what it expected and what it got', () => {
+  test('errors name the layer, the expected value and the actual one', () => {
     expect(build((x) => nn.lstm(x, 6, { name: 'l' }).sequence, [8])).toThrow(
       new ShapeError('l: a recurrent layer takes a sequence — expected [batch, steps, features], got [batch, 8]'),
     )

@@ -8,14 +8,14 @@ import type { Declared, Tensor, Trace } from '../trace.ts'
 
 /** Options of {@link parameter}. */
 export interface ParameterOptions {
-  /** First values (default He normal). */
+  /** Initialiser (default: He normal). */
   readonly init?: Initializer
-  /** Whether weight decay applies (default true). */
+  /** Whether weight decay applies (default: true). */
   readonly decay?: boolean
 }
 
 /**
- * Declares a parameter of its own, to be given to layers that take one: the same parameter in two layers ties their weights.
+ * Declares a parameter that you can pass to layers as `weight`. Pass it to two layers to tie their weights.
  * @param x - Any tensor of the model
  * @example
  * ```ts
@@ -34,11 +34,11 @@ export function parameter(x: Tensor, name: string, shape: readonly number[], opt
 }
 
 /**
- * A part of a model whose parameters are the same at every use: the first call declares them, later calls take them in the same order.
- * Layers named inside get a suffix in later calls (`ffn`, `ffn-use2`), so that their dropout masks are their own. Shared functions may call
- * others, and make them. Another model has parameters of its own.
- * @param build - Declares the same parameters in the same order at every call
- * @throws {ConfigError} CONFIG at a later call that declares others
+ * Wraps a function so that all its calls in one model share their parameters. The first call declares the parameters, and later calls reuse
+ * them in order. In later calls, layer names get a suffix (`ffn`, `ffn-use2`), so each call has its own dropout masks. Shared functions may
+ * call and create other shared functions. Different models never share parameters.
+ * @param build - Must declare the same parameters in the same order in every call
+ * @throws {ConfigError} CONFIG if a later call declares different parameters
  * @see Lan et al., ALBERT: a lite BERT for self-supervised learning of language representations, ICLR 2020 (shared layers)
  * @example
  * ```ts
@@ -59,19 +59,19 @@ export function share<A extends readonly unknown[], R>(build: (...args: A) => R)
 }
 
 /**
- * A state that one batch hands to the next, before this batch: `[batch, …shape]`, zeros for the first batch. It is a given number: no
- * gradient goes through it to earlier batches. The model must hand on a new value with {@link carryOut}.
+ * Declares a state that is carried from one batch to the next, and returns its current value: `[batch, …shape]`, zeros for the first batch.
+ * No gradient flows through it to earlier batches. The model must set the next value with {@link carryOut}.
  * @param x - Any tensor of the model
- * @throws {ConfigError} CONFIG when the name is taken
+ * @throws {ConfigError} CONFIG if the name is taken
  */
 export function carry(x: Tensor, name: string, shape: readonly number[]): Tensor {
   return traceOf(x).carry(name, shape)
 }
 
 /**
- * Says what the next batch gets as the state `name`.
- * @throws {ConfigError} CONFIG when there is no such state
- * @throws {ShapeError} SHAPE when the value has another shape than the state
+ * Sets the value of the state `name` for the next batch.
+ * @throws {ConfigError} CONFIG if the state does not exist
+ * @throws {ShapeError} SHAPE if the value does not have the shape of the state
  */
 export function carryOut(name: string, value: Tensor): void {
   traceOf(value).carryOut(name, value)

@@ -9,7 +9,7 @@ import type { Tensor } from '../index.ts'
 
 type Values = Readonly<Record<string, ArrayLike<number>>>
 
-/** Output of a model with one input, in float64 but for the arrays that are handed over. */
+/** The output of a model with one input. It is computed in float64; only the arrays passed in and out are float32. */
 async function outputOf(model: nn.Model, batchSize: number, x: ArrayLike<number>, values: Values = {}): Promise<Float32Array> {
   await using executable = await compile(nn.inferenceGraph(model), { batchSize, driver: 'reference' })
   const [input] = Object.keys(model.inputs) as [string]
@@ -40,7 +40,7 @@ describe('equal to PyTorch', () => {
     expectStart(await outputOf(model, 2, sines), [-0.280055, 1.2307891, -0.6693829, -1.6905737])
   })
 
-  test('transposed convolution with padding before and behind', async () => {
+  test('transposed convolution with padding and output padding', async () => {
     const model = nn.model('raised', { x: [2, 3, 2] }, ({ x }) =>
       nn.convTranspose2d(x, 3, 3, { name: 'up', stride: 2, padding: 1, outputPadding: 1 }),
     )
@@ -58,7 +58,7 @@ describe('equal to PyTorch', () => {
 describe('shapes and parameters', () => {
   const shapeOf = (input: readonly number[], build: (x: Tensor) => Tensor) => nn.model('m', { x: input }, ({ x }) => build(x))
 
-  test('convolutions over two and three dims, with strides, dilation and groups', () => {
+  test('2D and 3D convolutions with strides, dilation and groups', () => {
     const wide = shapeOf([4, 9, 9], (x) => nn.conv2d(x, 6, 3, { name: 'c', dilation: 2, stride: [1, 2], groups: 2 }))
     expect(wide.graph.outputs[0]?.shape).toEqual(['batch', 6, 5, 3])
     expect(wide.parameters.map(({ name, shape }) => `${name} ${shape.join('×')}`)).toEqual(['c.weight 6×2×3×3', 'c.bias 6'])
@@ -67,7 +67,7 @@ describe('shapes and parameters', () => {
     expect(shapeOf([2, 3, 4], (x) => nn.globalAvgPool(nn.upsample(x, [2, 3]))).graph.outputs[0]?.shape).toEqual(['batch', 2])
   })
 
-  test('what does not fit is refused in one line', () => {
+  test('invalid shapes give a one-line error', () => {
     expect(() => shapeOf([4, 9, 9], (x) => nn.conv2d(x, 6, 3, { name: 'c', groups: 3 }))).toThrow(
       'c: the groups do not divide the channels — expected a divisor of 4 in and 6 out, got 3',
     )
@@ -82,7 +82,7 @@ describe('shapes and parameters', () => {
   })
 })
 
-describe('in files', () => {
+describe('ONNX export', () => {
   const norms = nn.model('norms', { image: [4, 6, 6] }, ({ image }) =>
     nn.dense(nn.globalAvgPool(nn.instanceNorm(nn.groupNorm(nn.conv2d(image, 4, 3, { groups: 4, dilation: 2 }), 2), { affine: true })), 3),
   )

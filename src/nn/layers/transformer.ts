@@ -12,22 +12,23 @@ import type { WeightedLayerOptions } from './options.ts'
 
 /** Options of {@link transformerBlock}. */
 export interface TransformerBlockOptions extends WeightedLayerOptions, AttentionMasks {
-  /** Heads of the attentions; they divide the width. */
+  /** Number of attention heads; must divide the width. */
   readonly heads: number
-  /** Hidden units of the feed-forward part (default 4 × the width). */
+  /** Hidden size of the feed-forward sublayer (default: 4 × width). */
   readonly feedForward?: number
   /**
-   * Where the norms are: `'pre'`, x + f(norm x), trains without a warm-up; `'post'`, norm(x + f(x)), is the original (default `'pre'`).
+   * Position of the layer norms (default: `'pre'`). `'pre'` computes x + f(norm x) and trains without a warm-up. `'post'` computes norm(x +
+   * f(x)), as in the original paper.
    * @see Xiong et al., On layer normalization in the transformer architecture, ICML 2020
    */
   readonly norm?: 'pre' | 'post'
-  /** Between the two layers of the feed-forward part (default `'gelu'`). */
+  /** Activation of the feed-forward sublayer (default: `'gelu'`). */
   readonly activation?: 'gelu' | 'relu'
-  /** What a decoder looks at, `[batch, keys, width]`: adds a second attention (default none). */
+  /** The encoder output, `[batch, keys, width]`. If it is set, the block also has cross-attention (default: none). */
   readonly context?: Tensor
-  /** `keyMask` of the attention to `context`. */
+  /** The `keyMask` for the cross-attention. */
   readonly contextMask?: Tensor
-  /** Dropout of each part before it is added (default 0, none). */
+  /** Dropout rate for the output of each sublayer, before the residual addition (default: 0). */
   readonly dropout?: number
 }
 
@@ -45,10 +46,10 @@ const blockOptions = {
 } as const satisfies KnownOptions
 
 /**
- * One block of a transformer: self-attention, attention to a context where there is one, two dense layers; each added to its input and
- * normalised.
+ * One Transformer block: self-attention, cross-attention if there is a `context`, and a feed-forward sublayer of two dense layers. Each
+ * sublayer has a residual connection and a layer norm.
  * @param x - `[batch, steps, width]`
- * @returns The same shape. Layers: `<name>.attention`, `.cross`, `.ffn1`, `.ffn2`, and a norm for each part, `.norm1`, …
+ * @returns The same shape. Layers: `<name>.attention`, `.cross`, `.ffn1`, `.ffn2`, and one norm per sublayer: `.norm1`, …
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017
  */
 export function transformerBlock(x: Tensor, options: TransformerBlockOptions): Tensor {

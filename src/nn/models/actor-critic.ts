@@ -9,18 +9,18 @@ import { type StateBody, stateFeatures } from './state-body.ts'
 export interface ActorCriticOptions {
   /** Shape of a state: `[values]`, or `[channels, height, width]`. */
   readonly state: readonly number[]
-  /** Actions to choose from, or numbers of a continuous action. */
+  /** Number of discrete actions, or the dimension of a continuous action. */
   readonly actions: number
   readonly body?: StateBody
-  /** Whether policy and value see the same features (default true). */
+  /** Whether the policy head and the value head share one body (default: true). */
   readonly shared?: boolean
 }
 
 /**
- * Actor and critic: `[batch, actions + 1]`, the policy's scores before the softmax (of a continuous action its means) and, in the last column,
- * the value of the state.
+ * Actor-critic network with output `[batch, actions + 1]`. The first columns are the policy's logits, or the means of a continuous action.
+ * The last column is the value of the state.
  * @see Mnih et al., Asynchronous methods for deep reinforcement learning, ICML 2016 (`shared`)
- * @see Schulman et al., Proximal policy optimization algorithms, arXiv 1707.06347, 2017 (networks apart)
+ * @see Schulman et al., Proximal policy optimization algorithms, arXiv 1707.06347, 2017 (separate networks)
  */
 export function actorCritic(options: ActorCriticOptions): Model<StateInputs> {
   requireOptions('actorCritic', options, {

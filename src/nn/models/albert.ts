@@ -8,29 +8,30 @@ import type { TokenInputs } from './token-inputs.ts'
 
 /** Options of {@link albert}. */
 export interface AlbertOptions {
-  /** Numbers that tokens can be, 0 (padding) among them (default 30,000). */
+  /** Vocabulary size, including the padding token 0 (default: 30000). */
   readonly vocabulary?: number
-  /** Length of every text (default 512). */
+  /** Sequence length (default: 512). */
   readonly steps?: number
-  /** Width of the token table (default 128). */
+  /** Width of the token embedding (default: 128). */
   readonly embedding?: number
-  /** Width of the blocks (default 768). */
+  /** Width of the blocks (default: 768). */
   readonly width?: number
-  /** Uses of the one block (default 12). */
+  /** Number of times the shared block is applied (default: 12). */
   readonly layers?: number
-  /** Default 12. */
+  /** Number of attention heads (default: 12). */
   readonly heads?: number
-  /** Default 4 × width. */
+  /** Hidden size of the feed-forward sublayer (default: 4 × width). */
   readonly feedForward?: number
-  /** Kinds of segments, such as question and answer; 0: texts are of one piece (default 2). */
+  /** Number of segment types, such as question and answer; 0 for no segments (default: 2). */
   readonly segments?: number
   readonly classes: number
 }
 
 /**
- * Classifier of texts whose blocks are all the same one and whose token table is narrower than the blocks: many layers of few parameters. The
- * defaults are ALBERT base, 11,683,584 parameters and the classifier's. With segments, a sample is the tokens and then the segment number of
- * each: `tokens` `[2·steps]`. Scores `[batch, classes]`, from the first position. Weights start in N(0, 0.02²); GELU is the exact one.
+ * ALBERT text classifier. All layers share one block, and the token embedding is narrower than the block, so the model is deep but has few
+ * parameters. The defaults give ALBERT base, with 11,683,584 parameters plus the classifier. With segments, the input `tokens` is
+ * `[2·steps]`: the tokens followed by their segment ids. The logits, `[batch, classes]`, are computed from the first position. Weights are
+ * initialised from N(0, 0.02²), and GELU is exact.
  * @see Lan et al., ALBERT: a lite BERT for self-supervised learning of language representations, ICLR 2020
  */
 export function albert(options: AlbertOptions): Model<TokenInputs> {

@@ -12,7 +12,7 @@ interface Convolution {
   readonly groups?: number
 }
 
-/** The convolutions; a pool of 3 × 3 with stride 2 follows the first, the second and the last. */
+/** The convolutional layers. The first, second and last are followed by 3 × 3 max pooling with stride 2. */
 function features(image: Tensor, convolutions: readonly Convolution[]): Tensor {
   let number = 0
   const pooled = [0, 1, convolutions.length - 1]
@@ -32,7 +32,7 @@ function classifier(x: Tensor, hidden: number, classes: number, rate: number): T
 }
 
 /**
- * AlexNet in one column, as it is trained today: 61,100,840 parameters, images of 224 × 224.
+ * The common single-column AlexNet for 224 × 224 images, with 61,100,840 parameters.
  * @see Krizhevsky, One weird trick for parallelizing convolutional neural networks, arXiv 1404.5997, 2014
  */
 export function alexnet(classes = 1000): ImageModel {
@@ -49,8 +49,8 @@ export function alexnet(classes = 1000): ImageModel {
 }
 
 /**
- * AlexNet as published, in two groups: 60,965,224 parameters, images of 227 × 227. Without the local response normalisation, which has no
- * parameters and has since been found to be of little use.
+ * The original AlexNet with two channel groups for 227 × 227 images, with 60,965,224 parameters. It omits local response normalisation,
+ * which has no parameters and was later found to help little.
  * @see Krizhevsky, Sutskever, Hinton, ImageNet classification with deep convolutional neural networks, NIPS 2012
  */
 export function alexnetGrouped(classes = 1000): ImageModel {
@@ -66,7 +66,10 @@ export function alexnetGrouped(classes = 1000): ImageModel {
   })
 }
 
-/** AlexNet for images of 32 × 32, which it doubles: an eighth of the channels, in two groups, 512 hidden units, no dropout; 456,186 parameters. */
+/**
+ * A small AlexNet for 32 × 32 images, which it upsamples by 2. It has an eighth of the channels in two groups, 512 hidden units, no dropout
+ * and 456,186 parameters.
+ */
 export function alexnetNarrow(classes = 10): ImageModel {
   return model('alexnet-n', { image: [3, 32, 32] }, ({ image }) => {
     const h = features(upsample(image, 2), [

@@ -5,19 +5,19 @@ import type { Model } from '../model.ts'
 
 /** Options of {@link cnn3d}. */
 export interface Cnn3dOptions {
-  /** Depth, height and width of the volumes (default 32). */
+  /** Depth, height and width of the volumes (default: 32). */
   readonly size?: number
-  /** Channels of the convolutions, each followed by a pool that halves (default 8, 16, 32, 64). */
+  /** Channels of each convolution; each is followed by pooling that halves the size (default: [8, 16, 32, 64]). */
   readonly widths?: readonly number[]
-  /** Units of the hidden dense layers (default 128, 32). */
+  /** Sizes of the hidden dense layers (default: [128, 32]). */
   readonly hidden?: readonly number[]
-  /** Default 1: one number is predicted. */
+  /** Number of predicted values (default: 1). */
   readonly outputs?: number
 }
 
 /**
- * Convolutional network for volumes `[1, 32, 32, 32]`: 3 × 3 × 3 convolutions with ReLU and maximum pools, then dense layers; 142,737
- * parameters. Networks of this kind predict cosmological parameters from distributions of matter.
+ * Convolutional network for `[1, 32, 32, 32]` volumes, with 142,737 parameters: 3 × 3 × 3 convolutions with ReLU and max pooling, then
+ * dense layers. Such networks predict cosmological parameters from distributions of matter.
  * @see Ravanbakhsh et al., Estimating cosmological parameters from the dark matter distribution, ICML 2016
  * @see Mathuriya et al., CosmoFlow: using deep learning to learn the universe at scale, SC 2018
  */

@@ -4,17 +4,17 @@ import type { Tensor } from '../trace.ts'
 
 /** Options of {@link convNorm}. */
 export interface ConvNormOptions extends Conv2dOptions {
-  /** Name of the batch norm; that of the convolution is `name`. */
+  /** Name of the batch norm; `name` is the name of the convolution. */
   readonly normName?: string
-  /** Default ReLU. */
+  /** Activation after the batch norm (default: `'relu'`). */
   readonly activation?: 'relu' | 'relu6' | 'none'
-  /** Added to the variance (default 1e-5). */
+  /** Added to the variance (default: 1e-5). */
   readonly epsilon?: number
-  /** First value of the scale (default 1). */
+  /** Initial scale of the batch norm (default: 1). */
   readonly gamma?: number
 }
 
-/** Convolution without bias, batch norm, activation. */
+/** A convolution without bias, followed by batch norm and an activation. */
 export function convNorm(x: Tensor, channels: number, kernel: Size, options: ConvNormOptions = {}): Tensor {
   const { normName, activation = 'relu', epsilon, gamma, ...conv } = options
   const norm = {
@@ -27,7 +27,7 @@ export function convNorm(x: Tensor, channels: number, kernel: Size, options: Con
   return activation === 'relu' ? relu(value) : relu6(value)
 }
 
-/** The same over volumes; always with ReLU. */
+/** Like {@link convNorm}, but in 3D and always with ReLU. */
 export function convNorm3d(x: Tensor, channels: number, kernel: Size3, name: string, options: Conv3dOptions = {}): Tensor {
   return relu(batchNorm(conv3d(x, channels, kernel, { ...options, name: `${name}.conv`, bias: false }), { name: `${name}.norm` }))
 }

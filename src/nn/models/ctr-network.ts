@@ -7,15 +7,15 @@ import type { Tensor } from '../trace.ts'
 
 /** Options of {@link ctrNetwork}. */
 export interface CtrNetworkOptions {
-  /** Categorical fields of a sample (default 20). */
+  /** Number of categorical fields per sample (default: 20). */
   readonly fields?: number
-  /** Different ids, over all fields (default 100,000, as `data.load('ctr')` has them). */
+  /** Number of distinct ids over all fields (default: 100000, as in `data.load('ctr')`). */
   readonly ids?: number
-  /** Rows of the tables (default `ids`); fewer: an id has row (id mod rows), and ids share rows. */
+  /** Rows of the embedding tables (default: `ids`). With fewer rows, ids are hashed to row (id mod rows). */
   readonly rows?: number
-  /** Width of an embedding (default 8). */
+  /** Width of an embedding (default: 8). */
   readonly width?: number
-  /** Units of the hidden layers (default [128, 64]). */
+  /** Sizes of the hidden layers (default: [128, 64]). */
   readonly hidden?: readonly number[]
 }
 
@@ -23,8 +23,9 @@ export interface CtrNetworkOptions {
 export type FieldInputs = { readonly ids: { readonly shape: readonly number[]; readonly dtype: 'int32' } }
 
 /**
- * Click-through network: a perceptron on the embeddings of all fields, plus a weight for each id; the score before the sigmoid, `[batch]`,
- * for binary cross-entropy. 928,929 parameters by default. Embeddings start in N(0, 0.01²), the weights of ids at 0.
+ * Click-through rate network: an MLP on the embeddings of all fields, plus a linear weight for each id. The output is one logit per sample,
+ * `[batch]`, for binary cross-entropy. It has 928,929 parameters by default. Embeddings are initialised from N(0, 0.01²), and the linear
+ * weights with 0.
  * @see Cheng et al., Wide & deep learning for recommender systems, DLRS 2016; Weinberger et al., Feature hashing for large scale multitask
  * learning, ICML 2009 (`rows`)
  */

@@ -10,7 +10,7 @@ export interface DqnOptions {
   readonly state: readonly number[]
   readonly actions: number
   readonly body?: StateBody
-  /** Two heads, value and advantage, instead of one (default false). */
+  /** Whether to use separate heads for value and advantage (default: false). */
   readonly duelling?: boolean
 }
 
@@ -18,8 +18,9 @@ export interface DqnOptions {
 export type StateInputs = { readonly state: readonly number[] }
 
 /**
- * Deep Q-network: the value of every action in a state, `[batch, actions]`. With 84 × 84 × 4 pixels and four actions 1,686,180 parameters.
- * Duelling heads give V + A − mean A; over a convolutional body each of them has a hidden layer as wide as the body's last one.
+ * Deep Q-network. The output is the value of every action in a state, `[batch, actions]`. It has 1,686,180 parameters for 84 × 84 × 4
+ * pixels and four actions. With `duelling`, the output is V + A − mean A, and each head has a hidden layer as wide as the body's last
+ * layer.
  * @see Mnih et al., Human-level control through deep reinforcement learning, Nature 518, 2015
  * @see Wang et al., Dueling network architectures for deep reinforcement learning, ICML 2016 (`duelling`)
  */

@@ -6,34 +6,35 @@ import type { Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 
-/** The nodes that a network is made for. */
+/** The numbers of nodes, features and classes of a graph network. */
 export interface NodeOptions {
   readonly nodes: number
-  /** Values of a node. */
+  /** Number of features per node. */
   readonly features: number
   readonly classes: number
 }
 
-/** The graph that a network is made for. */
+/** The graph on which a network operates. */
 export interface GraphOptions extends NodeOptions {
-  /** Pairs of nodes that are joined, each once. */
+  /** Pairs of connected nodes, with each edge listed once. */
   readonly edges: Edges
 }
 
 /** Options of {@link gcn}. */
 export interface GcnOptions extends GraphOptions {
-  /** Default 16. */
+  /** Size of the hidden layer (default: 16). */
   readonly hidden?: number
-  /** Of the features and of the hidden values (default 0.5). */
+  /** Dropout rate for the features and the hidden layer (default: 0.5). */
   readonly dropout?: number
 }
 
-/** Input of a model of one graph: `nodes`, `[batch, nodes, features]`. */
+/** Input of a model that reads a whole graph: `nodes`, `[batch, nodes, features]`. */
 export type GraphInputs = { readonly nodes: readonly number[] }
 
 /**
- * Graph convolutional network of two layers without biases, Â·relu(Â·X·W₁)·W₂ with Â = D̃^(−½)·(A + 1)·D̃^(−½); a sample is the whole graph.
- * Scores of every node, `[batch*nodes, classes]`; 23,040 parameters on Cora. Weight decay applies to the first layer alone, as in the paper.
+ * Two-layer graph convolutional network without biases: Â·relu(Â·X·W₁)·W₂ with Â = D̃^(−½)·(A + 1)·D̃^(−½). One sample is the whole graph,
+ * and the output is the logits of every node, `[batch*nodes, classes]`. It has 23,040 parameters on Cora. As in the paper, weight decay
+ * applies only to the first layer.
  * @see Kipf, Welling, Semi-supervised classification with graph convolutional networks, ICLR 2017
  */
 export function gcn(options: GcnOptions): Model<GraphInputs> {

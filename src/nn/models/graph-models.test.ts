@@ -21,10 +21,10 @@ interface Case {
   readonly model: nn.Model
   readonly loss: LossName
   readonly batch: number
-  /** Divisor of the loss: rows, or positions that count. */
+  /** Divisor of the loss: the number of rows, or of positions with a target. */
   readonly divisor: number
   readonly target: readonly number[]
-  /** Of an int32 input; others are waves. */
+  /** Values of an int32 input. Float inputs are filled by `wave`. */
   readonly ids?: readonly number[]
 }
 
@@ -77,7 +77,7 @@ const cases: readonly Case[] = [
 const wave = (length: number, start: number, scale: number): Float64Array =>
   Float64Array.from({ length }, (_, j) => scale * Math.sin(start + j))
 
-describe('loss and gradients are those of PyTorch', () => {
+describe('loss and gradients match PyTorch', () => {
   test.each(cases)('$name', ({ name, model, loss, batch, divisor, target, ids }) => {
     const bound = bindBatch(nn.trainingGraph(model, loss), batch)
     const order = model.parameters.map((parameter) => `param:${parameter.name}`)
@@ -99,20 +99,23 @@ describe('loss and gradients are those of PyTorch', () => {
   })
 })
 
-test.each([nn.gcn({ ...graph, hidden: 4 }), nn.graphSage({ ...graph, ...small })])('$name exports with a free batch', async (model) => {
-  const values = Object.fromEntries(
-    model.parameters.map(({ name }, i) => [name, Float32Array.from(wave(nn.parameterLength(model.parameters[i]!), 1 + 17 * i, 0.3))]),
-  )
-  const session = await ort.InferenceSession.create(nn.exportOnnx(model, values))
-  const x = wave(2 * 6 * 5, 3, 0.5)
-  const { output } = await session.run({ nodes: new ort.Tensor('float32', Float32Array.from(x), [2, 6, 5]) })
-  const parameters = Object.entries(values).map(([name, array]) => [`param:${name}`, Float64Array.from(array)] as const)
-  const ours = evaluate(bindBatch(nn.inferenceGraph(model), 2), { ...Object.fromEntries(parameters), nodes: x })['output']!
-  expect(output!.dims).toEqual([12, 3])
-  for (const [i, value] of ours.entries()) expect(Math.abs(value - (output!.data[i] as number))).toBeLessThan(1e-5)
-})
+test.each([nn.gcn({ ...graph, hidden: 4 }), nn.graphSage({ ...graph, ...small })])(
+  '$name is exported with a dynamic batch size',
+  async (model) => {
+    const values = Object.fromEntries(
+      model.parameters.map(({ name }, i) => [name, Float32Array.from(wave(nn.parameterLength(model.parameters[i]!), 1 + 17 * i, 0.3))]),
+    )
+    const session = await ort.InferenceSession.create(nn.exportOnnx(model, values))
+    const x = wave(2 * 6 * 5, 3, 0.5)
+    const { output } = await session.run({ nodes: new ort.Tensor('float32', Float32Array.from(x), [2, 6, 5]) })
+    const parameters = Object.entries(values).map(([name, array]) => [`param:${name}`, Float64Array.from(array)] as const)
+    const ours = evaluate(bindBatch(nn.inferenceGraph(model), 2), { ...Object.fromEntries(parameters), nodes: x })['output']!
+    expect(output!.dims).toEqual([12, 3])
+    for (const [i, value] of ours.entries()) expect(Math.abs(value - (output!.data[i] as number))).toBeLessThan(1e-5)
+  },
+)
 
-describe('numbers of parameters', () => {
+describe('parameter counts', () => {
   test.each([
     ['gcn on Cora', nn.gcn({ edges, nodes: 2708, features: 1433, classes: 7 }), 23_040],
     ['matrix factorisation of MovieLens', nn.matrixFactorisation(), 204_477],
@@ -124,14 +127,14 @@ describe('numbers of parameters', () => {
     expect(model.numParameters).toBe(count)
   })
 
-  test('only the first layer of the graph network decays', () => {
+  test('only the first layer of gcn has weight decay', () => {
     const decays = nn.gcn({ ...graph }).parameters.map(({ name, decay }) => `${name} ${decay}`)
     expect(decays).toEqual(['c1.weight true', 'c2.weight false'])
   })
 })
 
-describe('refusals', () => {
-  test('edges of nodes that are not there, states without rows and columns, rows that are no graph', () => {
+describe('errors', () => {
+  test('rejects invalid edges, convolutions on flat states, and inputs that are not graphs', () => {
     for (const wrong of [[[0, 1]], [0, 1, 2], [0.5, 1], 'edges'] as unknown as number[][]) {
       expect(() => nn.gcn({ ...graph, edges: wrong })).toThrow(/^gcn: edges cannot be used — expected pairs of node numbers/)
     }

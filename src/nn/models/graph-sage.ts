@@ -9,17 +9,17 @@ import type { GraphInputs, GraphOptions } from './gcn.ts'
 
 /** Options of {@link graphSage}. */
 export interface GraphSageOptions extends GraphOptions {
-  /** Units of the hidden layers (default [64]). */
+  /** Sizes of the hidden layers (default: [64]). */
   readonly hidden?: readonly number[]
-  /** Of what every layer reads (default 0.5). */
+  /** Dropout rate for the input of every layer (default: 0.5). */
   readonly dropout?: number
 }
 
 /**
- * GraphSAGE with the mean aggregator: every layer is relu(W·[h ; mean of the neighbours' h] + b), the last one without relu; a sample is the
- * whole graph. Scores of every node, `[batch*nodes, classes]`.
- * Deviations from the paper: all neighbours instead of a sample of them, no scaling of the hidden values to length 1. The two halves of W
- * (`<layer>.self`, `<layer>.mean`) are multiplied apart, so that the mean is taken over the units of the layer instead of its inputs.
+ * GraphSAGE with the mean aggregator. Each layer computes relu(W·[h ; mean of the neighbours' h] + b), and the last one omits the ReLU. One
+ * sample is the whole graph, and the output is the logits of every node, `[batch*nodes, classes]`.
+ * Unlike the paper, it uses all neighbours instead of a sample, and does not normalise hidden vectors to length 1. The two halves of W
+ * (`<layer>.self`, `<layer>.mean`) are applied separately, so that the mean is computed on the layer's outputs instead of its inputs.
  * @see Hamilton, Ying, Leskovec, Inductive representation learning on large graphs, NeurIPS 2017, algorithm 1
  */
 export function graphSage(options: GraphSageOptions): Model<GraphInputs> {

@@ -35,11 +35,11 @@ describe('parameter counts', () => {
 })
 
 describe('shapes', () => {
-  test('a U-Net scores every pixel in a row of its own', () => {
+  test('a U-Net has one row of logits per pixel', () => {
     expect(nn.unet().graph.outputs[0]?.shape).toEqual(['batch*4096', 4])
   })
 
-  test('blocks of an Inception net keep or halve the image', () => {
+  test('Inception blocks keep or halve the image size', () => {
     const shapes = nn
       .inceptionV4()
       .graph.nodes.filter(({ op }) => op === 'concat')
@@ -47,7 +47,7 @@ describe('shapes', () => {
     expect([...new Set(shapes)]).toEqual(['160×73×73', '192×71×71', '384×35×35', '1024×17×17', '1536×8×8'])
   })
 
-  test('depths and sizes that cannot be are refused', () => {
+  test('rejects invalid depths and sizes', () => {
     expect(() => nn.resnetCifar(21)).toThrow('resnetCifar: the depth cannot be used — expected 6n + 2, got 21')
     expect(() => nn.wideResnet(27)).toThrow(ConfigError)
     expect(() => nn.resnet(51 as 50)).toThrow('resnet: there is no depth 51 — expected one of 18, 34, 50, 101, 152')
@@ -64,7 +64,7 @@ describe('training', () => {
     ['WRN-10-1', nn.wideResnet(10, 1, { dropout: 0.3 }), 'image'],
     ['ResNet with projections', nn.resnetCifar(8, { shortcut: 'projection', widths: [4, 6, 8] }), 'image'],
     ['residual attention', nn.resAttNet3d({ size: 16, widths: [2, 3] }), 'volume'],
-  ] as const)('a short step against the gradient lowers the loss by as much as it says: %s', async (_, model, input) => {
+  ] as const)('a small gradient step lowers the loss by the predicted amount: %s', async (_, model, input) => {
     const batchSize = 4
     await using executable = await compile(nn.trainingGraph(model, 'cross-entropy'), { batchSize })
     const arrays = Object.fromEntries(
@@ -88,7 +88,7 @@ describe('training', () => {
     const first = array('loss')[0] as number
     const trained = model.parameters.filter(({ update }) => update === undefined).map(({ name }) => name)
     const square = trained.reduce((sum, name) => sum + Math.hypot(...array(`gradient:${name}`)) ** 2, 0)
-    // So short that the loss is all but linear: it falls by one in a thousand.
+    // The step is so small that the loss is almost linear. It should fall by 0.1 %.
     const rate = (0.001 * first) / square
     for (const name of trained) {
       const gradient = array(`gradient:${name}`).slice()

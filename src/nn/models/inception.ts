@@ -9,24 +9,24 @@ import type { ImageModel } from './resnet.ts'
 
 /** Options of {@link inceptionV4}. */
 export interface InceptionOptions {
-  /** Default 1000. */
+  /** Number of classes (default: 1000). */
   readonly classes?: number
-  /** Height and width of the images (default 299). */
+  /** Height and width of the images (default: 299). */
   readonly size?: number
-  /** Every number of channels is divided by this (default 1). */
+  /** Divides the channel count of every layer (default: 1). */
   readonly divisor?: number
-  /** Blocks A, B and C (default 4, 7, 3). */
+  /** Numbers of blocks A, B and C (default: [4, 7, 3]). */
   readonly blocks?: readonly [number, number, number]
-  /** `'full'` for large images (default), `'small'`: one convolution, for images of 32 × 32. */
+  /** `'full'` for large images, or `'small'`, a single convolution for 32 × 32 images (default: `'full'`). */
   readonly stem?: 'full' | 'small'
-  /** Before the last layer (default 0.2). */
+  /** Dropout rate before the last layer (default: 0.2). */
   readonly dropout?: number
 }
 
-/** One convolution of a branch: filters and window. */
+/** One convolution of a branch. */
 type Step = readonly [channels: number, kernel: Size, options?: { readonly stride?: number; readonly valid?: true }]
 
-/** Draws branches of convolutions, all of them with batch norm and without bias. */
+/** Builds branches of convolutions, all with batch norm and without bias. */
 class Drawing {
   readonly #divisor: number
 
@@ -34,7 +34,7 @@ class Drawing {
     this.#divisor = divisor
   }
 
-  /** Convolutions one after the other; they keep the size, but for those that are strided or `valid`. */
+  /** Applies convolutions in sequence. They keep the image size unless they are strided or `valid`. */
   chain(x: Tensor, ...steps: readonly Step[]): Tensor {
     return steps.reduce((h, [channels, kernel, { stride = 1, valid } = {}]) => {
       const [high, wide] = typeof kernel === 'number' ? [kernel, kernel] : kernel
@@ -50,7 +50,7 @@ const smooth = (x: Tensor): Tensor => avgPool(x, 3, { stride: 1, padding: 1 })
 
 /**
  * Inception v4: stem, blocks A, reduction A, blocks B, reduction B, blocks C; 42,679,816 parameters.
- * @throws {ConfigError} CONFIG when the divisor does not divide the channels
+ * @throws {ConfigError} CONFIG if the divisor does not divide the channels
  * @see Szegedy, Ioffe, Vanhoucke, Alemi, Inception-v4, Inception-ResNet and the impact of residual connections on learning, AAAI 2017
  */
 export function inceptionV4(options: InceptionOptions = {}): ImageModel {
@@ -80,7 +80,7 @@ export function inceptionV4(options: InceptionOptions = {}): ImageModel {
   })
 }
 
-/** Inception v4 for images of 32 × 32: a sixteenth of the channels, one block of each kind, no dropout. */
+/** A small Inception v4 for 32 × 32 images: a sixteenth of the channels, one block of each type, no dropout. */
 export function inceptionNarrow(classes = 10): ImageModel {
   return inceptionV4({ classes, size: 32, divisor: 16, blocks: [1, 1, 1], stem: 'small', dropout: 0 })
 }

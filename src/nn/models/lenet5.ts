@@ -4,8 +4,8 @@ import type { Model } from '../model.ts'
 import { init } from '../parameter.ts'
 
 /**
- * LeNet-5 for 28 × 28 grey images and ten classes: 61,706 parameters, tanh, average pooling, Glorot initialisation.
- * Deviations from the paper: C3 sees all maps, the pools have no weights, the last layer is a plain dense one under softmax.
+ * LeNet-5 for 28 × 28 greyscale images and ten classes: 61,706 parameters, tanh, average pooling, Glorot initialisation.
+ * Unlike in the paper, C3 reads all feature maps, pooling has no weights, and the last layer is a dense layer for softmax.
  * @see LeCun, Bottou, Bengio, Haffner, Gradient-based learning applied to document recognition, Proc. IEEE 86(11), 1998, section II-B
  */
 export function lenet5(): Model<{ readonly image: readonly [1, 28, 28] }> {

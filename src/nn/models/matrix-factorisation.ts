@@ -7,15 +7,15 @@ import type { Tensor } from '../trace.ts'
 
 /** Options of {@link matrixFactorisation}. */
 export interface MatrixFactorisationOptions {
-  /** Default 671, as in `data.load('movielens')`. */
+  /** Number of users (default: 671, as in `data.load('movielens')`). */
   readonly users?: number
-  /** Default 9,066. */
+  /** Number of items (default: 9066). */
   readonly items?: number
-  /** Default 20. */
+  /** Number of latent factors (default: 20). */
   readonly factors?: number
-  /** Added to every prediction, a given number: the mean rating (default 3.5). */
+  /** The mean rating, a constant that is added to every prediction (default: 3.5). */
   readonly mean?: number
-  /** Standard deviation of the first factors (default 0.1). */
+  /** Standard deviation of the initial factors (default: 0.1). */
   readonly std?: number
 }
 
@@ -23,7 +23,8 @@ export interface MatrixFactorisationOptions {
 export type PairInputs = { readonly pair: { readonly shape: readonly [2]; readonly dtype: 'int32' } }
 
 /**
- * Biased matrix factorisation: mean + b_u + b_i + p_u·q_i, `[batch]`; 204,477 parameters by default. Biases start at 0, factors normal.
+ * Biased matrix factorisation: mean + b_u + b_i + p_u·q_i, `[batch]`, with 204,477 parameters by default. Biases are initialised with 0,
+ * and factors from a normal distribution.
  * @see Koren, Bell, Volinsky, Matrix factorization techniques for recommender systems, IEEE Computer 42(8), 2009, equation 4
  */
 export function matrixFactorisation(options: MatrixFactorisationOptions = {}): Model<PairInputs> {

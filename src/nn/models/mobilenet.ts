@@ -5,7 +5,7 @@ import type { Tensor } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'
 import type { ImageModel } from './resnet.ts'
 
-/** Stages: expansion, channels, blocks, stride of the first. */
+/** For each stage: expansion factor, channels, number of blocks, and stride of the first block. */
 const stages = [
   [1, 16, 1, 1],
   [6, 24, 2, 2],
@@ -18,15 +18,15 @@ const stages = [
 
 /** Options of {@link mobileNetV2}. */
 export interface MobileNetOptions {
-  /** Default 1000. */
+  /** Number of classes (default: 1000). */
   readonly classes?: number
-  /** Height and width of the images (default 224). */
+  /** Height and width of the images (default: 224). */
   readonly size?: number
-  /** Multiplies every number of channels, which is then rounded to a multiple of 8 (default 1). */
+  /** Width multiplier for all channel counts, which are then rounded to multiples of 8 (default: 1). */
   readonly width?: number
-  /** How many of the five halvings of the image are left out, the first ones: 3 for images of 32 × 32 (default 0). */
+  /** How many of the five stride-2 layers use stride 1 instead, starting with the first; use 3 for 32 × 32 images (default: 0). */
   readonly skippedStrides?: number
-  /** Before the last layer (default 0.2). */
+  /** Dropout rate before the last layer (default: 0.2). */
   readonly dropout?: number
 }
 
@@ -72,12 +72,12 @@ function invertedResidual(x: Tensor, name: string, channels: number, stride: num
   return stride === 1 && before === channels ? add(x, h) : h
 }
 
-/** Names of a convolution and its norm in a list of layers. */
+/** The names of a convolution and its batch norm, numbered as in PyTorch's `Sequential`. */
 function names(list: string, first: number): { readonly name: string; readonly normName: string } {
   return { name: `${list}.${first}`, normName: `${list}.${first + 1}` }
 }
 
-/** The nearest multiple of 8 that is at least 90 % of the number. */
+/** The nearest multiple of 8 that is at least 90 % of `channels`. */
 function rounded(channels: number): number {
   const nearest = Math.max(8, Math.floor((channels + 4) / 8) * 8)
   return nearest < 0.9 * channels ? nearest + 8 : nearest

@@ -3,7 +3,7 @@ import * as nn from '../index.ts'
 
 type Build = (options: object) => unknown
 
-/** Every ready-made model that takes options. */
+/** All built-in models that take options. */
 const models: Readonly<Record<string, Build>> = {
   actorCritic: nn.actorCritic as Build,
   albert: nn.albert as Build,
@@ -29,17 +29,17 @@ const models: Readonly<Record<string, Build>> = {
   wideResnet: (options) => nn.wideResnet(28, 10, options),
 }
 
-test.each(Object.entries(models))('%s refuses an option that it does not have', (name, build) => {
+test.each(Object.entries(models))('%s rejects an unknown option', (name, build) => {
   expect(() => build({ colour: 'red' })).toThrow(`${name}: no option colour — expected `)
 })
 
-test('an option of another kind is named', () => {
+test('the error names an option with the wrong type', () => {
   expect(() => nn.unet({ classes: 0 })).toThrow('unet: classes cannot be used — expected a positive integer, got 0')
   expect(() => nn.dqn({ state: [4], actions: 2, body: { kind: 'resnet' as 'mlp' } })).toThrow('body: kind cannot be used — expected one of')
   expect(() => nn.lstmLm({ steps: 2.5 })).toThrow('lstmLm: steps cannot be used')
 })
 
-test('an option that is left out and has no default is named', () => {
+test('the error names a missing required option', () => {
   expect(() => (nn.transformerLm as Build)({})).toThrow(
     'transformerLm: vocabulary cannot be used — expected a positive integer, got nothing',
   )

@@ -7,22 +7,22 @@ import type { TokenInputs } from './token-inputs.ts'
 
 /** Options of {@link lstmLm} and {@link gruLm}. */
 export interface RecurrentLmOptions {
-  /** Number of words (default 10,000, Penn Treebank). */
+  /** Vocabulary size (default: 10000, as in Penn Treebank). */
   readonly vocabulary?: number
-  /** Width of the embedding and of the recurrent layers (default 200). */
+  /** Width of the embedding and of the recurrent layers (default: 200). */
   readonly width?: number
-  /** Default 2. */
+  /** Number of recurrent layers (default: 2). */
   readonly layers?: number
-  /** Words that one batch advances in the text (default 35). */
+  /** Sequence length: the number of words per row of a batch (default: 35). */
   readonly steps?: number
-  /** On the embedding, between the layers and before the output (default 0, none). */
+  /** Dropout rate after the embedding, between the layers and before the output (default: 0). */
   readonly dropout?: number
 }
 
 /**
- * Language model of words on long short-term memory; the state is carried from batch to batch, so each row of the batches must go through
- * a text in order. Scores of the next word at every position, `[batch*steps, vocabulary]`. The defaults are the paper's small model,
- * 4,651,600 parameters; all start in U(±0.1).
+ * Word-level LSTM language model. The state is carried from batch to batch, so each row must continue the text of the same row in the
+ * previous batch. The output is the logits of the next word at every position, `[batch*steps, vocabulary]`. The defaults give the paper's
+ * small model, with 4,651,600 parameters, all initialised from U(±0.1).
  * @see Zaremba, Sutskever, Vinyals, Recurrent neural network regularization, arXiv 1409.2329, 2014
  */
 export function lstmLm(options: RecurrentLmOptions = {}): Model<TokenInputs> {
@@ -30,7 +30,7 @@ export function lstmLm(options: RecurrentLmOptions = {}): Model<TokenInputs> {
 }
 
 /**
- * {@link lstmLm} on gated recurrent units, cells of three quarters of the weights. 4,491,600 parameters by default.
+ * Like {@link lstmLm}, but with GRU cells, which have three quarters of the weights. It has 4,491,600 parameters by default.
  * @see Cho et al., Learning phrase representations using RNN encoder-decoder for statistical machine translation, EMNLP 2014 (the unit)
  * @see Mikolov et al., Recurrent neural network based language model, Interspeech 2010 (the task)
  */
@@ -38,7 +38,7 @@ export function gruLm(options: RecurrentLmOptions = {}): Model<TokenInputs> {
   return recurrentLm('gru', gru, [], options)
 }
 
-/** @param values - Extent of what a cell carries beside its width: h and c, or h alone */
+/** @param values - Extra dimensions of a cell's state: `[2]` for h and c, `[]` for h only */
 function recurrentLm(name: 'lstm' | 'gru', cell: typeof lstm, values: readonly number[], options: RecurrentLmOptions): Model<TokenInputs> {
   const { count, notNegative } = kinds
   requireOptions(`${name}Lm`, options, { vocabulary: count, width: count, layers: count, steps: count, dropout: notNegative })

@@ -8,19 +8,21 @@ import { convNorm3d } from './conv-norm.ts'
 
 /** Options of {@link resAttNet3d}. */
 export interface ResAttNetOptions {
-  /** Default 2. */
+  /** Number of classes (default: 2). */
   readonly classes?: number
-  /** Depth, height and width of the volumes (default 32). */
+  /** Depth, height and width of the volumes (default: 32). */
   readonly size?: number
-  /** Channels of the stages, each with one attention module; every stage halves the volume, the first with its stem (default 8, 16, 32). */
+  /**
+   * Channels of each stage (default: [8, 16, 32]). Each stage has one attention module and halves the size; the first does so in its stem.
+   */
   readonly widths?: readonly number[]
 }
 
 /**
- * Residual attention network for volumes `[1, 32, 32, 32]`: residual blocks whose result T a mask M in (0, 1) raises, (1 + M)·T; the mask
- * comes from a branch that sees the volume at half the size and so has a wider view. Small, and with nearest neighbours where the papers
- * interpolate.
- * @throws {ConfigError} CONFIG when the size cannot be halved for each stage and once more
+ * Residual attention network for `[1, 32, 32, 32]` volumes. A mask M in (0, 1) amplifies the output T of a residual block to (1 + M)·T. The
+ * mask branch works at half the resolution, so it has a larger receptive field. The model is smaller than in the papers, and upsamples by
+ * nearest neighbours instead of interpolating.
+ * @throws {ConfigError} CONFIG unless the size can be halved once per stage and once more
  * @see Wang et al., Residual attention network for image classification, CVPR 2017
  * @see Zhang et al., An explainable 3D residual self-attention deep neural network for joint atrophy localization and Alzheimer's disease
  *   diagnosis using structural MRI, IEEE Journal of Biomedical and Health Informatics, 2021
@@ -53,7 +55,7 @@ function residual(x: Tensor, name: string, width: number, stride = 1): Tensor {
   return relu(add(h, batchNorm(projected, { name: `${name}.shortcut.norm` })))
 }
 
-/** Trunk T and mask M of x: (1 + M)·T. */
+/** Computes (1 + M)·T from the trunk branch T and the mask branch M. */
 function attention(x: Tensor, name: string): Tensor {
   const width = Number(x.shape[1])
   const trunk = residual(x, `${name}.trunk`, width)

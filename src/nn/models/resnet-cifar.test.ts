@@ -5,7 +5,7 @@ import type { NumericArray } from '../../memory/dtype.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'
 
-/** PyTorch's numbers for one step, see `residual_net.py`. */
+/** PyTorch's results for one step; see `residual_net.py`. */
 interface Golden {
   readonly loss: number
   readonly gradients: readonly number[]
@@ -24,7 +24,7 @@ function hashed(k: number, length: number): Float64Array {
 
 const batchSize = 5
 
-test('loss, gradients, running statistics and evaluation of a small residual net equal those of PyTorch', async () => {
+test('loss, gradients, running statistics and evaluation of a small ResNet match PyTorch', async () => {
   const model = nn.resnetCifar(8, { widths: [4, 6, 8], size: 8 })
   const trained = model.parameters.filter(({ update }) => update === undefined)
   const statistics = model.parameters.filter(({ update }) => update === 'statistic')
@@ -51,7 +51,7 @@ test('loss, gradients, running statistics and evaluation of a small residual net
     expect(norm / (golden.gradients[k] as number), name).toBeCloseTo(1, 4)
   })
   statistics.forEach(({ name }, k) => {
-    // What a step does, whatever the optimiser.
+    // A step updates the statistics in this way with every optimiser.
     const values = array(`param:${name}`).map((value, i) => value - (array(`gradient:${name}`)[i] as number))
     for (const [i, value] of golden.statistics[k]?.entries() ?? []) expect(values[i], `${name}[${i}]`).toBeCloseTo(value, 5)
     array(`param:${name}`).set(values)

@@ -10,22 +10,22 @@ import type { ImageModel } from './resnet.ts'
 
 /** Options of {@link resnetCifar}. */
 export interface ResnetCifarOptions {
-  /** Default 10. */
+  /** Number of classes (default: 10). */
   readonly classes?: number
-  /** Height and width of the images (default 32). */
+  /** Height and width of the images (default: 32). */
   readonly size?: number
-  /** Channels of the three stages (default 16, 32, 64). */
+  /** Channels of the three stages (default: [16, 32, 64]). */
   readonly widths?: readonly [number, number, number]
   /**
-   * What a block that halves the image adds its residual to: every second pixel, with zeros for the new channels ("option A" of the paper,
-   * default), or a 1 × 1 convolution ("option B").
+   * The shortcut of a block that halves the image (default: `'pad'`). `'pad'` takes every second pixel and fills the new channels with
+   * zeros ("option A" in the paper). `'projection'` uses a 1 × 1 convolution ("option B").
    */
   readonly shortcut?: 'pad' | 'projection'
 }
 
 /**
- * Residual network for small images, 6n + 2 layers with weights: ResNet-20 has 269,722 parameters with padded shortcuts and ten classes,
- * ResNet-32 464,154, ResNet-110 1,727,962.
+ * Residual network for small images, with 6n + 2 weight layers. With padded shortcuts and ten classes, ResNet-20 has 269,722 parameters,
+ * ResNet-32 has 464,154, and ResNet-110 has 1,727,962.
  * @throws {ConfigError} CONFIG unless the depth is 6n + 2
  * @see He, Zhang, Ren, Sun, Deep residual learning for image recognition, CVPR 2016, section 4.2
  */
@@ -59,7 +59,7 @@ function paddedBlock(
 ): Tensor {
   let h = convNorm(x, width, 3, { name: `${name}.conv1`, normName: `${name}.bn1`, stride, padding: 1 })
   h = convNorm(h, width, 3, { name: `${name}.conv2`, normName: `${name}.bn2`, padding: 1, activation: 'none' })
-  // The mean over windows of one pixel is that pixel.
+  // Pooling with a 1 × 1 window subsamples the image.
   const sampled = stride === 1 ? x : avgPool(x, 1, { stride, name: `${name}.sample` })
   const missing = width - Number(x.shape[1])
   if (missing === 0) return relu(add(h, sampled))

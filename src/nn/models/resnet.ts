@@ -6,14 +6,14 @@ import type { Model } from '../model.ts'
 import type { Tensor } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'
 
-/** A model of colour images. */
+/** A model for colour images. */
 export type ImageModel = Model<{ readonly image: readonly [number, number, number] }>
 
 /** Options of {@link resnet}. */
 export interface ResnetOptions {
-  /** Default 1000. */
+  /** Number of classes (default: 1000). */
   readonly classes?: number
-  /** Height and width of the images (default 224). */
+  /** Height and width of the images (default: 224). */
   readonly size?: number
 }
 
@@ -27,10 +27,11 @@ const depths = {
 } as const
 
 /**
- * Residual network for ImageNet: 11,689,512 (18), 25,557,032 (50), 44,549,160 (101) or 60,192,808 (152) parameters. Where a block changes the
- * shape, its shortcut is a projection. In a bottleneck the 3 × 3 convolution has the stride (the paper: the first 1 × 1), as is customary.
- * @param depth - Layers with weights
- * @throws {ConfigError} CONFIG for another depth
+ * Residual network for ImageNet, with 11,689,512 (depth 18), 25,557,032 (50), 44,549,160 (101) or 60,192,808 (152) parameters. Blocks that
+ * change the shape have projection shortcuts. As is customary, a bottleneck has its stride in the 3 × 3 convolution; the paper has it in
+ * the first 1 × 1 convolution.
+ * @param depth - Number of weight layers: 18, 34, 50, 101 or 152
+ * @throws {ConfigError} CONFIG for any other depth
  * @see He, Zhang, Ren, Sun, Deep residual learning for image recognition, CVPR 2016
  */
 export function resnet(depth: keyof typeof depths, options: ResnetOptions = {}): ImageModel {
@@ -39,7 +40,7 @@ export function resnet(depth: keyof typeof depths, options: ResnetOptions = {}):
   const plan = depths[depth]
   if (plan === undefined) {
     throw new ConfigError(
-      `resnet: there is no depth ${String(depth)} — expected one of ${Object.keys(depths).join(', ')} (resnetCifar takes 6n + 2)`,
+      `resnet: unknown depth ${String(depth)} — expected one of ${Object.keys(depths).join(', ')} (use resnetCifar for 6n + 2)`,
     )
   }
   return model(`resnet-${depth}`, { image: [3, size, size] }, ({ image }) => {

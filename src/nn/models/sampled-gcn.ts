@@ -7,26 +7,26 @@ import type { NodeOptions } from './gcn.ts'
 
 /** Options of {@link sampledGcn}. */
 export interface SampledGcnOptions extends NodeOptions {
-  /** How many neighbours are drawn of a node, of each of those, and so on: one layer for each. */
+  /** Number of neighbours that are sampled per node at each hop. The model has one layer per hop. */
   readonly fanOut: readonly number[]
-  /** Units of the hidden layers (default 64). */
+  /** Size of the hidden layers (default: 64). */
   readonly hidden?: number
-  /** Of the hidden values (default 0.5). */
+  /** Dropout rate for the hidden layers (default: 0.5). */
   readonly dropout?: number
 }
 
-/** Input of a network of drawn neighbours: `tree`, numbers of nodes, the first along every dim the node itself. */
+/** Input of {@link sampledGcn}: `tree`, the ids of the sampled nodes. Along each dimension, the first entry is the node itself. */
 export type TreeInputs = { readonly tree: { readonly shape: readonly number[]; readonly dtype: 'int32' } }
 
 const counts: Kind = {
-  expected: 'how many neighbours are drawn in each step, such as [10, 10]',
+  expected: 'the number of neighbours to sample at each hop, such as [10, 10]',
   fits: (value) => Array.isArray(value) && value.length > 0 && value.every((each) => kinds.count.fits(each)),
 }
 
 /**
- * A graph convolutional network that sees some neighbours of a node, drawn by chance, and some of theirs: every layer is relu(W·mean + b) over a node and those that were drawn for
- * it, the last one without relu. Scores of the nodes asked for, `[batch, classes]`. What is known of the nodes is the table `nodes.weight`: give it its
- * values and freeze it, or it is drawn by chance and learned.
+ * Graph convolutional network on randomly sampled neighbourhoods. Each layer computes relu(W·mean + b) over a node and its sampled
+ * neighbours, and the last one omits the ReLU. The output is the logits of the root nodes, `[batch, classes]`. The node features are the
+ * table `nodes.weight`. Set its values and freeze it; otherwise it is initialised randomly and learned.
  *
  * @example
  * ```ts

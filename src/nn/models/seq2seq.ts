@@ -7,21 +7,21 @@ import type { TokenInputs } from './token-inputs.ts'
 
 /** Options of {@link seq2seq}. */
 export interface Seq2seqOptions {
-  /** Words of the source language, 0 (padding) among them. */
+  /** Vocabulary size of the source language, including the padding token 0. */
   readonly sourceVocabulary: number
-  /** Words of the target language. */
+  /** Vocabulary size of the target language. */
   readonly targetVocabulary: number
-  /** Length of all sources; shorter ones end in zeros. */
+  /** Length of the source sequences; shorter ones are padded with zeros. */
   readonly sourceSteps: number
-  /** Length of all targets. */
+  /** Length of the target sequences. */
   readonly targetSteps: number
-  /** Width of embeddings and recurrent layers (default 128). */
+  /** Width of embeddings and recurrent layers (default: 128). */
   readonly width?: number
-  /** Layers of the encoder, and of the decoder (default 2). */
+  /** Number of layers in each of the encoder and the decoder (default: 2). */
   readonly layers?: number
 }
 
-/** Options of networks that translate. */
+/** Option checks that all translation models share. */
 export const pairOptions = {
   sourceVocabulary: required(kinds.count),
   targetVocabulary: required(kinds.count),
@@ -30,10 +30,10 @@ export const pairOptions = {
 } as const satisfies KnownOptions
 
 /**
- * Translation by an encoder and a decoder of gated recurrent units with global dot-product attention. A sample is the source and the target
- * before each word (which starts with a start sign), one after the other: `tokens` `[sourceSteps + targetSteps]`, 0 is padding. Scores of the target word
- * at every position, `[batch*targetSteps, targetVocabulary]`; a target of −1 where the sentence has ended is ignored. Words start in N(0, 1), the rest in
- * U(±1/√inputs).
+ * Translation model: a GRU encoder and decoder with global dot-product attention. The input `tokens`, `[sourceSteps + targetSteps]`, is the
+ * source followed by the target, which is shifted right by a start token; 0 is padding. The output is the logits of the target word at
+ * every position, `[batch*targetSteps, targetVocabulary]`. Use the target −1 after the end of a sentence to ignore those positions.
+ * Embeddings are initialised from N(0, 1), and all other parameters from U(±1/√inputs).
  * @see Sutskever, Vinyals, Le, Sequence to sequence learning with neural networks, NeurIPS 2014
  * @see Luong, Pham, Manning, Effective approaches to attention-based neural machine translation, EMNLP 2015
  */

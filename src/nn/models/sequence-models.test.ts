@@ -8,14 +8,14 @@ import * as nn from '../index.ts'
 
 type Arrays = Record<string, F32 | I32>
 
-/** Weights of a model from its initialisers. */
+/** The initial parameters of a model. */
 function weightsOf(model: nn.Model): Arrays {
   const arrays = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
   nn.initialise(model.parameters, 5, arrays)
   return Object.fromEntries(Object.entries(arrays).map(([name, values]) => [`param:${name}`, values]))
 }
 
-/** Scores, and carried states, for rows of tokens. */
+/** Computes the logits and carried states for rows of tokens. */
 async function scores(model: nn.Model, tokens: readonly (readonly number[])[], weights: Arrays, carried: Arrays = {}): Promise<Arrays> {
   await using executable = await compile(nn.inferenceGraph(model), { batchSize: tokens.length })
   const arrays: Arrays = { ...weights, tokens: Int32Array.from(tokens.flat()) }
@@ -30,7 +30,7 @@ async function scores(model: nn.Model, tokens: readonly (readonly number[])[], w
 const words = (rows: number, steps: number, vocabulary: number): number[][] =>
   Array.from({ length: rows }, (_, row) => Array.from({ length: steps }, (_, t) => Math.floor(vocabulary * u(3, 4, row, t))))
 
-describe('numbers of parameters', () => {
+describe('parameter counts', () => {
   test.each([
     // Zaremba et al.'s small model: 10,000·200 + 2·(4·200·401) + 10,000·201.
     [4_651_600, nn.lstmLm()],
@@ -59,7 +59,7 @@ describe.each([
   ['lstm', nn.lstmLm({ vocabulary: 30, width: 8, steps: 4 }), nn.lstmLm({ vocabulary: 30, width: 8, steps: 8 })],
   ['gru', nn.gruLm({ vocabulary: 30, width: 8, steps: 4 }), nn.gruLm({ vocabulary: 30, width: 8, steps: 8 })],
 ] as const)('a language model on %s', (_, short, long) => {
-  test('reads two batches with a carried state like one batch of twice the length', async () => {
+  test('two batches with a carried state give the same result as one batch of twice the length', async () => {
     const text = words(3, 8, 30)
     const weights = weightsOf(long)
     const whole = await scores(long, text, weights)
@@ -114,7 +114,7 @@ describe('an exported file', () => {
     const session = await ort.InferenceSession.create(nn.exportOnnx(model, named))
     const steps = (model.inputs.tokens as { readonly shape: readonly number[] }).shape[0] as number
     for (const rows of [1, 3]) {
-      // Segment numbers of ALBERT are 0 and 1, and tokens may be.
+      // ALBERT's segment ids must be 0 or 1, and these are valid tokens, too.
       const tokens = words(rows, steps, 2)
       const expected = await scores(model, tokens, weights)
       const feeds: Record<string, ort.Tensor> = { tokens: new ort.Tensor('int32', Int32Array.from(tokens.flat()), [rows, steps]) }
@@ -132,7 +132,7 @@ describe('an exported file', () => {
 })
 
 describe('transformers', () => {
-  test.each(['pre', 'post'] as const)('a causal position does not see what comes after it: %s-norm', async (norm) => {
+  test.each(['pre', 'post'] as const)('a causal position does not depend on later positions: %s-norm', async (norm) => {
     const model = nn.transformerLm({ vocabulary: 20, steps: 6, width: 16, layers: 2, heads: 4, norm })
     const weights = weightsOf(model)
     const text = words(2, 6, 19)
@@ -143,7 +143,7 @@ describe('transformers', () => {
     expect(a.subarray(4 * 20, 6 * 20)).not.toEqual(b.subarray(4 * 20, 6 * 20))
   })
 
-  test('a classifier does not see padding', async () => {
+  test('a classifier ignores padding', async () => {
     const options = { vocabulary: 20, width: 16, layers: 2, heads: 4, classes: 3 }
     const [short, long] = [nn.transformerEncoder({ ...options, steps: 5 }), nn.transformerEncoder({ ...options, steps: 7 })]
     const weights = weightsOf(long)
@@ -159,7 +159,7 @@ describe('transformers', () => {
     expect(worst).toBeLessThan(1e-5)
   })
 
-  test('a translator sees all of the source but its padding, and of the target what is before', async () => {
+  test('a translation model depends on the source without its padding, and on earlier target tokens', async () => {
     const size = { sourceVocabulary: 20, targetVocabulary: 20, sourceSteps: 4, targetSteps: 3, width: 16, layers: 2, heads: 4 }
     const model = nn.transformerSeq2seq(size)
     const weights = weightsOf(model)
@@ -174,7 +174,7 @@ describe('transformers', () => {
     expect(laterWord[2]).not.toEqual(plain[2])
     const otherSource = await outputOf([3, 7, 6, 0, 1, 8, 9])
     for (const [position, row] of otherSource.entries()) expect(row).not.toEqual(plain[position])
-    // What stands for padding does not count: neither its word nor its position.
+    // Neither the token embedding nor the position embedding of padding affects the output.
     const given = { ...weights }
     for (const [name, row] of Object.entries({ 'param:encoder.tokens.weight': 0, 'param:encoder.positions.weight': 3 }))
       given[name] = Float32Array.from(weights[name] as Float32Array, (value, i) => (Math.floor(i / 16) === row ? value + 1 : value))
@@ -193,7 +193,7 @@ describe('transformers', () => {
   })
 })
 
-describe('shared and carried', () => {
+describe('shared parameters and carried states', () => {
   test('one parameter in two layers gets the sum of their gradients', async () => {
     const tied = nn.model('tied', { x: [3] }, ({ x }) => {
       const weight = nn.parameter(x, 'w', [3, 3])
@@ -264,7 +264,7 @@ describe('shared and carried', () => {
     }
   })
 
-  test('a carried state must be handed on, in its own shape', () => {
+  test('a carried state needs a next value with the same shape', () => {
     const lost = (): nn.Model => nn.model('lost', { x: [4] }, ({ x }) => nn.add(x, nn.carry(x, 's', [4])))
     expect(lost).toThrow('lost: the carried state s is never handed on — expected a value for the next batch (nn.carryOut)')
     const bent = (): nn.Model =>

@@ -3,21 +3,25 @@ import { kinds, oneOf, requireOptions } from '../../option-checks.ts'
 import { conv2d, dense, flatten, relu, tanh } from '../layers/index.ts'
 import type { Tensor } from '../trace.ts'
 
-/** A network that reads a state and gives features to the heads of an agent. */
+/** The network that turns a state into features for the heads of an agent. */
 export interface StateBody {
   /**
-   * `nature`: convolutions 32 of 8²/4, 64 of 4²/2, 64 of 3², 512 units (Mnih et al., Nature 518, 2015). `a3c`: 16 of 8²/4, 32 of 4²/2, 256 units
-   * (Mnih et al., ICML 2016). `minatar`: 16 of 3², 128 units (Young, Tian, MinAtar, 2019). `mlp`: the units of `hidden`.
-   * Default: `mlp` for states without rows and columns, otherwise `nature` from 36 × 36 on, and `minatar` below.
+   * The architecture. Convolutions are written as filters × size²/stride.
+   * - `nature`: 32 × 8²/4, 64 × 4²/2, 64 × 3², then 512 units (Mnih et al., Nature 518, 2015).
+   * - `a3c`: 16 × 8²/4, 32 × 4²/2, then 256 units (Mnih et al., ICML 2016).
+   * - `minatar`: 16 × 3², then 128 units (Young, Tian, MinAtar, 2019).
+   * - `mlp`: dense layers with the sizes in `hidden`.
+   *
+   * The default is `nature` for images of at least 36 × 36, `minatar` for smaller images, and `mlp` for other states.
    */
   readonly kind?: 'nature' | 'a3c' | 'minatar' | 'mlp'
-  /** Of `mlp` (default [64, 64]). */
+  /** Hidden layer sizes of `mlp` (default: [64, 64]). */
   readonly hidden?: readonly number[]
-  /** Of `mlp` (default relu). */
+  /** Activation of `mlp` (default: `'relu'`). */
   readonly activation?: 'relu' | 'tanh'
 }
 
-/** Filters, kernel, stride of each convolution, and the units after them. */
+/** Filters, kernel size and stride of each convolution, and the size of the dense layer after them. */
 const convolutions = {
   nature: {
     layers: [
@@ -38,10 +42,10 @@ const convolutions = {
 } as const
 
 /**
- * The features of a state, `[batch, units]`.
+ * Computes the features of a state, `[batch, units]`.
  * @param x - `[batch, values]`, or `[batch, channels, height, width]`
- * @param prefix - Of the layers' names, for agents with several bodies
- * @throws {ConfigError} CONFIG for convolutions on a state without rows and columns
+ * @param prefix - Prefix of the layer names, for agents with several bodies
+ * @throws {ConfigError} CONFIG if the body has convolutions and the state is not an image
  */
 export function stateFeatures(x: Tensor, body: StateBody = {}, prefix = ''): Tensor {
   requireOptions('body', body, { kind: oneOf(...Object.keys(convolutions), 'mlp'), hidden: kinds.array, activation: oneOf('relu', 'tanh') })

@@ -8,19 +8,19 @@ import type { TransformerBlockOptions } from '../layers/index.ts'
 import { pairOptions, type Seq2seqOptions } from './seq2seq.ts'
 import type { TokenInputs } from './token-inputs.ts'
 
-/** Size of the blocks of a transformer. */
+/** The size of a Transformer model. */
 export interface TransformerSize {
-  /** Width of the residual stream (default 128). */
+  /** Width of the residual stream (default: 128). */
   readonly width?: number
-  /** Blocks (default 4). */
+  /** Number of blocks (default: 4). */
   readonly layers?: number
-  /** Attention heads; divides the width (default 4). */
+  /** Number of attention heads; must divide the width (default: 4). */
   readonly heads?: number
-  /** Hidden units of the feed-forward parts (default 4 × width). */
+  /** Hidden size of the feed-forward sublayers (default: 4 × width). */
   readonly feedForward?: number
-  /** See `transformerBlock` (default `'pre'`, with a last norm). */
+  /** See `transformerBlock`. `'pre'` also adds a final layer norm (default: `'pre'`). */
   readonly norm?: 'pre' | 'post'
-  /** Default 0, none. */
+  /** Dropout rate (default: 0). */
   readonly dropout?: number
 }
 
@@ -37,9 +37,9 @@ const textOptions = { ...sizeOptions, vocabulary: required(kinds.count), steps: 
 
 /** Options of {@link transformerLm}. */
 export interface TransformerOptions extends TransformerSize {
-  /** Numbers that tokens can be. */
+  /** Vocabulary size. */
   readonly vocabulary: number
-  /** Length of every text (default 64). */
+  /** Sequence length (default: 64). */
   readonly steps?: number
 }
 
@@ -48,14 +48,14 @@ export interface TransformerEncoderOptions extends TransformerOptions {
   readonly classes: number
 }
 
-/** Options of {@link transformerSeq2seq}; `layers` are those of the encoder, and of the decoder. */
+/** Options of {@link transformerSeq2seq}. The encoder and the decoder each have `layers` blocks. */
 export type TransformerSeq2seqOptions = TransformerSize & Omit<Seq2seqOptions, 'width' | 'layers'>
 
 /**
- * Language model: a transformer whose positions see what is before them. Scores of the next token at every position,
- * `[batch*steps, vocabulary]`. Weights and tables start in N(0, 0.02²).
+ * Causal Transformer language model. The output is the logits of the next token at every position, `[batch*steps, vocabulary]`. Weights and
+ * embeddings are initialised from N(0, 0.02²).
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017
- * @see Radford et al., Improving language understanding by generative pre-training, 2018 (the decoder alone)
+ * @see Radford et al., Improving language understanding by generative pre-training, 2018 (decoder only)
  */
 export function transformerLm(options: TransformerOptions): Model<TokenInputs> {
   requireOptions('transformerLm', options, textOptions)
@@ -67,8 +67,8 @@ export function transformerLm(options: TransformerOptions): Model<TokenInputs> {
 }
 
 /**
- * Classifier of texts: a transformer whose positions see each other, but for padding (token 0), and the mean over the others. Scores
- * `[batch, classes]`.
+ * Transformer text classifier. It masks padding (token 0), and averages over the other positions. The output is the logits, `[batch,
+ * classes]`.
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017 (the encoder)
  */
 export function transformerEncoder(options: TransformerEncoderOptions): Model<TokenInputs> {
@@ -82,8 +82,8 @@ export function transformerEncoder(options: TransformerEncoderOptions): Model<To
 }
 
 /**
- * Translation by an encoder, whose positions see each other, and a decoder, whose positions see what is before them and all of the source. A
- * sample is that of `seq2seq`, and so are the scores, `[batch*targetSteps, targetVocabulary]`. Positions are learned and tables are not tied.
+ * Encoder-decoder Transformer model for translation. It has the same input as `seq2seq`, and the same output, `[batch*targetSteps,
+ * targetVocabulary]`. Position embeddings are learned, and embeddings are not tied.
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017
  */
 export function transformerSeq2seq(options: TransformerSeq2seqOptions): Model<TokenInputs> {
@@ -120,7 +120,7 @@ function body(
   return norm === 'pre' ? layerNorm(h, { name: `${prefix}norm` }) : h
 }
 
-/** Mean over the positions that are no padding: a softmax over 0 and −10⁹ is the uniform distribution over the former. */
+/** Mean over the positions that are not padding. A softmax of 0 for tokens and −10⁹ for padding gives the uniform weights. */
 function meanOfText(h: Tensor, padding: Tensor): Tensor {
   const { builder } = h
   const [batch, steps, width] = h.shape as ['batch', number, number]

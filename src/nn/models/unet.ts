@@ -9,20 +9,20 @@ import { convNorm } from './conv-norm.ts'
 
 /** Options of {@link unet}. */
 export interface UnetOptions {
-  /** Default 4. */
+  /** Number of classes (default: 4). */
   readonly classes?: number
-  /** Height and width of the images (default 64). */
+  /** Height and width of the images (default: 64). */
   readonly size?: number
-  /** Channels of the images (default 1). */
+  /** Channels of the images (default: 1). */
   readonly channels?: number
-  /** Channels of the levels, each twice those of the one above (default 16, 32, 64). */
+  /** Channels of each level, normally doubling from one to the next (default: [16, 32, 64]). */
   readonly widths?: readonly number[]
 }
 
 /**
- * U-Net for the segmentation of images, with batch norm and convolutions that keep the size: scores of the classes of every pixel,
- * `[batch*pixels, classes]`, in the order of the rows of the image. 117,124 parameters.
- * @throws {ConfigError} CONFIG when the size cannot be halved often enough
+ * U-Net for image segmentation, with batch norm, padded convolutions and 117,124 parameters. The output is the logits of every pixel in
+ * row-major order, `[batch*pixels, classes]`.
+ * @throws {ConfigError} CONFIG if the size cannot be halved for each level
  * @see Ronneberger, Fischer, Brox, U-Net: convolutional networks for biomedical image segmentation, MICCAI 2015
  */
 export function unet(options: UnetOptions = {}): Model<{ readonly image: readonly [number, number, number] }> {
@@ -42,7 +42,7 @@ export function unet(options: UnetOptions = {}): Model<{ readonly image: readonl
     let h = levels.at(-1) as Tensor
     for (let k = widths.length - 2; k >= 0; k--) {
       const width = widths[k] as number
-      // As in PyTorch, where the fan of a transposed filter counts its results.
+      // As in PyTorch, which computes the fan-in of a transposed convolution from its output channels.
       const start = { init: init.uniform(1 / Math.sqrt(4 * width)) }
       const raised = convTranspose2d(h, width, 2, { name: `raise${k}`, stride: 2, ...start })
       h = twice(concat([raised, levels[k] as Tensor], 1), width, `up${k}`)

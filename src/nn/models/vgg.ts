@@ -4,7 +4,7 @@ import { batchNorm, conv2d, dense, dropout, flatten, maxPool, relu } from '../la
 import { model } from '../model.ts'
 import type { ImageModel } from './resnet.ts'
 
-/** Channels of the 3 × 3 convolutions of each configuration; a stage ends with a pool. */
+/** Channels of the 3 × 3 convolutions in each stage of each configuration. Every stage ends with max pooling. */
 const configurations = {
   A: [[64], [128], [256, 256], [512, 512], [512, 512]],
   B: [
@@ -32,17 +32,17 @@ const configurations = {
 
 /** Options of {@link vgg}. */
 export interface VggOptions {
-  /** Default 1000. */
+  /** Number of classes (default: 1000). */
   readonly classes?: number
-  /** Height and width of the images, a multiple of 32 (default 224). */
+  /** Height and width of the images, a multiple of 32 (default: 224). */
   readonly size?: number
-  /** Every number of channels is divided by this (default 1). */
+  /** Divides the channel count of every layer (default: 1). */
   readonly divisor?: number
-  /** Units of the two hidden dense layers (default 4096). */
+  /** Size of the two hidden dense layers (default: 4096). */
   readonly hidden?: number
-  /** Between the dense layers (default 0.5). */
+  /** Dropout rate between the dense layers (default: 0.5). */
   readonly dropout?: number
-  /** Batch norm behind every convolution (default false). */
+  /** Whether to add batch norm after every convolution (default: false). */
   readonly batchNorm?: boolean
 }
 
@@ -63,13 +63,11 @@ export function vgg(configuration: keyof typeof configurations, options: VggOpti
   const { classes = 1000, size = 224, divisor = 1, hidden = 4096, dropout: rate = 0.5, batchNorm: isNormal = false } = options
   const stages = configurations[configuration]
   if (stages === undefined) {
-    throw new ConfigError(
-      `vgg: there is no configuration ${String(configuration)} — expected one of ${Object.keys(configurations).join(', ')}`,
-    )
+    throw new ConfigError(`vgg: unknown configuration ${String(configuration)} — expected one of ${Object.keys(configurations).join(', ')}`)
   }
   return model(`vgg-${configuration.toLowerCase()}${divisor === 1 ? '' : '-n'}`, { image: [3, size, size] }, ({ image }) => {
     let h = image
-    // Numbers as in a list of layers, which is how trained weights are named.
+    // Layers are numbered as in PyTorch's `Sequential`, so that the names match pretrained weights.
     let number = 0
     for (const stage of stages) {
       for (const channels of stage) {

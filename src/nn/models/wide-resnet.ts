@@ -7,18 +7,18 @@ import type { ImageModel } from './resnet.ts'
 
 /** Options of {@link wideResnet}. */
 export interface WideResnetOptions {
-  /** Default 10. */
+  /** Number of classes (default: 10). */
   readonly classes?: number
-  /** Height and width of the images (default 32). */
+  /** Height and width of the images (default: 32). */
   readonly size?: number
-  /** Between the convolutions of a block (default 0, none). */
+  /** Dropout rate between the convolutions of a block (default: 0). */
   readonly dropout?: number
 }
 
 /**
  * Wide residual network for small images, with batch norm and ReLU before each convolution. WRN-28-10 has 36,479,194 parameters.
- * @param depth - 6n + 4 (default 28)
- * @param widening - Times 16, 32 and 64 channels (default 10)
+ * @param depth - Must be 6n + 4 (default: 28)
+ * @param widening - Multiplies the base widths of 16, 32 and 64 channels (default: 10)
  * @throws {ConfigError} CONFIG unless the depth is 6n + 4
  * @see Zagoruyko, Komodakis, Wide residual networks, BMVC 2016
  */

@@ -1,4 +1,4 @@
-/** Small files of other programs: what is read gives what ONNX Runtime gives for the file itself, row by row, or is refused. */
+/** Imports small ONNX files. Each must either be rejected, or give the same outputs as ONNX Runtime gives for the original file. */
 import * as ort from 'onnxruntime-node'
 import { expect, test } from 'vitest'
 import { type File, type FileNode, file } from '../../../tests/onnx-file.ts'
@@ -8,7 +8,7 @@ import * as nn from '../index.ts'
 
 const rows = [0.5, -2, 0, 3.25, 1, 0, -0.25, 7, 2, 5, -1, 0, 4, 8, 0.75, -6, 0, 1, 1.5, 2, -3, 9, 0, 6]
 
-/** Answers of the file to each row of `shape`; the first extent of its input is 1 or free. */
+/** Runs the file in ONNX Runtime on each row of `shape`. The first dimension of its input is 1 or dynamic. */
 async function expected(bytes: Uint8Array, shape: readonly number[]): Promise<number[]> {
   const session = await ort.InferenceSession.create(bytes, { logSeverityLevel: 4 })
   const width = shape.reduce((a, b) => a * b, 1)
@@ -80,7 +80,7 @@ test.each<[string, File]>([
   ['a scaler of scikit-learn', { nodes: [['Scaler', ['x'], ['y'], { offset: [1, 2, 3, 4.5], scale: [0.5, 2, 1, -1] }, 'ai.onnx.ml']] }],
 ])('%s', async (_, given) => expectSame(given, [4]))
 
-test('files for one row may move the batch, and join it with other dims', async () => {
+test('files with batch size 1 may transpose the batch dimension and merge it with others', async () => {
   const random = rng(7)
   const shape = [2, 3]
   let read = 0
@@ -128,7 +128,7 @@ test('files for one row may move the batch, and join it with other dims', async 
   expect(read).toBeGreaterThan(35)
 })
 
-test('what cannot be read says what can', async () => {
+test('the error for an unsupported node names what is supported', async () => {
   expect(() =>
     nn.importOnnx(
       file({

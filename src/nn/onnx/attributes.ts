@@ -2,7 +2,7 @@ import { DataError } from '../../errors.ts'
 import type { Static } from './operand.ts'
 import type { FileNode } from './proto.ts'
 
-/** Attributes of a node, by name and kind. */
+/** Reads the attributes of a node by name and type. */
 export class Attributes {
   readonly #node: FileNode
 
@@ -10,13 +10,13 @@ export class Attributes {
     this.#node = node
   }
 
-  /** A number, or what it is when the file does not say. */
+  /** Returns a numeric attribute, or `otherwise` if it is absent. */
   int(name: string, otherwise: number): number {
     const value = this.#node.attributes.get(name)
     return typeof value === 'number' ? value : otherwise
   }
 
-  /** As {@link int}: integers and floats look alike once they are read. */
+  /** The same as {@link int}, because both types are parsed to numbers. */
   float(name: string, otherwise: number): number {
     return this.int(name, otherwise)
   }
@@ -36,7 +36,7 @@ export class Attributes {
     return typeof value === 'object' && 'kind' in value ? value : undefined
   }
 
-  /** @throws {DataError} DATA when an attribute has a value that is not read */
+  /** @throws {DataError} DATA if the attribute has an unsupported value */
   require(name: string, otherwise: number | string, allowed: readonly (number | string)[]): void {
     const value = this.#node.attributes.get(name) ?? otherwise
     if (allowed.includes(value as number | string)) return
@@ -44,7 +44,7 @@ export class Attributes {
   }
 }
 
-/** `Conv /features/0/Conv`: a node in messages. */
+/** Names a node in messages: `Conv /features/0/Conv`. */
 export function nodeText({ op, name, outputs }: FileNode): string {
   return `${op} ${name === '' ? outputs[0] : name}`
 }

@@ -1,5 +1,5 @@
 /**
- * Arithmetic on extents, some of which grow with the batch: what a file computes from the shapes of its values.
+ * Arithmetic on dimension sizes that may be multiples of the unknown batch size. ONNX files use it to compute shapes.
  * @packageDocumentation
  */
 import { DataError } from '../../errors.ts'
@@ -9,13 +9,13 @@ import type { Element } from './operand.ts'
 /** Operators of {@link combine}. */
 export type Arithmetic = 'Add' | 'Sub' | 'Mul' | 'Div' | 'Mod' | 'Min' | 'Max' | 'Pow'
 
-/** Comparisons and connectives of {@link compare}. */
+/** Comparisons and logical operators of {@link compare}. */
 export type Comparison = 'Equal' | 'Greater' | 'GreaterOrEqual' | 'Less' | 'LessOrEqual' | 'And' | 'Or'
 
 /**
- * a ∘ b. The batch size is not known: what depends on it must be a whole multiple of it.
- * @param isWhole - Whether division cuts off what remains
- * @throws {DataError} DATA when the result is no multiple of the batch size
+ * Applies `op` to a and b. A result that depends on the batch size must be an integer multiple of it.
+ * @param isWhole - Whether division truncates
+ * @throws {DataError} DATA if the result cannot be expressed in this way
  */
 export function combine(op: Arithmetic, a: Element, b: Element, isWhole: boolean): Element {
   if (!isBatchDim(a) && !isBatchDim(b)) return numbers[op](a, b, isWhole)
@@ -31,7 +31,7 @@ export function combine(op: Arithmetic, a: Element, b: Element, isWhole: boolean
   if (op === 'Div' && both && k % m === 0) return k / m
   if (op === 'Div' && isA && !isB && k % m === 0 && m > 0) return timesBatch(k / m)
   if (op === 'Mod' && isA && !isB && k % m === 0) return 0
-  // Ends of slices are cut off at the largest whole number; an extent is at least 1.
+  // Exporters write an open slice end as the largest integer. A dimension is at least 1.
   if (op === 'Min' && !both) return (isA ? m : k) >= 2 ** 31 - 1 ? (isA ? a : b) : refuse(op, a, b)
   if (op === 'Max' && !both) return (isA ? m : k) <= 1 ? (isA ? a : b) : refuse(op, a, b)
   return refuse(op, a, b)
@@ -39,17 +39,17 @@ export function combine(op: Arithmetic, a: Element, b: Element, isWhole: boolean
 
 function refuse(op: string, a: Element, b: Element): never {
   throw new DataError(
-    `import: a shape depends on the batch size in a way that cannot be read — expected whole multiples of it, got ${op.toLowerCase()} of ${a} and ${b}`,
+    `import: a shape depends on the batch size in an unsupported way — expected integer multiples of it, got ${op.toLowerCase()} of ${a} and ${b}`,
   )
 }
 
-/** a ∘ b as 0 or 1. A batch is larger than 1, so that whatever a file does for a batch of one is not taken. */
+/** Compares a and b, and returns 0 or 1. The batch size counts as large, so special cases for batch size 1 are not taken. */
 export function compare(op: Comparison, a: Element, b: Element): number {
   const [x, y] = [a, b].map((each) => (isBatchDim(each) ? perSample(each) * largeBatch : each)) as [number, number]
   return Number(comparisons[op](x, y))
 }
 
-/** Stands for a batch size that is in nobody's way. */
+/** The batch size in comparisons: a large prime that is unlikely to equal any other dimension. */
 const largeBatch = 1_000_003
 
 const numbers: Readonly<Record<Arithmetic, (a: number, b: number, isWhole: boolean) => number>> = {

@@ -1,10 +1,10 @@
 import type { messages } from '../../runtime/onnx-proto.ts'
 
 /**
- * A number of 64 bits for what a graph computes, parameters aside: another one says that a program has changed the file since, and that its description is no
- * longer true. Same for a graph that is written and one that was read.
- * @param parameters - Names of stored tensors whose values are read from the file anyway
- * @param bytesOf - Elements of the others, which may lie beside the file
+ * A 64-bit hash of a graph without its parameter values. It is the same when writing and reading. If it differs, another program has
+ * changed the file, so the model description in the metadata is out of date.
+ * @param parameters - Names of the stored tensors whose values are not hashed, because they are read from the file anyway
+ * @param bytesOf - Returns the data of the other tensors, which may be in an external file
  */
 export function fingerprint(
   graph: messages.IGraphProto,

@@ -1,5 +1,5 @@
 /**
- * Operators on tensors that are known while a file is read: shapes, indices, masks, factors.
+ * Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors.
  * @packageDocumentation
  */
 import { elementCount } from '../../graph/graph.ts'
@@ -11,10 +11,10 @@ import type { Element, Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
 
-/** Computes one node; what is not given is undefined. */
+/** Evaluates one node. Omitted inputs are undefined. */
 type Fold = (inputs: readonly (Static | undefined)[], attributes: Attributes, outputs: number) => Static | readonly Static[]
 
-/** Every operator that can be computed beforehand. */
+/** All operators that can be folded. */
 export const folds: Readonly<Record<string, Fold>> = {
   ...Object.fromEntries((['Add', 'Sub', 'Mul', 'Div', 'Min', 'Max', 'Pow'] as const).map((op) => [op, arithmetic(op)])),
   ...Object.fromEntries(
@@ -119,7 +119,7 @@ export const folds: Readonly<Record<string, Fold>> = {
       Array.from(left, (element, i) => (m[i] === 0 ? (right[i] as Element) : element)),
     )
   },
-  /** The remainder has the sign of the divisor, with `fmod` that of the dividend. */
+  /** The remainder has the sign of the divisor, or of the dividend if `fmod` is set. */
   Mod: ([x, by], attributes) => {
     const isOfDividend = attributes.int('fmod', 0) === 1
     const [a, b] = [need(x), need(by)]
@@ -165,24 +165,24 @@ function need(operand: Static | undefined): Static {
   return operand
 }
 
-/** Whole numbers of a tensor. */
+/** The elements of a tensor as numbers. */
 function listOf(operand: Static | undefined): number[] {
   return Array.from(need(operand).data, Number)
 }
 
-/** An axis counted from the front. */
+/** Resolves a negative axis. */
 export function axisOf(axis: number, rank: number): number {
   return axis < 0 ? axis + rank : axis
 }
 
-/** How long the pieces of a split are: as said, or equal but for the last. */
+/** The output sizes of a split: `sizes` if given, otherwise equal sizes with a smaller last one. */
 export function splitSizes(extent: number, count: number, sizes: readonly number[] | undefined): readonly number[] {
   if (sizes !== undefined) return sizes
   const size = Math.ceil(extent / count)
   return Array.from({ length: count }, (_, i) => Math.min(size, extent - i * size))
 }
 
-/** A shape with extents of 1 at these places of the result. */
+/** Inserts dimensions of size 1 at these axes of the result. */
 export function unsqueezed<T>(shape: readonly T[], axes: readonly number[]): (T | 1)[] {
   const rank = shape.length + axes.length
   const added = new Set(axes.map((axis) => axisOf(axis, rank)))
@@ -190,7 +190,7 @@ export function unsqueezed<T>(shape: readonly T[], axes: readonly number[]): (T 
   return Array.from({ length: rank }, (_, d) => (added.has(d) ? 1 : (shape[next++] as T)))
 }
 
-/** A shape without these extents, or without all that are 1. */
+/** Removes these axes, or all dimensions of size 1 if `axes` is undefined. */
 export function squeezed<T>(shape: readonly T[], axes: readonly number[] | undefined): T[] {
   const dropped = axes && new Set(axes.map((axis) => axisOf(axis, shape.length)))
   return shape.filter((extent, d) => (dropped === undefined ? extent !== 1 : !dropped.has(d)))
@@ -245,7 +245,7 @@ function spread(source: Static, shape: readonly number[]): Static {
   return known(source.dtype, shape, data)
 }
 
-/** A tensor with its dims in another order. */
+/** Permutes the dimensions of a tensor. */
 export function transposed(source: Static, permutation: readonly number[]): Static {
   const strides = source.shape.map((_, d) => elementCount(source.shape.slice(d + 1)))
   const shape = permutation.map((dim) => source.shape[dim] as number)
@@ -257,7 +257,7 @@ export function transposed(source: Static, permutation: readonly number[]): Stat
   return known(source.dtype, shape, data)
 }
 
-/** Elements at these places along a dim. */
+/** Selects the indices `at` along a dimension. */
 function taken(source: Static, dim: number, at: readonly number[]): Static {
   const inner = elementCount(source.shape.slice(dim + 1))
   const outer = elementCount(source.shape.slice(0, dim))
@@ -273,7 +273,7 @@ function taken(source: Static, dim: number, at: readonly number[]): Static {
   )
 }
 
-/** Products along a dim, which stays with an extent of 1. */
+/** The product along a dimension, which is kept with size 1. */
 function multiplied(source: Static, dim: number): Static {
   const first = known(
     source.dtype,

@@ -2,7 +2,8 @@ import type { Graph, Node, NodeOf } from '../../graph/graph.ts'
 import { prune } from '../../graph/prune.ts'
 
 /**
- * Writes x/2 · (1 + erf(x/√2)), in any order of its products, as the one operator that it is: one pass instead of five, and a shorter gradient.
+ * Replaces x/2 · (1 + erf(x/√2)), with its factors in any order, by `gelu`. This needs one pass instead of five, and has a simpler
+ * gradient.
  */
 export function fuseGelu(graph: Graph): Graph {
   const finder = new Finder(graph)
@@ -19,7 +20,7 @@ export function fuseGelu(graph: Graph): Graph {
   return prune({ ...graph, nodes: graph.nodes.map((node) => replaced.get(node.id) ?? node) })
 }
 
-/** Relative distance within which a stored factor is the one of the formula. */
+/** Relative tolerance for comparing a stored factor with the factor in the formula. */
 const tolerance = 1e-5
 
 class Finder {
@@ -33,7 +34,7 @@ class Finder {
     for (const node of graph.nodes) for (const id of new Set(node.inputs)) this.#users.set(id, [...(this.#users.get(id) ?? []), node])
   }
 
-  /** From the error function to the last product, and the value that it is a function of. */
+  /** Follows `erf` to the last product of a GELU. Returns that node and the GELU's input, or undefined if the pattern does not match. */
   geluOf(erf: Node): { readonly x: string; readonly last: Node } | undefined {
     const inner = this.#nodes.get(erf.inputs[0] ?? '')
     if (inner?.op !== 'scale' || !isNear(inner.attrs.factor, Math.SQRT1_2)) return undefined

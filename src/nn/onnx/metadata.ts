@@ -1,5 +1,5 @@
 /**
- * What a file of ours says beside its graph. The graph is what every program runs; the description lets training go on.
+ * The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training.
  * @packageDocumentation
  */
 import type { ColumnInfo } from '../../preprocessing/table.ts'
@@ -9,24 +9,24 @@ import type { OnnxBuilder } from '../../runtime/onnx.ts'
 /** Keys of a file's metadata. */
 export const metadataKeys = { model: 'tutti.model', table: 'tutti.table', graph: 'tutti.graph' } as const
 
-/** A column, and its input in the graph where that has another name. */
+/** A column, with the name of its graph input if that is different. */
 export interface ColumnJSON extends ColumnInfo {
   readonly input?: string
 }
 
-/** Names the input of a column, which may have no name, or that of a parameter. */
+/** Returns a function that gives a column a unique input name. A column may be unnamed, or have the name of a parameter. */
 export function inputNames(columns: readonly ColumnInfo[], onnx: OnnxBuilder): (column: ColumnInfo) => string {
   return (column) => onnx.unique(column.name === '' ? `x${columns.indexOf(column)}` : column.name)
 }
 
-/** What a model knows of the rows that it learned from, as plain data. */
+/** A description of the table that a model was trained on, as plain data. */
 export interface TableJSON {
   /** Class number → name. */
   readonly classes?: readonly string[]
-  /** The columns: their names, the words of those that hold words, and how dates and missing values are written. */
+  /** The columns: their names, their categories, and the formats of dates and missing values. */
   readonly columns?: readonly ColumnJSON[]
-  /** Mean and deviation of the raw columns, where the rows were scaled by `data.standardise`. */
+  /** Mean and standard deviation of the raw columns, if the rows were scaled by `data.standardise`. */
   readonly scaled?: { readonly mean: readonly number[]; readonly std: readonly number[] }
-  /** What is done with raw rows first. */
+  /** The preprocessing for raw rows. */
   readonly preparation?: TransformerJSON
 }

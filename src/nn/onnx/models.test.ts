@@ -1,4 +1,4 @@
-/** Every model of the package as a standard ONNX file: what it computes, with any number of rows, and what the checker of the standard says. */
+/** Exports every built-in model to ONNX, compares the outputs for several batch sizes, and runs the official ONNX checker. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ import * as nn from '../index.ts'
 const graph = { edges: [0, 1, 1, 2, 2, 3, 0, 4, 4, 5], nodes: 6, features: 5, classes: 3 }
 const words = { vocabulary: 30, width: 8, steps: 4, layers: 1, heads: 2, feedForward: 16 }
 
-/** Models, with the number below which their whole-number inputs lie. */
+/** The models, each with the exclusive upper bound of its integer inputs. */
 const models: readonly (readonly [nn.Model, number?])[] = [
   [nn.mlp([7, 5, 3])],
   [nn.lenet5()],
@@ -55,13 +55,13 @@ function initialised(model: nn.Model): Record<string, F32> {
   const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))
   nn.initialise(model.parameters, 4, values)
   for (const { name, update } of model.parameters) {
-    // Statistics that are not those of the first step; variances stay above zero.
+    // Moves the statistics away from their initial values. Variances stay positive.
     if (update === 'statistic') values[name] = Float32Array.from(values[name] ?? [], (value, i) => value + 0.3 * u(7, 1, 0, i))
   }
   return values
 }
 
-/** Runs a file with random rows, and the model itself: all outputs agree. */
+/** Runs the file and the model on random rows, and checks that all outputs agree. */
 async function compareWithFile(
   model: nn.Model,
   values: ReturnType<typeof initialised>,
@@ -103,7 +103,7 @@ async function compareWithFile(
   }
 }
 
-/** Models whose files hold operators that are not read: recurrent layers are unrolled along the batch, graphs scatter. */
+/** Whether the exported file has operators that the importer does not support. This applies to recurrent and graph layers. */
 const isWrittenOnly = (model: nn.Model): boolean => model.graph.nodes.some(({ op }) => ['lstm', 'gru', 'neighbourSum'].includes(op))
 
 describe.each(models.map(([model, below], i) => ({ name: `${i} ${model.name}`, model, below: below ?? 1 })))(
@@ -113,9 +113,11 @@ describe.each(models.map(([model, below], i) => ({ name: `${i} ${model.name}`, m
     const bytes = nn.exportOnnx(model, values)
     writeFileSync(join(folder, `${name.replaceAll(' ', '-')}.onnx`), bytes)
 
-    test.each([1, 3])('computes the same as a file, with %i rows', (batchSize) => compareWithFile(model, values, below, bytes, batchSize))
+    test.each([1, 3])('the exported file gives the same outputs for %i rows', (batchSize) =>
+      compareWithFile(model, values, below, bytes, batchSize),
+    )
 
-    test.skipIf(isWrittenOnly(model))('and when it is read as a file of another program, and written again', async () => {
+    test.skipIf(isWrittenOnly(model))('the outputs stay the same after importing without metadata and exporting again', async () => {
       const file = onnxProto.onnx.ModelProto.decode(bytes)
       file.metadataProps = []
       const imported = nn.importOnnx(onnxProto.onnx.ModelProto.encode(file).finish())
@@ -127,7 +129,7 @@ describe.each(models.map(([model, below], i) => ({ name: `${i} ${model.name}`, m
 
 const hasChecker = spawnSync('python3', ['-c', 'import onnx'], { stdio: 'ignore' }).status === 0
 
-test.skipIf(!hasChecker)('the checker of the standard finds no fault in any of the files', { timeout: 120_000 }, () => {
+test.skipIf(!hasChecker)('the official ONNX checker accepts all files', { timeout: 120_000 }, () => {
   const script = [
     'import glob, sys, onnx',
     'files = glob.glob(sys.argv[1] + "/*.onnx")',

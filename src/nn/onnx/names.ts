@@ -1,7 +1,7 @@
-/** Names of a file as names of layers and parameters: letters, digits, - and _, in parts joined by dots. */
+/** Converts names in an ONNX file to layer and parameter names, which consist of letters, digits, - and _, separated by dots. */
 import type { FileNode } from './proto.ts'
 
-/** True for a name that a program made up: it says nothing about the layer. */
+/** Whether the exporter generated the name, so that it carries no information about the layer. */
 export function isAutomatic(name: string): boolean {
   return (
     /^$|^onnx::|^_?val_\d|^\d|^[/_]|^(constant|const|scalar|tensor|clone|lift)(_|$|\d)|_output_\d+$/i.test(name) &&
@@ -9,7 +9,7 @@ export function isAutomatic(name: string): boolean {
   )
 }
 
-/** `/features/0/Conv` → `features.0.Conv`; what cannot be in a name becomes `_`. */
+/** `/features/0/Conv` → `features.0.Conv`. Invalid characters become `_`. */
 export function usableName(name: string): string {
   const parts = name
     .replace(/:\d+$/, '')
@@ -20,9 +20,9 @@ export function usableName(name: string): string {
 }
 
 /**
- * The path of a node: exporters write the modules that hold it, each with its own full path (`/layer1/layer1.0/conv1/Conv` is `layer1.0.conv1`), and
- * the operator last.
- * @param withOperator - Whether the last part stays
+ * The module path of a node. Exporters write the full path of each enclosing module, and then the operator: `/layer1/layer1.0/conv1/Conv`
+ * gives `layer1.0.conv1`.
+ * @param withOperator - Whether to keep the operator at the end
  */
 export function pathOf({ name }: FileNode, withOperator: boolean): string {
   if (!name.startsWith('/')) return withOperator ? usableName(name.replace(/^node_/, '')) : ''
@@ -37,13 +37,13 @@ export function pathOf({ name }: FileNode, withOperator: boolean): string {
   return usableName(path.join('.'))
 }
 
-/** What comes before the last part: the layer of `layer1.0.conv1.weight`. Empty where there is one part only. */
+/** Removes the last component: `layer1.0.conv1.weight` → `layer1.0.conv1`. Returns '' if there is only one component. */
 export function layerOfParameter(name: string): string {
   const usable = usableName(name)
   return usable.includes('.') ? usable.slice(0, usable.lastIndexOf('.')) : ''
 }
 
-/** A name that is not in `taken` yet: the name, or the name and a number. Adds it. */
+/** Appends a number to `name` if it is in `taken`. Adds the result to `taken` and returns it. */
 export function uniqueName(name: string, taken: Set<string>): string {
   let free = name
   for (let n = 2; taken.has(free); n++) free = `${name}-${n}`

@@ -10,14 +10,14 @@ import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from '.
 import type { Operand, Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
 
-/** What a stored tensor is to the operator that reads it. */
+/** How an operator uses a stored tensor. */
 export type Role = 'weight' | 'bias' | 'gain' | 'mean' | 'variance' | 'table' | 'value'
 
-/** How a parameter is wanted: its shape (default the file's), or its matrix transposed. */
+/** The layout that an operator needs for a parameter: a shape (default: as in the file), or the transposed matrix. */
 export interface Form {
   readonly shape?: readonly number[]
   readonly transposed?: boolean
-  /** Its name, where the file's is none. */
+  /** The name to use if the file has only a generated one. */
   readonly name?: string
 }
 
@@ -33,10 +33,10 @@ const roles: Readonly<
   value: { init: init.normal(0.02), decay: false, suffix: 'value' },
 }
 
-/** Elements up to which a constant is kept in the graph; larger ones are parameters that nothing changes. */
+/** Constants with at most this many elements stay in the graph. Larger ones become frozen parameters. */
 const smallConstant = 4096
 
-/** Stands for infinity in constants: sums with it stay finite. */
+/** Replaces infinity in constants, so that sums stay finite. */
 const huge = 3e38
 
 interface Declared {
@@ -44,27 +44,27 @@ interface Declared {
   readonly form: Form
 }
 
-/** A model while its file is read: the graph so far, and what every name of the file stands for. */
+/** The state of an import: the graph so far, and the operand for each name in the file. */
 export class Network {
   readonly builder = new GraphBuilder()
   readonly parameters: ParameterSpec[] = []
   readonly values: Record<string, F32> = {}
   readonly opset: number
-  /** Rows for which the file was made, where its inputs have a fixed first extent. */
+  /** The batch size of the file, if the first dimension of its inputs is fixed. */
   readonly batchSize: number | undefined
   readonly #operands = new Map<string, Operand>()
   readonly #users = new Map<string, FileNode[]>()
   readonly #results: ReadonlySet<string>
   readonly #declared = new Map<string | Static, Declared>()
   readonly #constants = new Map<Static, Value>()
-  /** The layer that reads a stored tensor first. */
+  /** For each stored tensor, the first layer that reads it. */
   readonly #firstUser = new Map<string, string>()
   readonly #layers = new Set<string>()
   readonly #names = new Set<string>()
   readonly #kinds = new Map<string, number>()
-  /** Values that are 0 or 1: what the file has as bool. */
+  /** Values that are bool in the file, and 0 or 1 in the graph. */
   readonly masks = new Set<string>()
-  /** Nodes that a node before them has computed as well. */
+  /** Nodes that were fused into an earlier node. */
   readonly done = new Set<FileNode>()
 
   constructor(graph: FileGraph, nodes: readonly FileNode[], results: readonly string[]) {
@@ -85,13 +85,13 @@ export class Network {
     this.#operands.set(name, operand)
   }
 
-  /** The node that alone reads a value; undefined where several do, or the value is a result. */
+  /** The only node that reads a value. Undefined if there are several, or if the value is an output of the graph. */
   onlyUser(name: string): FileNode | undefined {
     const users = this.#users.get(name)
     return users?.length === 1 && !this.#results.has(name) ? users[0] : undefined
   }
 
-  /** A layer's name for a node: that of its parameters, the hint, or its own. */
+  /** Chooses the layer name for a node, from its parameters, from `hint` or from the node's own name. */
   layerOf(node: FileNode, hint = ''): string {
     const weights = node.inputs.filter((name) => {
       const operand = this.#operands.get(name)
@@ -109,7 +109,7 @@ export class Network {
     return `${op.toLowerCase()}-${number}`
   }
 
-  /** A stored tensor as a parameter. It is stored once, in the form in which it is wanted first. */
+  /** Turns a stored tensor into a parameter. It is stored once, in the layout that is requested first. */
   parameter(tensor: Static, role: Role, layer: string, form: Form = {}): Value {
     const key = this.#keyOf(tensor, role, layer)
     const declared = this.#declared.get(key)
@@ -127,7 +127,9 @@ export class Network {
     return value
   }
 
-  /** Exporters store equal tensors once. Rows of equal numbers, as biases and gains are at first, are parameters of each layer that reads them. */
+  /**
+   * Exporters store equal tensors once. A constant vector, such as an initial bias or gain, becomes a separate parameter for each layer.
+   */
   #keyOf(tensor: Static, role: Role, layer: string): string | Static {
     const { weight, shape, data } = tensor
     if (weight === undefined) return tensor
@@ -143,7 +145,7 @@ export class Network {
     return uniqueName(isAutomatic(weight) || isOthers ? own : usableName(weight), this.#names)
   }
 
-  /** A parameter that is stored in one form, in another one. */
+  /** Converts a stored parameter to another layout. */
   #inForm({ value, form: stored }: Declared, tensor: Static, form: Form, layer: string): Value {
     const isTransposed = (stored.transposed ?? false) !== (form.transposed ?? false)
     const turned = isTransposed ? this.builder.add('transpose', [value], { permutation: [1, 0] }, layer) : value
@@ -151,13 +153,13 @@ export class Network {
     return sameShape(turned.shape, shape) ? turned : this.builder.add('reshape', [turned], { shape }, layer)
   }
 
-  /** True when a matrix is stored transposed already, by a node before this one. */
+  /** Whether an earlier node stored the matrix transposed. Undefined if it is not stored yet. */
   isTransposed(tensor: Static): boolean | undefined {
     const declared = this.#declared.get(tensor.weight ?? tensor)
     return declared === undefined ? undefined : (declared.form.transposed ?? false)
   }
 
-  /** Any operand as a value of the graph. @throws {DataError} DATA when it depends on the batch size */
+  /** Converts any operand to a value of the graph. @throws {DataError} DATA if it depends on the batch size */
   materialise(operand: Operand, layer: string): Value {
     if (operand.kind === 'computed') return operand.value
     if (operand.weight !== undefined) return this.parameter(operand, 'value', layer)
@@ -182,7 +184,7 @@ export class Network {
   }
 }
 
-/** A stored tensor of numbers that may be trained: not a mask, and no number that the exporter wrote down. */
+/** Marks a stored tensor as trainable, unless it is a mask or a scalar constant that the exporter generated. */
 function asWeight(name: string, tensor: Static): Static {
   const isWhole = (): boolean => Array.from(tensor.data, Number).every((element) => Number.isFinite(element))
   const isNamed = elementCount(tensor.shape) > 1 || (tensor.shape.length > 0 && !isAutomatic(name))

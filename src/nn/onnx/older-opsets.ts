@@ -1,10 +1,10 @@
 import type { Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
 
-/** Attributes of opsets 11 and 12 that are inputs from opset 13 on. */
+/** Attributes in opsets 11 and 12 that became inputs in opset 13. */
 const moved: Readonly<Record<string, string>> = { Squeeze: 'axes', Unsqueeze: 'axes', ReduceSum: 'axes', Split: 'split' }
 
-/** A file of opset 11 or 12 in the form of opset 13. */
+/** Converts a file from opset 11 or 12 to the form of opset 13. */
 export function withInputs(file: FileGraph): FileGraph {
   const initializers = new Map<string, Static>(file.initializers)
   const nodes = file.nodes.map((node, i): FileNode => {
@@ -20,7 +20,7 @@ export function withInputs(file: FileGraph): FileGraph {
   return { ...file, nodes, initializers }
 }
 
-/** Before opset 13, a softmax goes over all dims from its axis on (default 1). The reader checks that this is the last dim. */
+/** Before opset 13, softmax covers all dimensions from `axis` (default: 1) to the last. The reader checks that `axis` is the last. */
 function alongLast(node: FileNode): FileNode {
   const axis = node.attributes.get('axis') ?? 1
   return { ...node, attributes: new Map([...node.attributes, ['axis', axis], ['upToTheLast', 1]]) }

@@ -2,16 +2,16 @@ import type { Value } from '../../graph/builder.ts'
 import type { BatchDim } from '../../graph/graph.ts'
 import { elementCount } from '../../graph/graph.ts'
 
-/** One element of what is known beforehand: a number, or an extent that grows with the batch. */
+/** One element of a static tensor: a number, or a multiple of the batch size. */
 export type Element = number | BatchDim
 
-/** A tensor of the file, or what follows from such tensors and from shapes: known before the model runs. */
+/** A tensor that is known before the model runs: it is stored in the file, or computed from stored tensors and shapes. */
 export interface Static {
   readonly kind: 'static'
   readonly dtype: 'float32' | 'int64' | 'bool'
   readonly shape: readonly number[]
   readonly data: ArrayLike<Element>
-  /** Name under which the file stores it: what computes with it makes it a parameter. Absent: a constant. */
+  /** The name of a trainable tensor in the file; it becomes a parameter when an operator uses it. Absent for a constant. */
   readonly weight?: string
 }
 
@@ -21,7 +21,7 @@ export interface Computed {
   readonly value: Value
 }
 
-/** What a node of the file reads and gives. */
+/** An input or output of a node in the file. */
 export type Operand = Static | Computed
 
 /** A constant. */
@@ -29,7 +29,7 @@ export function known(dtype: Static['dtype'], shape: readonly number[], data: Ar
   return { kind: 'static', dtype, shape, data }
 }
 
-/** A list of whole numbers or extents. */
+/** A constant list of integers or dimension sizes. */
 export function knownList(data: readonly Element[]): Static {
   return known('int64', [data.length], data)
 }
@@ -39,12 +39,12 @@ export function computed(value: Value): Computed {
   return { kind: 'computed', value }
 }
 
-/** True for a tensor that is computed with while the file is read: everything that is known but weights. */
+/** Whether the operand can be used in constant folding: it is static and not trainable. */
 export function isFoldable(operand: Operand | undefined): operand is Static {
   return operand?.kind === 'static' && operand.weight === undefined
 }
 
-/** The only element of a tensor; undefined where there are more, or none is known. */
+/** The only element of a static tensor. Undefined if the tensor has several elements or is not static. */
 export function onlyElement(operand: Operand | undefined): number | undefined {
   if (operand?.kind !== 'static' || elementCount(operand.shape) !== 1) return undefined
   const [element] = [operand.data[0]]

@@ -1,12 +1,12 @@
-/** Options for files of other programs. */
+/** Options for ONNX files from other programs. */
 export interface ForeignOptions {
-  /** Name of the model (default the file's own). */
+  /** Name of the model (default: the name in the file). */
   readonly name?: string
-  /** Extents of free dims by their name in the file, such as `{ sequence: 64 }`; the first dim is the batch and stays free. */
+  /** Sizes of dynamic dimensions by name, such as `{ sequence: 64 }`. The first dimension is the batch and stays dynamic. */
   readonly dims?: Readonly<Record<string, number>>
-  /** The output that becomes the model's, where the file has several (default the first). */
+  /** The output to use if the file has several (default: the first). */
   readonly output?: string
 }
 
-/** Reads bytes of a file beside the model: big models keep their weights there. */
+/** Reads bytes from an external data file, in which large models store their weights. */
 export type ReadExternal = (location: string, offset: number, length: number | undefined) => Uint8Array

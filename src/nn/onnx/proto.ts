@@ -1,5 +1,5 @@
 /**
- * ONNX files as plain data: what an importer needs of the protobuf messages.
+ * Converts the protobuf messages of an ONNX file to the plain data that the importer needs.
  * @packageDocumentation
  */
 import { DataError } from '../../errors.ts'
@@ -11,7 +11,7 @@ import type { Static } from './operand.ts'
 /** The protobuf message of a whole file. */
 export type ModelProto = InstanceType<typeof onnx.ModelProto>
 
-/** A value of an attribute. */
+/** The value of an attribute. */
 export type Attribute = number | string | readonly number[] | readonly string[] | Static
 
 /** One node of a file. */
@@ -20,22 +20,22 @@ export interface FileNode {
   readonly domain: string
   /** May be empty. */
   readonly name: string
-  /** Names of values; `''` for an input that is left out. */
+  /** Names of the input values; `''` for an omitted input. */
   readonly inputs: readonly string[]
   readonly outputs: readonly string[]
   readonly attributes: ReadonlyMap<string, Attribute>
 }
 
-/** One input of a file that has to be fed. */
+/** An input of the graph that is not an initialiser. */
 export interface FileInput {
   readonly name: string
-  /** Element kind, as ONNX numbers them. */
+  /** The ONNX element type. */
   readonly elementType: number
-  /** Extents: a number, or the name of a free one (`''` where it has none). */
+  /** Each dimension is a size, or the name of a dynamic dimension (`''` if it is unnamed). */
   readonly shape: readonly (number | string)[]
 }
 
-/** What a file holds. */
+/** The graph of a file. */
 export interface FileGraph {
   readonly name: string
   /** Version of the standard operators. */
@@ -46,13 +46,13 @@ export interface FileGraph {
   readonly initializers: ReadonlyMap<string, Static>
 }
 
-/** @throws {DataError} DATA when the bytes are no ONNX file */
+/** @throws {DataError} DATA if the bytes are not an ONNX file */
 export function decodeModel(bytes: Uint8Array): ModelProto {
   try {
     return onnx.ModelProto.decode(bytes)
   } catch (cause) {
     throw new DataError(
-      `import: ${bytes.byteLength} bytes are no ONNX file — expected a whole model in the ONNX format (was it cut off, or is it another format?)`,
+      `import: ${bytes.byteLength} bytes are not an ONNX file — expected a complete ONNX model (check whether the file is truncated or has another format)`,
       {},
       cause,
     )
@@ -60,15 +60,15 @@ export function decodeModel(bytes: Uint8Array): ModelProto {
 }
 
 /**
- * The graph of a decoded file.
- * @param external - Reads weights that lie in files of their own
- * @throws {DataError} DATA when there is no graph, or a tensor cannot be read
+ * Reads the graph of a decoded file.
+ * @param external - Reads weights from external data files
+ * @throws {DataError} DATA if there is no graph, or a tensor cannot be read
  */
 export function readGraph(model: ModelProto, external?: ReadExternal): FileGraph {
   const { graph } = model
   if (graph === null || graph === undefined || (graph.node ?? []).length === 0) {
     throw new DataError(
-      'import: the file holds no model description and no graph — expected a whole model in the ONNX format (was it cut off, or is it another format?)',
+      'import: the file contains no model description and no graph — expected a complete ONNX model (check whether the file is truncated or has another format)',
     )
   }
   const initializers = new Map((graph.initializer ?? []).map((tensor) => [tensor.name ?? '', readTensor(tensor, external)]))
@@ -83,7 +83,7 @@ export function readGraph(model: ModelProto, external?: ReadExternal): FileGraph
   }
 }
 
-/** True for the domain of the standard's operators, which has two names. */
+/** Whether this is one of the two names of the standard domain. */
 function isStandard(domain: string): boolean {
   return domain === '' || domain === 'ai.onnx'
 }
@@ -118,7 +118,7 @@ function textOf(bytes: Uint8Array | null | undefined): string {
   return new TextDecoder().decode(bytes ?? new Uint8Array())
 }
 
-/** Graphs and lists of tensors are of operators that are not read. */
+/** Skips subgraphs and lists of tensors, because only unsupported operators have them. */
 function readAttribute(attribute: messages.IAttributeProto, external?: ReadExternal): Attribute | undefined {
   const kinds = onnx.AttributeProto.AttributeType
   switch (attribute.type) {

@@ -17,13 +17,13 @@ const folder = new URL('../../../tests/golden/', import.meta.url)
 const golden = JSON.parse(readFileSync(new URL('onnx-models.json', folder), 'utf8')) as readonly Golden[]
 const bytesOf = (file: string): Uint8Array => readFileSync(new URL(file, folder))
 
-/** Largest difference, relative to numbers above 1. */
+/** The largest difference: absolute for values up to 1, and relative for larger ones. */
 function distance(a: ArrayLike<number>, b: ArrayLike<number>): number {
   expect(a.length).toBe(b.length)
   return Array.from(a).reduce((most, value, i) => Math.max(most, Math.abs(value - (b[i] as number)) / Math.max(1, Math.abs(value))), 0)
 }
 
-test.each(['onnx-lstm.onnx', 'onnx-gru.onnx'])('%s: a step of training lowers the loss', async (file) => {
+test.each(['onnx-lstm.onnx', 'onnx-gru.onnx'])('%s: a training step lowers the loss', async (file) => {
   const { model, values } = nn.importOnnx(bytesOf(file))
   const { input } = golden.find((each) => each.file === file) as Golden
   const graph = nn.trainingGraph(model, 'cross-entropy')
@@ -60,14 +60,14 @@ describe.each(golden)('importOnnx $file', ({ file, input, inputShape, output, ou
   const imported = nn.importOnnx(bytesOf(file))
   const { model, values } = imported
 
-  test('computes what the program that wrote it computes', async () => {
+  test('gives the same outputs as the program that exported it', async () => {
     await using predictor = await nn.Predictor.open(model, values, { batchSize: 3 })
     const { values: scores, shape } = await predictor.predict(input)
     expect(shape).toEqual(outputShape)
     expect(distance(output, scores)).toBeLessThan(1e-5)
   })
 
-  test('computes it once more when it is exported again', async () => {
+  test('gives the same outputs after another export', async () => {
     const session = await ort.InferenceSession.create(nn.exportOnnx(model, values))
     const [name, spec] = Object.entries(model.inputs)[0] as [string, nn.InputShapes[string]]
     const tensor =

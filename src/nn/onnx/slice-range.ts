@@ -1,7 +1,4 @@
-/**
- * First and last place (exclusive) of a slice along an extent, counted from the front: ends below 0 count from the back, ends beyond the
- * extent are cut off.
- */
+/** Resolves the start and the exclusive end of a slice. Negative indices count from the end, and indices out of range are clamped. */
 export function rangeOf(start: number, end: number, extent: number, step = 1): [number, number] {
   const fromFront = (place: number): number => (place < 0 ? place + extent : place)
   const between = (place: number, low: number, high: number): number => Math.min(Math.max(place, low), high)

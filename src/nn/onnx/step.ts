@@ -9,13 +9,13 @@ import { computed } from './operand.ts'
 import type { Element, Operand } from './operand.ts'
 import type { FileNode } from './proto.ts'
 
-/** What a reader of an operator gives: one value, or one for each output. */
+/** The result of a {@link Reader}: one value, or one per output. */
 export type Read = Value | Operand | readonly (Value | Operand)[]
 
-/** Adds to the graph what one node of a file computes. */
+/** Adds the computation of one ONNX node to the graph. */
 export type Reader = (step: Step) => Read
 
-/** One node while it is read: its operands, and the graph that it adds to. */
+/** The import of one node: its operands, and helpers that add to the graph. */
 export class Step {
   readonly node: FileNode
   readonly network: Network
@@ -23,7 +23,7 @@ export class Step {
   /** Absent inputs are undefined. */
   readonly inputs: readonly (Operand | undefined)[]
   #layer: string | undefined
-  /** The layer's name, where the node and its parameters have none. Has to be said before anything is added. */
+  /** The layer name to use if the parameters of the node give none. Set it before adding any node. */
   hint: string | undefined
 
   constructor(network: Network, node: FileNode) {
@@ -33,7 +33,7 @@ export class Step {
     this.inputs = node.inputs.map((name) => {
       if (name === '') return undefined
       const operand = network.get(name)
-      if (operand === undefined) throw this.fault('reads what is not there', 'a value that an earlier node computes', name)
+      if (operand === undefined) throw this.fault('reads an unknown value', 'a value that an earlier node computes', name)
       return operand
     })
   }
@@ -63,13 +63,13 @@ export class Step {
     return this.network.materialise(this.operand(input), this.layer)
   }
 
-  /** Shape of an input, known or computed. */
+  /** The shape of an input, static or computed. */
   shape(input: number): Shape {
     const operand = this.operand(input)
     return operand.kind === 'static' ? operand.shape : operand.value.shape
   }
 
-  /** An input that is a stored tensor in most files: as a parameter, else as it is computed. */
+  /** An input that is usually a stored tensor. If so, it becomes a parameter; otherwise the computed value is used. */
   parameter(input: number, role: Role, form: Form = {}): Value {
     const operand = this.operand(input)
     if (operand.kind === 'static') return this.network.parameter(operand, role, this.layer, form)
@@ -78,14 +78,14 @@ export class Step {
     return form.shape === undefined ? turned : this.reshape(turned, form.shape)
   }
 
-  /** Whole numbers and extents of an input that must be known. */
+  /** The elements of an input that must be static. They may be multiples of the batch size. */
   elements(input: number): readonly Element[] {
     const operand = this.operand(input)
     if (operand.kind === 'static') return Array.from(operand.data)
-    throw this.fault(`computes its input ${input} while it runs`, 'shapes and indices that follow from the file', 'a computed one')
+    throw this.fault(`computes its input ${input} at run time`, 'constant shapes and indices', 'a computed one')
   }
 
-  /** Whole numbers of an input that must be known and must not depend on the batch. */
+  /** The elements of an input that must be static and must not depend on the batch size. */
   numbers(input: number): number[] {
     return this.elements(input).map((element) => {
       if (typeof element === 'number') return element
@@ -93,7 +93,7 @@ export class Step {
     })
   }
 
-  /** Axes: an attribute in older versions of an operator, an input in newer ones. */
+  /** The axes of an operator, which are an attribute in older opsets and an input in newer ones. */
   axes(input: number): readonly number[] | undefined {
     return this.attributes.ints('axes') ?? (this.has(input) ? this.numbers(input) : undefined)
   }
@@ -102,12 +102,12 @@ export class Step {
     return this.network.builder.add(op, inputs, attrs, this.layer)
   }
 
-  /** The same elements in another shape; nothing where it is the same. */
+  /** Reshapes a value. Adds no node if the shape is unchanged. */
   reshape(value: Value, shape: Shape): Value {
     return sameShape(value.shape, shape) ? value : this.add('reshape', [value], { shape })
   }
 
-  /** A value with its dims in another order; nothing where it is the same. */
+  /** Permutes dimensions. Adds no node for the identity permutation. */
   transpose(value: Value, permutation: readonly number[]): Value {
     return permutation.every((dim, d) => dim === d) ? value : this.add('transpose', [value], { permutation })
   }
@@ -120,20 +120,20 @@ export class Step {
     return this.add('constant', [], { values, shape, dtype: 'float32' })
   }
 
-  /** Extents from `from` on, which must be numbers. */
+  /** The dimensions from `from` to the last. None of them may be the batch. */
   extents(value: Value, from: number): number[] {
     return value.shape.slice(from).map((extent) => {
       if (!isBatchDim(extent)) return extent
-      throw this.fault('works along the batch', 'the batch as the first dim', formatShape(value.shape))
+      throw this.fault('operates along the batch dimension', 'the batch as the first dimension', formatShape(value.shape))
     })
   }
 
-  /** The node that alone reads this one's first output. */
+  /** The only node that reads the first output of this node, if there is exactly one. */
   onlyUser(): FileNode | undefined {
     return this.network.onlyUser(this.node.outputs[0] ?? '')
   }
 
-  /** Says that a later node is computed as part of this one. */
+  /** Marks a later node as fused into this one, with `value` as its result. */
   take(later: FileNode, value: Value): void {
     this.network.done.add(later)
     this.network.set(later.outputs[0] ?? '', computed(value))

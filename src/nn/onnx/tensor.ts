@@ -8,7 +8,7 @@ type TensorProto = messages.ITensorProto
 
 const kinds = onnx.TensorProto.DataType
 
-/** How elements lie in raw bytes, by their kind. */
+/** The size and the reader of a raw element, by element type. */
 const raw: Readonly<Record<number, { readonly bytes: number; readonly read: (view: DataView, at: number) => number }>> = {
   [kinds.FLOAT]: { bytes: 4, read: (view, at) => view.getFloat32(at, true) },
   [kinds.DOUBLE]: { bytes: 8, read: (view, at) => view.getFloat64(at, true) },
@@ -25,8 +25,8 @@ const raw: Readonly<Record<number, { readonly bytes: number; readonly read: (vie
 const floats: ReadonlySet<number> = new Set([kinds.FLOAT, kinds.DOUBLE, kinds.FLOAT16, kinds.BFLOAT16])
 
 /**
- * A stored tensor. Floating-point numbers of any width become float32, whole numbers int64.
- * @throws {DataError} DATA when its kind is not known, or its data are not whole
+ * Reads a stored tensor. All float types become float32, and all integer types int64.
+ * @throws {DataError} DATA if its type is unsupported, or its data is incomplete
  */
 export function readTensor(tensor: TensorProto, external?: ReadExternal): Static {
   const name = tensor.name ?? ''
@@ -35,8 +35,8 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
   const count = elementCount(shape)
   const form = raw[type]
   if (form === undefined) {
-    const got = kindNames.get(type) ?? `kind ${type}`
-    throw new DataError(`import: the tensor ${name} has elements that cannot be read — expected floats, whole numbers or bool, got ${got}`)
+    const got = kindNames.get(type) ?? `type ${type}`
+    throw new DataError(`import: the tensor ${name} has an unsupported element type — expected floats, integers or bool, got ${got}`)
   }
   const bytes = bytesOf(tensor, external)
   const given = bytes === undefined ? lists(tensor, type) : undefined
@@ -57,7 +57,7 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
 
 const kindNames = new Map(Object.entries(kinds).map(([name, number]) => [Number(number), name.toLowerCase()]))
 
-/** Raw bytes of a tensor, in the file or beside it; undefined where its elements are a list. */
+/** The raw bytes of a tensor, from the file or from external data. Undefined if its elements are stored as a list. */
 export function bytesOf(tensor: TensorProto, external?: ReadExternal): Uint8Array | undefined {
   if (tensor.dataLocation !== onnx.TensorProto.DataLocation.EXTERNAL) {
     const bytes = tensor.rawData
@@ -67,14 +67,14 @@ export function bytesOf(tensor: TensorProto, external?: ReadExternal): Uint8Arra
   const location = entry('location') ?? ''
   if (external === undefined) {
     throw new DataError(
-      `import: the weights of ${tensor.name} are in another file, ${location} — expected it beside the model (give the model by its path)`,
+      `import: the weights of ${tensor.name} are in another file, ${location} — expected it beside the model (load the model by its path)`,
     )
   }
   const length = entry('length')
   return external(location, Number(entry('offset') ?? 0), length === undefined ? undefined : Number(length))
 }
 
-/** Elements that are listed one by one. Halves are listed by their bits. */
+/** Reads elements that are stored as a list. 16-bit floats are stored as their bit patterns. */
 function lists(tensor: TensorProto, type: number): readonly number[] {
   if (type === kinds.FLOAT) return tensor.floatData ?? []
   if (type === kinds.DOUBLE) return tensor.doubleData ?? []

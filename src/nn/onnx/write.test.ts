@@ -48,7 +48,7 @@ describe('exportOnnx', () => {
     },
   )
 
-  test('refuses values that are missing or too long', () => {
+  test('rejects values that are missing or too long', () => {
     const model = nn.mlp([2, 2])
     expect(() => nn.exportOnnx(model, {})).toThrow(ConfigError)
     expect(() => nn.exportOnnx(model, { ...initialised(model), 'd1.bias': new Float32Array(3) })).toThrow(ShapeError)
@@ -56,7 +56,7 @@ describe('exportOnnx', () => {
 })
 
 describe('importOnnx', () => {
-  test('gives back the model, dropout included, and the bits of its parameters', () => {
+  test('restores the model, including dropout, and its exact parameter values', () => {
     const values = initialised(everything)
     const { model, values: read } = nn.importOnnx(nn.exportOnnx(everything, values))
     expect(model.toJSON()).toEqual(everything.toJSON())
@@ -64,7 +64,7 @@ describe('importOnnx', () => {
     expect(nn.trainingGraph(model, 'mean-squared-error')).toEqual(nn.trainingGraph(everything, 'mean-squared-error'))
   })
 
-  test('refuses what is no file of ours', () => {
+  test('rejects invalid, empty and truncated files', () => {
     expect(() => nn.importOnnx(new Uint8Array([1, 2, 3]))).toThrow(DataError)
     expect(() => nn.importOnnx(new Uint8Array())).toThrow(/no model description/)
     const file = nn.exportOnnx(everything, initialised(everything))
@@ -72,7 +72,7 @@ describe('importOnnx', () => {
   })
 })
 
-describe('a file of ours that another program has written again', () => {
+describe('an exported file that another program has rewritten', () => {
   const model = nn.mlp([2, 3, 2])
   const values = Object.fromEntries(
     model.parameters.map((spec) => [spec.name, Float32Array.from({ length: nn.parameterLength(spec) }, (_, i) => Math.cos(2 * i))]),
@@ -83,7 +83,7 @@ describe('a file of ours that another program has written again', () => {
     return onnx.ModelProto.encode(file).finish()
   }
 
-  test('is the same model where its graph is the same, with the values of the file', () => {
+  test('gives the same model with the new values if the graph is unchanged', () => {
     const read = nn.importOnnx(
       rewritten(({ initializer }) => {
         const bias = initializer!.find(({ name }) => name === 'd2.bias')!
@@ -94,7 +94,7 @@ describe('a file of ours that another program has written again', () => {
     expect(read.values['d2.bias']).toEqual(Float32Array.of(5, 6))
   })
 
-  test('is read by its graph where that is another', () => {
+  test('is imported from its graph if the graph has changed', () => {
     const read = nn.importOnnx(
       rewritten(({ node }) => {
         node!.find(({ opType }) => opType === 'Relu')!.opType = 'Tanh'

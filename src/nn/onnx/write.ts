@@ -11,21 +11,21 @@ import { inferenceGraph } from '../training-graph.ts'
 import { fingerprint } from './fingerprint.ts'
 import { inputNames, metadataKeys, type TableJSON } from './metadata.ts'
 
-/** What a file says of the rows that a model takes. */
+/** The description of the input table that is stored in the file. */
 export interface ExportOptions extends Omit<TableJSON, 'preparation'> {
-  /** What is done with raw rows first: it becomes part of the graph, which then has an input for each raw column. */
+  /** The preprocessing for raw rows. It becomes part of the graph, which then has one input per raw column. */
   readonly preparation?: Transformer
 }
 
 /**
- * The inference model as an ONNX file: standard operators only, a free batch dimension, parameters as initialisers under their names. State that
- * is carried from batch to batch is an input `carry:<name>` and an output `carried:<name>`.
- * With a preparation the graph takes raw columns, texts as string tensors, and gives `class` and `probabilities`, or `value`.
- * The model itself travels in the metadata, so `importOnnx` can continue its training.
+ * Exports the inference model as an ONNX file. The file uses only standard operators, has a dynamic batch dimension, and stores the
+ * parameters as initialisers under their names. A carried state becomes an input `carry:<name>` and an output `carried:<name>`.
+ * With `preparation`, the graph takes raw columns, with text as string tensors, and outputs `class` and `probabilities`, or `value`.
+ * The model description is stored in the metadata, so that `importOnnx` can restore the model for further training.
  *
  * @param values - One array per parameter name
- * @throws {ConfigError} CONFIG when an array is missing
- * @throws {ShapeError} SHAPE when an array has another length
+ * @throws {ConfigError} CONFIG if an array is missing
+ * @throws {ShapeError} SHAPE if an array has the wrong length
  */
 export function exportOnnx(model: Model, values: Readonly<Record<string, Float32Array>>, options: ExportOptions = {}): Uint8Array {
   const initializers = Object.fromEntries(
@@ -33,7 +33,8 @@ export function exportOnnx(model: Model, values: Readonly<Record<string, Float32
       const array = values[spec.name]
       if (array === undefined) throw new ConfigError(`export: there are no values for ${spec.name} — expected an array for every parameter`)
       const length = parameterLength(spec)
-      if (array.length !== length) throw new ShapeError(`export: ${spec.name} has another length — expected ${length}, got ${array.length}`)
+      if (array.length !== length)
+        throw new ShapeError(`export: ${spec.name} has the wrong length — expected ${length}, got ${array.length}`)
       return [parameterPrefix + spec.name, array]
     }),
   )
@@ -50,7 +51,7 @@ export function exportOnnx(model: Model, values: Readonly<Record<string, Float32
   }))
 }
 
-/** Raw columns → preparation → model → what it says, by name. */
+/** Builds the graph from raw columns through the preprocessing and the model to the named predictions. */
 function withPreparation(
   model: Model,
   { fitted }: Transformer,

@@ -1,4 +1,4 @@
-/** Shapes: what is known of them, and values in other ones. */
+/** Imports operators that read or change shapes. */
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, elementsPerSample, formatShape, isBatchDim, perSample, sameShape, timesBatch } from '../../../graph/graph.ts'
 import type { Dim, Shape } from '../../../graph/graph.ts'
@@ -9,7 +9,7 @@ import type { Element } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** The extents of a value, some of which may grow with the batch. */
+/** The dimensions of a value, which may be multiples of the batch size. */
 export const shape: Reader = (step) => {
   const all = step.shape(0)
   const [start, end] = rangeOf(step.attributes.int('start', 0), step.attributes.int('end', all.length), all.length)
@@ -30,8 +30,8 @@ export const reshape: Reader = (step) => {
 }
 
 /**
- * A file for one row may move the batch anywhere and join it with any other dim: it is an extent of 1. For more rows it has to be the outermost part of what
- * it is joined with, and is brought to the front where it is not.
+ * Reshapes x. A file with batch size 1 may move the batch dimension anywhere and merge it with any other. For larger batches, it must be
+ * the outermost of the merged dimensions, so this function moves it to the front if necessary.
  */
 function inShape(step: Step, x: Value, wanted: readonly Element[]): Value {
   const isOfOneRow = step.network.batchSize === 1 && x.shape.some(isBatchDim) && !wanted.some(isBatchDim)
@@ -44,12 +44,12 @@ function inShape(step: Step, x: Value, wanted: readonly Element[]): Value {
   return step.reshape(front, shapeFor(step, front, wanted))
 }
 
-/** Elements before the dim that grows with the batch. */
+/** The product of the dimensions before the batch dimension. */
 function elementsBefore(shape: Shape | undefined): number | undefined {
   return shape && elementsPerSample(shape.slice(0, shape.findIndex(isBatchDim)))
 }
 
-/** The wanted shape with its −1 filled in, and the batch found where the file was made for one batch size. */
+/** Resolves the −1 in `wanted`. If the file has a fixed batch size, it also finds the batch dimension. */
 function shapeFor(step: Step, x: Value, wanted: readonly Element[]): Shape {
   const elements = elementsPerSample(x.shape)
   const missing = elements / elementCount(wanted.filter((extent) => extent !== -1).map(perSample))
@@ -66,14 +66,15 @@ function shapeFor(step: Step, x: Value, wanted: readonly Element[]): Shape {
   }
   throw step.fault(
     'gives a shape that does not fit',
-    `${elements} elements a sample as in ${formatShape(x.shape)}`,
+    `${elements} elements per sample, as in ${formatShape(x.shape)}`,
     formatShape(wanted as Shape),
   )
 }
 
 /**
- * A shape that was written down for `rows` samples, for any number of them. One extent of it grows: that which has as many elements before it
- * as the batch had, and best exactly `rows`; else the one that has as many behind it, where dims before the batch were joined with it.
+ * Generalises a shape for `rows` samples to any batch size. The batch goes to the dimension that has as many elements before it as the
+ * batch had in `from`, preferably one of size `rows`. If earlier dimensions were merged with the batch, it goes to the dimension that has
+ * as many elements after it.
  */
 function unbound(from: Shape, wanted: readonly number[], rows: number): Shape | undefined {
   const rest = elementCount(wanted.filter((extent) => extent !== -1))
@@ -95,7 +96,7 @@ function unbound(from: Shape, wanted: readonly number[], rows: number): Shape | 
   return place === undefined ? undefined : whole.map((extent, d) => (d === place ? timesBatch(extent / rows) : extent))
 }
 
-/** All dims before `axis` in one, and all from it on. */
+/** Flattens to a matrix: the dimensions before `axis` become the rows, and the others the columns. */
 export const flatten: Reader = (step) => {
   const x = step.value(0)
   const axis = axisOf(step.attributes.int('axis', 1), x.shape.length)
@@ -123,14 +124,14 @@ export const squeeze: Reader = (step) => {
   return step.reshape(x, squeezed(x.shape, step.axes(1)))
 }
 
-/** Repeats extents of 1. */
+/** Broadcasts dimensions of size 1. */
 export const expand: Reader = (step) => {
   const x = step.value(0)
   const wanted = step.elements(1) as Shape
   const { batchSize } = step.network
   const extents = wanted.map((extent, d) => {
     const from = x.shape[d - wanted.length + x.shape.length] ?? 1
-    // What is repeated for every row of a fixed batch is repeated for every row.
+    // Broadcasting to the file's fixed batch size becomes broadcasting to any batch size.
     const isBatch = d === 0 && extent === batchSize && (isBatchDim(from) || extent > 1)
     return isBatch ? timesBatch(1) : extent === 1 ? from : extent
   })
@@ -138,7 +139,7 @@ export const expand: Reader = (step) => {
   return sameShape(x.shape, to) ? x : step.add('broadcastTo', [x], { shape: to })
 }
 
-/** The whole along every dim several times. */
+/** Repeats the tensor along each dimension. */
 export const tile: Reader = (step) => {
   const repeats = step.numbers(1)
   return repeats.reduce((value, times, dim) => {
@@ -147,7 +148,7 @@ export const tile: Reader = (step) => {
   }, step.value(0))
 }
 
-/** A shape filled with one number. */
+/** A tensor filled with one value. */
 export const constantOfShape: Reader = (step) => {
   const extents = step.elements(0) as Shape
   return step.filled(Number(step.attributes.tensor('value')?.data[0] ?? 0), extents)

@@ -1,9 +1,9 @@
-/** Convolutions. */
+/** Imports convolutions. */
 import type { Value } from '../../../graph/builder.ts'
 import type { Reader, Step } from '../step.ts'
 import { asImage, fromImage, padded, widened, windowOf } from './window.ts'
 
-/** The filter, with a height of 1 over a line, and its spatial extents as the file has them. */
+/** Returns the filter, with height 1 for a 1D convolution, and the kernel size as it is in the file. */
 function filterOf(step: Step): { readonly filter: Value; readonly kernel: readonly number[] } {
   const shape = step.shape(1).map(Number)
   const [kernel, isLine] = [shape.slice(2), shape.length === 3]
@@ -11,7 +11,7 @@ function filterOf(step: Step): { readonly filter: Value; readonly kernel: readon
   return { filter, kernel }
 }
 
-/** A convolution; padding that differs from side to side is added before. */
+/** A convolution. Asymmetric padding becomes a separate `pad` node before it. */
 export const conv: Reader = (step) => {
   const x = asImage(step, step.value(0))
   const { filter, kernel } = filterOf(step)
@@ -22,7 +22,7 @@ export const conv: Reader = (step) => {
   return fromImage(step, step.add('conv', inputs, { stride, padding, dilation, groups: step.attributes.int('group', 1) }), window)
 }
 
-/** A transposed convolution: the input gradient of a convolution, with a bias. */
+/** A transposed convolution, computed as the input gradient of a convolution plus a bias. */
 export const convTranspose: Reader = (step) => {
   const x = asImage(step, step.value(0))
   const { filter, kernel } = filterOf(step)
@@ -30,8 +30,8 @@ export const convTranspose: Reader = (step) => {
   const { stride, dilation, before, after, isLine, ...window } = windowOf(step, x, kernel)
   const rest = widened(step.attributes.ints('output_padding') ?? kernel.map(() => 0), isLine, 0)
   const wanted = step.attributes.ints('output_shape')
-  if (wanted !== undefined) throw step.fault('asks for an output shape', 'output_padding', `[${wanted.join(', ')}]`)
-  // Without padding the whole reach is computed; what padding would have cut off is cut off behind it, side by side.
+  if (wanted !== undefined) throw step.fault('sets output_shape', 'output_padding', `[${wanted.join(', ')}]`)
+  // For asymmetric padding, the full result is computed without padding and then sliced on each side.
   const isEven = before.every((extent, d) => extent === after[d])
   const padding = isEven ? before : before.map(() => 0)
   const size = window.size.map((extent, d) => {

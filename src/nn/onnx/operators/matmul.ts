@@ -1,4 +1,4 @@
-/** Products of matrices. */
+/** Imports matrix products. */
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, formatShape, isBatchDim, perSample, sameShape, timesBatch } from '../../../graph/graph.ts'
 import type { Dim, Shape } from '../../../graph/graph.ts'
@@ -7,7 +7,9 @@ import { isAutomatic, layerOfParameter, usableName } from '../names.ts'
 import type { Static } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** A matrix of weights, and whether it is to be read transposed: stored `[out, in]`, unless it is stored otherwise already. */
+/**
+ * Returns a weight matrix and whether the product must transpose it. It is stored as `[out, in]`, unless it is already stored otherwise.
+ */
 function weightOf(
   step: Step,
   tensor: Static,
@@ -21,7 +23,7 @@ function weightOf(
   }
 }
 
-/** A bias that the next node adds, where that node adds a stored row of n numbers and nobody else reads the product. */
+/** Finds a bias to fuse: the product's only consumer must be an Add with a stored vector of length n. */
 function biasBehind(step: Step, n: number): { readonly bias: Static; readonly take: (value: Value) => void } | undefined {
   const next = step.onlyUser()
   if (next?.op !== 'Add' || next.domain !== '') return undefined
@@ -31,14 +33,14 @@ function biasBehind(step: Step, n: number): { readonly bias: Static; readonly ta
   return { bias, take: (value) => step.take(next, value) }
 }
 
-/** All rows of a value as one matrix, `[rows, width]`. */
+/** Flattens a value to a matrix, `[rows, width]`. */
 function asRows(step: Step, value: Value): Value {
   const outer = value.shape.slice(0, -1)
   const count = outer.reduce<number>((product, extent) => product * perSample(extent), 1)
   return step.reshape(value, [outer.some(isBatchDim) ? timesBatch(count) : count, value.shape.at(-1) as Dim])
 }
 
-/** A·B. A stored matrix on the right makes a dense layer, with the bias that follows. */
+/** A·B. If B is a stored matrix, this becomes a dense layer, including a bias that follows. */
 export const matMul: Reader = (step) => {
   const right = step.operand(1)
   if (right.kind === 'static' && right.dtype === 'float32' && right.shape.length === 2) return dense(step, right)
@@ -57,7 +59,7 @@ export const matMul: Reader = (step) => {
   return step.add('batchMatmul', [stacked(step, a, leading), stacked(step, b, leading)], { transposeA: false, transposeB, factor: 1 })
 }
 
-/** What a node before has transposed, as it was: products read either form. */
+/** If `value` is the result of a transpose, returns the original and sets `transposeB` instead. */
 function untransposed(step: Step, value: Value): { readonly value: Value; readonly transposeB: boolean } {
   const node = step.network.builder.node(value.id)
   const rank = value.shape.length
@@ -67,7 +69,7 @@ function untransposed(step: Step, value: Value): { readonly value: Value; readon
   return { value: step.network.builder.value(node.inputs[0] as string), transposeB: true }
 }
 
-/** A stack of matrices with these leading extents. */
+/** Broadcasts a stack of matrices to the `leading` dimensions. */
 function stacked(step: Step, value: Value, leading: Shape): Value {
   const shape = [...leading, ...value.shape.slice(-2)]
   return sameShape(shape, value.shape) ? value : step.add('broadcastTo', [value], { shape })
@@ -77,7 +79,7 @@ function dense(step: Step, matrix: Static): Value {
   const units = matrix.shape[1] as number
   const behind = biasBehind(step, units)
   const named = behind?.bias.weight ?? ''
-  // A bias keeps its name where constant folding has taken that of the matrix.
+  // The exporter's constant folding may have renamed the matrix, so the name is taken from the bias.
   const isNamed = !isAutomatic(named)
   if (isNamed) step.hint = layerOfParameter(named)
   const x = step.value(0)

@@ -1,4 +1,4 @@
-/** Normalisations. */
+/** Imports normalisation layers. */
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, formatShape } from '../../../graph/graph.ts'
 import type { Dim } from '../../../graph/graph.ts'
@@ -6,15 +6,15 @@ import { axisOf } from '../fold.ts'
 import { isFoldable } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** With running statistics, which follow the batches when the model is trained. A file's momentum is the share of the old ones. */
+/** Batch norm whose running statistics are updated in training. In ONNX, `momentum` is the weight of the old statistics. */
 export const batchNormalization: Reader = (step) => {
   const { attributes } = step
   if (attributes.int('training_mode', 0) === 1)
-    throw step.fault('normalises by the batch that it is given', 'training_mode 0', '1 (export the model for inference: model.eval())')
+    throw step.fault('is in training mode', 'training_mode 0', '1 (export the model for inference: model.eval())')
   const x = step.value(0)
   const inputs = [x, step.parameter(1, 'gain'), step.parameter(2, 'bias'), step.parameter(3, 'mean'), step.parameter(4, 'variance')]
   const share = 1 - attributes.float('momentum', 0.9)
-  // The file holds float32 numbers: 0.9 is not quite 0.9.
+  // The file stores float32, in which 0.9 is not exact.
   const momentum = Number(share.toFixed(6))
   return step.add('batchNorm', inputs, { epsilon: epsilonOf(step), momentum })
 }
@@ -23,7 +23,7 @@ function epsilonOf(step: Step): number {
   return Number(step.attributes.float('epsilon', 1e-5).toPrecision(7))
 }
 
-/** Over the last dims, from `axis` on. */
+/** Normalises over the dimensions from `axis` to the last. */
 export const layerNormalization: Reader = (step) => {
   const x = step.value(0)
   const axis = axisOf(step.attributes.int('axis', -1), x.shape.length)
@@ -34,7 +34,7 @@ export const layerNormalization: Reader = (step) => {
   return step.reshape(step.add('layerNorm', [rows, gain, bias], { epsilon: epsilonOf(step) }), x.shape)
 }
 
-/** x with mean 0 and variance 1 in every group of channels and all pixels. */
+/** Normalises x to mean 0 and variance 1 over each group of channels and all pixels. */
 function inGroups(step: Step, x: Value, groups: number): Value {
   const [batch, channels] = x.shape as [Dim, number]
   const width = (channels / groups) * elementCount(step.extents(x, 2))
@@ -45,7 +45,7 @@ function inGroups(step: Step, x: Value, groups: number): Value {
   return step.reshape(normalised, x.shape)
 }
 
-/** True for gains of one and biases of zero that an exporter has filled in. */
+/** Whether the gain and the bias are the constants 1 and 0, which exporters add to layers without them. */
 function isIdle(step: Step): boolean {
   const isAll = (input: number, value: number): boolean => {
     const operand = step.operand(input)
@@ -59,7 +59,7 @@ function affine(step: Step, x: Value, channels: number): Value {
   if (isIdle(step)) return x
   const ofChannel = (input: number, role: 'gain' | 'bias'): Value => {
     const given = step.parameter(input, role)
-    // Older files have one number for each group.
+    // Older files have one value per group.
     const repeats = channels / Number(given.shape[0])
     const each = repeats === 1 ? given : spread(step, given, repeats)
     return step.reshape(each, [channels, ...x.shape.slice(2).map(() => 1)])

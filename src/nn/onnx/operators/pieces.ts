@@ -1,4 +1,4 @@
-/** Pieces of values, and rows of tables. */
+/** Imports operators that slice, concatenate, pad and gather. */
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, isBatchDim } from '../../../graph/graph.ts'
 import { axisOf, splitSizes } from '../fold.ts'
@@ -6,7 +6,7 @@ import type { Operand } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** Places `start` to `end` − 1 along a dim; the value itself where that is everything. */
+/** Slices `start` to `end` − 1 along a dimension. Returns `value` itself if that is the full range. */
 function piece(step: Step, value: Value, dim: number, start: number, end: number): Value {
   return start === 0 && end === value.shape[dim] ? value : step.add('slice', [value], { dim, start, end })
 }
@@ -18,7 +18,7 @@ export const concat: Reader = (step) => {
   return values.length === 1 ? (values[0] as Value) : step.add('concat', values, { dim })
 }
 
-/** A value that is the same for all rows beside values that have rows, in a file that was made for one row. */
+/** In a file with batch size 1, broadcasts a value without a batch dimension to the batch of the values in `beside`. */
 function withBatch(step: Step, value: Value, beside: readonly Value[]): Value {
   const place = beside.map(({ shape }) => shape.findIndex(isBatchDim)).find((d) => d >= 0)
   if (step.network.batchSize !== 1 || place === undefined || value.shape[place] !== 1) return value
@@ -37,20 +37,20 @@ export const slice: Reader = (step) => {
     if (isBatchDim(extent)) {
       const isWhole = start === 0 && stride === 1 && (end === extent || (typeof end === 'number' && end >= 2 ** 31 - 1))
       if (isWhole) return value
-      throw step.fault('takes a part of the batch', 'all of it', `${start} to ${end}`)
+      throw step.fault('slices the batch dimension', 'the full range', `${start} to ${end}`)
     }
     if (typeof start !== 'number' || typeof end !== 'number')
-      throw step.fault('depends on the batch size', 'fixed places', `${start} to ${end}`)
+      throw step.fault('depends on the batch size', 'fixed indices', `${start} to ${end}`)
     return strided(step, value, dim, start, end, stride)
   }, x)
 }
 
-/** Every so many places; backwards one by one. */
+/** A slice with any stride, which may be negative. */
 function strided(step: Step, value: Value, dim: number, start: number, end: number, stride: number): Value {
   const extent = value.shape[dim] as number
   const [first, last] = rangeOf(start, end, extent, stride)
   const count = Math.ceil((last - first) / stride)
-  if (count < 1) throw step.fault('takes nothing', 'at least one place', `${start} to ${end} of ${extent}`)
+  if (count < 1) throw step.fault('gives an empty slice', 'at least one element', `${start} to ${end} of ${extent}`)
   if (stride === 1) return piece(step, value, dim, first, last)
   return picked(
     step,
@@ -60,10 +60,10 @@ function strided(step: Step, value: Value, dim: number, start: number, end: numb
   )
 }
 
-/** Most pieces that a value is taken apart into. */
+/** The maximum number of slices that one node may become. */
 const mostPieces = 1024
 
-/** These places along a dim, one after the other: runs of neighbours are taken together. */
+/** Selects these indices along a dimension. Consecutive indices become one slice. */
 function picked(step: Step, value: Value, dim: number, places: readonly number[]): Value {
   const runs: [number, number][] = []
   for (const place of places) {
@@ -71,7 +71,7 @@ function picked(step: Step, value: Value, dim: number, places: readonly number[]
     if (last !== undefined && last[1] === place) last[1] = place + 1
     else runs.push([place, place + 1])
   }
-  if (runs.length > mostPieces) throw step.fault('takes too many pieces', `at most ${mostPieces}`, runs.length)
+  if (runs.length > mostPieces) throw step.fault('needs too many slices', `at most ${mostPieces}`, runs.length)
   const parts = runs.map(([start, end]) => piece(step, value, dim, start, end))
   return parts.length === 1 ? (parts[0] as Value) : step.add('concat', parts, { dim })
 }
@@ -80,7 +80,7 @@ export const split: Reader = (step) => {
   const x = step.value(0)
   const dim = axisOf(step.attributes.int('axis', 0), x.shape.length)
   const extent = x.shape[dim]
-  if (typeof extent !== 'number') throw step.fault('takes the batch apart', 'another axis', dim)
+  if (typeof extent !== 'number') throw step.fault('splits the batch dimension', 'another axis', dim)
   let end = 0
   return splitSizes(extent, step.node.outputs.length, step.has(1) ? step.numbers(1) : undefined).map((length) => {
     const start = end
@@ -89,11 +89,11 @@ export const split: Reader = (step) => {
   })
 }
 
-/** Zeros around a value; a negative number cuts off. */
+/** Pads with zeros. Negative padding crops. */
 export const pad: Reader = (step) => {
   step.attributes.require('mode', 'constant', ['constant'])
   if (step.has(2) && step.numbers(2).some((value) => value !== 0))
-    throw step.fault('pads with a number', 'zeros', step.numbers(2).join(', '))
+    throw step.fault('pads with a non-zero value', 'zeros', step.numbers(2).join(', '))
   const x = step.value(0)
   const pads = step.numbers(1)
   const axes = step.has(3) ? step.numbers(3).map((axis) => axisOf(axis, x.shape.length)) : x.shape.map((_, d) => d)
@@ -110,7 +110,7 @@ export const pad: Reader = (step) => {
   return [...front, ...back].every((zeros) => zeros === 0) ? cut : step.add('pad', [cut], { before: front, after: back })
 }
 
-/** Rows of a table by computed numbers, or places of a value by known ones. */
+/** An embedding lookup if the indices are computed, or a selection if they are constant. */
 export const gather: Reader = (step) => {
   const indices = step.operand(1)
   const axis = step.attributes.int('axis', 0)
@@ -118,7 +118,7 @@ export const gather: Reader = (step) => {
   const x = step.operand(0).kind === 'static' ? step.parameter(0, 'table') : step.value(0)
   const dim = axisOf(axis, x.shape.length)
   const extent = x.shape[dim]
-  if (typeof extent !== 'number') throw step.fault('takes a part of the batch', 'another axis', dim)
+  if (typeof extent !== 'number') throw step.fault('indexes the batch dimension', 'another axis', dim)
   const places = step.numbers(1).map((index) => (index < 0 ? index + extent : index))
   const isTable = dim === 0 && x.shape.length === 2 && indices.shape.length > 0
   const isRun = places.every((place, i) => i === 0 || place === (places[i - 1] as number) + 1)
@@ -133,7 +133,7 @@ export const gather: Reader = (step) => {
 function rowsOf(step: Step, indices: Operand & { readonly kind: 'computed' }, axis: number): Value {
   const rank = step.shape(0).length
   if (axisOf(axis, rank) !== 0 || indices.value.dtype !== 'int32')
-    throw step.fault('picks along another axis', 'rows of a table by whole numbers', axis)
+    throw step.fault('gathers along an unsupported axis', 'axis 0 with integer indices', axis)
   const table = step.parameter(0, 'table')
   const [rows, ...rest] = table.shape.map(Number) as [number, ...number[]]
   const width = elementCount(rest)

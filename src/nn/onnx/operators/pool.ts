@@ -1,20 +1,20 @@
-/** Pools. */
+/** Imports pooling. */
 import type { Value } from '../../../graph/builder.ts'
 import type { Reader, Step } from '../step.ts'
 import { asImage, fromImage, windowOf } from './window.ts'
 import type { Window } from './window.ts'
 
-/** A window with pixels behind the image that only the last, incomplete positions see. */
+/** A window with the extra padding `behind` the image that `ceil_mode` needs for the last, incomplete positions. */
 interface Rounded extends Window {
   readonly behind: readonly number[]
 }
 
-/** The window of a pool. Rounding up adds positions that begin inside of the image or its padding. */
+/** The pooling window. `ceil_mode` adds positions that start inside the image or its padding. */
 function roundedWindow(step: Step, image: Value): Rounded {
   const kernel = step.attributes.ints('kernel_shape') ?? []
   const window = windowOf(step, image, kernel)
   if (window.dilation.some((extent) => extent !== 1))
-    throw step.fault('has gaps in its window', 'dilations of 1', `[${window.dilation.join(', ')}]`)
+    throw step.fault('has a dilated window', 'dilations of 1', `[${window.dilation.join(', ')}]`)
   const isUp = step.attributes.int('ceil_mode', 0) === 1
   const behind = window.size.map((extent, d) => {
     const [reach, stride] = [window.kernel[d] as number, window.stride[d] as number]
@@ -26,10 +26,10 @@ function roundedWindow(step: Step, image: Value): Rounded {
   return { ...window, behind }
 }
 
-/** Bounds of numbers that no maximum takes. */
+/** A range of values so low that they never are the maximum. */
 const low = { min: -3e38, max: -2.9e38 }
 
-/** Largest pixel of each window. */
+/** The maximum of each window. */
 export const maxPool: Reader = (step) => {
   const x = asImage(step, step.value(0))
   const window = roundedWindow(step, x)
@@ -40,7 +40,7 @@ export const maxPool: Reader = (step) => {
   return fromImage(step, step.add('maxPool', [around], { kernel, stride, padding: before.map(() => 0) }), window)
 }
 
-/** An image with lowest pixels before and behind it along a dim. */
+/** Pads an image along a dimension with very low values. */
 function edged(step: Step, image: Value, dim: number, front: number, back: number): Value {
   const edge = (extent: number): Value[] => {
     if (extent === 0) return []
@@ -51,7 +51,7 @@ function edged(step: Step, image: Value, dim: number, front: number, back: numbe
   return parts.length === 1 ? image : step.add('concat', parts, { dim })
 }
 
-/** Mean of each window; what lies outside of the image counts or not, as the file says. */
+/** The mean of each window. `count_include_pad` determines whether padding counts. */
 export const averagePool: Reader = (step) => {
   const x = asImage(step, step.value(0))
   const window = roundedWindow(step, x)
@@ -67,7 +67,7 @@ export const averagePool: Reader = (step) => {
   return fromImage(step, corrected, window)
 }
 
-/** Elements of the window by elements that count, for every position. */
+/** For every position, the window size divided by the number of elements that count. */
 function countFactors({ kernel, stride, before, after, size }: Rounded, positions: readonly number[], withPadding: boolean): number[] {
   let factors = [1]
   positions.forEach((count, d) => {
@@ -83,7 +83,7 @@ function countFactors({ kernel, stride, before, after, size }: Rounded, position
   return factors
 }
 
-/** One number for all pixels of a channel, with extents of 1. */
+/** Pools over all pixels of each channel, and keeps the spatial dimensions with size 1. */
 export function globalPool(op: 'reduceMean' | 'reduceMax'): Reader {
   return (step) => {
     const x = step.value(0)

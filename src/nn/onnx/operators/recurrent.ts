@@ -1,4 +1,4 @@
-/** Long short-term memory and gated recurrent units: forwards, with the usual activations, sequences by step. */
+/** Imports LSTM and GRU nodes that run forwards, use the default activations and have time-major sequences. */
 import type { Value } from '../../../graph/builder.ts'
 import { formatShape, isBatchDim, perSample, timesBatch } from '../../../graph/graph.ts'
 import type { Dim } from '../../../graph/graph.ts'
@@ -7,14 +7,14 @@ import type { Static } from '../operand.ts'
 import type { FileNode } from '../proto.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** Where each of our gates stands among the file's: i f g o among i o f c, and r z n among z r h. */
+/** The ONNX index of each of tutti's gates. LSTM: i f g o in tutti, i o f c in ONNX. GRU: r z n in tutti, z r h in ONNX. */
 const gates = { LSTM: [0, 2, 3, 1], GRU: [1, 0, 2] } as const
 
 type Kind = keyof typeof gates
 
 const usual: Readonly<Record<Kind, readonly string[]>> = { LSTM: ['Sigmoid', 'Tanh', 'Tanh'], GRU: ['Sigmoid', 'Tanh'] }
 
-/** What makes a recurrent node another one than those that are read, in its own words; undefined for nodes that are read, and all others. */
+/** Names the unsupported attribute or input of a recurrent node. Undefined if the node is supported or not recurrent. */
 export function unreadVariant({ op, domain, inputs, attributes }: FileNode): string | undefined {
   if (domain !== '' || !(op === 'LSTM' || op === 'GRU')) return undefined
   const read: Readonly<Record<string, number | string>> = { direction: 'forward', layout: 0, input_forget: 0, clip: 0 }
@@ -29,19 +29,19 @@ export function unreadVariant({ op, domain, inputs, attributes }: FileNode): str
   return (inputs[7] ?? '') === '' ? undefined : 'peepholes'
 }
 
-/** A stored tensor, `[1, …]` for the one direction. */
+/** An input that must be a stored tensor. Its first dimension, for the directions, is 1. */
 function stored(step: Step, input: number): Static {
   const operand = step.operand(input)
   if (operand.kind === 'static' && operand.dtype === 'float32') return operand
   throw step.fault('computes its weights', 'stored tensors', 'computed ones')
 }
 
-/** Numbers of a tensor from row `from` on, gate by gate in our order; rows have `width` numbers. */
+/** The elements from row `from` on, with the gates in tutti's order. Each row has `width` elements. */
 function inOurOrder({ data }: Static, kind: Kind, hidden: number, width: number, from = 0): number[] {
   return gates[kind].flatMap((gate) => Array.from({ length: hidden * width }, (_, i) => Number(data[(from + gate * hidden) * width + i])))
 }
 
-/** W or R as a matrix of ours. */
+/** Converts W or R to a parameter in tutti's gate order. */
 function matrixOf(step: Step, input: 1 | 2, kind: Kind, hidden: number): Value {
   const tensor = stored(step, input)
   const [, rows, width] = tensor.shape as [number, number, number]
@@ -49,7 +49,7 @@ function matrixOf(step: Step, input: 1 | 2, kind: Kind, hidden: number): Value {
   return step.network.parameter(ours, 'weight', step.layer, { name: `${step.layer}.${input === 1 ? 'weight' : 'recurrent'}` })
 }
 
-/** The biases of the product with the inputs and of that with the state, in our order; zeros where the file has none. */
+/** The input bias and the recurrent bias in tutti's gate order, or zeros if the file has none. */
 function biasesOf(step: Step, kind: Kind, hidden: number): readonly [number[], number[]] {
   const count = gates[kind].length * hidden
   const tensor = step.has(3) ? stored(step, 3) : known('float32', [1, 2 * count], new Float32Array(2 * count))
@@ -60,19 +60,19 @@ function biasParameter(step: Step, role: string, data: readonly number[]): Value
   return step.network.parameter(known('float32', [data.length], data), 'bias', step.layer, { name: `${step.layer}.${role}` })
 }
 
-/** The product of all steps with the inputs, `[steps, batch, gates·hidden]`. */
+/** The input projection of all steps, `[steps, batch, gates·hidden]`. */
 function projected(step: Step, weight: Value, bias: Value): Value {
   const x = step.value(0)
   const [steps, batch, features] = x.shape as [Dim, Dim, Dim]
   if (typeof steps !== 'number' || !isBatchDim(batch)) {
-    throw step.fault('takes sequences of fixed length, step by step', '[steps, batch, features]', formatShape(x.shape))
+    throw step.fault('needs time-major sequences of fixed length', '[steps, batch, features]', formatShape(x.shape))
   }
   const rows = step.reshape(x, [timesBatch(steps * perSample(batch)), features])
   const product = step.add('matmul', [rows, weight, bias], { transposeA: false, transposeB: true })
   return step.reshape(product, [steps, batch, weight.shape[0] as number])
 }
 
-/** An initial state `[1, batch, hidden]`; undefined where there is none, or zeros that an exporter has filled in. */
+/** An initial state `[1, batch, hidden]`. Undefined if it is absent or all zeros. */
 function initial(step: Step, input: 5 | 6): Value | undefined {
   const operand = step.inputs[input]
   if (operand === undefined) return undefined
@@ -80,7 +80,7 @@ function initial(step: Step, input: 5 | 6): Value | undefined {
   return isZero(step, operand.value.id) ? undefined : operand.value
 }
 
-/** True for zeros in any shape. */
+/** Whether a value is constant zero, in any shape. */
 function isZero(step: Step, id: string): boolean {
   const node = step.network.builder.node(id)
   switch (node?.op) {
@@ -103,7 +103,7 @@ export const lstm: Reader = (step) => {
   const hidden = Number(step.shape(2)[2])
   const [ofInput, ofState] = biasesOf(step, 'LSTM', hidden)
   const [weight, recurrent] = [matrixOf(step, 1, 'LSTM', hidden), matrixOf(step, 2, 'LSTM', hidden)]
-  // Only their sum counts.
+  // The two biases are always added, so only their sum is stored.
   const bias = biasParameter(
     step,
     'bias',
@@ -126,7 +126,7 @@ export const gru: Reader = (step) => {
   const hidden = Number(step.shape(2)[2])
   const [ofInput, ofState] = biasesOf(step, 'GRU', hidden)
   const [weight, recurrent] = [matrixOf(step, 1, 'GRU', hidden), matrixOf(step, 2, 'GRU', hidden)]
-  // The reset gate acts on the bias of the candidate's product with the state; of the other gates only the sums count.
+  // The candidate's recurrent bias stays separate, because the reset gate multiplies it. For the other gates, the two biases are added.
   const outer = ofInput.map((value, i) => value + (i < 2 * hidden ? (ofState[i] as number) : 0))
   const sums = projected(step, weight, biasParameter(step, 'bias', outer))
   const [steps, batch] = sums.shape as [number, Dim]

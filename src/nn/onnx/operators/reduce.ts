@@ -1,18 +1,18 @@
-/** Sums, means and extremes over dims. */
+/** Imports reductions such as sums, means and maxima. */
 import type { Value } from '../../../graph/builder.ts'
 import { formatShape, isBatchDim } from '../../../graph/graph.ts'
 import { axisOf } from '../fold.ts'
 import type { Reader, Step } from '../step.ts'
 import { upTo } from '../../../up-to.ts'
 
-/** Dims that a node reduces, ascending. */
+/** The dimensions that a node reduces, in ascending order. */
 function dimsOf(step: Step, rank: number): readonly number[] {
   const axes = step.axes(1)
   if (axes !== undefined && axes.length > 0) return axes.map((axis) => axisOf(axis, rank)).sort((a, b) => a - b)
   return step.attributes.int('noop_with_empty_axes', 0) === 1 ? [] : upTo(rank)
 }
 
-/** A reduction of `from(x)`, then `finish` of the result. */
+/** Reduces `from(x)`, and applies `finish` to the result. */
 export function reduction(
   op: 'reduceSum' | 'reduceMean' | 'reduceMax',
   from: (step: Step, x: Value) => Value = (_, x) => x,
@@ -22,7 +22,7 @@ export function reduction(
     const x = step.value(0)
     const dims = dimsOf(step, x.shape.length)
     if (step.network.batchSize === 1 && dims.some((d) => isBatchDim(x.shape[d])))
-      throw step.fault('reduces the batch, of which the file has one row', 'other dims', formatShape(x.shape))
+      throw step.fault('reduces the batch dimension of a file with batch size 1', 'other dimensions', formatShape(x.shape))
     const source = from(step, x)
     const value = dims.length === 0 ? source : step.add(op, [source], { dims })
     const isKept = step.attributes.int('keepdims', 1) === 1

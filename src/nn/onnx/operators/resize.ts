@@ -1,17 +1,17 @@
-/** Images made larger. */
+/** Imports upsampling. */
 import type { Value } from '../../../graph/builder.ts'
 import type { Dim } from '../../../graph/graph.ts'
 import { elementCount, formatShape } from '../../../graph/graph.ts'
 import type { Reader, Step } from '../step.ts'
 import { asImage, fromImage } from './window.ts'
 
-/** Every pixel a whole number of times. */
+/** Nearest-neighbour upsampling by integer factors. */
 export const resize: Reader = (step) => {
   const x = step.value(0)
   step.attributes.require('mode', 'nearest', ['nearest'])
   const scales = factorsOf(step, x)
   if (scales.slice(0, 2).some((factor) => factor !== 1) || scales.some((factor) => !Number.isInteger(factor) || factor < 1)) {
-    throw step.fault('makes images larger by parts', 'whole factors for the pixels', `[${scales.join(', ')}]`)
+    throw step.fault('has unsupported scales', 'integer factors for the spatial dimensions', `[${scales.join(', ')}]`)
   }
   if (step.node.op === 'Resize') requireCopies(step, x.shape.slice(2).map(Number), scales.slice(2))
   const image = asImage(step, x)
@@ -20,7 +20,7 @@ export const resize: Reader = (step) => {
   return fromImage(step, step.add('upsample', [image], { factor }), { isLine })
 }
 
-/** From a pixel of the larger image to a place in the smaller one, by the standard. */
+/** Maps an output pixel to a coordinate in the input, for each coordinate transformation mode of ONNX. */
 const places: Readonly<Record<string, (at: number, factor: number, size: number) => number>> = {
   half_pixel: (at, factor) => (at + 0.5) / factor - 0.5,
   half_pixel_symmetric: (at, factor) => (at + 0.5) / factor - 0.5,
@@ -35,7 +35,7 @@ const roundings: Readonly<Record<string, (place: number) => number>> = {
   ceil: Math.ceil,
 }
 
-/** Some ways of naming the nearest pixel do not give each of them alike. */
+/** Rejects the combinations of modes that do not repeat every pixel equally often. */
 function requireCopies(step: Step, sizes: readonly number[], factors: readonly number[]): void {
   const way = step.attributes.string('coordinate_transformation_mode', 'half_pixel')
   const rounding = step.attributes.string('nearest_mode', 'round_prefer_floor')
@@ -46,7 +46,7 @@ function requireCopies(step: Step, sizes: readonly number[], factors: readonly n
     return Array.from({ length: size * factor }, (_, at) => nearest(at)).every((pixel, at) => pixel === Math.floor(at / factor))
   })
   if (place !== undefined && round !== undefined && isCopied) return
-  throw step.fault('takes some pixels more often than others', 'each the same number of times', `${way} with ${rounding}`)
+  throw step.fault('repeats some pixels more often than others', 'each the same number of times', `${way} with ${rounding}`)
 }
 
 function factorsOf(step: Step, x: Value): number[] {
@@ -54,11 +54,11 @@ function factorsOf(step: Step, x: Value): number[] {
   if (step.has(2) && elementCount(step.shape(2).map(Number)) > 0) return step.numbers(2)
   const wanted = step.elements(3)
   const spatial = step.attributes.ints('axes')
-  if (spatial !== undefined) throw step.fault('names the axes that it changes', 'all of them', `[${spatial.join(', ')}]`)
+  if (spatial !== undefined) throw step.fault('resizes only some axes', 'sizes for all axes', `[${spatial.join(', ')}]`)
   return wanted.map((extent, d) => {
     const from = x.shape[d] as Dim
     if (extent === from) return 1
     if (typeof extent === 'number' && typeof from === 'number') return extent / from
-    throw step.fault('changes the batch', formatShape(x.shape), String(extent))
+    throw step.fault('changes the batch size', formatShape(x.shape), String(extent))
   })
 }

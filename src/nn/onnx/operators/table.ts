@@ -13,7 +13,7 @@ import { resize } from './resize.ts'
 
 const same: Reader = (step) => step.operand(0)
 
-/** Readers of standard operators on computed values. */
+/** Readers for the standard operators. They are used if a node cannot be folded. */
 export const readers: Readonly<Record<string, Reader>> = {
   Conv: conv,
   ConvTranspose: convTranspose,
@@ -88,8 +88,8 @@ export const readers: Readonly<Record<string, Reader>> = {
   Dropout: same,
 }
 
-/** Readers of `ai.onnx.ml`, in which scikit-learn's networks are written: their scores stand in a list of their own, one a class. */
+/** Readers for `ai.onnx.ml`, which exports from scikit-learn use. `ZipMap` only adds class names to the scores, so it is skipped. */
 export const learningReaders: Readonly<Record<string, Reader>> = { Scaler: arithmetic.scaler, ZipMap: same }
 
-/** Readers of ONNX Runtime's own operators (domain com.microsoft), which optimised files contain. */
+/** Readers for ONNX Runtime's own operators (domain com.microsoft), which appear in optimised files. */
 export const runtimeReaders: Readonly<Record<string, Reader>> = { Gelu: activations.gelu }

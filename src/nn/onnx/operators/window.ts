@@ -1,43 +1,43 @@
-/** Where windows lie: what convolutions and pools share. Images have two or three spatial dims; one dim becomes two with a height of 1. */
+/** Window geometry for convolutions and pooling. tutti's images are 2D or 3D, so a 1D input becomes an image of height 1. */
 import type { Value } from '../../../graph/builder.ts'
 import { formatShape } from '../../../graph/graph.ts'
 import type { Dim } from '../../../graph/graph.ts'
 import type { Step } from '../step.ts'
 
-/** A window of a file over an image of ours. */
+/** The window of an ONNX node, converted to a 2D or 3D image. */
 export interface Window {
   readonly kernel: readonly number[]
   readonly stride: readonly number[]
   readonly dilation: readonly number[]
-  /** Before and after the image, by dim. */
+  /** Padding before and after the image, per dimension. */
   readonly before: readonly number[]
   readonly after: readonly number[]
-  /** Spatial extents of the image. */
+  /** Spatial size of the image. */
   readonly size: readonly number[]
-  /** Whether the image of the file has one spatial dim. */
+  /** Whether the input in the file has only one spatial dimension. */
   readonly isLine: boolean
 }
 
-/** The image as ours: at least two spatial dims. */
+/** Gives a 1D input a height of 1. Returns 2D and 3D inputs unchanged. */
 export function asImage(step: Step, value: Value): Value {
   const { shape } = value
   if (shape.length === 4 || shape.length === 5) return value
-  if (shape.length !== 3) throw step.fault('has an image with other dims', 'one, two or three spatial dims', formatShape(shape))
+  if (shape.length !== 3) throw step.fault('has an unsupported input shape', 'one, two or three spatial dimensions', formatShape(shape))
   return step.reshape(value, [shape[0] as Dim, shape[1] as Dim, 1, shape[2] as Dim])
 }
 
-/** What {@link asImage} changed, back. */
+/** Reverses {@link asImage}. */
 export function fromImage(step: Step, value: Value, { isLine }: Pick<Window, 'isLine'>): Value {
   const [batch, channels, , width] = value.shape as [Dim, Dim, Dim, Dim]
   return isLine ? step.reshape(value, [batch, channels, width]) : value
 }
 
-/** Extents of a window or filter with a height of 1 in front where the image is a line. */
+/** For a 1D input, prepends `front` as the value for the height. */
 export function widened(extents: readonly number[], isLine: boolean, front: number): readonly number[] {
   return isLine ? [front, ...extents] : extents
 }
 
-/** The window of a node over an image, `image` as {@link asImage} gives it. */
+/** Reads the window of a node. `image` must come from {@link asImage}. */
 export function windowOf(step: Step, image: Value, kernel: readonly number[]): Window {
   const { attributes } = step
   const isLine = kernel.length === 1
@@ -55,7 +55,7 @@ export function windowOf(step: Step, image: Value, kernel: readonly number[]): W
 
 type Sides = readonly [readonly number[], readonly number[]]
 
-/** Padding as it is given, none, or as much as makes ⌈size / stride⌉ positions. */
+/** Resolves `auto_pad`: the given padding, no padding, or enough for ⌈size / stride⌉ positions. */
 function sides(mode: string, { kernel, stride, dilation, size }: Omit<Window, 'before' | 'after'>, given: Sides): Sides {
   if (mode === 'NOTSET' || mode === '') return given
   if (mode === 'VALID') return [size.map(() => 0), size.map(() => 0)]
@@ -68,7 +68,7 @@ function sides(mode: string, { kernel, stride, dilation, size }: Omit<Window, 'b
   return mode === 'SAME_UPPER' ? [halves, rest] : [rest, halves]
 }
 
-/** The image with zeros around it, where the sides differ; else how many the operator is to add on both sides. */
+/** If the padding is symmetric, returns it for the operator to apply. Otherwise pads the image with zeros here. */
 export function padded(
   step: Step,
   image: Value,
