@@ -3,7 +3,7 @@ import type { Graph, Node } from './graph.ts'
 import { ruleOf } from './ops/table.ts'
 
 /**
- * The same graph for one batch size: every `'batch'` in shapes and attributes becomes a number.
+ * Returns the graph for one batch size: every `'batch'` in shapes and attributes becomes a number.
  * @throws {ConfigError} CONFIG unless `batchSize` is a positive integer
  */
 export function bindBatch(graph: Graph, batchSize: number): Graph {

@@ -4,8 +4,9 @@ import type { DType } from '../memory/dtype.ts'
 import type { Graph, GraphInput, GraphOutput, Node, Shape, TensorType } from './graph.ts'
 import type { OpAttributes, OpName } from './ops/attributes.ts'
 import { ruleOf } from './ops/table.ts'
+import { ancestorsOf } from './prune.ts'
 
-/** A value of a graph under construction: what layers take and return. Immutable. */
+/** An immutable value in a graph that is being built. Layers take and return such values. */
 export interface Value extends TensorType {
   /** Input name or node id. */
   readonly id: string
@@ -21,7 +22,7 @@ export class GraphBuilder {
   readonly #known = new Map<string, TensorType>()
   #next = 0
 
-  /** Starts from an existing graph (without its outputs), whose values keep their names. */
+  /** Starts from the inputs and nodes of an existing graph. Values keep their names. */
   static from(graph: Pick<Graph, 'inputs' | 'nodes'>): GraphBuilder {
     const builder = new GraphBuilder()
     for (const input of graph.inputs) builder.input(input.name, input.shape, input.dtype)
@@ -48,10 +49,10 @@ export class GraphBuilder {
     this.#known.set(node.id, node)
   }
 
-  /** Adds an input. @throws {ConfigError} CONFIG when the name is taken */
+  /** Adds an input. @throws {ConfigError} CONFIG if the name is taken */
   input(name: string, shape: Shape, dtype: DType): Value {
     if (this.#known.has(name) || name.startsWith('#')) {
-      throw new ConfigError(`graph: the input name ${name} cannot be used — expected a name that is free and does not start with #`)
+      throw new ConfigError(`graph: the input name ${name} cannot be used — expected an unused name that does not start with #`)
     }
     const input: GraphInput = { name, shape: [...shape], dtype }
     this.#inputs.set(name, input)
@@ -59,10 +60,10 @@ export class GraphBuilder {
     return this.value(name)
   }
 
-  /** An existing value by name. @throws {ConfigError} CONFIG when there is none */
+  /** Looks up a value by name. @throws {ConfigError} CONFIG if it does not exist */
   value(id: string): Value {
     const type = this.#known.get(id)
-    if (type === undefined) throw new ConfigError(`graph: there is no value ${id} — expected an input or a node of this graph`)
+    if (type === undefined) throw new ConfigError(`graph: unknown value ${id} — expected an input or a node of this graph`)
     return { id, builder: this, shape: type.shape, dtype: type.dtype }
   }
 
@@ -74,7 +75,7 @@ export class GraphBuilder {
     const where = layer ?? op
     for (const input of inputs) {
       if (!(input?.builder instanceof GraphBuilder)) {
-        throw new ConfigError(`${where}: an input is no value of a graph — expected what a layer returned, got ${shown(input)}`)
+        throw new ConfigError(`${where}: an input is not a value of a graph — expected the result of a layer, got ${shown(input)}`)
       }
       if (input.builder !== this) {
         throw new ConfigError(`${where}: an input belongs to another graph — expected values that were made inside the same model function`)
@@ -105,16 +106,9 @@ export class GraphBuilder {
     this.#outputs.push({ name, value: value.id, shape: value.shape, dtype: value.dtype })
   }
 
-  /** The graph so far, without the nodes that no output needs; inputs stay. */
+  /** Returns the graph with all inputs, but only the nodes that an output depends on. */
   build(): Graph {
-    const needed = new Set(this.#outputs.map((output) => output.value))
-    const nodes: Node[] = []
-    for (let n = this.#nodes.length - 1; n >= 0; n--) {
-      const node = this.#nodes[n]
-      if (!needed.has(node.id)) continue
-      for (const input of node.inputs) needed.add(input)
-      nodes.push(node)
-    }
-    return { inputs: [...this.#inputs.values()], nodes: nodes.reverse(), outputs: [...this.#outputs] }
+    const { nodes } = ancestorsOf(this.#nodes, this.#outputs)
+    return { inputs: [...this.#inputs.values()], nodes, outputs: [...this.#outputs] }
   }
 }

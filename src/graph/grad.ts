@@ -5,13 +5,13 @@ import type { OpAttributes, OpName } from './ops/attributes.ts'
 import { ruleOf } from './ops/table.ts'
 
 /**
- * Adds the gradient of a scalar to the graph: one walk over the nodes in reverse, each handing its upstream gradient to its inputs by
- * the rule of its operator. Only nodes on a path from a wanted value to the loss are visited.
+ * Adds the gradient of a scalar to the graph by reverse-mode differentiation. Each operator's rule passes the upstream gradient to its
+ * inputs. Only nodes on a path from a wanted value to the loss are visited.
  *
- * @param loss - A scalar of `builder`
+ * @param loss - A scalar value in `builder`
  * @param wanted - Values to differentiate with respect to, usually parameters
- * @returns One gradient per wanted value, of its shape; zeros where the loss does not depend on it
- * @throws {ConfigError} CONFIG when the loss is no scalar or an operator on the way has no gradient
+ * @returns One gradient per wanted value, with the same shape; zeros if the loss does not depend on it
+ * @throws {ConfigError} CONFIG if the loss is not a scalar, or an operator on a path has no gradient rule
  */
 export function grad(builder: GraphBuilder, loss: Value, wanted: readonly Value[]): Value[] {
   if (loss.shape.length !== 0)
@@ -47,14 +47,14 @@ export function grad(builder: GraphBuilder, loss: Value, wanted: readonly Value[
   return wanted.map((value) => gradients.get(value.id) ?? builder.add('fill', [], { value: 0, shape: value.shape }))
 }
 
-/** Values that depend on one of `roots`, and the roots. */
+/** The roots and all values that depend on them. */
 function dependents(nodes: readonly Node[], roots: ReadonlySet<string>): Set<string> {
   const found = new Set(roots)
   for (const node of nodes) if (node.inputs.some((input) => found.has(input))) found.add(node.id)
   return found
 }
 
-/** Leaves out products with the constant 1 that starts the walk. */
+/** Adds a node, but skips multiplications by the constant 1 with which backpropagation starts. */
 function addSimplified<O extends OpName>(
   builder: GraphBuilder,
   op: O,

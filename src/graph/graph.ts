@@ -1,9 +1,9 @@
 /**
- * The operator graph: a model, its training step or a piece of it, as immutable plain data. A graph is JSON: workers get graphs
- * and numbers, never code, and two graphs are equal when their JSON is.
+ * The operator graph represents a model, its training step or a subgraph as immutable plain data. A graph is JSON, so workers receive
+ * graphs and numbers, never code. Two graphs are equal if their JSON is equal.
  *
- * Values are named by strings. An input's value is named after the input (`image`, `param:c1.weight`), a node's value after the
- * node (`#12`). Every node has exactly one value. Nodes are in topological order.
+ * Values are named by strings. An input's value has the name of the input (`image`, `param:c1.weight`), and a node's value has the id of
+ * the node (`#12`). Every node has exactly one value. Nodes are in topological order.
  * @packageDocumentation
  */
 import { ConfigError, ShapeError } from '../errors.ts'
@@ -12,29 +12,29 @@ import type { Layouts } from './layouts.ts'
 import type { OpAttributes, OpName } from './ops/attributes.ts'
 
 /**
- * One extent: a number, the batch size, or a multiple of it (`'batch*35'`: 35 rows a sample, such as the tokens of a sequence). The batch
- * size is bound when a graph is compiled.
+ * The size of one dimension: a number, the batch size, or a multiple of it (`'batch*35'` means 35 rows per sample, such as the tokens of a
+ * sequence). The batch size is bound when a graph is compiled.
  */
 export type Dim = number | BatchDim
 
-/** An extent that grows with the batch. */
+/** A dimension that is a multiple of the batch size. */
 export type BatchDim = 'batch' | `batch*${number}`
 
-/** Extents, slowest first. At most one of them grows with the batch. `[]` is a scalar. */
+/** Dimensions in row-major order. At most one depends on the batch size. `[]` is a scalar. */
 export type Shape = readonly Dim[]
 
-/** Shape and element kind of a value. */
+/** The shape and dtype of a value. */
 export interface TensorType {
   readonly shape: Shape
   readonly dtype: DType
 }
 
-/** A named value that whoever runs the graph provides. */
+/** A named value that the caller provides. */
 export interface GraphInput extends TensorType {
   readonly name: string
 }
 
-/** A named value that the graph hands back. */
+/** A named value that the graph returns. */
 export interface GraphOutput extends TensorType {
   readonly name: string
   /** The value: an input's name or a node's id. */
@@ -51,7 +51,7 @@ export interface NodeOf<O extends OpName> extends TensorType {
   /** Values: input names or ids of earlier nodes. */
   readonly inputs: readonly string[]
   readonly attrs: OpAttributes[O]
-  /** The layer that made it; gradient nodes carry the layer of the node that they differentiate. */
+  /** The layer that created the node. A gradient node has the layer of the node that it differentiates. */
   readonly layer?: string
 }
 
@@ -61,8 +61,8 @@ export interface Graph {
   readonly nodes: readonly Node[]
   readonly outputs: readonly GraphOutput[]
   /**
-   * How values are stored (see `layouts.ts`): present in the segments of a cut graph, which must agree; absent elsewhere, where the
-   * lowering chooses.
+   * The memory layouts of values (see `layouts.ts`). The segments of a cut graph have them, because they must agree. If they are absent,
+   * the lowering chooses them.
    */
   readonly layouts?: Layouts
 }
@@ -76,23 +76,23 @@ export const maskPrefix = 'mask:'
 /** Prefix of the outputs that hold the gradient of a parameter: `gradient:c1.weight`. */
 export const gradientPrefix = 'gradient:'
 
-/** Prefix of the outputs that hold the numbers of the rows that a table is used by: `rows:0:embedding`; see `sparseRows`. */
+/** Prefix of the outputs that hold the indices of the table rows that a batch uses: `rows:0:embedding`; see `sparseRows`. */
 export const rowsPrefix = 'rows:'
 
 /** Prefix of the outputs that hold the gradients of those rows: `row-gradient:0:embedding`. */
 export const rowGradientPrefix = 'row-gradient:'
 
-/** Prefix of the inputs that hold what the batch before this one handed on: `carry:state`. */
+/** Prefix of the inputs that hold a state from the previous batch: `carry:state`. */
 export const carryPrefix = 'carry:'
 
-/** Prefix of the outputs that hold what the next batch gets as {@link carryPrefix}: `carried:state`. */
+/** Prefix of the outputs that become the {@link carryPrefix} inputs of the next batch: `carried:state`. */
 export const carriedPrefix = 'carried:'
 
 /** Prefix of the boundary tensors between the segments of a cut graph: `edge:#12`. */
 export const edgePrefix = 'edge:'
 
 /**
- * Replaces every extent that grows with the batch by a number.
+ * Replaces every batch dimension with a number.
  * @throws {ConfigError} CONFIG unless `batchSize` is a positive integer
  */
 export function bindShape(shape: Shape, batchSize: number): number[] {
@@ -102,18 +102,18 @@ export function bindShape(shape: Shape, batchSize: number): number[] {
   return shape.map((dim) => perSample(dim) * (isBatchDim(dim) ? batchSize : 1))
 }
 
-/** True for an extent that grows with the batch. */
+/** Whether a dimension is a multiple of the batch size. */
 export function isBatchDim(dim: Dim | undefined): dim is BatchDim {
   return typeof dim === 'string'
 }
 
-/** An extent for one sample: the number itself, 1 for `'batch'`, 35 for `'batch*35'`. */
+/** The size of a dimension for one sample: a number stays unchanged, `'batch'` gives 1, and `'batch*35'` gives 35. */
 export function perSample(dim: Dim): number {
   if (!isBatchDim(dim)) return dim
   return dim === 'batch' ? 1 : Number(dim.slice('batch*'.length))
 }
 
-/** The extent of so many rows a sample: `'batch'` for 1. */
+/** The dimension with `rows` rows per sample: `'batch'` for 1. */
 export function timesBatch(rows: number): BatchDim {
   return rows === 1 ? 'batch' : `batch*${rows}`
 }
@@ -123,12 +123,12 @@ export function elementCount(shape: readonly number[]): number {
   return shape.reduce((product, dim) => product * dim, 1)
 }
 
-/** Elements of one sample. */
+/** Number of elements per sample. */
 export function elementsPerSample(shape: Shape): number {
   return shape.reduce<number>((product, dim) => product * perSample(dim), 1)
 }
 
-/** True when two shapes agree in every extent. */
+/** Whether two shapes are equal. */
 export function sameShape(a: Shape, b: Shape): boolean {
   return a.length === b.length && a.every((dim, d) => dim === b[d])
 }
@@ -148,18 +148,18 @@ export function valueTypes(graph: Graph): Map<string, TensorType> {
 
 /**
  * The output with this name.
- * @throws {ConfigError} CONFIG when the graph has no such output
+ * @throws {ConfigError} CONFIG if the graph has no such output
  */
 export function outputNamed(graph: Graph, name: string): GraphOutput {
   const found = graph.outputs.find((output) => output.name === name)
   if (found === undefined) {
     const names = graph.outputs.map((output) => output.name).join(', ')
-    throw new ConfigError(`graph: there is no output ${name} — expected one of ${names}`)
+    throw new ConfigError(`graph: unknown output ${name} — expected one of ${names}`)
   }
   return found
 }
 
-/** Checks a graph that came from outside: unique names, values defined before use, outputs of known values. @throws {ShapeError} */
+/** Validates a deserialised graph: names are unique, and values are defined before they are used. @throws {ShapeError} */
 export function checkGraph(graph: Graph): void {
   const types = new Map<string, TensorType>()
   const define = (name: string, type: TensorType): void => {
@@ -180,7 +180,7 @@ export function checkGraph(graph: Graph): void {
     const type = need(output.value, `output ${output.name}`)
     if (!sameShape(type.shape, output.shape)) {
       throw new ShapeError(
-        `graph: output ${output.name} has another shape than its value — expected ${formatShape(type.shape)}, got ${formatShape(output.shape)}`,
+        `graph: output ${output.name} does not have the shape of its value — expected ${formatShape(type.shape)}, got ${formatShape(output.shape)}`,
       )
     }
   }

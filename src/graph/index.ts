@@ -1,5 +1,5 @@
 /**
- * Operator graphs: build, differentiate, cut.
+ * Builds, differentiates and cuts operator graphs.
  * @packageDocumentation
  */
 export { bindBatch } from './bind.ts'

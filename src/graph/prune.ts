@@ -1,14 +1,19 @@
 import { parameterPrefix } from './graph.ts'
-import type { Graph } from './graph.ts'
+import type { Graph, Node } from './graph.ts'
 
-/** A graph without the nodes that no output needs, and without parameters that no node reads; other inputs stay. */
+/** Removes the nodes that no output needs, and the parameters that no node reads. Other inputs stay. */
 export function prune(graph: Graph): Graph {
-  const needed = new Set(graph.outputs.map(({ value }) => value))
-  const nodes = [...graph.nodes].reverse().filter((node) => {
-    if (!needed.has(node.id)) return false
-    for (const id of node.inputs) needed.add(id)
-    return true
-  })
+  const { nodes, needed } = ancestorsOf(graph.nodes, graph.outputs)
   const inputs = graph.inputs.filter(({ name }) => needed.has(name) || !name.startsWith(parameterPrefix))
-  return { ...graph, inputs, nodes: nodes.reverse() }
+  return { ...graph, inputs, nodes }
+}
+
+/** The nodes that `outputs` depend on, in their original order, and the names of all needed values, including inputs. */
+export function ancestorsOf(
+  all: readonly Node[],
+  outputs: readonly { readonly value: string }[],
+): { readonly nodes: Node[]; readonly needed: ReadonlySet<string> } {
+  const needed = new Set(outputs.map(({ value }) => value))
+  for (const node of all.toReversed()) if (needed.has(node.id)) for (const id of node.inputs) needed.add(id)
+  return { nodes: all.filter(({ id }) => needed.has(id)), needed }
 }

@@ -1,11 +1,11 @@
 import { bindShape, elementCount, type Graph } from './graph.ts'
 
 /**
- * Bytes of the values that a graph computes, at the moment at which most of them are needed: what a driver that gives memory back at once takes for a
- * batch of so many rows, beside inputs and outputs.
+ * The peak size of the intermediate values of a graph for a batch of `rows` rows, in bytes. It excludes inputs and outputs, and assumes
+ * that the backend frees each value after its last use.
  */
 export function workingBytes({ nodes, outputs }: Graph, rows: number): number {
-  /** A reshape is the same memory with other extents. */
+  /** Maps each reshape to the value whose memory it shares. */
   const owner = new Map<string, string>()
   const ownerOf = (id: string): string => owner.get(id) ?? id
   const lastRead = new Map<string, number>()

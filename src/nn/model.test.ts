@@ -86,7 +86,7 @@ describe('nn.model', () => {
       new ShapeError('c1: the window does not fit — expected at most 6 (6 and padding), got 7'),
     )
     expect(build((x) => nn.dense(x, 4, { name: 'head' }))).toThrow(
-      new ShapeError('head: dense takes rows of features — expected [batch, features], got [batch, 1, 6, 6] (use nn.flatten)'),
+      new ShapeError('head: wrong input shape for dense — expected [batch, features], got [batch, 1, 6, 6] (add nn.flatten before it)'),
     )
     expect(build((x) => nn.reshape(x, [5, 7], { name: 'r' }))).toThrow(/^r: the elements do not fit/)
     expect(build((x) => nn.conv2d(nn.flatten(x), 4, 3))).toThrow(/^conv2d-1: conv2d takes images/)

@@ -61,9 +61,9 @@ describe('options', () => {
     [
       'text',
       () => optim.adamW({ learningRate: '0.1' } as never),
-      'adamW: learningRate cannot be used — expected a number from 0 on, got "0.1"',
+      'adamW: learningRate cannot be used — expected a number of at least 0, got "0.1"',
     ],
-    ['no rate', () => optim.lars({} as never), 'lars: learningRate cannot be used — expected a number from 0 on, got nothing'],
+    ['no rate', () => optim.lars({} as never), 'lars: learningRate cannot be used — expected a number of at least 0, got nothing'],
     ['epsilonPlacement', () => optim.rmsprop({ epsilonPlacement: 'in' } as never), 'expected one of "outside", "inside", got "in"'],
     [
       'no step options',
@@ -75,7 +75,7 @@ describe('options', () => {
     [
       'warm-up',
       () => schedule.warmup(3, 'cosine' as never),
-      'schedule.warmup: schedule cannot be used — expected such as schedule.cosine(), got "cosine" (use schedule.cosine())',
+      'schedule.warmup: schedule cannot be used — expected a schedule such as schedule.cosine(), got "cosine" (use schedule.cosine())',
     ],
     ['warm-up steps', () => schedule.warmup('3' as never), 'schedule: steps cannot be used — expected a positive integer, got "3"'],
   ])('reject %s', (_, make, message) => {

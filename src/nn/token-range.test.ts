@@ -36,8 +36,8 @@ describe('requireTokens', () => {
   test.each([
     [[8, 99, 9, 0], 'got 9 in row 1, column 0'],
     [[-1, 0], 'got -1 in row 0, column 0'],
-    [[0, 1.5], 'whole numbers, got 1.5 in row 0, column 1'],
-    [[0, 0, 1.5, 0], 'whole numbers from 0 to 8 (rows of words.weight), got 1.5 in row 1, column 0'],
+    [[0, 1.5], 'integers, got 1.5 in row 0, column 1'],
+    [[0, 0, 1.5, 0], 'integers from 0 to 8 (rows of words.weight), got 1.5 in row 1, column 0'],
     [[Number.NaN, 0], 'got NaN in row 0, column 0'],
   ])('rejects %j', (values, message) => {
     const check = () => requireTokens(values, ranges, 'predict: tokens cannot be used')

@@ -110,7 +110,7 @@ describe('trainingGraph', () => {
   })
 
   test('rejects a loss that does not fit the output', () => {
-    expect(() => nn.trainingGraph(dropped, 'binary-cross-entropy')).toThrow(/takes one score a sample/)
+    expect(() => nn.trainingGraph(dropped, 'binary-cross-entropy')).toThrow(/takes one logit per sample/)
     const images = nn.model('images', { x: [1, 4, 4] }, ({ x }) => nn.conv2d(x, 2, 3))
     expect(() => nn.trainingGraph(images, 'cross-entropy')).toThrow(ShapeError)
     expect(nn.trainingGraph(images, 'mean-squared-error').outputs).toHaveLength(3)

@@ -1,4 +1,4 @@
-/** Element-wise activations and their gradients in terms of the activation's value, and dropout with its mask as an input. */
+/** Element-wise activations whose gradients are computed from their outputs, and dropout with its mask as an input. */
 import type { TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
@@ -7,7 +7,7 @@ import { float32 } from './rule.ts'
 import type { LowerContext, OpRule, ReferenceTensor, ShapeContext, LayoutContext } from './rule.ts'
 import { requireSameShape } from './require-shape.ts'
 
-/** The type of the inputs, which are float32 and of one shape. */
+/** Checks that all inputs are float32 with the same shape, and returns that type. */
 export function inferLike(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
   const [first, ...others] = inputs as [TensorType, ...TensorType[]]
@@ -15,13 +15,13 @@ export function inferLike(inputs: readonly TensorType[], _: unknown, { layer }: 
   return float32(first.shape)
 }
 
-/** Element-wise operators of equal shapes take values as they are stored: all inputs in the layout of the value. */
+/** Element-wise operators on equal shapes work in any layout, as long as all inputs have the layout of the result. */
 export const elementwiseLayout = {
   layout: ({ inputLayouts, wanted }: LayoutContext<unknown>) => inputLayouts.find((layout) => layout !== undefined) ?? wanted,
   wants: ({ inputTypes, layout }: LayoutContext<unknown> & { readonly layout: Layout | undefined }) => inputTypes.map(() => layout),
 }
 
-/** The inputs in the layout of the value. */
+/** The inputs, converted to the layout of the result. */
 export function alike({ inputTypes, layout, inputAs }: LowerContext<unknown>): readonly string[] {
   return inputTypes.map((_, i) => inputAs(i, layout))
 }
@@ -98,8 +98,8 @@ export const sigmoidGradient = activationGradient(
 )
 
 /**
- * x · mask, where the mask holds 0 with probability `rate` and 1/(1 − rate) otherwise, and is an input of the graph: the same
- * mask whoever computes the sample. Without a mask (evaluation): x.
+ * x · mask, where the mask is 0 with probability `rate` and 1/(1 − rate) otherwise. The mask is a graph input, so a sample gets the same
+ * mask on any worker. Without a mask, as in evaluation, the result is x.
  */
 export const dropout: OpRule<OpAttributes['dropout']> = {
   arity: [1, 2],

@@ -9,7 +9,7 @@ import { requireSameShape } from './require-shape.ts'
 import { bindShapeAttribute, float32 } from './rule.ts'
 import type { LowerContext, OpRule } from './rule.ts'
 
-/** A shape as an int64 initialiser; the batch extent of an exported model is −1. */
+/** A shape as an int64 initialiser. In an exported model, the batch dimension is −1. */
 function shapeConstant(constant: LowerContext<unknown>['constant'], shape: Shape): string {
   return constant(
     shape.map((dim) => (isBatchDim(dim) ? -1 : dim)),
@@ -22,14 +22,14 @@ function countBatch(shape: Shape): number {
   return shape.filter(isBatchDim).length
 }
 
-/** The same elements in the same order with other extents. */
+/** The same elements in the same order, with a new shape. */
 export const reshape: OpRule<OpAttributes['reshape']> = {
   arity: [1, 1],
   infer(inputs, { shape }, { layer }) {
     const input = inputs[0]
     if (elementsPerSample(input.shape) !== elementsPerSample(shape) || countBatch(input.shape) !== countBatch(shape)) {
       throw new ShapeError(
-        `${layer}: the elements do not fit — expected ${elementsPerSample(input.shape)} a sample as in ${formatShape(input.shape)}, got ${formatShape(shape)}`,
+        `${layer}: the elements do not fit — expected ${elementsPerSample(input.shape)} per sample as in ${formatShape(input.shape)}, got ${formatShape(shape)}`,
         { expected: input.shape, got: shape },
       )
     }
@@ -41,7 +41,7 @@ export const reshape: OpRule<OpAttributes['reshape']> = {
   evaluate: ({ inputs }) => inputs[0].data.slice(),
 }
 
-/** Extent d of the value is extent `permutation[d]` of the input. */
+/** Dimension d of the result is dimension `permutation[d]` of the input. */
 export const transpose: OpRule<OpAttributes['transpose']> = {
   arity: [1, 1],
   infer(inputs, { permutation }, { layer }) {
@@ -68,7 +68,7 @@ export const transpose: OpRule<OpAttributes['transpose']> = {
   },
 }
 
-/** The sum over `dims`, which disappear; `dims` is ascending. */
+/** The sum over `dims`, which are removed. `dims` must be ascending. */
 export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
   arity: [1, 1],
   infer(inputs, { dims }, { layer }) {
@@ -76,7 +76,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
     const { shape } = inputs[0]
     if (dims.some((dim, i) => dim < 0 || dim >= shape.length || dims.indexOf(dim) !== i)) {
       throw new ShapeError(
-        `${layer}: there is nothing to sum over — expected different dims of ${formatShape(shape)}, got [${dims.join(', ')}]`,
+        `${layer}: invalid dimensions for the sum — expected distinct dimensions of ${formatShape(shape)}, got [${dims.join(', ')}]`,
       )
     }
     return float32(shape.filter((_, d) => !dims.includes(d)))
@@ -90,7 +90,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
     const { emit, constant, attrs, inputs, inputTypes, inputLayouts } = context
     const layout = inputLayouts[0]
     const dims = attrs.dims.join()
-    // Bias gradients: those of a convolution over tiles, and of a dense layer with a transposed value.
+    // Fast paths for the bias gradients of a tiled convolution and of a transposed dense layer.
     if (typeof layout === 'number' && dims === '0,2,3') {
       const [batch, channels, height, width] = inputTypes[0].shape.map(Number) as [number, number, number, number]
       const rows = (batch * height * width) / layout ** 2
@@ -117,7 +117,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
   },
 }
 
-/** Repeats extents of 1, and adds extents in front. */
+/** Repeats dimensions of size 1, and adds leading dimensions. */
 export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
   arity: [1, 1],
   infer(inputs, { shape }, { layer }) {
@@ -129,7 +129,7 @@ export const broadcastTo: OpRule<OpAttributes['broadcastTo']> = {
   gradient: (context) => [sumTo(context, context.upstream, (context.inputs[0] as TensorType).shape)],
   bind: bindShapeAttribute,
   lower({ emit, inputs, constant, attrs, inputTypes, shapeTensor }) {
-    // A value that has no rows is repeated over those of a free batch.
+    // The input has no batch dimension, so the batch size is read at run time.
     if (countBatch(attrs.shape) !== countBatch(inputTypes[0].shape)) {
       return emit('Expand', [inputs[0], shapeTensor(attrs.shape)])
     }

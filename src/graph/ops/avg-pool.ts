@@ -1,4 +1,4 @@
-/** Average over windows, and its gradient. */
+/** Average pooling and its gradient. */
 import { elementCount } from '../graph.ts'
 import type { TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
@@ -15,7 +15,7 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
   gradient: ({ add, inputs, upstream, attrs }) => [
     add('avgPoolGradient', [upstream], { ...attrs, size: imageSize((inputs[0] as TensorType).shape, 'avgPool') }),
   ],
-  // A pool whose windows tile the tiles is one product with a constant matrix.
+  // If the windows divide the tiles evenly, pooling is one product with a constant matrix.
   layout: ({ inputLayouts: [tile], attrs }) => (isTiledBy(attrs, tile) ? tile / sideOf(attrs) : undefined),
   lower(context) {
     const { emit, attrs, layout, inputTypes } = context
@@ -35,7 +35,7 @@ export const avgPool: OpRule<OpAttributes['avgPool']> = {
   },
 }
 
-/** dL/dx of the mean from dL/dy; `size` holds the spatial extents of x. */
+/** Computes dL/dx from dL/dy. `size` is the spatial size of x. */
 export const avgPoolGradient: OpRule<OpAttributes['avgPoolGradient']> = {
   arity: [1, 1],
   infer(inputs, { size }) {
@@ -64,7 +64,7 @@ function sideOf({ kernel }: PoolAttributes): number {
   return kernel[0]
 }
 
-/** True when windows do not overlap, have no padding, are square and fill tiles of this side. */
+/** Whether the windows are square, unpadded and non-overlapping, and divide a tile of this side evenly. */
 function isTiledBy({ kernel, stride, padding }: PoolAttributes, tile: Layout | undefined): tile is number {
   return (
     typeof tile === 'number' &&
@@ -75,7 +75,7 @@ function isTiledBy({ kernel, stride, padding }: PoolAttributes, tile: Layout | u
   )
 }
 
-/** Means of a tile of side `from` as a product: `[from²·c, to²·c]`. */
+/** The matrix `[from²·c, to²·c]` that pools a tile of side `from` to side `to`. */
 function poolMatrix({ constant }: LowerContext<unknown>, image: TensorType, from: number, to: number): string {
   const channels = Number(image.shape[1])
   const kernel = from / to
@@ -110,7 +110,9 @@ function lowerAvgPoolGradient(context: LowerContext<OpAttributes['avgPoolGradien
   return reshaped(spread, type.shape.map(Number))
 }
 
-/** Each mean goes back to a window of its own: along rows by a product, which is faster than copying pixels, then row by row. */
+/**
+ * Spreads each gradient over its window. Along a row it uses a matrix product, which is faster than copying pixels; then it repeats rows.
+ */
 function repeatMeans(
   { emit, inputs, attrs, constant }: LowerContext<OpAttributes['avgPoolGradient']>,
   planes: number,

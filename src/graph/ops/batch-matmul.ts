@@ -1,4 +1,4 @@
-/** Products of stacked matrices: attention scores, and the mixing of values by them. */
+/** Batched matrix products, as used in attention. */
 import { ShapeError } from '../../errors.ts'
 import { formatShape, perSample, sameShape } from '../graph.ts'
 import type { Dim, TensorType } from '../graph.ts'
@@ -17,7 +17,7 @@ function oriented({ shape }: TensorType, transpose: boolean): [Dim, Dim] {
   return transpose ? [columns, rows] : [rows, columns]
 }
 
-/** factor · A·B for every pair of matrices, `[…, m, k]·[…, k, n]`; the leading extents are equal. */
+/** factor · A·B for every pair of matrices, `[…, m, k]·[…, k, n]`. The leading dimensions must be equal. */
 export const batchMatmul: OpRule<Attributes> = {
   arity: [2, 2],
   infer(inputs, { transposeA, transposeB }, { layer }) {
@@ -26,7 +26,7 @@ export const batchMatmul: OpRule<Attributes> = {
     const leading = a.shape.slice(0, -2)
     if (a.shape.length < 3 || !sameShape(leading, b.shape.slice(0, -2))) {
       throw new ShapeError(
-        `${layer}: the stacks of matrices do not fit — expected the same leading extents, got ${formatShape(a.shape)} and ${formatShape(b.shape)}`,
+        `${layer}: the stacks of matrices do not fit — expected the same leading dimensions, got ${formatShape(a.shape)} and ${formatShape(b.shape)}`,
       )
     }
     const [m, inner] = oriented(a, transposeA)

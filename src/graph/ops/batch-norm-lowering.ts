@@ -3,10 +3,10 @@ import type { TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import type { LowerContext } from './rule.ts'
 
-/** What the lowerings of this file use of a context. */
+/** The members of a lowering context that this file needs. */
 type Context = Pick<LowerContext<unknown>, 'emit' | 'emitMany' | 'constant' | 'shared'>
 
-/** Names of one statistic of every channel each. */
+/** The ONNX names of the per-channel mean and variance. */
 interface Moments {
   readonly mean: string
   readonly variance: string
@@ -24,7 +24,7 @@ function planesOf({ shape }: TensorType): Planes {
   return { batch, channels, pixels: elementCount(size) }
 }
 
-/** n/(n − 1) for the n elements of a channel; 1 for a single one. */
+/** Bessel's correction n/(n − 1) for the n elements of a channel; 1 if n is 1. */
 export function unbiased(shape: readonly number[]): number {
   const n = elementCount(shape) / shape[1]
   return n > 1 ? n / (n - 1) : 1
@@ -36,12 +36,12 @@ function reshape({ emit, constant }: Context, name: string, shape: readonly numb
   return emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
 }
 
-/** The sum over one dim, which disappears. */
+/** The sum over one dimension, which is removed. */
 function sumOver({ emit, constant }: Context, name: string, dim: number): string {
   return emit('ReduceSum', [name, constant([dim], [1], 'int64')], { keepdims: 0 })
 }
 
-/** Sum of every channel: first over the pixels, which lie side by side. */
+/** The sum of each channel. It sums over the pixels first, because they are contiguous. */
 function sumOfChannels(context: Context, name: string, { batch, channels, pixels }: Planes): string {
   if (pixels === 1) return sumOver(context, reshape(context, name, [batch, channels]), 0)
   const rows = sumOver(context, reshape(context, name, [batch * channels, pixels]), 1)
@@ -77,7 +77,7 @@ function normalise(context: Context, operands: readonly string[], moments: Momen
   return affine(context, x, scale, emit('Sub', [beta, emit('Mul', [moments.mean, scale])]), type)
 }
 
-/** ONNX's own operator in a file; one of a plain matrix is faster element by element. */
+/** Exported files use BatchNormalization. At run time, element-wise operators are faster for a plain matrix. */
 export function lowerBatchNorm(context: LowerContext<OpAttributes['batchNorm']>): string {
   const { emit, inputs, type, attrs, target } = context
   if (target === 'portable') return emit('BatchNormalization', inputs, epsilonOf(attrs.epsilon))
@@ -85,10 +85,10 @@ export function lowerBatchNorm(context: LowerContext<OpAttributes['batchNorm']>)
   return normalise(context, inputs.slice(0, 3), { mean, variance }, type, attrs.epsilon)
 }
 
-/** Under this name the statistics of a value are shared by whatever computes them first. */
+/** The key under which the statistics of a value are cached, so that they are computed only once. */
 const momentsKey = (x: string): string => `batch statistics ${x}`
 
-/** One kernel normalises and hands out the statistics that it used. */
+/** One kernel normalises the input and also returns the statistics of the batch. */
 export function lowerBatchNormTrain(context: LowerContext<OpAttributes['batchNormTrain']>): string {
   const { inputs, emit, emitMany, constant, shared, type, attrs } = context
   const operands = [...inputs] as [string, string, string]
@@ -96,8 +96,8 @@ export function lowerBatchNormTrain(context: LowerContext<OpAttributes['batchNor
   let value: string | undefined
   const moments = shared(momentsKey(operands[0]), () => {
     if (pixels === 1) return momentsOf(context, operands[0], type)
-    // Running statistics with momentum 0 are those of the batch. The kernel writes them over the old ones, even if these are constants: they
-    // must be memory of their own.
+    // With momentum 0, the new running statistics are those of the batch. The kernel overwrites the old ones in place, even if they are
+    // constants, so they must be computed into separate memory.
     const nothing = (of: string): string => emit('Mul', [of, constant([0], [], 'float32')])
     const old = [nothing(operands[1]), nothing(operands[2])]
     const attributes = { ...epsilonOf(attrs.epsilon), momentum: { float: 0 }, training_mode: 1 }
@@ -108,7 +108,7 @@ export function lowerBatchNormTrain(context: LowerContext<OpAttributes['batchNor
   return value ?? normalise(context, operands, moments, type, attrs.epsilon)
 }
 
-/** Statistics that nothing else has computed: in a graph without the normalisation itself. */
+/** Computes the statistics separately, for graphs that do not contain the normalisation itself. */
 function momentsOf(context: Context, x: string, type: TensorType): Moments {
   const { emit, constant } = context
   const planes = planesOf(type)
@@ -119,7 +119,7 @@ function momentsOf(context: Context, x: string, type: TensorType): Moments {
   return { mean, variance: emit('Mul', [sumOfChannels(context, emit('Mul', [centred, centred]), planes), share]) }
 }
 
-/** Two rows of one number for each channel. */
+/** Stacks two per-channel vectors into `[2, channels]`. */
 function rows(context: Context, first: string, second: string, channels: number): string {
   return context.emit('Concat', [reshape(context, first, [1, channels]), reshape(context, second, [1, channels])], { axis: 0 })
 }
@@ -128,7 +128,7 @@ function row({ emit, constant, shared }: Context, name: string, number: number):
   return shared(`row ${number} of ${name}`, () => emit('Gather', [name, constant([number], [], 'int64')], { axis: 0 }))
 }
 
-/** Statistics as one value: from the normalisation where it is in the same graph. */
+/** The statistics as one value. They are reused if the normalisation is in the same graph. */
 export function lowerStatistics(context: LowerContext<OpAttributes['batchStatistics']>): string {
   const { inputs, inputTypes, shared } = context
   const [x, type] = [inputs[0], inputTypes[0]]
@@ -136,12 +136,15 @@ export function lowerStatistics(context: LowerContext<OpAttributes['batchStatist
   return rows(context, moments.mean, moments.variance, Number(type.shape[1]))
 }
 
-/** From here on a batched product of single rows beats multiplying and summing: fewer passes, but a call for each row. */
+/**
+ * For rows of at least this length, a batched dot product is faster than multiplying and summing: it needs fewer passes, but one call per
+ * row.
+ */
 const longRow = 256
 
 /**
- * Σ dL/dy, and Σ dL/dy·x̂ = (Σ dL/dy·x − μ·Σ dL/dy)/√(σ² + ε), with the difference taken row by row: it costs log₂ |μ/σ| bits of the
- * gradient of γ, and saves a pass over x.
+ * Computes Σ dL/dy, and Σ dL/dy·x̂ = (Σ dL/dy·x − μ·Σ dL/dy)/√(σ² + ε) with the subtraction done per row. This saves a pass over x, but
+ * loses log₂ |μ/σ| bits of precision in the gradient of γ.
  */
 export function lowerReductions(context: LowerContext<OpAttributes['batchNormReductions']>): string {
   const { emit, inputs, inputTypes, attrs } = context
@@ -166,7 +169,7 @@ function inverseDeviation(context: Context, variance: string, epsilon: number): 
   return scaleOf(context, context.constant([1], [], 'float32'), variance, epsilon)
 }
 
-/** dL/dx = a·dL/dy + b·x + d with three numbers for each channel: two passes and a sum. */
+/** dL/dx = a·dL/dy + b·x + d, with a, b and d per channel. This takes two passes and a sum. */
 export function lowerInputGradient(context: LowerContext<OpAttributes['batchNormInputGradient']>): string {
   const { emit, inputs, constant, type, attrs } = context
   const [x, upstream, gamma, statistics, sums] = inputs as [string, string, string, string, string]

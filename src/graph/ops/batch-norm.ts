@@ -1,7 +1,7 @@
 /**
- * Batch normalisation, x̂ = (x − μ)/√(σ² + ε), y = γ·x̂ + β for every channel (dim 1), over all other dims. `batchNorm` is what a model holds and
- * what a trained model computes, with running statistics; in training it becomes `batchNormTrain`, with those of the batch, whose gradient goes
- * through the statistics as well.
+ * Batch normalisation: x̂ = (x − μ)/√(σ² + ε), y = γ·x̂ + β for each channel (dimension 1), over all other dimensions. A model contains
+ * `batchNorm`, which uses the running statistics. For training it is replaced by `batchNormTrain`, which uses the statistics of the batch
+ * and differentiates through them.
  * @see Ioffe, Szegedy, Batch normalization: accelerating deep network training by reducing internal covariate shift, ICML 2015
  */
 import { ShapeError } from '../../errors.ts'
@@ -23,7 +23,7 @@ import { requireSameShape } from './require-shape.ts'
 import { bindShapeAttribute, float32 } from './rule.ts'
 import type { OpRule, ReferenceTensor } from './rule.ts'
 
-/** @throws {ShapeError} SHAPE unless the first input has channels and all others are one number for each of them */
+/** @throws {ShapeError} SHAPE unless the first input has a channel dimension and all others are `[channels]` */
 function requireChannels(inputs: readonly TensorType[], layer: string): number {
   requireFloat(inputs, layer)
   const [{ shape }, ...ofChannel] = inputs as [TensorType, ...TensorType[]]
@@ -35,12 +35,12 @@ function requireChannels(inputs: readonly TensorType[], layer: string): number {
   return channels
 }
 
-/** All dims but that of the channels. */
+/** All dimensions except the channels. */
 function otherDims(shape: Shape): number[] {
   return shape.map((_, d) => d).filter((d) => d !== 1)
 }
 
-/** Calls `visit` with every element's number and its channel's. */
+/** Calls `visit` with the index and the channel of every element. */
 function forEachOfChannel({ shape }: { readonly shape: readonly number[] }, visit: (element: number, channel: number) => void): void {
   const channels = shape[1]
   const pixels = elementCount(shape.slice(2))
@@ -76,7 +76,7 @@ function normalise(
   return result
 }
 
-/** Normalisation of x with running statistics: x, γ, β, running mean, running variance. */
+/** Normalises x with running statistics. Inputs: x, γ, β, running mean, running variance. */
 export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   arity: [5, 5],
   infer(inputs, _, { layer }) {
@@ -103,7 +103,7 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   },
 }
 
-/** Normalisation of x with the statistics of this batch: x, γ, β. */
+/** Normalises x with the statistics of the batch. Inputs: x, γ, β. */
 export const batchNormTrain: OpRule<OpAttributes['batchNormTrain']> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
@@ -139,7 +139,7 @@ export const batchStatistics: OpRule<OpAttributes['batchStatistics']> = {
   },
 }
 
-/** Sums over every channel of x, dL/dy and the statistics of x: `[2, channels]`, Σ dL/dy (that is dL/dβ) and Σ dL/dy·x̂ (dL/dγ). */
+/** Inputs: x, dL/dy and the statistics of x. Value `[2, channels]`: Σ dL/dy, which is dL/dβ, and Σ dL/dy·x̂, which is dL/dγ. */
 export const batchNormReductions: OpRule<OpAttributes['batchNormReductions']> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {
@@ -161,7 +161,7 @@ export const batchNormReductions: OpRule<OpAttributes['batchNormReductions']> = 
   },
 }
 
-/** x̂ from a `[2, channels]` value of statistics. */
+/** Computes x̂ from statistics of shape `[2, channels]`. */
 function normaliseBy(x: ReferenceTensor, statistics: ReferenceTensor, epsilon: number): Float64Array {
   const channels = x.shape[1]
   const [mean, variance] = [statistics.data.subarray(0, channels), statistics.data.subarray(channels)]
@@ -204,9 +204,9 @@ export const batchNormInputGradient: OpRule<OpAttributes['batchNormInputGradient
 }
 
 /**
- * What a step takes off a running statistic r, so that r ← (1 − momentum·share)·r + momentum·share·s: from r `[channels]`, the statistics
- * `[2, channels]` of a batch and its share in the whole batch (a scalar; over ranks and micro-batches the shares add up to 1).
- * `statistic` says which row s is: the mean, or the variance, which is divided by n − 1 here. `shape` is that of the normalised value.
+ * The amount that a step subtracts from a running statistic r, so that r ← (1 − momentum·share)·r + momentum·share·s. Inputs: r
+ * `[channels]`, the statistics `[2, channels]` of a batch, and `share`, the batch's fraction of the global batch. `statistic` selects s:
+ * the mean, or the unbiased variance. `shape` is the shape of the normalised value.
  */
 export const runningStatisticStep: OpRule<OpAttributes['runningStatisticStep']> = {
   arity: [3, 3],

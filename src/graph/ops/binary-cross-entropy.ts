@@ -1,4 +1,4 @@
-/** The cross-entropy of yes and no, as a weighted partial sum like that of classes: Σᵢ wᵢ·ℓᵢ / divisor. */
+/** Binary cross-entropy as a weighted partial sum: Σᵢ wᵢ·ℓᵢ / divisor. */
 import type { TensorType } from '../graph.ts'
 import type { NoAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'

@@ -5,8 +5,8 @@ import type { Value } from '../builder.ts'
 import type { GradientContext } from './rule.ts'
 
 /**
- * Shape of an element-wise operator of two values: extents are aligned at the end; equal ones match, and 1 stretches to anything.
- * @throws {ShapeError} SHAPE when two extents differ and neither is 1
+ * The broadcast shape of two values, as in NumPy: dimensions are aligned at the end, and a size of 1 matches any size.
+ * @throws {ShapeError} SHAPE if two dimensions differ and neither is 1
  */
 export function broadcastShapes(a: Shape, b: Shape, layer: string): Dim[] {
   const rank = Math.max(a.length, b.length)
@@ -16,7 +16,7 @@ export function broadcastShapes(a: Shape, b: Shape, layer: string): Dim[] {
     const right = b[d - rank + b.length] ?? 1
     if (left !== right && left !== 1 && right !== 1) {
       throw new ShapeError(
-        `${layer}: the shapes do not broadcast — expected equal extents or 1 from the last on, got ${formatShape(a)} and ${formatShape(b)}`,
+        `${layer}: the shapes do not broadcast — expected trailing dimensions that are equal or 1, got ${formatShape(a)} and ${formatShape(b)}`,
         { expected: a, got: b },
       )
     }
@@ -25,7 +25,7 @@ export function broadcastShapes(a: Shape, b: Shape, layer: string): Dim[] {
   return shape
 }
 
-/** The adjoint of broadcasting: sums `gradient` over the extents that were stretched, giving a value of shape `shape`. */
+/** The adjoint of broadcasting: sums `gradient` over the broadcast dimensions, which gives a value of shape `shape`. */
 export function sumTo(context: Pick<GradientContext<unknown>, 'add'>, gradient: Value, shape: Shape): Value {
   if (sameShape(gradient.shape, shape)) return gradient
   const added = gradient.shape.length - shape.length
@@ -34,7 +34,7 @@ export function sumTo(context: Pick<GradientContext<unknown>, 'add'>, gradient: 
   return sameShape(summed.shape, shape) ? summed : context.add('reshape', [summed], { shape })
 }
 
-/** Strides with which an array of shape `from` is read in the order of shape `to`: 0 where it is stretched. */
+/** The strides for reading an array of shape `from` as shape `to`. Broadcast dimensions have stride 0. */
 export function broadcastStrides(from: readonly number[], to: readonly number[]): number[] {
   const strides = new Array<number>(to.length).fill(0)
   let stride = 1
@@ -46,7 +46,7 @@ export function broadcastStrides(from: readonly number[], to: readonly number[])
   return strides
 }
 
-/** Calls `visit` for every element of `shape` in order, with its number and its offsets under each list of strides. */
+/** Calls `visit` for every element of `shape` in order, with its index and its offset under each list of strides. */
 export function forEachElement(
   shape: readonly number[],
   strides: readonly (readonly number[])[],

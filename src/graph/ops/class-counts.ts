@@ -1,4 +1,4 @@
-/** How often each class was predicted, was true, and was both: what an intersection over union is computed from. */
+/** Counts correct predictions, predictions and targets per class, for intersection over union. */
 import type { OpAttributes } from './attributes.ts'
 import { requireLossInputs } from './classification.ts'
 import { float32 } from './rule.ts'
@@ -6,8 +6,8 @@ import type { OpRule, ReferenceTensor } from './rule.ts'
 import { upTo } from '../../up-to.ts'
 
 /**
- * Inputs: logits `[rows, classes]`, target int32 `[rows]`, weight `[rows]`; value `[3, classes]`: Σᵢ wᵢ over the rows where the class is
- * predicted and true, where it is predicted, where it is true. The prediction is the first largest logit. Rows with target −1 do not count.
+ * Inputs: logits `[rows, classes]`, target int32 `[rows]`, weight `[rows]`. Value `[3, classes]`: the weighted counts of correct
+ * predictions, of all predictions, and of targets. The prediction is the first largest logit. Rows with target −1 are ignored.
  */
 export const classCounts: OpRule<OpAttributes['classCounts']> = {
   arity: [3, 3],
@@ -23,7 +23,7 @@ export const classCounts: OpRule<OpAttributes['classCounts']> = {
     const hot = (name: string): string => emit('Cast', [emit('Equal', [column(name), numbers])], { to: 1 })
     const predicted = hot(emit('Cast', [emit('ArgMax', [logits], { axis: 1, keepdims: 0 })], { to: 6 }))
     const actual = hot(target)
-    // A row whose target is none has no hot column.
+    // A row with target −1 has an all-zero one-hot vector.
     const counted = column(emit('Mul', [weight, emit('ReduceSum', [actual, constant([1], [1], 'int64')], { keepdims: 0 })]))
     const sums = [emit('Mul', [predicted, actual]), predicted, actual].map((rows) =>
       emit('ReduceSum', [emit('Mul', [rows, counted]), constant([0], [1], 'int64')], { keepdims: 1 }),

@@ -4,7 +4,7 @@ import { u } from '../../rng.ts'
 import { GraphBuilder } from '../builder.ts'
 import { grad } from '../grad.ts'
 
-/** Loss, gradient and hits of rows of scores against classes, of which −1 is none. */
+/** Computes the loss, the gradient and the number of correct predictions. A target of −1 is ignored. */
 async function run(classes: number, target: readonly number[], driver: 'onnxruntime' | 'reference') {
   const rows = target.length
   const builder = new GraphBuilder()
@@ -28,14 +28,14 @@ async function run(classes: number, target: readonly number[], driver: 'onnxrunt
   return arrays
 }
 
-describe('cross-entropy of classes', () => {
-  test('rows with target −1 count nowhere', async () => {
+describe('softmaxCrossEntropy', () => {
+  test('ignores rows with target −1', async () => {
     const all = await run(7, [3, -1, 0, -1, 6], 'onnxruntime')
     expect([...all.gradient.subarray(7, 14), ...all.gradient.subarray(21, 28)].map(Math.abs)).toEqual(new Array(14).fill(0))
     const expected = await run(7, [3, -1, 0, -1, 6], 'reference')
     expect(all.loss[0]).toBeCloseTo(expected.loss[0], 5)
     expect(all.correct[0]).toBe(expected.correct[0])
-    // The same rows with weight 0 in place of no target: what the others do does not depend on it.
+    // With targets for the ignored rows, the gradients of the other rows stay the same.
     const others = await run(7, [3, 1, 0, 1, 6], 'reference')
     expect(all.gradient[0]).toBeCloseTo(others.gradient[0], 5)
     expect(others.gradient[7]).not.toBe(0)
@@ -47,7 +47,7 @@ describe('cross-entropy of classes', () => {
     expect([...none.gradient].every((value) => Math.abs(value) === 0)).toBe(true)
   })
 
-  test('agrees with the reference for thousands of classes, and scores far below the largest keep their loss', async () => {
+  test('matches the reference for thousands of classes, and for logits far below the largest', async () => {
     const target = [0, 4999, 77, -1]
     const [ours, expected] = [await run(5000, target, 'onnxruntime'), await run(5000, target, 'reference')]
     expect(ours.loss[0] / expected.loss[0]).toBeCloseTo(1, 5)

@@ -1,7 +1,6 @@
 /**
- * Softmax, its logarithm, and the cross-entropy of class numbers as a weighted partial sum: Σᵢ wᵢ·ℓᵢ / divisor. Weights and divisor
- * are inputs of the graph, so a rank that holds a part of the global batch computes its part of the global mean, whatever the parts'
- * sizes are, and a padded row has weight 0. A target of −1 is ignored: its row counts nowhere.
+ * Softmax, log-softmax, and cross-entropy as a weighted partial sum: Σᵢ wᵢ·ℓᵢ / divisor. The weights and the divisor are graph inputs, so
+ * each worker computes its term of the global mean for any batch size, and padding can have weight 0. Rows with target −1 are ignored.
  */
 import { DTypeError, ShapeError } from '../../errors.ts'
 import type { Value } from '../builder.ts'
@@ -17,7 +16,9 @@ function inferRows(inputs: readonly TensorType[], _: unknown, { layer }: ShapeCo
   requireFloat(inputs, layer)
   const { shape } = inputs[0]
   if (typeof shape.at(-1) !== 'number') {
-    throw new ShapeError(`${layer}: there are no classes in the last dim — expected [batch, …, classes], got ${formatShape(shape)}`)
+    throw new ShapeError(
+      `${layer}: the last dimension is not a number of classes — expected [batch, …, classes], got ${formatShape(shape)}`,
+    )
   }
   return float32(shape)
 }
@@ -35,13 +36,13 @@ function logSoftmaxRows(logits: ReferenceTensor): Float64Array {
   return result
 }
 
-/** Sums over the last dim, which stays with extent 1. */
+/** Sums over the last dimension, and keeps it with size 1. */
 function rowSums(add: GradientContext<NoAttributes>['add'], value: Value): Value {
   const last = value.shape.length - 1
   return add('reshape', [add('reduceSum', [value], { dims: [last] })], { shape: [...value.shape.slice(0, last), 1] })
 }
 
-/** log softmax over the last dim */
+/** Log-softmax over the last dimension. */
 export const logSoftmax: OpRule<NoAttributes> = {
   arity: [1, 1],
   infer: inferRows,
@@ -53,7 +54,7 @@ export const logSoftmax: OpRule<NoAttributes> = {
   evaluate: ({ inputs }) => logSoftmaxRows(inputs[0]),
 }
 
-/** softmax over the last dim */
+/** Softmax over the last dimension. */
 export const softmax: OpRule<NoAttributes> = {
   arity: [1, 1],
   infer: inferRows,
@@ -88,11 +89,11 @@ export const softmaxGradient: OpRule<NoAttributes> = {
   },
 }
 
-/** Checks (logits `[batch, classes]`, target `[batch]` int32, weight `[batch]`, divisor `[]`). */
+/** Checks the inputs: logits `[batch, classes]`, target int32 `[batch]`, weight `[batch]` and divisor `[]`. */
 export function requireLossInputs(inputs: readonly TensorType[], layer: string): TensorType {
   const [logits, target, weight, divisor] = inputs as [TensorType, TensorType, TensorType, TensorType?]
   requireRank(2, logits.shape, layer, 'batch, classes')
-  if (target.dtype !== 'int32') throw new DTypeError(`${layer}: the target holds other elements — expected int32, got ${target.dtype}`)
+  if (target.dtype !== 'int32') throw new DTypeError(`${layer}: the target has the wrong dtype — expected int32, got ${target.dtype}`)
   requireFloat(divisor === undefined ? [logits, weight] : [logits, weight, divisor], layer)
   requireSameShape([logits.shape[0] as 'batch'], target.shape, layer)
   requireSameShape([logits.shape[0] as 'batch'], weight.shape, layer)
@@ -104,7 +105,7 @@ function logProbabilities({ emit, inputs, shared }: LowerContext<unknown>): stri
   return shared(`log softmax ${inputs[0]}`, () => emit('LogSoftmax', [inputs[0]], { axis: 1 }))
 }
 
-/** The target as a column `[rows, 1]`: −1, which counts from the end, reads some class, and the weight of its row is 0. */
+/** The target as a column `[rows, 1]`. A target of −1 indexes the last class, which is harmless because its row has weight 0. */
 function targetColumn({ emit, inputs, constant, shared }: LowerContext<unknown>): string {
   return shared(`target column ${inputs[1]}`, () => emit('Unsqueeze', [inputs[1], constant([1], [1], 'int64')]))
 }
@@ -157,7 +158,7 @@ export const softmaxCrossEntropyGradient: OpRule<OpAttributes['softmaxCrossEntro
     const { emit, inputs, constant, type } = context
     const rows = Number(type.shape[0])
     const minusOne = constant(new Array<number>(rows).fill(-1), [rows, 1], 'float32')
-    // Adds in place where the classes are: neither a one-hot matrix nor a copy of the probabilities.
+    // Subtracts 1 in place at each target, which avoids a one-hot matrix and a copy of the probabilities.
     const probabilities = emit('Exp', [logProbabilities(context)])
     const error = emit('ScatterElements', [probabilities, targetColumn(context), minusOne], { axis: 1, reduction: 'add' })
     return emit('Mul', [error, emit('Div', [countedWeights(context), inputs[3]])])
@@ -174,7 +175,7 @@ export const softmaxCrossEntropyGradient: OpRule<OpAttributes['softmaxCrossEntro
   },
 }
 
-/** Inputs: logits, target, weight; value: Σᵢ wᵢ·[the first largest logit is the target's], a scalar. */
+/** Inputs: logits, target, weight. Value: the weighted number of rows whose first largest logit is the target, a scalar. */
 export const correctCount: OpRule<OpAttributes['correctCount']> = {
   arity: [3, 3],
   infer(inputs, _, { layer }) {

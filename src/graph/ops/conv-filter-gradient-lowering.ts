@@ -8,17 +8,17 @@ import { onnxPads, unreached } from './window.ts'
 
 type Context = LowerContext<OpAttributes['convFilterGradient']>
 
-/** Extents of a convolution whose batch is bound. */
+/** The dimensions of a convolution with a bound batch size. */
 interface Geometry {
   readonly batch: number
   readonly groups: number
   readonly filters: number
-  /** Channels of a group. */
+  /** Input channels per group. */
   readonly depth: number
   readonly size: readonly number[]
   readonly kernel: readonly number[]
   readonly positions: readonly number[]
-  /** Number of positions. */
+  /** Number of output positions. */
   readonly places: number
 }
 
@@ -30,18 +30,20 @@ function geometryOf({ inputTypes, attrs }: Context): Geometry {
   return { batch, groups, filters, depth: channels / groups, size, kernel, positions, places: elementCount(positions) }
 }
 
-/** With fewer channels than this, shifted images are put together into one wide product: one for each would be too thin. */
+/**
+ * With fewer channels than this, several shifted images are concatenated into one wide product, because separate ones would be too narrow.
+ */
 const fewChannels = 8
 
-/** So many elements of shifted images are put together at most: 8 MiB. */
+/** Maximum number of elements in the concatenated shifted images (8 MiB). */
 const fewElements = 2 ** 21
 
-/** With fewer positions than this, samples are put together into one long product. */
+/** With fewer output positions than this, all samples are combined into one long product. */
 const fewPlaces = 128
 
 /**
- * dL/dw over tiles, or in the form that was fastest in ONNX Runtime for such extents (two to five times as fast as the one convolution
- * that files hold, whose "filter" is a whole image).
+ * Lowers dL/dw over tiles, or in the form that was measured to be fastest in ONNX Runtime for these sizes. Exported files use a single
+ * convolution with a whole image as its filter, which is two to five times as slow.
  */
 export function lowerFilterGradient(context: Context): string {
   if (context.target === 'portable') return byConvolution(context)
@@ -63,7 +65,7 @@ const reshape = (context: Context, name: string, shape: readonly number[]): stri
 const sumOver = (context: Context, name: string, dim: number): string =>
   context.emit('ReduceSum', [name, list(context, [dim])], { keepdims: 0 })
 
-/** Where the taps of a filter begin, in pixels of the padded image. */
+/** The offset of each tap (element of the filter) in the padded image. */
 function tapStarts({ kernel }: Geometry, dilation: readonly number[]): number[][] {
   return Array.from({ length: elementCount(kernel) }, (_, tap) => {
     let rest = tap
@@ -76,7 +78,7 @@ function tapStarts({ kernel }: Geometry, dilation: readonly number[]): number[][
   })
 }
 
-/** For every tap of the filter, the pixels that it meets: x moved by the tap, with every stride-th pixel. */
+/** For each tap of the filter, the pixels that it multiplies: x shifted by the tap's offset and subsampled by the stride. */
 function shifted(context: Context, geometry: Geometry): string[] {
   const { emit, inputs, attrs } = context
   const { stride, padding, dilation } = attrs
@@ -94,8 +96,8 @@ function shifted(context: Context, geometry: Geometry): string[] {
 }
 
 /**
- * The same for a stride: first the pixels are sorted by their place within a stride, so that those of a tap lie side by side. ONNX Runtime
- * copies with a step pixel by pixel.
+ * Like {@link shifted}, for strides above 1. It first groups the pixels by their position within a stride, so that the pixels of a tap are
+ * contiguous. Otherwise ONNX Runtime would copy them one by one.
  */
 function shiftedPhases(context: Context, geometry: Geometry): string[] {
   const { emit, inputs, attrs } = context
@@ -118,14 +120,14 @@ function shiftedPhases(context: Context, geometry: Geometry): string[] {
   })
 }
 
-/** dL/dy and something of x, `[batch, groups, …, places]` each, multiplied within samples and groups and summed over the samples. */
+/** Multiplies dL/dy and shifted images, both `[batch, groups, …, places]`, per sample and group, and sums over the samples. */
 function productOf(context: Context, { batch, groups, filters, places }: Geometry, ofImage: string, rows: number): string {
   const upstream = reshape(context, context.inputs[1], [batch, groups, filters / groups, places])
   const image = reshape(context, ofImage, [batch, groups, rows, places])
   return sumOver(context, context.emit('FusedMatMul', [upstream, image], { transB: 1 }, { domain: 'com.microsoft' }), 0)
 }
 
-/** Products of all taps, `atOnce` of them together. */
+/** Computes the products for all taps, `atOnce` taps at a time. */
 function byTap(context: Context, geometry: Geometry, atOnce: number): string {
   const { batch, groups, filters, depth, kernel, places } = geometry
   const join = (names: readonly string[]): string => (names.length === 1 ? names[0] : context.emit('Concat', names, { axis: 2 }))
@@ -139,7 +141,7 @@ function byTap(context: Context, geometry: Geometry, atOnce: number): string {
   return reshape(context, join(parts), [filters, depth, ...kernel])
 }
 
-/** {@link shifted} with channels last, where pixels are copied whole. */
+/** Like {@link shifted} with channels last, so that all channels of a pixel are copied together. */
 function shiftedPixels(context: Context, image: string, geometry: Geometry): string[] {
   const { emit, attrs } = context
   const { stride, padding, dilation } = attrs
@@ -169,7 +171,7 @@ function ofPixels(context: Context, geometry: Geometry): string {
   return reshape(context, byChannel, [filters, depth, ...kernel])
 }
 
-/** A filter for each channel: products without a sum over channels are element by element. */
+/** For a depthwise convolution. There is no sum over channels, so the products are element-wise. */
 function ofDepthwise(context: Context, geometry: Geometry): string {
   const { emit, inputs } = context
   const { batch, filters, kernel, places } = geometry
@@ -182,8 +184,8 @@ function ofDepthwise(context: Context, geometry: Geometry): string {
 }
 
 /**
- * A convolution with batch and channels exchanged: x becomes `[in/groups, groups·batch, …]`, dL/dy becomes a filter `[out, batch, …]` that is
- * spread by the stride; each group meets its own batch of images.
+ * Computes dL/dw as a convolution with batch and channels swapped. x becomes `[in/groups, groups·batch, …]`, and dL/dy becomes a filter
+ * `[out, batch, …]` that is dilated by the stride. Each group is convolved with its own batch of images.
  */
 function byConvolution(context: Context): string {
   const { emit, inputs, inputTypes, attrs } = context
@@ -208,7 +210,7 @@ function byConvolution(context: Context): string {
     strides: dilation,
     group: groups,
   })
-  // Where the stride does not divide, the last pixels of x were never reached and give further taps that do not exist.
+  // If the stride does not divide the size, the unused last pixels of x produce extra taps, which must be cropped.
   const isExact = unreached(size, kernel, positions, attrs).every((rest, d) => rest < dilation[d])
   const taps = [
     list(

@@ -9,27 +9,28 @@ import { unreached } from './window.ts'
 
 type Context = LowerContext<OpAttributes['convInputGradient']>
 
-/** dL/dx as a transposed convolution, as a convolution with turned filters, or over tiles. */
+/** Lowers dL/dx as a transposed convolution, as a convolution with flipped filters, or over tiles. */
 export function lowerInputGradient(context: Context): string {
   const { emit, inputs, inputTypes, attrs, target } = context
   const [filter, upstream] = inputTypes as [TensorType, TensorType]
   const conv = target === 'native' ? convOfInputGradient(context) : undefined
   if (conv !== undefined) return overTiles(context, conv)
-  if (prefersTurned(context)) return byTurnedFilters(context)
+  if (prefersFlipped(context)) return byFlippedFilters(context)
   const kernel = filter.shape.slice(2).map(Number)
-  // Pixels at the end that no window reached get no gradient: they are the output padding of the transposed convolution.
+  // The last pixels get no gradient if no window covers them. They become the output padding of the transposed convolution.
   const rest = unreached(attrs.size, kernel, upstream.shape.slice(2).map(Number), attrs)
   return emit('ConvTranspose', [inputs[1], inputs[0]], { ...onnxConv(kernel, attrs), output_padding: rest })
 }
 
-/** From so many positions on, ONNX Runtime's convolution of images is faster than its transposed convolution, up to twice as fast. */
+/** With at least this many positions, ONNX Runtime's 2D convolution is up to twice as fast as its transposed convolution. */
 const manyPlaces = 512
 
 /**
- * ONNX Runtime's transposed convolution of volumes is ten times as slow as its convolution, even where that must read zeros that a stride
- * puts between the pixels. Over images the convolution wins if these are large or the groups are thin, and there is no stride.
+ * Whether to use flipped filters. In 3D, ONNX Runtime's transposed convolution is ten times as slow as its convolution, even if that must
+ * read the zeros that a stride inserts. In 2D, the convolution is faster without a stride if the images are large or each group has one
+ * filter.
  */
-function prefersTurned({ inputTypes: [filter, upstream], attrs, target }: Context): boolean {
+function prefersFlipped({ inputTypes: [filter, upstream], attrs, target }: Context): boolean {
   const [filters, , ...kernel] = filter.shape.map(Number) as [number, number, ...number[]]
   const [batch, , ...positions] = upstream.shape
   const isInside = kernel.every((extent, d) => (extent - 1) * attrs.dilation[d] >= attrs.padding[d])
@@ -39,8 +40,8 @@ function prefersTurned({ inputTypes: [filter, upstream], attrs, target }: Contex
   return !isStrided && (filters === attrs.groups || elementCount(positions.map(Number)) >= manyPlaces)
 }
 
-/** The convolution of dL/dy with every filter turned by half a turn; the stride spreads dL/dy. */
-function byTurnedFilters(context: Context): string {
+/** Convolves dL/dy with the filters rotated by 180°. For a stride, zeros are inserted into dL/dy. */
+function byFlippedFilters(context: Context): string {
   const { emit, inputs, inputTypes, attrs, constant } = context
   const reshape = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
   const { groups, stride, padding, dilation, size } = attrs
@@ -48,17 +49,17 @@ function byTurnedFilters(context: Context): string {
   const taps = elementCount(kernel)
   const byGroup = reshape(inputs[0], [groups, filters / groups, depth, taps])
   const reversed = Array.from({ length: taps }, (_, tap) => taps - 1 - tap)
-  const turned = taps === 1 ? byGroup : emit('Gather', [byGroup, constant(reversed, [taps], 'int64')], { axis: 3 })
-  const exchanged = emit('Transpose', [turned], { perm: [0, 2, 1, 3] })
+  const flipped = taps === 1 ? byGroup : emit('Gather', [byGroup, constant(reversed, [taps], 'int64')], { axis: 3 })
+  const exchanged = emit('Transpose', [flipped], { perm: [0, 2, 1, 3] })
   const weight = reshape(exchanged, [groups * depth, filters / groups, ...kernel])
   const positions = inputTypes[1].shape.slice(2).map(Number)
   const before = kernel.map((extent, d) => (extent - 1) * dilation[d] - padding[d])
-  // Behind, as much as makes the result as long as x; a stride leaves zeros behind the last pixel as well.
+  // The end padding makes the result as long as x. A stride already adds zeros after the last pixel.
   const after = kernel.map((extent, d) => {
     const spread = positions[d] * stride[d]
     return size[d] - spread - before[d] + (extent - 1) * dilation[d]
   })
-  // Those zeros may be more than there is room for.
+  // Those zeros can make the image too long.
   const surplus = after.map((extent) => Math.max(0, -extent))
   const image = spreadByStride(context, positions, surplus)
   return emit('Conv', [image, weight], {
@@ -69,7 +70,7 @@ function byTurnedFilters(context: Context): string {
   })
 }
 
-/** dL/dy with stride − 1 zeros behind every pixel, but for `surplus` at the end. */
+/** Inserts stride − 1 zeros after every pixel of dL/dy, and removes `surplus` zeros at the end. */
 function spreadByStride(
   { emit, inputs, inputTypes, attrs, constant }: Context,
   positions: readonly number[],

@@ -5,17 +5,17 @@ import { chooseTile, patches, spreadFilter } from './tiled-conv.ts'
 import type { TiledConv } from './tiled-conv.ts'
 import { onnxPads } from './window.ts'
 
-/** Where a window lies, as ONNX's Conv and ConvTranspose are told. */
+/** The window attributes of ONNX's Conv and ConvTranspose. */
 export function onnxConv(kernel: readonly number[], { stride, padding, dilation, groups }: ConvAttributes) {
   return { kernel_shape: kernel, pads: onnxPads(padding), strides: stride, dilations: dilation, group: groups }
 }
 
-/** The tile of a convolution's value. */
+/** The tile size for the result of a convolution. */
 export function tileConv({ inputTypes: [image, filter], attrs }: LayoutContext<OpAttributes['conv']>): number | undefined {
   return chooseTile(image, filter, attrs)?.tile
 }
 
-/** What a convolution reads: the image in the tiles of the value, where they are the image's own. */
+/** A convolution prefers its input in the tiles of its result, if they align with the input image. */
 export function convWants({ inputTypes: [image, filter], attrs }: LayoutContext<OpAttributes['conv']>): readonly (number | undefined)[] {
   const conv = chooseTile(image, filter, attrs)
   return [conv?.isAligned ? conv.tile : undefined]
@@ -34,7 +34,7 @@ export function lowerConv(context: LowerContext<OpAttributes['conv']>): string {
   return emit('Conv', inputs, onnxConv(filter.shape.slice(2).map(Number), attrs))
 }
 
-/** The convolution over tiles whose input gradient a node is. */
+/** The tiling of the convolution that an input gradient belongs to. */
 export function convOfInputGradient({
   type,
   inputTypes: [filter],
@@ -43,7 +43,7 @@ export function convOfInputGradient({
   return chooseTile(type, filter, attrs)
 }
 
-/** The tile of dL/dx: that of the convolution, where the tiles are the image's own. */
+/** dL/dx uses the tiles of the convolution, if they align with the input image. */
 export function tileInputGradient(context: LayoutContext<OpAttributes['convInputGradient']>): number | undefined {
   const conv = convOfInputGradient(context)
   return conv?.isAligned ? conv.tile : undefined
@@ -54,7 +54,7 @@ export function inputGradientWants(context: LayoutContext<OpAttributes['convInpu
   return [undefined, convOfInputGradient(context)?.tile]
 }
 
-/** The convolution over tiles whose filter gradient a node is. */
+/** The tiling of the convolution that a filter gradient belongs to. */
 export function convOfFilterGradient({
   type,
   inputTypes: [image],

@@ -16,7 +16,7 @@ import { spatialCases } from './cases/spatial.ts'
 const convolutions = spatialCases.filter(({ op }) => op.startsWith('conv'))
 const nameOf = ({ op, attrs, inputs }: Case): string => `${op} ${JSON.stringify(attrs)} of ${JSON.stringify(inputs)}`
 
-describe('in files', () => {
+describe('portable lowering', () => {
   test.each(convolutions.map((each) => [nameOf(each), each] as const))('the standard operators equal the reference: %s', (_, each) => {
     const builder = new GraphBuilder()
     const values = each.inputs.map((shape, i) => builder.input(`x${i}`, shape as Shape, 'float32'))
@@ -54,8 +54,8 @@ describe('shapes', () => {
     return () => builder.add(op, values, { ...attrs, ...own } as OpAttributes['conv'], 'c1')
   }
 
-  test('that do not fit are refused, with the layer, expected and got', () => {
-    expect(add('conv', {}, ['batch', 2, 5, 5], [3, 4, 3, 3])).toThrow('c1: the filter has another number of channels — expected 2, got 4')
+  test('a mismatch names the layer, the expected size and the actual one', () => {
+    expect(add('conv', {}, ['batch', 2, 5, 5], [3, 4, 3, 3])).toThrow('c1: the filter has the wrong number of channels — expected 2, got 4')
     expect(add('conv', { groups: 2 }, ['batch', 4, 5, 5], [6, 4, 3, 3])).toThrow('expected 4 in 2 groups, got 8')
     expect(add('conv', { groups: 2 }, ['batch', 4, 5, 5], [3, 2, 3, 3])).toThrow(
       'the groups do not divide the filters — expected a divisor of 3, got 2',
@@ -65,7 +65,7 @@ describe('shapes', () => {
       'expected 4 (batch, channels, height, width), got [batch, 2, 5, 5, 5]',
     )
     expect(add('convInputGradient', { size: [6, 5] }, [3, 2, 3, 3], ['batch', 3, 3, 3])).toThrow(
-      'c1: the size fits another input — expected [4, 3] positions, got [3, 3]',
+      'c1: the size does not match the input — expected [4, 3] positions, got [3, 3]',
     )
     expect(add('convInputGradient', { size: [5, 5] }, [4, 2, 3, 3], ['batch', 3, 3, 3])).toThrow(ShapeError)
   })

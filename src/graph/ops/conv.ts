@@ -1,7 +1,7 @@
 /**
- * Convolution (cross-correlation, as everywhere in deep learning) over two or three spatial dims, and its two gradients, which are operators
- * of their own, so that each is lowered in its own best way. Used forwards, the input gradient is the "transposed convolution". The three are
- * linear in each operand and are each other's gradients.
+ * 2D and 3D convolution (cross-correlation, as usual in deep learning) and its two gradients. The gradients are separate operators, so that
+ * each can have its own fastest lowering. The input gradient is also the "transposed convolution". All three are linear in each operand, so
+ * their gradients consist of the other two.
  */
 import { ShapeError } from '../../errors.ts'
 import { elementCount, formatShape } from '../graph.ts'
@@ -32,7 +32,7 @@ function forEachProduct(
   const taps = windowTaps(size, kernel, positions, attrs)
   for (let n = 0; n < samples; n++) {
     for (let o = 0; o < filters; o++) {
-      // The filters of a group see the channels of that group.
+      // The filters of a group read only the channels of that group.
       const first = Math.floor(o / (filters / attrs.groups)) * depth
       for (let c = 0; c < depth; c++) {
         const [plane, filterPlane, resultPlane] = [
@@ -46,12 +46,12 @@ function forEachProduct(
   }
 }
 
-/** What remains of attributes that also hold a size. */
+/** The convolution attributes without `size` and `kernel`. */
 function plain({ stride, padding, dilation, groups }: ConvAttributes): ConvAttributes {
   return { stride, padding, dilation, groups }
 }
 
-/** Filter and image agree with the attributes. @throws {ShapeError} SHAPE naming the layer */
+/** Checks that the filter fits the image and the attributes. @throws {ShapeError} SHAPE naming the layer */
 function requireFilter(filter: TensorType, channels: Dim | undefined, attrs: ConvAttributes, layer: string): void {
   const spatial = attrs.stride.length
   requireRank(spatial + 2, filter.shape, layer, `out channels, in channels of a group, ${spatial === 3 ? 'depth, ' : ''}height, width`)
@@ -62,7 +62,7 @@ function requireFilter(filter: TensorType, channels: Dim | undefined, attrs: Con
   if (depth * attrs.groups !== channels) {
     const ofGroups = attrs.groups === 1 ? '' : ` in ${attrs.groups} groups`
     throw new ShapeError(
-      `${layer}: the filter has another number of channels — expected ${channels}${ofGroups}, got ${depth * attrs.groups}`,
+      `${layer}: the filter has the wrong number of channels — expected ${channels}${ofGroups}, got ${depth * attrs.groups}`,
     )
   }
 }
@@ -87,7 +87,7 @@ export const conv: OpRule<OpAttributes['conv']> = {
     requireFilter(filter, image.shape[1], attrs, layer)
     const filters = filter.shape[0]
     if (bias !== undefined && (bias.shape.length !== 1 || bias.shape[0] !== filters)) {
-      throw new ShapeError(`${layer}: the bias has another shape — expected [${filters}], got ${formatShape(bias.shape)}`)
+      throw new ShapeError(`${layer}: the bias has the wrong shape — expected [${filters}], got ${formatShape(bias.shape)}`)
     }
     const positions = windowPositions(imageSize(image.shape, layer), imageSize(filter.shape, layer), attrs, layer)
     return float32([image.shape[0], filters, ...positions])
@@ -123,7 +123,7 @@ export const conv: OpRule<OpAttributes['conv']> = {
   },
 }
 
-/** dL/dx from the filter and dL/dy; `size` holds the spatial extents of x. */
+/** Computes dL/dx from the filter and dL/dy. `size` is the spatial size of x. */
 export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
   arity: [2, 2],
   infer(inputs, attrs, { layer }) {
@@ -133,12 +133,12 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
     const channels = Number(filter.shape[1]) * attrs.groups
     requireFilter(filter, channels, attrs, layer)
     if (upstream.shape[1] !== filter.shape[0]) {
-      throw new ShapeError(`${layer}: the filter has another number of channels — expected ${upstream.shape[1]}, got ${filter.shape[0]}`)
+      throw new ShapeError(`${layer}: the filter has the wrong number of channels — expected ${upstream.shape[1]}, got ${filter.shape[0]}`)
     }
     const positions = windowPositions(attrs.size, imageSize(filter.shape, layer), attrs, layer)
     if (positions.some((extent, d) => extent !== upstream.shape[2 + d])) {
       const got = imageSize(upstream.shape, layer).join(', ')
-      throw new ShapeError(`${layer}: the size fits another input — expected [${positions.join(', ')}] positions, got [${got}]`)
+      throw new ShapeError(`${layer}: the size does not match the input — expected [${positions.join(', ')}] positions, got [${got}]`)
     }
     return float32([upstream.shape[0], channels, ...attrs.size])
   },
@@ -167,7 +167,7 @@ export const convInputGradient: OpRule<OpAttributes['convInputGradient']> = {
   },
 }
 
-/** dL/dw from x and dL/dy; `kernel` holds the spatial extents of the filter. */
+/** Computes dL/dw from x and dL/dy. `kernel` is the spatial size of the filter. */
 export const convFilterGradient: OpRule<OpAttributes['convFilterGradient']> = {
   arity: [2, 2],
   infer(inputs, attrs, { layer }) {

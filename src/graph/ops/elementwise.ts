@@ -9,8 +9,7 @@ import type { EvaluateContext, GradientContext, LowerContext, OpRule } from './r
 /** All inputs must be float32. @throws {DTypeError} DTYPE */
 export function requireFloat(inputs: readonly TensorType[], layer: string): void {
   for (const input of inputs) {
-    if (input.dtype !== 'float32')
-      throw new DTypeError(`${layer}: the operator takes other elements — expected float32, got ${input.dtype}`)
+    if (input.dtype !== 'float32') throw new DTypeError(`${layer}: the input has the wrong dtype — expected float32, got ${input.dtype}`)
   }
 }
 

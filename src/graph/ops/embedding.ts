@@ -1,4 +1,4 @@
-/** Rows of a table by number, and the sum of gradients into them. */
+/** Embedding lookup, and its gradient. */
 import { DTypeError, ShapeError } from '../../errors.ts'
 import { elementCount, formatShape, sameShape } from '../graph.ts'
 import type { TensorType } from '../graph.ts'
@@ -10,10 +10,10 @@ import { float32 } from './rule.ts'
 import type { OpRule, ReferenceTensor } from './rule.ts'
 
 function requireIndices({ dtype }: TensorType, layer: string): void {
-  if (dtype !== 'int32') throw new DTypeError(`${layer}: the numbers of the rows have other elements — expected int32, got ${dtype}`)
+  if (dtype !== 'int32') throw new DTypeError(`${layer}: the row indices have the wrong dtype — expected int32, got ${dtype}`)
 }
 
-/** Inputs: table `[rows, width]`, int32 row numbers `[…]` from 0 to rows − 1; value: `[…, width]`. */
+/** Inputs: table `[rows, width]`, int32 indices `[…]` from 0 to rows − 1. Value: `[…, width]`. */
 export const embedding: OpRule<OpAttributes['embedding']> = {
   arity: [2, 2],
   infer(inputs, _, { layer }) {
@@ -40,9 +40,8 @@ export const embedding: OpRule<OpAttributes['embedding']> = {
 }
 
 /**
- * Inputs: int32 row numbers `[…]`, upstream gradient `[…, width]`; value `[rows, width]`: every row the sum of the gradients of its uses.
- * Costs one pass over the table (zeros) and one over the upstream gradient, whatever the number of rows is; a training graph leaves it out where
- * `sparseRows` can hand out the inputs instead.
+ * Inputs: int32 indices `[…]`, upstream gradient `[…, width]`. Value `[rows, width]`: for each row, the sum of the gradients of its uses.
+ * It costs one pass to zero the table and one over the upstream gradient. `sparseRows` removes it and outputs its inputs instead.
  */
 export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
   arity: [2, 2],
@@ -52,7 +51,7 @@ export const embeddingGradient: OpRule<OpAttributes['embeddingGradient']> = {
     requireIndices(indices, layer)
     if (!sameShape(indices.shape, upstream.shape.slice(0, -1))) {
       throw new ShapeError(
-        `${layer}: there is not one gradient for each row number — expected ${formatShape(indices.shape)} and the width, got ${formatShape(upstream.shape)}`,
+        `${layer}: the gradient does not match the indices — expected ${formatShape(indices.shape)} and the width, got ${formatShape(upstream.shape)}`,
       )
     }
     return float32([rows, requireNumber(upstream.shape.at(-1), layer, 'the width')])

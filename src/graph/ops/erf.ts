@@ -4,7 +4,7 @@
  * @see Abramowitz, Stegun, Handbook of mathematical functions, 7.1.6, 1964
  */
 export function erf(x: number): number {
-  // From 6 on, 1 − erf x is below the distance of 1 to its neighbour.
+  // Above 6, 1 − erf x is smaller than the float64 spacing at 1.
   if (Math.abs(x) > 6) return Math.sign(x)
   let term = x
   let sum = x

@@ -1,6 +1,6 @@
 /**
- * The walk back through a layer of gated recurrent units. With dh the gradient of a step's value, everything else is dh times a factor that
- * is computed for all steps at once before the loop:
+ * Backpropagation through time for a GRU layer. Let dh be the gradient of a step's output. Every other gradient is dh times a factor, and
+ * these factors are computed for all steps before the loop:
  *
  *   dn = dh·(1−z)(1−n²),  dz = dh·(h_{t−1}−n)·z(1−z),  dr = dn·q·r(1−r),  dq = dn·r,  dh_{t−1} = dh·z + [dr dz dq]·R
  */
@@ -12,8 +12,8 @@ import { float32 } from './rule.ts'
 import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
 
 /**
- * Inputs: projected, recurrent, bias, the value of `gru`, state (optional); value `[4, steps, batch, hidden]`: r, z, n after their activations,
- * and q, of all steps. Beside its `gru` in one graph it costs one copy.
+ * Inputs: projected, recurrent, bias, the value of `gru`, state (optional). Value `[4, steps, batch, hidden]`: r, z and n after their
+ * activations, and q, for all steps. If the `gru` is in the same graph, this costs only one copy.
  */
 export const gruGates: OpRule<NoAttributes> = {
   arity: [4, 5],
@@ -30,7 +30,7 @@ export const gruGates: OpRule<NoAttributes> = {
     const joined = (gates: readonly string[]): string => rows.reshape(rows.join(gates, 0), [4, steps, -1, hidden])
     const known = shared<readonly GruStep[] | undefined>(gruStepsKey(projected, recurrent, bias, state), () => undefined)
     if (known !== undefined) {
-      // Without a state the first product is the bias alone, one row.
+      // Without an initial state, the first product is just the bias, which is a single row.
       const whole = (name: string): string => (name === bias ? rows.add(rows.zeros(batch, hidden), bias) : name)
       return joined([0, 1, 2, 3].flatMap((gate) => known.map(({ gates }) => whole(gates[gate]))))
     }
@@ -54,7 +54,7 @@ export const gruGates: OpRule<NoAttributes> = {
   },
 }
 
-/** The loop's results: [dr dz dq] and dn of all steps, and what the state before the first step gets. */
+/** The results of the backward loop: [dr dz dq] and dn for all steps, and the gradient of the initial state. */
 interface Walk {
   readonly sums: string
   readonly candidates: string

@@ -1,9 +1,9 @@
 /**
- * A layer of gated recurrent units over a sequence, after the product with its inputs:
+ * A GRU layer over a sequence. The input projection x is computed beforehand:
  *
  *   r = σ(x_r + h_{t−1}·R_rᵀ),  z = σ(x_z + h_{t−1}·R_zᵀ),  q = h_{t−1}·R_nᵀ + b,  n = tanh(x_n + r·q),  h_t = n + z·(h_{t−1} − n)
  *
- * The reset gate r acts after the product, so that one product serves all gates; the paper's own form applies it before.
+ * The reset gate r is applied after the recurrent product, so that one product serves all gates. The paper applies it before.
  * @see Cho et al., Learning phrase representations using RNN encoder-decoder, EMNLP 2014
  * @see Chung et al., Empirical evaluation of gated recurrent neural networks on sequence modeling, arXiv 1412.3555, 2014
  */
@@ -16,21 +16,21 @@ import { requireSameShape } from './require-shape.ts'
 import { float32 } from './rule.ts'
 import type { OpRule, ReferenceTensor } from './rule.ts'
 
-/** ONNX names of what every step of the forward pass computes; all `[batch, hidden]`. */
+/** The ONNX names of the results of one forward step, all `[batch, hidden]`. */
 export interface GruStep {
   /** r, z, n after their activations, and q: the candidate's product with the state, before the reset gate. */
   readonly gates: readonly [string, string, string, string]
   readonly hidden: string
 }
 
-/** Key under which a lowering keeps its steps for the gates in the same graph. */
+/** The key under which the lowering caches its steps, so that `gruGates` in the same graph can reuse them. */
 export function gruStepsKey(projected: string, recurrent: string, bias: string, state: string | undefined): string {
   return `gru steps ${projected} ${recurrent} ${bias} ${state}`
 }
 
 /**
- * Inputs: projected `[steps, batch, 3·hidden]` (r, z, n side by side, with their bias), recurrent `[3·hidden, hidden]`, bias `[hidden]` inside of
- * the reset gate, and the state before the first step `[batch, hidden]` (default zeros). Value: h of all steps `[steps, batch, hidden]`.
+ * Inputs: projected `[steps, batch, 3·hidden]` (r, z and n concatenated, with their bias), recurrent `[3·hidden, hidden]`, the bias b
+ * `[hidden]`, and the initial state `[batch, hidden]` (default: zeros). Value: h for all steps, `[steps, batch, hidden]`.
  */
 export const gru: OpRule<NoAttributes> = {
   arity: [3, 4],
@@ -104,7 +104,7 @@ export interface GruReference {
 /**
  * The forward pass, step by step.
  * @param inputs - projected, recurrent, bias, state
- * @param value - The value, where it is known: then only the gates are computed
+ * @param value - The hidden states, if they are known. Only the gates are then computed
  */
 export function gruReference(
   inputs: readonly (ReferenceTensor | undefined)[],

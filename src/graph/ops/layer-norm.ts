@@ -1,5 +1,5 @@
 /**
- * Layer normalisation over the last dim: x̂ = (x − mean)/√(variance + ε) of each row, then gain·x̂ + bias.
+ * Layer normalisation over the last dimension: x̂ = (x − mean)/√(variance + ε) for each row, then gain·x̂ + bias.
  * @see Ba, Kiros, Hinton, Layer normalization, arXiv 1607.06450, 2016
  */
 import { ShapeError } from '../../errors.ts'
@@ -20,7 +20,7 @@ function features({ shape }: TensorType, layer: string): number {
   return requireNumber(shape.at(-1), layer, 'the number of features')
 }
 
-/** Normalised rows and 1/√(variance + ε) of each, by the fused operator: the same numbers wherever they are computed. */
+/** The normalised rows and 1/√(variance + ε) of each. They always come from the fused operator, so that the results are identical. */
 function normalised(x: string, type: TensorType, { constant, emitMany, shared, attrs }: LowerContext<Attributes>): [string, string] {
   return shared(`layer norm ${x} ${attrs.epsilon}`, () => {
     const width = type.shape.at(-1) as number

@@ -1,6 +1,6 @@
 /**
- * The walk back through a layer of long short-term memory. Everything that does not depend on the gradient is computed for all steps at
- * once before the loop: with dc the gradient of a cell and dh that of its output, the gradients of the gate sums are
+ * Backpropagation through time for an LSTM layer. All factors that do not depend on the gradient are computed for all steps before the
+ * loop. With dc the gradient of a cell and dh the gradient of its output, the gradients of the gate pre-activations are
  *
  *   [dc dc dc dh] · [g·i(1−i)  c_{t−1}·f(1−f)  i(1−g²)  tanh(c)·o(1−o)],   dc_t = dh_t·o(1−tanh²c) + dc_{t+1}·f_{t+1}
  */
@@ -13,8 +13,8 @@ import { float32 } from './rule.ts'
 import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
 
 /**
- * Inputs: projected, recurrent, the value of `lstm`, state (optional); value `[4, steps, batch, hidden]`: the gates i, f, g, o of all steps
- * after their activations. Beside its `lstm` in one graph it costs one copy.
+ * Inputs: projected, recurrent, the value of `lstm`, state (optional). Value `[4, steps, batch, hidden]`: the gates i, f, g and o after
+ * their activations, for all steps. If the `lstm` is in the same graph, this costs only one copy.
  */
 export const lstmGates: OpRule<NoAttributes> = {
   arity: [3, 4],
@@ -54,7 +54,7 @@ function initialState(rows: Rows, state: string | undefined, batch: number, hidd
   return rows.blocks(rows.flat(state, hidden), 2) as [string, string]
 }
 
-/** The loop's results: gradients of the gate sums by step, and those of the state before the first step. */
+/** The results of the backward loop: the gradients of the gate pre-activations for all steps and for the first, and of the initial cell. */
 interface Walk {
   readonly sums: string
   readonly firstSums: string

@@ -1,5 +1,5 @@
 /**
- * A layer of long short-term memory over a sequence, after the product with its inputs:
+ * An LSTM layer over a sequence. The input projection is computed beforehand:
  *
  *   [i f g o] = projected_t + h_{t−1}·Rᵀ,   c_t = σ(f)·c_{t−1} + σ(i)·tanh(g),   h_t = σ(o)·tanh(c_t)
  *
@@ -15,7 +15,7 @@ import { requireSameShape } from './require-shape.ts'
 import { float32 } from './rule.ts'
 import type { GradientContext, LowerContext, OpRule, ReferenceTensor } from './rule.ts'
 
-/** ONNX names of what every step of the forward pass computes; all `[batch, hidden]`. */
+/** The ONNX names of the results of one forward step, all `[batch, hidden]`. */
 export interface LstmStep {
   /** i, f, g, o after their activations. */
   readonly gates: readonly [string, string, string, string]
@@ -23,12 +23,12 @@ export interface LstmStep {
   readonly hidden: string
 }
 
-/** Key under which a lowering keeps its steps for the gates in the same graph. */
+/** The key under which the lowering caches its steps, so that `lstmGates` in the same graph can reuse them. */
 export function stepsKey(projected: string, recurrent: string, state: string | undefined): string {
   return `lstm steps ${projected} ${recurrent} ${state}`
 }
 
-/** Gates of one step, from their sums. */
+/** Computes the gates of one step from their pre-activations. */
 export function gatesOf(rows: Rows, sums: string, hidden: number, { emit }: Pick<LowerContext<unknown>, 'emit'>): LstmStep['gates'] {
   const [input, forget, , output] = rows.columns(emit('Sigmoid', [sums]), [hidden, hidden, hidden, hidden])
   const [, candidate] = rows.columns(sums, [2 * hidden, hidden, hidden])
@@ -36,8 +36,8 @@ export function gatesOf(rows: Rows, sums: string, hidden: number, { emit }: Pick
 }
 
 /**
- * Inputs: projected `[steps, batch, 4·hidden]` (the gates i, f, g, o side by side, with their bias), recurrent `[4·hidden, hidden]`, and the state
- * before the first step `[2, batch, hidden]`, h then c (default zeros). Value `[2, steps, batch, hidden]`: h of all steps, then c of all steps.
+ * Inputs: projected `[steps, batch, 4·hidden]` (i, f, g and o concatenated, with their bias), recurrent `[4·hidden, hidden]`, and the
+ * initial h and c, `[2, batch, hidden]` (default: zeros). Value `[2, steps, batch, hidden]`: h for all steps, then c for all steps.
  */
 export const lstm: OpRule<NoAttributes> = {
   arity: [2, 3],
@@ -124,7 +124,7 @@ export function recurrentProduct(
   return add('matmul', [flat(after), flat(before)], { transposeA: true, transposeB: false })
 }
 
-/** One extent for the steps of a batch. */
+/** Merges the steps and the batch into one dimension. */
 function flatRows([steps, batch]: readonly [number, Shape[number]]): Shape[number] {
   return typeof batch === 'number' ? steps * batch : `batch*${steps * perSample(batch)}`
 }
@@ -140,7 +140,7 @@ export interface LstmReference {
 /**
  * The forward pass, step by step.
  * @param inputs - projected, recurrent, state
- * @param value - The value, where it is known: then only the gates are computed
+ * @param value - The value of `lstm`, if it is known. Only the gates are then computed
  */
 export function lstmReference(
   inputs: readonly (ReferenceTensor | undefined)[],

@@ -1,4 +1,4 @@
-/** Matrix product, with transposed operands and an added row: a dense layer, and both of its gradients. */
+/** Matrix product with optional transposes and a bias. It computes a dense layer and both of its gradients. */
 import { ShapeError } from '../../errors.ts'
 import type { Dim, Shape, TensorType } from '../graph.ts'
 import { formatShape, perSample } from '../graph.ts'
@@ -16,10 +16,10 @@ function oriented(shape: Shape, transpose: boolean): [Dim, Dim] {
   return transpose ? [columns, rows] : [rows, columns]
 }
 
-/** Units from which on a dense layer's value is stored transposed: below, one product is too small for its form to matter. */
+/** A dense layer with at least this many units stores its result transposed. For smaller products, the layout makes no difference. */
 const wideUnits = 32
 
-/** True for the value of a dense layer, x·Wᵀ, that is worth a layout of its own. */
+/** Whether the node is a dense layer, x·Wᵀ, that is wide enough for the transposed layout. */
 function isWideDense({ transposeA, transposeB }: Attributes, { shape }: TensorType): boolean {
   return !transposeA && transposeB && Number(shape[1]) >= wideUnits
 }
@@ -51,7 +51,7 @@ export const matmul: OpRule<Attributes> = {
       })
     }
     if (bias !== undefined && (bias.shape.length !== 1 || bias.shape[0] !== n)) {
-      throw new ShapeError(`${layer}: the bias has another shape — expected [${n}], got ${formatShape(bias.shape)}`)
+      throw new ShapeError(`${layer}: the bias has the wrong shape — expected [${n}], got ${formatShape(bias.shape)}`)
     }
     return float32([m, n])
   },
@@ -68,7 +68,7 @@ export const matmul: OpRule<Attributes> = {
   layout: ({ attrs, type, wanted }) => (isWideDense(attrs, type) ? 'transposed' : wanted === 'transposed' ? wanted : undefined),
   lower(context) {
     const { emit, attrs, layout, inputLayouts, inputs, inputTypes, constant } = context
-    // Operands are read as they are stored: a transposed one by the other flag.
+    // Operands are not converted. For a transposed layout, the transpose flag is inverted instead.
     const operand = (input: number, transpose: boolean): { name: string; transpose: boolean } => {
       const isStoredTransposed = inputLayouts[input] === 'transposed'
       return { name: context.inputAs(input, inputLayouts[input]), transpose: transpose !== isStoredTransposed }
@@ -76,7 +76,7 @@ export const matmul: OpRule<Attributes> = {
     const [a, b] = [operand(0, attrs.transposeA), operand(1, attrs.transposeB)]
     const bias = inputTypes.length === 3 ? inputs[2] : undefined
     if (layout !== 'transposed') return gemm(emit, a, b, bias)
-    // (A·B)ᵀ = Bᵀ·Aᵀ, with the bias down the rows.
+    // (A·B)ᵀ = Bᵀ·Aᵀ, so the bias becomes a column.
     const column = bias === undefined ? undefined : emit('Unsqueeze', [bias, constant([1], [1], 'int64')])
     return gemm(emit, { ...b, transpose: !b.transpose }, { ...a, transpose: !a.transpose }, column)
   },

@@ -1,11 +1,11 @@
-/** Maximum over windows, and its gradient. */
+/** Max pooling and its gradient. */
 import { elementCount } from '../graph.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
 import { float32 } from './rule.ts'
 import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
 
-/** Largest pixel of every window, the first one among equals; padding is never chosen. */
+/** The largest pixel of every window, or the first in a tie. Padding is ignored. */
 export const maxPool: OpRule<OpAttributes['maxPool']> = {
   arity: [1, 1],
   infer: inferPool,
@@ -18,7 +18,7 @@ export const maxPool: OpRule<OpAttributes['maxPool']> = {
   },
 }
 
-/** dL/dx of the maximum from x and dL/dy: goes to the pixel that was chosen. */
+/** Computes dL/dx from x and dL/dy. The gradient goes to the pixel that was the maximum. */
 export const maxPoolGradient: OpRule<OpAttributes['maxPoolGradient']> = {
   arity: [2, 2],
   infer: (inputs) => float32(inputs[0].shape),
@@ -28,7 +28,7 @@ export const maxPoolGradient: OpRule<OpAttributes['maxPoolGradient']> = {
     const shape = type.shape.map(Number)
     const flat = (name: string): string => emit('Reshape', [name, constant([-1], [1], 'int64')])
     const zeros = emit('Expand', [constant([0], [1], 'float32'), constant([elementCount(shape)], [1], 'int64')])
-    // Overlapping windows may choose the same pixel: add.
+    // Overlapping windows can have the same maximum, so the gradients are added.
     const scattered = emit('ScatterElements', [zeros, flat(places), flat(inputs[1])], { axis: 0, reduction: 'add' })
     return emit('Reshape', [scattered, constant(shape, [shape.length], 'int64')])
   },
@@ -42,7 +42,7 @@ export const maxPoolGradient: OpRule<OpAttributes['maxPoolGradient']> = {
   },
 }
 
-/** ONNX's MaxPool with both of its outputs: maxima, and their numbers in the whole input tensor. */
+/** ONNX's MaxPool with both outputs: the maxima, and their flat indices in the input. */
 function maxPoolWithPlaces({ emitMany, inputs, attrs, shared }: LowerContext<PoolAttributes>): [string, string] {
   const image = inputs[0]
   const key = `max pool ${image} ${JSON.stringify(attrs)}`

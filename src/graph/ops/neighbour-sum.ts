@@ -1,4 +1,4 @@
-/** Sums over the neighbours in a graph, and row numbers brought into a table's range. */
+/** Sums over the neighbours in a graph, and the modulo operator for hashed embedding tables. */
 import { DTypeError, ShapeError } from '../../errors.ts'
 import { formatShape } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
@@ -10,8 +10,8 @@ import type { LowerContext, OpRule } from './rule.ts'
 type Pairs = OpAttributes['neighbourSum']
 
 /**
- * Input: `[batch, nodes, features]`; row i of a sample's value is the sum of its rows from[e] over all pairs e with to[e] = i: the product with
- * a sparse matrix of whole numbers, the same for every sample.
+ * Input: `[batch, nodes, features]`. Row i of the result is the sum of the rows from[e] over all edges e with to[e] = i. This is a product
+ * with a sparse adjacency matrix, which is the same for every sample.
  */
 export const neighbourSum: OpRule<Pairs> = {
   arity: [1, 1],
@@ -22,7 +22,7 @@ export const neighbourSum: OpRule<Pairs> = {
     const nodes = requireNumber(shape[1], layer, 'the number of nodes')
     const isNode = (node: number): boolean => Number.isInteger(node) && node >= 0 && node < nodes
     if (from.length !== to.length || !from.every(isNode) || !to.every(isNode)) {
-      throw new ShapeError(`${layer}: the pairs do not fit — expected pairs of nodes below ${nodes} for ${formatShape(shape)}, got others`)
+      throw new ShapeError(`${layer}: invalid edges — expected pairs of nodes below ${nodes} for ${formatShape(shape)}`)
     }
     return float32(shape)
   },
@@ -45,8 +45,8 @@ export const neighbourSum: OpRule<Pairs> = {
 }
 
 /**
- * Rows are gathered and added into their places. On the graph of Cora with 16 features that takes a sixth of the time of the product with the
- * dense matrix; padded lists of neighbours summed by degree take twice as long.
+ * Gathers the rows and scatter-adds them. On Cora with 16 features, this takes a sixth of the time of a dense product, and half the time of
+ * summing padded neighbour lists.
  */
 function lowerNative({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
   const [batch, nodes, width] = type.shape.map(Number) as [number, number, number]
@@ -59,7 +59,7 @@ function lowerNative({ emit, inputs, constant, type, attrs }: LowerContext<Pairs
   return emit('Reshape', [sum, constant([batch, nodes, width], [3], 'int64')])
 }
 
-/** With a free batch, nodes come first. */
+/** The batch size is dynamic, so the node dimension is moved to the front. */
 function lowerPortable({ emit, inputs, constant, type, attrs }: LowerContext<Pairs>): string {
   const { hasLoops, from, to } = withoutLoops(attrs, Number(type.shape[1]))
   const x = emit('Transpose', [inputs[0]], { perm: [1, 0, 2] })
@@ -79,7 +79,7 @@ function scatter(
   return emit('ScatterND', [base, constant(to, [to.length, 1], 'int64'), rows], { reduction: 'add' })
 }
 
-/** Where every node is its own neighbour, the sum starts from the input itself, and these pairs are left out. */
+/** If every node has a self-loop, removes these edges. The sum then starts from the input instead of from zeros. */
 function withoutLoops({ from, to }: Pairs, nodes: number): Pairs & { readonly hasLoops: boolean } {
   const loops = new Set<number>()
   const left = from.flatMap((node, pair) => {
@@ -91,14 +91,14 @@ function withoutLoops({ from, to }: Pairs, nodes: number): Pairs & { readonly ha
   return { from: left.map((pair) => from[pair]), to: left.map((pair) => to[pair]), hasLoops: true }
 }
 
-/** The remainder of int32 numbers from 0 on: many ids share the rows of a table. */
+/** The remainder of non-negative int32 values. It lets many ids share the rows of a table. */
 export const modulo: OpRule<OpAttributes['modulo']> = {
   arity: [1, 1],
   infer(inputs, { divisor }, { layer }) {
     const { shape, dtype } = inputs[0]
-    if (dtype !== 'int32') throw new DTypeError(`${layer}: the operator takes other elements — expected int32, got ${dtype}`)
+    if (dtype !== 'int32') throw new DTypeError(`${layer}: the input has the wrong dtype — expected int32, got ${dtype}`)
     if (!(Number.isInteger(divisor) && divisor >= 1)) {
-      throw new ShapeError(`${layer}: there is no remainder — expected a whole divisor from 1 on, got ${divisor}`)
+      throw new ShapeError(`${layer}: invalid divisor — expected a positive integer, got ${divisor}`)
     }
     return { shape, dtype }
   },

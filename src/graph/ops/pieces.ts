@@ -1,4 +1,4 @@
-/** Operators that join and take apart: concat, slice, pad with zeros. */
+/** The operators concat, slice and pad. */
 import { ShapeError } from '../../errors.ts'
 import { formatShape, isBatchDim, sameShape } from '../graph.ts'
 import type { Dim, Shape, TensorType } from '../graph.ts'
@@ -8,18 +8,18 @@ import { requireFloat } from './elementwise.ts'
 import { float32 } from './rule.ts'
 import type { OpRule } from './rule.ts'
 
-/** The extent along `dim`. @throws {ShapeError} SHAPE unless there is one, and it is a number */
+/** The size of dimension `dim`. @throws {ShapeError} SHAPE if it does not exist or is the batch */
 function fixedExtent(shape: Shape, dim: number, layer: string): number {
   const extent = shape[dim]
   if (typeof extent === 'number') return extent
-  throw new ShapeError(`${layer}: the dim cannot be used — expected one of ${formatShape(shape)} but the batch, got ${dim}`)
+  throw new ShapeError(`${layer}: invalid dimension — expected a dimension of ${formatShape(shape)} other than the batch, got ${dim}`)
 }
 
 function withExtent(shape: Shape, dim: number, extent: Dim): Shape {
   return shape.map((each, d) => (d === dim ? extent : each))
 }
 
-/** The inputs one after the other along `dim`; all other extents are equal. */
+/** Concatenates the inputs along `dim`. All other dimensions must be equal. */
 export const concat: OpRule<OpAttributes['concat']> = {
   arity: [1, Infinity],
   infer(inputs, { dim }, { layer }) {
@@ -29,7 +29,7 @@ export const concat: OpRule<OpAttributes['concat']> = {
       extent += fixedExtent(shape, dim, layer)
       if (dtype !== first.dtype || !sameShape(withExtent(shape, dim, 0), withExtent(first.shape, dim, 0))) {
         throw new ShapeError(
-          `${layer}: the inputs cannot be joined along dim ${dim} — expected ${formatShape(first.shape)} up to that extent, got ${formatShape(shape)}`,
+          `${layer}: the inputs cannot be joined along dimension ${dim} — expected ${formatShape(first.shape)} in the other dimensions, got ${formatShape(shape)}`,
         )
       }
     }
@@ -95,7 +95,7 @@ export const slice: OpRule<OpAttributes['slice']> = {
   },
 }
 
-/** `before[d]` zeros before and `after[d]` zeros after the elements along every dim d; none along the batch. */
+/** Adds `before[d]` zeros before and `after[d]` zeros after each dimension d. The batch cannot be padded. */
 export const pad: OpRule<OpAttributes['pad']> = {
   arity: [1, 1],
   infer(inputs, { before, after }, { layer }) {
@@ -107,7 +107,7 @@ export const pad: OpRule<OpAttributes['pad']> = {
     }
     if (before.length !== shape.length || after.length !== shape.length || !shape.every(isUsable)) {
       throw new ShapeError(
-        `${layer}: the zeros cannot be added — expected two counts for each of ${formatShape(shape)}, 0 for the batch, got [${before.join(', ')}] and [${after.join(', ')}]`,
+        `${layer}: invalid padding — expected two counts for each dimension of ${formatShape(shape)}, 0 for the batch, got [${before.join(', ')}] and [${after.join(', ')}]`,
       )
     }
     return float32(shape.map((extent, d) => (isBatchDim(extent) ? extent : extent + before[d] + after[d])))

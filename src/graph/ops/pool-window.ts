@@ -1,4 +1,4 @@
-/** What average and maximum pools share. */
+/** Helpers for average pooling and max pooling. */
 import { elementCount } from '../graph.ts'
 import type { TensorType } from '../graph.ts'
 import type { Extents, PoolAttributes } from './attributes.ts'
@@ -7,7 +7,7 @@ import { float32 } from './rule.ts'
 import type { ShapeContext } from './rule.ts'
 import { imageSize, onnxPads, requireImage, windowPositions, windowTaps } from './window.ts'
 
-/** `[batch, c, …]` → `[batch, c, positions…]`; two or three spatial dims. */
+/** `[batch, c, …]` → `[batch, c, positions…]`; two or three spatial dimensions. */
 export function inferPool(inputs: readonly TensorType[], attrs: PoolAttributes, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)
   const { shape } = inputs[0]
@@ -15,7 +15,7 @@ export function inferPool(inputs: readonly TensorType[], attrs: PoolAttributes, 
   return float32([shape[0], shape[1], ...windowPositions(imageSize(shape, layer), attrs.kernel, attrs, layer)])
 }
 
-/** A pooling window, as ONNX is told. */
+/** The ONNX attributes of a pooling window. */
 export function onnxPool({ kernel, stride, padding }: PoolAttributes): {
   readonly kernel_shape: Extents
   readonly strides: Extents
@@ -24,7 +24,7 @@ export function onnxPool({ kernel, stride, padding }: PoolAttributes): {
   return { kernel_shape: kernel, strides: stride, pads: onnxPads(padding) }
 }
 
-/** Calls `visit(position, pixel)` for every pixel of every window, with numbers into the whole pooled and whole unpooled tensor. */
+/** Calls `visit(position, pixel)` for every pixel of every window, with flat indices into the output and the input. */
 export function forEachWindowPixel(
   image: readonly number[],
   pooled: readonly number[],

@@ -25,7 +25,7 @@ type Values = Record<string, F32 | I32>
 type Driver = 'onnxruntime' | 'onednn' | 'reference'
 
 async function run(graph: Graph, values: Values, batchSize: number, driver: Driver = 'onnxruntime'): Promise<void> {
-  // Layers this small only go to oneDNN when told to.
+  // oneDNN is used for layers this small only with `eager`.
   await using executable =
     driver === 'onednn'
       ? await compilePartitioned(bindBatch(graph, batchSize), { intraOpThreads: 1, eager: true })
@@ -41,35 +41,32 @@ async function run(graph: Graph, values: Values, batchSize: number, driver: Driv
   await executable.bind(values).run()
 }
 
-test.runIf(hasLibrary()).each(['lstm', 'gru'] as const)(
-  '%s: gates with other weights than the layer beside them are their own',
-  async (kind) => {
-    const builder = new GraphBuilder()
-    const [steps, hidden, gates] = [3, 5, kind === 'lstm' ? 4 : 3]
-    const projected = builder.input('projected', [steps, 'batch', gates * hidden], 'float32')
-    const [one, other] = ['one', 'other weights'].map((name) => builder.input(name, [gates * hidden, hidden], 'float32')) as [Value, Value]
-    const bias = kind === 'gru' ? [builder.input('bias', [hidden], 'float32')] : []
-    const value = builder.add(kind, [projected, one, ...bias], {})
-    builder.output('value', value)
-    builder.output('gates', builder.add(`${kind}Gates`, [projected, other, ...bias, value], {}))
-    const [ours, expected]: [Values, Values] = [{}, {}]
-    await run(builder.build(), ours, 2, 'onednn')
-    await run(builder.build(), expected, 2, 'reference')
-    const right = expected['gates'] as Float32Array
-    for (const [i, gate] of (ours['gates'] as Float32Array).entries()) expect(gate).toBeCloseTo(right[i], 5)
-  },
-)
+test.runIf(hasLibrary()).each(['lstm', 'gru'] as const)('%s: gates with different weights are not reused from the layer', async (kind) => {
+  const builder = new GraphBuilder()
+  const [steps, hidden, gates] = [3, 5, kind === 'lstm' ? 4 : 3]
+  const projected = builder.input('projected', [steps, 'batch', gates * hidden], 'float32')
+  const [one, other] = ['one', 'other weights'].map((name) => builder.input(name, [gates * hidden, hidden], 'float32')) as [Value, Value]
+  const bias = kind === 'gru' ? [builder.input('bias', [hidden], 'float32')] : []
+  const value = builder.add(kind, [projected, one, ...bias], {})
+  builder.output('value', value)
+  builder.output('gates', builder.add(`${kind}Gates`, [projected, other, ...bias, value], {}))
+  const [ours, expected]: [Values, Values] = [{}, {}]
+  await run(builder.build(), ours, 2, 'onednn')
+  await run(builder.build(), expected, 2, 'reference')
+  const right = expected['gates'] as Float32Array
+  for (const [i, gate] of (ours['gates'] as Float32Array).entries()) expect(gate).toBeCloseTo(right[i], 5)
+})
 
 describe.each([
   ['lstm', false],
   ['lstm', true],
   ['gru', false],
   ['gru', true],
-] as const)('%s, state of another layer: %s', (kind, hasState) => {
+] as const)('%s, initial state from another layer: %s', (kind, hasState) => {
   const graph = nn.trainingGraph(model(kind, hasState), 'cross-entropy')
 
   test.each(hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime'] as const))(
-    'loss and gradients on %s are those of the float64 reference',
+    'loss and gradients on %s match the float64 reference',
     async (driver) => {
       const [ours, expected]: [Values, Values] = [{}, {}]
       await run(graph, ours, 3, driver)
@@ -83,8 +80,8 @@ describe.each([
     },
   )
 
-  // Products of one row take another way through ONNX Runtime.
-  test.each([1, 3])('a gradient in a segment of its own has the same bits: batch %i', async (batchSize) => {
+  // ONNX Runtime uses a different kernel for products with one row.
+  test.each([1, 3])('a gradient in a separate segment is bit-identical: batch %i', async (batchSize) => {
     const whole: Values = {}
     await run(graph, whole, batchSize)
     const rest = model(kind, hasState)

@@ -1,7 +1,7 @@
 /**
- * What the recurrent operators share. Sequences are time-major, `[steps, batch, features]`: a step is then one block of memory, and the
- * product with the inputs of all steps was one matrix product before the loop. What is left in the loop is the product with the previous
- * state and the gates; it is unrolled into ONNX nodes, few to a step.
+ * Helpers for the recurrent operators. Sequences are time-major, `[steps, batch, features]`, so each step is contiguous in memory. The
+ * input projection of all steps is one matrix product before the loop. The loop contains only the recurrent product and the gates, and is
+ * unrolled into a few ONNX nodes per step.
  */
 import { ShapeError } from '../../errors.ts'
 import { formatShape } from '../graph.ts'
@@ -10,7 +10,7 @@ import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank, requireSameShape } from './require-shape.ts'
 import type { LowerContext } from './rule.ts'
 
-/** Extents of a recurrent operator. */
+/** The dimensions of a recurrent operator. */
 export interface RecurrentShape {
   readonly steps: number
   readonly batch: Dim
@@ -18,7 +18,7 @@ export interface RecurrentShape {
 }
 
 /**
- * Checks (projected `[steps, batch, gates·hidden]`, recurrent `[gates·hidden, hidden]`).
+ * Checks the inputs projected `[steps, batch, gates·hidden]` and recurrent `[gates·hidden, hidden]`.
  * @throws {ShapeError} SHAPE naming the layer
  */
 export function requireRecurrent(inputs: readonly TensorType[], gates: number, layer: string): RecurrentShape {
@@ -38,8 +38,8 @@ export function requireRecurrent(inputs: readonly TensorType[], gates: number, l
 }
 
 /**
- * Checks (gates `[4, steps, batch, hidden]`, recurrent `[products·hidden, hidden]`), what a walk back begins with.
- * @param products - Gates that the product with the state has
+ * Checks the inputs of a backward operator: gates `[4, steps, batch, hidden]` and recurrent `[products·hidden, hidden]`.
+ * @param products - Number of gates in the recurrent product
  * @throws {ShapeError} SHAPE naming the layer
  */
 export function requireGates(inputs: readonly TensorType[], products: number, layer: string): RecurrentShape {
@@ -53,7 +53,7 @@ export function requireGates(inputs: readonly TensorType[], products: number, la
   return { steps: requireNumber(steps, layer, 'the number of steps'), batch, hidden }
 }
 
-/** Emits nodes on matrices: every tensor is seen as rows of its last extents. */
+/** Emits ONNX nodes on matrices. Every tensor is treated as a list of rows along its last dimension. */
 export class Rows {
   readonly #context: LowerContext<unknown>
 
@@ -61,7 +61,7 @@ export class Rows {
     this.#context = context
   }
 
-  /** All but the last extent in one. */
+  /** Merges all dimensions except the last. */
   flat(name: string, width: number): string {
     return this.reshape(name, [-1, width])
   }
@@ -70,17 +70,17 @@ export class Rows {
     return this.#context.emit('Reshape', [name, this.#context.constant(shape, [shape.length], 'int64')])
   }
 
-  /** Equal blocks of rows. */
+  /** Splits the rows into `count` equal blocks. */
   blocks(name: string, count: number): string[] {
     return count === 1 ? [name] : this.#context.emitMany('Split', [name], { axis: 0 }, count)
   }
 
-  /** Columns in pieces of these widths. */
+  /** Splits the columns into blocks of these widths. */
   columns(name: string, widths: readonly number[]): string[] {
     return this.#context.emitMany('Split', [name, this.#context.constant(widths, [widths.length], 'int64')], { axis: 1 }, widths.length)
   }
 
-  /** Rows of several matrices one below the other (axis 0), or their columns side by side (axis 1). */
+  /** Concatenates matrices by rows (axis 0) or by columns (axis 1). */
   join(names: readonly string[], axis: 0 | 1): string {
     return names.length === 1 ? names[0] : this.#context.emit('Concat', names, { axis })
   }
@@ -110,9 +110,9 @@ export class Rows {
   }
 
   /**
-   * {@link product} for the rows of several steps at once, with the bits of one product for each step: a product of one row is another
-   * routine, so single rows stay single.
-   * @param c - One row for each row of the steps, or one for all
+   * {@link product} for several steps at once, bit-identical to one product per step. Single rows are not combined, because ONNX Runtime
+   * uses a different kernel for them.
+   * @param c - One row per row of the steps, or a single row for all
    */
   productOfSteps(steps: readonly string[], weight: string, c: string, batch: number, isOneRow = false): string {
     if (batch > 1) return this.product(this.join(steps, 0), weight, c)
@@ -123,23 +123,23 @@ export class Rows {
     )
   }
 
-  /** dy·W + c: a gradient carried back through {@link product}. */
+  /** dy·W + c: the gradient of {@link product} with respect to x, plus c. */
   productBack(dy: string, weight: string, c?: string): string {
     return this.#context.emit('Gemm', c === undefined ? [dy, weight] : [dy, weight, c])
   }
 
-  /** Zeros; concrete shapes only. */
+  /** A matrix of zeros. The batch size must be bound. */
   zeros(rows: number, columns: number): string {
     return this.#context.constant(new Array<number>(rows * columns).fill(0), [rows, columns], 'float32')
   }
 }
 
-/** Value of the logistic function. */
+/** The logistic sigmoid. */
 export function logistic(x: number): number {
   return 1 / (1 + Math.exp(-x))
 }
 
-/** Σ over j of the row of a matrix times a vector: row `row` of `matrix` (of `width` columns) and `vector` from `offset` on. */
+/** The dot product of row `row` of `matrix`, which has `width` columns, and the elements of `vector` that start at `offset`. */
 export function dot(matrix: Float64Array, row: number, width: number, vector: Float64Array, offset: number): number {
   let sum = 0
   for (let j = 0; j < width; j++) sum += matrix[row * width + j] * vector[offset + j]

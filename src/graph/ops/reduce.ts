@@ -1,4 +1,4 @@
-/** Mean and maximum over dims. */
+/** Mean and maximum over dimensions. */
 import { ShapeError } from '../../errors.ts'
 import { formatShape, isBatchDim, perSample } from '../graph.ts'
 import type { Shape, TensorType } from '../graph.ts'
@@ -17,13 +17,13 @@ function inferReduced(inputs: readonly TensorType[], { dims }: Attributes, { lay
   const isUsable = (dim: number, i: number): boolean => dim >= 0 && dim < shape.length && dims.indexOf(dim) === i && !isBatchDim(shape[dim])
   if (dims.length === 0 || !dims.every(isUsable)) {
     throw new ShapeError(
-      `${layer}: there is nothing to reduce over — expected different dims of ${formatShape(shape)} but the batch, got [${dims.join(', ')}]`,
+      `${layer}: invalid dimensions to reduce — expected distinct dimensions of ${formatShape(shape)} other than the batch, got [${dims.join(', ')}]`,
     )
   }
   return float32(shape.filter((_, d) => !dims.includes(d)))
 }
 
-/** The reduced value with extents of 1 where it was reduced. */
+/** Restores the reduced dimensions with size 1. */
 function kept({ add, inputs }: Pick<GradientContext<Attributes>, 'add' | 'inputs'>, value: Value, { dims }: Attributes): Value {
   const { shape } = inputs[0] as TensorType
   return add('reshape', [value], { shape: shape.map((dim, d) => (dims.includes(d) ? 1 : dim)) })
@@ -40,7 +40,7 @@ function count(shape: Shape, dims: readonly number[]): number {
   return dims.reduce((product, dim) => product * perSample(shape[dim]), 1)
 }
 
-/** The mean over `dims`, which disappear; the batch is none of them. */
+/** The mean over `dims`, which are removed and must not include the batch. */
 export const reduceMean: OpRule<Attributes> = {
   arity: [1, 1],
   infer: inferReduced,
@@ -62,7 +62,7 @@ export const reduceMean: OpRule<Attributes> = {
   },
 }
 
-/** The maximum over `dims`, which disappear; the batch is none of them. Every one of several equal largest elements gets the whole gradient. */
+/** The maximum over `dims`, which are removed and must not include the batch. In a tie, every largest element gets the full gradient. */
 export const reduceMax: OpRule<Attributes> = {
   arity: [1, 1],
   infer: inferReduced,

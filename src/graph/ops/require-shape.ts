@@ -8,17 +8,17 @@ export function requireSameShape(expected: Shape, got: Shape, layer: string): vo
   throw new ShapeError(`${layer}: the shapes differ — expected ${formatShape(expected)}, got ${formatShape(got)}`, { expected, got })
 }
 
-/** @throws {ShapeError} SHAPE naming the layer when the number of extents is another */
+/** @throws {ShapeError} SHAPE naming the layer unless `got` has `rank` dimensions */
 export function requireRank(rank: number, got: Shape, layer: string, meaning: string): void {
   if (got.length === rank) return
-  throw new ShapeError(`${layer}: the input has another number of dims — expected ${rank} (${meaning}), got ${formatShape(got)}`, {
+  throw new ShapeError(`${layer}: the input has the wrong number of dimensions — expected ${rank} (${meaning}), got ${formatShape(got)}`, {
     rank,
     got,
   })
 }
 
-/** An extent that must be known when the graph is built. @throws {ShapeError} SHAPE */
+/** Returns a dimension that must not depend on the batch size. @throws {ShapeError} SHAPE */
 export function requireNumber(dim: Shape[number] | undefined, layer: string, meaning: string): number {
   if (typeof dim === 'number') return dim
-  throw new ShapeError(`${layer}: ${meaning} must be a number — expected a fixed extent, got ${String(dim)}`)
+  throw new ShapeError(`${layer}: ${meaning} must be a number — expected a fixed size, got ${String(dim)}`)
 }

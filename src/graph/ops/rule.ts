@@ -1,6 +1,5 @@
 /**
- * What one operator is: shape rule, gradient rule, lowering to ONNX and evaluation in float64, together in one place.
- * The table of all operators is `table.ts`.
+ * The interface of an operator: shape inference, gradient, lowering to ONNX, and a float64 reference. `table.ts` lists all operators.
  * @packageDocumentation
  */
 import type { DType } from '../../memory/dtype.ts'
@@ -10,81 +9,81 @@ import type { Value } from '../builder.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, OpName } from './attributes.ts'
 
-/** What a shape rule is told. */
+/** The context of shape inference. */
 export interface ShapeContext {
-  /** Named in errors: the layer, or the operator where it belongs to none. */
+  /** The name for errors: the layer, or the operator if it has no layer. */
   readonly layer: string
 }
 
-/** What a gradient rule is told about the node that it differentiates. */
+/** The node that a gradient rule differentiates. */
 export interface GradientContext<A> {
-  /** Adds a node to the graph that is being differentiated, in the layer of the node at hand. */
+  /** Adds a node to the graph, in the same layer as the differentiated node. */
   add<O extends OpName>(op: O, inputs: readonly Value[], attrs: OpAttributes[O]): Value
   readonly inputs: readonly Value[]
-  /** The node's own value: rules such as that of tanh are cheapest in terms of it. */
+  /** The node's value. Some gradients, such as that of tanh, are cheapest to compute from it. */
   readonly output: Value
   /** Gradient of the loss with respect to the node's value; same shape. */
   readonly upstream: Value
   readonly attrs: A
-  /** True where somebody asked for the gradient with respect to this input: a rule skips the others. */
+  /** Whether the gradient with respect to this input is needed. A rule should skip the others. */
   needs(input: number): boolean
 }
 
-/** What a layout rule is told (see `../layouts.ts`). */
+/** The context of a layout rule (see `../layouts.ts`). */
 export interface LayoutContext<A> {
   readonly type: TensorType
   readonly inputTypes: readonly TensorType[]
   readonly attrs: A
-  /** Layouts of the inputs, as far as they are chosen. */
+  /** The layouts that have been chosen for the inputs so far. */
   readonly inputLayouts: readonly (Layout | undefined)[]
-  /** The layout in which a later node would like to read the value. */
+  /** The layout that a later node prefers for the value. */
   readonly wanted: Layout | undefined
 }
 
-/** What a lowering is told. Names are those of ONNX values. */
+/** The context of a lowering. All names refer to ONNX values. */
 export interface LowerContext<A> {
-  /** The inputs as they are, without a layout; an entry is converted when it is read. */
+  /** The inputs in the plain layout. An input is converted when its entry is read. */
   readonly inputs: readonly string[]
-  /** How the value is to be stored (see `../layouts.ts`); undefined: as it is. */
+  /** The layout that the result must have (see `../layouts.ts`); undefined for the plain layout. */
   readonly layout: Layout | undefined
-  /** How the inputs are stored. */
+  /** The layouts of the inputs. */
   readonly inputLayouts: readonly (Layout | undefined)[]
-  /** An input in a layout; converted where it is stored otherwise. */
+  /** Returns an input in a layout, and converts it if necessary. */
   inputAs(input: number, layout: Layout | undefined): string
-  /** An image in tiles: `name` has shape `[batch, c, h, w]`. */
+  /** Converts the image `name`, of shape `[batch, c, h, w]`, to tiles. */
   toTiles(name: string, shape: readonly number[], tile: number): string
-  /** The image `[batch, c, h, w]` of tiles. */
+  /** Converts tiles to an image of shape `[batch, c, h, w]`. */
   fromTiles(name: string, shape: readonly number[], tile: number): string
   readonly inputTypes: readonly TensorType[]
-  /** Shapes are concrete, but for `'batch'` in an exported model. */
+  /** The type of the result. Shapes are concrete, except for `'batch'` in an exported model. */
   readonly type: TensorType
   readonly attrs: A
   /**
-   * `'native'`: for our own sessions, any operator of ONNX Runtime and concrete shapes. `'portable'`: for files, only
-   * operators of the ONNX standard, with a free batch dimension.
+   * `'native'` is for tutti's own sessions: shapes are concrete, and any operator of ONNX Runtime may be used. `'portable'` is for exported
+   * files: the batch size is dynamic, and only standard ONNX operators may be used.
    */
   readonly target: 'native' | 'portable'
-  /** A shape as an int64 tensor of the file: an extent that grows with the batch is read off an input when the file runs. */
+  /** A shape as an int64 tensor. A dynamic batch size is read from an input at run time. */
   shapeTensor(shape: Shape): string
-  /** Values that nodes of `op` in the same graph take as their input number `input`. */
+  /** Whether a node of type `op` in the same graph reads this node's first input as its input number `input`. */
   usedBy(op: string, input: number): boolean
   /** Adds an ONNX node and returns its first output. */
   emit(opType: string, inputs: readonly string[], attributes?: OnnxAttributes, options?: EmitOptions): string
   /** Adds an ONNX node with several outputs. */
   emitMany(opType: string, inputs: readonly string[], attributes: OnnxAttributes, outputs: number, domain?: string): string[]
-  /** An initialiser; equal ones are stored once. */
+  /** Adds an initialiser. Equal ones are stored once. */
   constant(values: readonly number[], shape: readonly number[], dtype: 'float32' | 'int32' | 'int64' | 'bool'): string
-  /** Computes something once per graph and shares it among the nodes that name the same key. */
+  /** Calls `make` once per graph and key, and returns the cached result afterwards. */
   shared<T>(key: string, make: () => T): T
 }
 
 /** Options of {@link LowerContext.emit}. */
 export interface EmitOptions {
-  /** ONNX domain (default the standard's). */
+  /** The ONNX domain (default: the standard domain). */
   readonly domain?: string
 }
 
-/** Attributes of an ONNX node: integers, floats (wrapped, since 1.0 and 1 look alike), strings, lists of integers, float64 tensors of one dimension. */
+/** Attributes of an ONNX node: integers, strings, lists, floats (wrapped, because 1.0 equals 1 in JavaScript) and float64 vectors. */
 export type OnnxAttributes = Readonly<
   Record<
     string,
@@ -104,7 +103,7 @@ export interface ReferenceTensor {
   readonly data: Float64Array
 }
 
-/** What an evaluation is told. */
+/** The arguments of the float64 reference. */
 export interface EvaluateContext<A> {
   readonly inputs: readonly ReferenceTensor[]
   /** Shape of the result. */
@@ -112,25 +111,25 @@ export interface EvaluateContext<A> {
   readonly attrs: A
 }
 
-/** Everything about one operator. */
+/** The definition of one operator. */
 export interface OpRule<A> {
-  /** Fewest and most inputs. */
+  /** The minimum and maximum number of inputs. */
   readonly arity: readonly [number, number]
-  /** Type of the value from the types of the inputs. @throws {ShapeError} naming the layer, expected and got */
+  /** Infers the type of the result from the types of the inputs. @throws {ShapeError} naming the layer and the mismatch */
   infer(inputs: readonly TensorType[], attrs: A, context: ShapeContext): TensorType
-  /** One gradient per input, undefined where none is needed or defined. Absent: the operator cannot be differentiated. */
+  /** Returns one gradient per input, or undefined for inputs without one. Absent if the operator cannot be differentiated. */
   gradient?(context: GradientContext<A>): readonly (Value | undefined)[]
-  /** How the value is stored; absent or undefined: as it is. Called again with more knowledge while it says undefined. */
+  /** Chooses the layout of the result; undefined for the plain layout. If it returns undefined, it is called again in the next sweep. */
   layout?(context: LayoutContext<A>): Layout | undefined
-  /** How the inputs are read best, given the value's own layout. */
+  /** The preferred layouts of the inputs, given the layout of the result. */
   wants?(context: LayoutContext<A> & { readonly layout: Layout | undefined }): readonly (Layout | undefined)[]
-  /** Emits ONNX nodes; returns the name of the value, stored in the layout that the context names. */
+  /** Emits ONNX nodes, and returns the name of the result, which must be in `context.layout`. */
   lower(context: LowerContext<A>): string
   /** Computes the value in float64, as plainly as possible. */
   evaluate(context: EvaluateContext<A>): Float64Array
-  /** Attributes with `'batch'` replaced, for operators whose attributes hold shapes. */
+  /** Replaces `'batch'` in attributes that contain shapes. */
   bind?(attrs: A, batchSize: number): A
-  /** Floating-point operations of one sample, multiply and add counted as two; default none (element-wise work is not counted). */
+  /** Floating-point operations per sample; a multiply-add counts as two. Element-wise operators omit it and count as 0. */
   flopsPerSample?(inputs: readonly TensorType[], type: TensorType, attrs: A): number
 }
 

@@ -55,7 +55,8 @@ export const [gelu, geluGradient] = pairOf<OpAttributes['gelu']>(
   },
   (x, dy, { emit, constant }) => {
     const number = (value: number): string => constant([value], [], 'float32')
-    // With u = x/√2: Φ = (1 + erf u)/2, by an operator that scales and shifts in one pass (and clips what cannot be), and xφ = u·e^(−u²)/√π.
+    // With u = x/√2, Φ = (1 + erf u)/2 and xφ = u·e^(−u²)/√π. HardSigmoid scales and shifts in one pass, and its clipping has no effect
+    // here.
     const u = emit('Mul', [x, number(Math.SQRT1_2)])
     const bell = emit('Exp', [emit('Neg', [emit('Mul', [u, u])])])
     const slope = emit('Mul', [emit('Mul', [u, bell]), number(1 / Math.sqrt(Math.PI))])

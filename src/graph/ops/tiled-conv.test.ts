@@ -13,21 +13,21 @@ const image = (...shape: number[]) => ({ shape: ['batch', ...shape] as const, dt
 const filter = (...shape: number[]) => ({ shape, dtype: 'float32' as const })
 
 describe('chooseTile', () => {
-  test('takes the tiles of LeNet-5: 4 on the padded input, 2 on the pooled maps, which are their own grid', () => {
+  test('chooses tiles of 4 for the padded input of LeNet-5, and aligned tiles of 2 for its pooled maps', () => {
     const c1 = chooseTile(image(1, 28, 28), filter(6, 1, 5, 5), { ...unit, padding: [2, 2] })
     expect([c1?.tile, c1?.patch, c1?.grid, c1?.isAligned]).toEqual([4, [2, 2], [8, 8], false])
     const c3 = chooseTile(image(6, 14, 14), filter(16, 6, 5, 5), unit)
     expect([c3?.tile, c3?.patch, c3?.grid, c3?.isAligned]).toEqual([2, [3, 3], [7, 7], true])
   })
 
-  test('leaves strided, odd and wide convolutions as they are', () => {
+  test('uses no tiles for strided, odd-sized and wide convolutions', () => {
     expect(chooseTile(image(1, 28, 28), filter(6, 1, 5, 5), { ...unit, stride: [2, 2], padding: [2, 2] })).toBeUndefined()
     expect(chooseTile(image(6, 7, 7), filter(16, 6, 3, 3), unit)).toBeUndefined()
     expect(chooseTile(image(64, 16, 16), filter(64, 64, 3, 3), { ...unit, padding: [1, 1] })).toBeUndefined()
   })
 })
 
-/** Loss and gradients of a model on both drivers, from the same reproducible numbers. */
+/** Loss and gradients of a model on both backends, from the same reproducible inputs. */
 async function onBothDrivers(model: nn.Model, batchSize: number): Promise<Record<string, NumericArray>[]> {
   const graph = nn.trainingGraph(model, 'cross-entropy')
   return Promise.all(
@@ -57,7 +57,7 @@ describe('layouts', () => {
     batchSize: fc.integer({ min: 1, max: 3 }),
   })
 
-  test('change no value: convolutions, pools and dense layers of any shape equal the reference', async () => {
+  test('do not change results: convolutions, pooling and dense layers of any shape match the reference', async () => {
     let tiled = 0
     await fc.assert(
       fc.asyncProperty(shapes, async ({ channels, filters, kernel, results, padding, secondKernel, batchSize }) => {
@@ -74,7 +74,7 @@ describe('layouts', () => {
         expect(layouts).toContain('transposed')
         if (layouts.some((layout) => typeof layout === 'number')) tiled++
         const [ours, expected] = (await onBothDrivers(model, batchSize)) as [Record<string, NumericArray>, Record<string, NumericArray>]
-        // Against the largest gradient: sums of one element may cancel.
+        // Errors are relative to the largest gradient, because the terms of one element may cancel.
         const scale = Math.max(...Object.values(expected).map((values) => Math.max(...Array.from(values, Math.abs))))
         for (const [name, values] of Object.entries(expected)) {
           values.forEach((value, i) => {

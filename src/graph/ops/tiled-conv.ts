@@ -17,7 +17,7 @@ import type { TensorType } from '../graph.ts'
 import type { ConvAttributes } from './attributes.ts'
 import type { LowerContext } from './rule.ts'
 
-/** Geometry of a convolution over tiles; both sides alike: `[vertical, horizontal]`. */
+/** The geometry of a tiled convolution. Pairs are `[vertical, horizontal]`. */
 export interface TiledConv {
   readonly tile: number
   readonly channels: number
@@ -25,26 +25,25 @@ export interface TiledConv {
   readonly kernel: readonly [number, number]
   readonly size: readonly [number, number]
   readonly padding: readonly [number, number]
-  /** Tiles of the result. */
+  /** Number of result tiles. */
   readonly results: readonly [number, number]
-  /** Tiles that one result tile reads. */
+  /** Number of input tiles that one result tile reads. */
   readonly patch: readonly [number, number]
-  /** Tiles of the input, padding included. */
+  /** Number of input tiles, including padding. */
   readonly grid: readonly [number, number]
-  /** True when the input's own tiles are the grid: there is no padding, before or behind. */
+  /** Whether the input's tiles are exactly the grid, without padding on any side. */
   readonly isAligned: boolean
 }
 
-/** What a lowering of a convolution has. */
+/** The members of a lowering context that this file needs. */
 type Context = Pick<LowerContext<unknown>, 'emit' | 'constant' | 'shared'>
 
-/** Costs in ns, measured for one AVX-512 thread of ONNX Runtime: a copied element, a moved one (transposed), a product (2 FLOPs). */
+/** Time to copy an element, to transpose an element, and for a multiply-add, in ns. Measured on one AVX-512 thread of ONNX Runtime. */
 const cost = { copy: 1.2, move: 4, product: 0.026 } as const
 
 /**
- * The tile that makes a convolution cheapest; undefined where the plain operator is cheaper or tiles do not fit (stride, odd extents,
- * groups, dilation, three spatial dims).
- * A function of the shapes alone.
+ * Chooses the tile size with the lowest estimated cost, from the shapes alone. Returns undefined if the plain operator is cheaper, or if
+ * tiles are unsupported: for strides, odd sizes, groups, dilation and 3D.
  */
 export function chooseTile(image: TensorType, filter: TensorType, attrs: ConvAttributes): TiledConv | undefined {
   const isPlain = attrs.groups === 1 && [...attrs.stride, ...attrs.dilation].every((extent) => extent === 1)
@@ -87,7 +86,7 @@ function geometryOf(
   return { tile, channels, filters, kernel, size, padding, results, patch, grid, isAligned }
 }
 
-/** P: `[batch · result tiles, patch elements]`; made once for the value and the filter's gradient. */
+/** Builds P, `[batch · result tiles, patch elements]`. The forward pass and the filter gradient share it. */
 export function patches(context: LowerContext<unknown>, conv: TiledConv, input: number): string {
   const { emit, constant, shared, inputTypes } = context
   const batch = Number(inputTypes[input].shape[0])
@@ -102,7 +101,7 @@ export function patches(context: LowerContext<unknown>, conv: TiledConv, input: 
   })
 }
 
-/** The input's tiles with zeros around, on the grid of the patches. */
+/** The input, padded with zeros to the size of the grid and converted to tiles. */
 function paddedTiles(context: LowerContext<unknown>, conv: TiledConv, input: number, batch: number): string {
   const { emit, constant, shared } = context
   const { tile, channels, size, padding, grid } = conv
@@ -114,7 +113,7 @@ function paddedTiles(context: LowerContext<unknown>, conv: TiledConv, input: num
   })
 }
 
-/** For every result tile and every tile of its patch: the number of that tile in the grid. */
+/** For every result tile, the grid indices of the tiles in its patch. */
 function patchPlaces({ results, patch, grid }: TiledConv): number[] {
   const places: number[] = []
   for (let y = 0; y < results[0]; y++) {
@@ -125,7 +124,7 @@ function patchPlaces({ results, patch, grid }: TiledConv): number[] {
   return places
 }
 
-/** For every pixel of a patch (in tile order) and every offset in a result tile: the tap of the filter between them, −1 for none. */
+/** For every pixel of a patch (in tile order) and every offset in a result tile, the filter element that connects them, or −1. */
 function patchTaps({ tile, kernel, patch }: TiledConv): number[] {
   const taps: number[] = []
   const forEachOffset = (visit: (y: number, x: number) => void): void => {
@@ -152,7 +151,7 @@ export function spreadFilter(context: Context, conv: TiledConv, filter: string):
   return shared(`spread ${filter} ${JSON.stringify(conv)}`, () => {
     const taps = kernel[0] * kernel[1]
     const pixels = patch[0] * patch[1] * tile ** 2
-    // [taps, c·o]: a block for each tap, and a block of zeros behind them.
+    // [taps, c·o]: one block per tap, followed by a block of zeros.
     const byTap = emit('Transpose', [reshape(context, filter, [filters, channels, taps])], { perm: [2, 1, 0] })
     const zeros = constant(new Array<number>(channels * filters).fill(0), [1, channels * filters], 'float32')
     const blocks = emit('Concat', [reshape(context, byTap, [taps, channels * filters]), zeros], { axis: 0 })
@@ -164,7 +163,7 @@ export function spreadFilter(context: Context, conv: TiledConv, filter: string):
   })
 }
 
-/** The adjoint of {@link spreadFilter}: adds up the places of every tap; `[o, c, kh, kw]`. */
+/** The adjoint of {@link spreadFilter}: sums all copies of each tap, which gives `[o, c, kh, kw]`. */
 export function gatherFilter(context: Context, conv: TiledConv, spread: string): string {
   const { emit, constant } = context
   const { tile, channels, filters, kernel, patch } = conv
@@ -172,7 +171,7 @@ export function gatherFilter(context: Context, conv: TiledConv, spread: string):
   const rows = reshape(context, spread, [pixels, channels, tile ** 2, filters])
   const ordered = channels === 1 ? rows : emit('Transpose', [rows], { perm: [0, 2, 1, 3] })
   const blocks = reshape(context, ordered, [pixels * tile ** 2, channels * filters])
-  // Every tap is met once from every offset of the result tile.
+  // Every tap occurs once for each offset in the result tile.
   const taps = patchTaps(conv)
   const places = Array.from({ length: kernel[0] * kernel[1] }, (_, tap) =>
     taps.flatMap((found, place) => (found === tap ? [place] : [])),

@@ -27,7 +27,7 @@ export const exp = unary('Exp', Math.exp, ({ add, output, upstream }) => add('mu
 /** Natural logarithm; −∞ at 0. */
 export const log = unary('Log', Math.log, ({ add, upstream }, x) => add('div', [upstream, x], {}))
 
-/** √x. The derivative at 0 is not infinite but very large: norms and powers multiply it by 0, and are flat there. */
+/** √x. Its derivative at 0 is very large instead of infinite, so that norms and powers, which multiply it by 0, get 0 instead of NaN. */
 export const sqrt = unary('Sqrt', Math.sqrt, ({ add, output, upstream }) =>
   add('scale', [add('div', [upstream, add('clip', [output], { min: 1e-20, max: Number.MAX_VALUE })], {})], { factor: 0.5 }),
 )
@@ -76,7 +76,7 @@ export const square: OpRule<NoAttributes> = {
   },
 }
 
-/** x between `min` and `max`; the derivative is 1 strictly between them, else 0. */
+/** Clips x to `min` and `max`. The derivative is 1 strictly between them, otherwise 0. */
 export const clip: OpRule<OpAttributes['clip']> = {
   arity: [1, 1],
   infer(inputs, { min, max }, context) {

@@ -1,4 +1,4 @@
-/** Every pixel several times: the nearest neighbour of an image that is a whole number of times as large. */
+/** Nearest-neighbour upsampling by integer factors. */
 import { elementCount } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { forEachWindowPixel } from './pool-window.ts'
@@ -7,7 +7,7 @@ import { float32 } from './rule.ts'
 import type { OpRule } from './rule.ts'
 import { imageSize, requireImage } from './window.ts'
 
-/** `[batch, c, h, w]` → `[batch, c, factor·h, factor·w]`, or with three spatial dims. */
+/** `[batch, c, h, w]` → `[batch, c, factor·h, factor·w]`, or with three spatial dimensions. */
 export const upsample: OpRule<OpAttributes['upsample']> = {
   arity: [1, 1],
   infer(inputs, { factor }, { layer }) {
@@ -17,7 +17,7 @@ export const upsample: OpRule<OpAttributes['upsample']> = {
     const size = imageSize(shape, layer).map((extent, d) => extent * factor[d])
     return float32([shape[0], shape[1], ...size])
   },
-  // The sum over the copies of a pixel: their mean, as often as there are copies.
+  // The gradient is the sum over the copies of a pixel, computed as their mean times their number.
   gradient: ({ add, upstream, attrs: { factor } }) => [
     add('scale', [add('avgPool', [upstream], { kernel: factor, stride: factor, padding: factor.map(() => 0) })], {
       factor: elementCount(factor),

@@ -3,17 +3,17 @@ import type { Extents, WindowAttributes } from './attributes.ts'
 import { requireNumber } from './require-shape.ts'
 import type { Shape } from '../graph.ts'
 
-/** A window whose taps may lie apart. */
+/** A window with optional dilation. */
 type Window = WindowAttributes & { readonly dilation?: Extents }
 
-/** Extent of a window along dim `d`, with the gaps between its taps. */
+/** The size of a dilated window along dimension `d`. */
 function reach(kernel: Extents, { dilation }: Window, d: number): number {
   return (kernel[d] - 1) * (dilation?.[d] ?? 1) + 1
 }
 
 /**
- * Number of positions of a window along each side: floor((size + 2·padding − reach) / stride) + 1, reach = (kernel − 1)·dilation + 1.
- * @throws {ShapeError} SHAPE when the window is larger than the padded image
+ * The output size per dimension: floor((size + 2·padding − reach) / stride) + 1, with reach = (kernel − 1)·dilation + 1.
+ * @throws {ShapeError} SHAPE if the window is larger than the padded image
  */
 export function windowPositions(size: Extents, kernel: Extents, attrs: Window, layer: string): Extents {
   return size.map((extent, d) => {
@@ -28,7 +28,7 @@ export function windowPositions(size: Extents, kernel: Extents, attrs: Window, l
   })
 }
 
-/** Pixels at the end of each side that no window reaches, because the stride does not divide. */
+/** The number of pixels at the end of each dimension that no window covers because of the stride. */
 export function unreached(size: Extents, kernel: Extents, positions: Extents, attrs: Window): Extents {
   return size.map((extent, d) => {
     const last = (positions[d] - 1) * attrs.stride[d]
@@ -36,14 +36,14 @@ export function unreached(size: Extents, kernel: Extents, positions: Extents, at
   })
 }
 
-/** Extents of the spatial dims of a `[batch, channels, …]` shape. */
+/** The spatial size of a `[batch, channels, …]` shape. */
 export function imageSize(shape: Shape, layer: string): Extents {
   const names = shape.length === 5 ? ['the depth', 'the height', 'the width'] : ['the height', 'the width']
-  return shape.slice(2).map((dim, d) => requireNumber(dim, layer, names[d] ?? `spatial dim ${d}`))
+  return shape.slice(2).map((dim, d) => requireNumber(dim, layer, names[d] ?? `spatial dimension ${d}`))
 }
 
 /**
- * An image has two or three spatial dims, and whatever moves over it as many.
+ * Checks that the image has two or three spatial dimensions, and that the window has the same number.
  * @throws {ShapeError} SHAPE naming the layer
  */
 export function requireImage(shape: Shape, attrs: WindowAttributes, layer: string): void {
@@ -51,23 +51,23 @@ export function requireImage(shape: Shape, attrs: WindowAttributes, layer: strin
   if ((spatial === 2 || spatial === 3) && attrs.stride.length === spatial && attrs.padding.length === spatial) return
   const expected = attrs.stride.length === 3 ? 'batch, channels, depth, height, width' : 'batch, channels, height, width'
   throw new ShapeError(
-    `${layer}: the input has another number of dims — expected ${attrs.stride.length + 2} (${expected}), got [${shape.join(', ')}]`,
+    `${layer}: the input has the wrong number of dimensions — expected ${attrs.stride.length + 2} (${expected}), got [${shape.join(', ')}]`,
   )
 }
 
-/** Padding as ONNX writes it: before and after, by dimension. */
+/** Padding in ONNX's format: all starts, then all ends. */
 export function onnxPads(padding: Extents): readonly number[] {
   return [...padding, ...padding]
 }
 
-/** A pixel under a window: the number of the window's position, of the element of the window, and of the pixel in the image. */
+/** A pixel under a window, as flat indices of the output position, the window element and the input pixel. */
 export interface Tap {
   readonly position: number
   readonly tap: number
   readonly pixel: number
 }
 
-/** Every element of a window at every position over one image, where it lies inside the image. */
+/** Lists every element of a window at every position in one image, except those in the padding. */
 export function windowTaps(size: Extents, kernel: Extents, positions: Extents, { stride, padding, dilation }: Window): readonly Tap[] {
   let taps: Tap[] = [{ position: 0, tap: 0, pixel: 0 }]
   size.forEach((extent, d) => {
@@ -87,6 +87,6 @@ export function windowTaps(size: Extents, kernel: Extents, positions: Extents, {
       })),
     )
   })
-  // Ascending positions and, within one, taps: the first of equal maxima is the first in memory.
+  // Sorted by position and then by tap, so that the first of equal maxima is the first in memory.
   return taps.sort((a, b) => a.position - b.position || a.tap - b.tap)
 }

@@ -17,8 +17,8 @@ test('stages have the same work, not the same number of layers', () => {
   expect(stages(blocks, 4)).toEqual(['block1.norm1', 'block2.norm1', 'block3.norm1'])
 })
 
-test('a cut falls where little travels, the farther the slower the links', () => {
-  // Wide, narrow, wide: the middle is d3, and what goes into d4 is a sixteenth of that.
+test('prefers cuts with little traffic, and more so on slower links', () => {
+  // The layers are wide, narrow, wide. The middle of the work is before d3, but the input of d4 is a sixteenth of the size.
   const bottle = model('bottle', { x: [64] }, ({ x }) => {
     const narrow = relu(dense(relu(dense(relu(dense(x, 256, { name: 'd1' })), 256, { name: 'd2' })), 16, { name: 'd3' }))
     return dense(relu(dense(relu(dense(narrow, 256, { name: 'd4' })), 256, { name: 'd5' })), 2, { name: 'out' })
@@ -28,7 +28,7 @@ test('a cut falls where little travels, the farther the slower the links', () =>
   expect(stages(lenet5(), 2, 10_000)).toEqual(['out'])
 })
 
-test('a model has as many stages as layers with weights, at most', () => {
+test('a model has at most as many stages as layers with weights', () => {
   expect(stages(lenet5(), 5)).toEqual(['c3', 'c5', 'f6', 'out'])
   expect(() => stages(lenet5(), 6)).toThrow(/has 5 layers that compute with weights — expected at most as many stages, got 6/)
 })

@@ -2,19 +2,19 @@ import { ConfigError } from '../../errors.ts'
 import type { Graph } from '../graph.ts'
 import { blocksOf } from './blocks.ts'
 
-/** How much slower the slowest stage may be for the sake of fewer bytes. */
+/** The factor by which the slowest stage may become slower in exchange for less traffic. */
 const slack = 1.1
 
 /**
- * Where to cut a training graph into stages: the slowest of them, and the slowest boundary, should take as little time as can be; of the
- * cuts that are about as good, the one over which least travels. Both are found by dynamic programming over counted operations and bytes:
+ * Chooses where to cut a training graph into stages. It minimises the time of the slowest stage or boundary. Among cuts that are almost as
+ * fast, it takes the one with the least traffic. Both steps use dynamic programming on the counted operations and bytes:
  *
  *   A(j, k) = min over i < j of  max(A(i, k − 1), 2·a_i / bandwidth, T(i … j))
  *
- * @param ranksOf - Ranks that share the rows of a stage (default 1)
- * @param operationsPerByte - How much is computed while one byte travels (default 20: 20 billion operations and a gigabyte a second)
- * @returns The layer that each stage but the first begins with, as `cut` takes them
- * @throws {ConfigError} CONFIG when there are fewer layers than stages
+ * @param ranksOf - Number of workers that share the rows of a stage (default: 1)
+ * @param operationsPerByte - Operations computed in the time needed to send one byte (default: 20, as for 20 GFLOP/s and 1 GB/s)
+ * @returns The first layer of each stage except the first, as `cut` expects them
+ * @throws {ConfigError} CONFIG if there are fewer layers than stages
  * @see Narayanan et al., PipeDream: generalized pipeline parallelism for DNN training, SOSP 2019, section 3.1
  */
 export function balance(graph: Graph, stages: number, operationsPerByte = 20, ranksOf = (_stage: number): number => 1): string[] {
@@ -27,7 +27,7 @@ export function balance(graph: Graph, stages: number, operationsPerByte = 20, ra
   }
   const sums = [0]
   for (const { forward, backward } of blocks) sums.push((sums.at(-1) as number) + forward + backward)
-  // Operations in the time in which one sample crosses the boundary before a block, both ways.
+  // The time to send one sample across the boundary before a block in both directions, measured in operations.
   const crossing = blocks.map(({ read }, n) => (n === 0 ? 0 : 2 * 4 * read * operationsPerByte))
   const slowest = (i: number, j: number, stage: number): number => Math.max((sums[j] - sums[i]) / ranksOf(stage), crossing[i])
   const { value: best } = cheapest(blocks.length, stages, (before, i, j, stage) => Math.max(before, slowest(i, j, stage)))
@@ -37,7 +37,7 @@ export function balance(graph: Graph, stages: number, operationsPerByte = 20, ra
   return starts.slice(1).map((start) => blocks[start].name)
 }
 
-/** The cheapest way to part `length` things into `parts` runs; `price` is that of the parts so far and one more, from `i` to before `j`. */
+/** The cheapest split of `length` items into `parts` ranges. `price` extends the cost so far by the range from `i` to `j` − 1. */
 function cheapest(length: number, parts: number, price: (before: number, i: number, j: number, part: number) => number) {
   type Way = { readonly value: number; readonly starts: readonly number[] }
   let ways: readonly Way[] = Array.from({ length: length + 1 }, (_, j) => ({ value: j === 0 ? 0 : Number.POSITIVE_INFINITY, starts: [] }))

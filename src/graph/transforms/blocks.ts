@@ -2,35 +2,36 @@ import { elementsPerSample, gradientPrefix, isBatchDim, maskPrefix, outputNamed,
 import type { Graph, Node, TensorType } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
 import { ruleOf } from '../ops/table.ts'
+import { ancestorsOf } from '../prune.ts'
 
-/** Operations that take as long as writing one element in work that is none but that: activations, norms, sums. */
+/** The cost of writing one element in an activation, norm or sum, measured in operations. */
 const operationsPerElement = 16
-/** Rows for which a shared parameter travels once; a guess, since graphs know no batch size. */
+/** A shared parameter is sent once per batch. A graph has no batch size, so this is an estimate of it. */
 const rowsPerParameter = 32
-/** Operators that add up products with weights, or look them up. */
+/** Operators that multiply by weights or look them up. */
 const products: ReadonlySet<OpName> = new Set(['conv', 'matmul', 'embedding', 'lstm', 'gru'])
 
-/** Layers of a training graph that stay together, from one that computes with weights to before the next: counts for one sample. */
+/** A layer with weights and the layers without weights after it. A block is never cut. All counts are per sample. */
 export interface Block {
-  /** The layer that it begins with. */
+  /** The name of its first layer. */
   readonly name: string
-  /** What multiplies with its weights; undefined where nothing does, such as in a norm. */
+  /** The operator that multiplies by its weights. Undefined if there is none, as in a norm. */
   readonly product: OpName | undefined
-  /** Operations going forward. */
+  /** Operations in the forward pass. */
   readonly forward: number
   readonly backward: number
-  /** Elements that are learned; shared ones count where they are used first. */
+  /** Number of trained values. A shared parameter counts in the first block that uses it. */
   readonly parameters: number
-  /** Elements that cross the boundary before it, one way; of the first, those of the model's inputs. */
+  /** Elements that cross the boundary before the block in one direction. For the first block, the elements of the model's inputs. */
   readonly read: number
-  /** Elements that its products write, before activations and pools. */
+  /** Elements that its products output, before activations and pooling. */
   readonly written: number
 }
 
 /** The blocks of a training graph, in order. */
 export function blocksOf(graph: Graph): Block[] {
   const types = valueTypes(graph)
-  const forward = forwardNodes(graph)
+  const forward = ancestorsOf(graph.nodes, [outputNamed(graph, 'loss')]).nodes
   const blockOf = new Map<string, number>()
   const blockOfLayer = new Map<string, number>()
   const computes = (node: Node): boolean => operations(node, types) > 0 || readsWeights(node)
@@ -55,7 +56,7 @@ export function blocksOf(graph: Graph): Block[] {
   const [front] = blocks
   if (front === undefined) return blocks
   const learned = new Set(graph.outputs.map(({ name }) => name.replace(gradientPrefix, parameterPrefix)))
-  /** Of every value that may travel: the first and the last block that has to do with it. */
+  /** For every value that may cross a boundary, the first and the last block that computes or reads it. */
   const spans = new Map<string, [number, number]>()
   for (const node of graph.nodes) {
     const number = blockOf.get(node.id) ?? blockOfLayer.get(node.layer ?? '') ?? names.length - 1
@@ -86,17 +87,6 @@ export function blocksOf(graph: Graph): Block[] {
   for (const { name, shape } of graph.inputs)
     if (rows.has(name) && shape.some(isBatchDim) && !name.startsWith(maskPrefix)) front.read += elementsPerSample(shape)
   return blocks
-}
-
-/** What the loss is made of, in order. */
-function forwardNodes(graph: Graph): Node[] {
-  const needed = new Set([outputNamed(graph, 'loss').value])
-  const found = graph.nodes.toReversed().filter((node) => {
-    if (!needed.has(node.id)) return false
-    for (const id of node.inputs) needed.add(id)
-    return true
-  })
-  return found.reverse()
 }
 
 function readsWeights({ inputs }: Node): boolean {

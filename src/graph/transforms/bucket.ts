@@ -4,7 +4,7 @@ import type { Graph } from '../graph.ts'
 import { companions } from './companions.ts'
 import { splitGraph } from './segments.ts'
 
-/** One piece of a training graph whose gradients are exchanged bucket by bucket. */
+/** A subgraph of a training graph that computes the gradients of one bucket. */
 export interface BucketSegment {
   readonly graph: Graph
   /** Parameters whose gradients are complete when this segment has run. */
@@ -12,8 +12,8 @@ export interface BucketSegment {
 }
 
 /**
- * The order in which the reverse walk finishes the gradients of a training graph: parameter names, the last layer's first.
- * Buckets of consecutive names of this order can be exchanged while the rest of the walk still runs.
+ * The parameter names in the order in which the backward pass finishes their gradients, starting with the last layer. A bucket of
+ * consecutive names can be communicated while the rest of the backward pass runs.
  */
 export function backwardOrder(graph: Graph): string[] {
   const position = new Map(graph.nodes.map((node, n) => [node.id, n]))
@@ -24,9 +24,9 @@ export function backwardOrder(graph: Graph): string[] {
 }
 
 /**
- * Cuts a training graph into consecutive segments, one per bucket of parameters. The first holds all outputs that are not gradients
- * (the loss) and the gradients of the first bucket; segment k adds what bucket k needs. A value that a later segment reads is an output
- * of the segment that computes it and an input of those that read it, both named `edge:` and the value's name.
+ * Cuts a training graph into consecutive segments, one per bucket of parameters. The first segment computes the loss, any other outputs
+ * that are not gradients, and the gradients of the first bucket. Segment k computes what bucket k needs in addition. A value that a later
+ * segment reads becomes an output and an input named `edge:<value>`.
  *
  *   uncut      forward ─ loss ─ ∂f6 ─ ∂c5 ─ ∂c3 ─ ∂c1
  *   buckets    [f6, c5] [c3, c1]
@@ -35,8 +35,8 @@ export function backwardOrder(graph: Graph): string[] {
  *
  * Running the segments in order gives the values of the uncut graph, bit for bit.
  *
- * @param buckets - Parameter names, each exactly once, in an order in which backward can finish them (see {@link backwardOrder})
- * @throws {ConfigError} CONFIG when the buckets are not a partition of the graph's parameters
+ * @param buckets - Every parameter name exactly once, in an order that the backward pass allows (see {@link backwardOrder})
+ * @throws {ConfigError} CONFIG if the buckets are not a partition of the graph's parameters
  */
 export function bucket(graph: Graph, buckets: readonly (readonly string[])[]): BucketSegment[] {
   requirePartition(graph, buckets)

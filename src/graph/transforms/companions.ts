@@ -1,9 +1,9 @@
 import type { Graph } from '../graph.ts'
 
 /**
- * Nodes that a runtime computes in one pass over the data, so that they belong in one segment: the statistics of a batch with the normalisation by them, a
- * batch norm's input gradient with its sums, the gates of a recurrent layer with the layer.
- * @returns By node, the node that it goes along with
+ * Finds pairs of nodes that a backend computes in one pass, and that must therefore be in the same segment: batch statistics and their
+ * normalisation, a batch norm's input gradient and its sums, and a recurrent layer and its gates.
+ * @returns For each such node, the node that it must stay with
  */
 export function companions(graph: Graph): ReadonlyMap<string, string> {
   const found = new Map<string, string>()

@@ -3,28 +3,28 @@ import { GraphBuilder } from '../builder.ts'
 import { gradientPrefix } from '../graph.ts'
 import type { Graph } from '../graph.ts'
 
-/** Prefix of the inputs that hold what earlier micro-batches summed: `summed:loss`, `summed:gradient:c1.weight`. */
+/** Prefix of the inputs that hold the sums of earlier micro-batches: `summed:loss`, `summed:gradient:c1.weight`. */
 export const summedPrefix = 'summed:'
 
-/** A batch in parts. */
+/** A batch that is split into micro-batches. */
 export interface MicroBatches {
-  /** The graph of one part: loss and gradients are added to the inputs `summed:<output>`, so that parts can run in place one after the other. */
+  /** The graph for one micro-batch. It adds its loss and gradients to the inputs `summed:<output>`, so they can accumulate in place. */
   readonly graph: Graph
-  /** Rows `[start, end)` of each part; sizes differ by at most one. */
+  /** The rows `[start, end)` of each micro-batch. Sizes differ by at most one. */
   readonly parts: readonly { readonly start: number; readonly end: number }[]
 }
 
 /**
- * Micro-batches: the same training graph, run over m parts of a batch, adds up the gradients. Losses are partial sums (Σ wᵢ·ℓᵢ / divisor), so parts of
- * uneven size add up exactly; batch norm sees one part at a time.
- * @param batchSize - Rows of the whole
- * @param m - Number of parts
+ * Gradient accumulation: runs a training graph on m micro-batches and adds up the gradients. Losses are partial sums (Σ wᵢ·ℓᵢ / divisor),
+ * so unequal micro-batches add up exactly. Batch norm uses the statistics of each micro-batch.
+ * @param batchSize - Number of rows in the whole batch
+ * @param m - Number of micro-batches
  * @throws {ConfigError} CONFIG unless 1 ≤ m ≤ batchSize
  * @see Huang et al., GPipe, NeurIPS 2019
  */
 export function micro(graph: Graph, batchSize: number, m: number): MicroBatches {
   if (!Number.isInteger(m) || m < 1 || m > batchSize) {
-    throw new ConfigError(`micro: the batch cannot be parted — expected 1 to ${batchSize} parts of its ${batchSize} rows, got ${m}`)
+    throw new ConfigError(`micro: the batch cannot be split — expected 1 to ${batchSize} micro-batches for its ${batchSize} rows, got ${m}`)
   }
   const parts = Array.from({ length: m }, (_, k) => ({
     start: Math.floor((k * batchSize) / m),
@@ -33,7 +33,9 @@ export function micro(graph: Graph, batchSize: number, m: number): MicroBatches 
   return { graph: addingUp(graph), parts }
 }
 
-/** A training graph, or a piece of one, that adds its loss and gradients to the inputs `summed:<output>`. Both may be bound to the same array. */
+/**
+ * Makes a training graph or subgraph add its loss and gradients to the inputs `summed:<output>`. Input and output may be the same array.
+ */
 export function addingUp(graph: Graph): Graph {
   const builder = GraphBuilder.from(graph)
   const own = builder.nodes.length
@@ -44,7 +46,7 @@ export function addingUp(graph: Graph): Graph {
   }
   const { layouts } = graph
   if (layouts === undefined) return builder.build()
-  // Those of a segment name values of the others, too: a sum may have got the name of one.
+  // The layouts of a segment include values of other segments, and a new node may have the same id as one of them.
   const sums = new Set(builder.nodes.slice(own).map(({ id }) => id))
   return { ...builder.build(), layouts: Object.fromEntries(Object.entries(layouts).filter(([id]) => !sums.has(id))) }
 }

@@ -2,20 +2,20 @@ import { GraphBuilder } from '../builder.ts'
 import { edgePrefix } from '../graph.ts'
 import type { Graph, Node } from '../graph.ts'
 import type { Cut, Segment } from './cut.ts'
+import { ancestorsOf } from '../prune.ts'
 
-/** Which stages compute their activations again. `except-last`: the last stage's backward segment follows its forward one at once. */
+/** Which stages recompute their activations. `except-last` skips the last stage, whose backward pass directly follows its forward pass. */
 export type RematPolicy = 'always' | 'except-last'
 
 /**
- * Rematerialisation: backward segments compute the activations of their stage again instead of keeping them. What is left to stash is what the
- * stage received. Dropout masks are inputs of the graph, so both passes use the same; batch norm uses the same statistics, since they are computed
- * from the same values.
+ * Rematerialisation (activation checkpointing): backward segments recompute the activations of their stage, so only the stage's inputs are
+ * stashed. Both passes use the same dropout masks, because these are graph inputs. They also compute the same batch statistics.
  *
  *   kept        F1 ─ every activation of the stage ─▸ B1
- *   again       F1           B1 = the needed part of F1, then B1, from the stage's inputs
+ *   recomputed  F1           B1 = the needed part of F1, then B1, from the stage's inputs
  *
- * The values are those of the cut without it, to rounding: what is no longer handed out may be fused with what follows. Segments run as executables of
- * their own: within one, a runtime would merge the two computations again.
+ * The results can differ by rounding, because values that are no longer outputs may be fused with later operators. Each segment must be a
+ * separate executable, or the backend would merge the two computations again.
  * @see Chen et al., Training deep nets with sublinear memory cost, arXiv 1604.06174, 2016
  * @see Huang et al., GPipe, NeurIPS 2019
  */
@@ -29,28 +29,23 @@ export function remat(whole: Cut, policy: RematPolicy = 'always'): Cut {
     const forward = whole.segments[segment.stage]
     return { ...segment, graph: computeAgain(segment.graph, forward.graph, dropped) }
   })
-  // What a stage received is now read by its backward segment too.
+  // The backward segment of a stage now reads the stage's inputs, too.
   const edges = whole.edges
     .filter((edge) => !dropped.has(edge.name))
     .map((edge) => ({ ...edge, to: segments.flatMap(({ graph }, s) => (graph.inputs.some(({ name }) => name === edge.name) ? [s] : [])) }))
   return { segments, edges }
 }
 
-/** The graph without some outputs, and without what only they needed. */
+/** Removes the `dropped` outputs, and the nodes and inputs that only they need. */
 function withoutOutputs(graph: Graph, dropped: ReadonlySet<string>): Graph {
   const { layouts } = graph
   const rest = { ...graph, outputs: graph.outputs.filter(({ name }) => !dropped.has(name)) }
-  const needed = new Set(rest.outputs.map(({ value }) => value))
-  const nodes = rest.nodes.toReversed().filter((node) => {
-    if (!needed.has(node.id)) return false
-    for (const id of node.inputs) needed.add(id)
-    return true
-  })
+  const { nodes, needed } = ancestorsOf(rest.nodes, rest.outputs)
   const inputs = rest.inputs.filter(({ name }) => needed.has(name))
-  return { inputs, nodes: nodes.reverse(), outputs: rest.outputs, ...(layouts === undefined ? {} : { layouts }) }
+  return { inputs, nodes, outputs: rest.outputs, ...(layouts === undefined ? {} : { layouts }) }
 }
 
-/** A backward segment with the forward nodes that its dropped inputs came from in front of it. */
+/** Prepends the forward nodes that compute the `dropped` inputs of a backward segment. */
 function computeAgain(backward: Graph, forward: Graph, dropped: ReadonlySet<string>): Graph {
   const missing = backward.inputs.filter(({ name }) => dropped.has(name)).map(({ name }) => name.slice(edgePrefix.length))
   if (missing.length === 0) return backward

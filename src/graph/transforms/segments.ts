@@ -3,7 +3,7 @@ import { edgePrefix, valueTypes } from '../graph.ts'
 import type { Graph, GraphOutput, Node, TensorType } from '../graph.ts'
 import { planLayouts } from '../layouts.ts'
 
-/** A value that one segment of a graph hands to later ones: an output of the first and an input of the others, both called `name`. */
+/** A value that one segment passes to later ones. It is an output of that segment and an input of the others, both called `name`. */
 export interface Edge {
   /** `edge:` and the value's name. */
   readonly name: string
@@ -13,18 +13,18 @@ export interface Edge {
   readonly to: readonly number[]
 }
 
-/** A graph in pieces that run one after the other. */
+/** A graph that is split into subgraphs which run in order. */
 export interface Segments {
   readonly graphs: readonly Graph[]
   readonly edges: readonly Edge[]
 }
 
 /**
- * Splits a graph into `count` segments. Running them in order gives the values of the whole, bit for bit: all exchange values as the uncut
- * graph would store them.
+ * Splits a graph into `count` segments. Running them in order gives the results of the uncut graph bit for bit, because edges keep the
+ * layouts that they have in the uncut graph.
  *
- * @param owner - Segment of every node, by id; a node may only read nodes of its own segment and of earlier ones
- * @throws {ConfigError} CONFIG when a node has no segment, or reads a later one
+ * @param owner - The segment of every node, by id. A node may read only nodes in its own or an earlier segment
+ * @throws {ConfigError} CONFIG if a node has no segment, or reads a later one
  */
 export function splitGraph(graph: Graph, owner: ReadonlyMap<string, number>, count: number): Segments {
   const segmentOf = (node: Node): number => {
@@ -49,7 +49,7 @@ export function splitGraph(graph: Graph, owner: ReadonlyMap<string, number>, cou
     from: owner.get(id) as number,
     to: [...to].sort((a, b) => a - b),
   }))
-  // One choice of layouts for all segments: they compute what the uncut graph computes.
+  // Layouts are chosen once for all segments, so that they compute exactly what the uncut graph computes.
   const layouts = { ...planLayouts(graph) }
   for (const id of readers.keys()) if (layouts[id] !== undefined) layouts[edgePrefix + id] = layouts[id]
   const types = valueTypes(graph)

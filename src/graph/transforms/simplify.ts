@@ -1,13 +1,14 @@
 import { elementCount, isBatchDim } from '../graph.ts'
 import type { Graph, Node } from '../graph.ts'
 import { ruleOf } from '../ops/table.ts'
+import { ancestorsOf } from '../prune.ts'
 
-/** Largest constant that is computed beforehand, in elements: more would travel with every copy of the graph. */
+/** Maximum number of elements in a folded constant. Constants are part of the graph, so large ones would be sent to every worker. */
 const largestConstant = 4096
 
 /**
- * The same values from fewer nodes: constants are folded, nodes that compute the same are merged, and what no output needs is left out.
- * Merged nodes keep the layer of the first.
+ * Folds constants, merges duplicate nodes and removes unused ones, without changing the results. A merged node keeps the layer of the first
+ * duplicate.
  */
 export function simplify(graph: Graph): Graph {
   const same = new Map<string, string>()
@@ -28,16 +29,10 @@ export function simplify(graph: Graph): Graph {
     nodes.push(node)
   }
   const outputs = graph.outputs.map((output) => ({ ...output, value: own(output.value) }))
-  const needed = new Set(outputs.map(({ value }) => value))
-  const live = nodes.toReversed().filter((node) => {
-    if (!needed.has(node.id)) return false
-    for (const id of node.inputs) needed.add(id)
-    return true
-  })
-  return { ...graph, nodes: live.reverse(), outputs }
+  return { ...graph, nodes: ancestorsOf(nodes, outputs).nodes, outputs }
 }
 
-/** A node whose inputs are all constants, as a constant. */
+/** Replaces a node with a constant if all its inputs are constants. */
 function folded(node: Node, constants: ReadonlyMap<string, Node>): Node {
   if (node.op === 'fill' || node.op === 'constant' || node.inputs.length === 0 || node.dtype !== 'float32') return node
   const inputs = node.inputs.map((id) => constants.get(id))

@@ -3,12 +3,12 @@ import type { Graph, Node, NodeOf } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
 
 /**
- * Batch norms of a training graph whose ranks have parts of their input: the statistics are those of all parts, and so is what they hand
- * back.
+ * Synchronises the batch norms of a training graph whose images are split across workers. The statistics and the sums in the backward pass
+ * then cover all slabs.
  *
- *   μ = Σ_r μ_r / S,   σ² = Σ_r (σ_r² + (μ_r − μ)²) / S           S equal parts
+ *   μ = Σ_r μ_r / S,   σ² = Σ_r (σ_r² + (μ_r − μ)²) / S           S equal slabs
  *
- * @param parts - Values of which each of `ranks` ranks has an equal part
+ * @param parts - The values that are split equally across the `ranks` workers
  */
 export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ranks: number): Graph {
   const ofParts = new Set(parts)
@@ -17,7 +17,7 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
   const builder = new GraphBuilder()
   const made = new Map<string, Value>()
   for (const { name, shape, dtype } of graph.inputs) made.set(name, builder.input(name, shape, dtype))
-  /** By the value that is normalised: each rank hears of the others once. */
+  /** The statistics of each normalised value. They are cached, so that they are gathered only once. */
   const statistics = new Map<string, Value>()
   const statisticsOf = (id: string, layer: string | undefined): Value => {
     const known = statistics.get(id) ?? addStatistics(builder, made.get(id) as Value, ranks, layer)
@@ -34,12 +34,12 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
       ) as [Value, Value]
       return builder.add('batchNorm', [...inputs, mean, variance], { ...attrs, momentum: 0 }, layer)
     },
-    // Sums over all parts, divided by the values of one: by the number of parts they are too large.
+    // The operator divides by the element count of one slab, so the sums over all slabs are divided by the number of slabs.
     batchNormInputGradient: ({ attrs, layer }, [x, upstream, gamma, all, sums]) => {
       const ofAll = builder.add('scale', [builder.add('sumOfRanks', [sums], {})], { factor: 1 / ranks })
       return builder.add('batchNormInputGradient', [x, upstream, gamma, all, ofAll] as Value[], attrs, layer)
     },
-    // It only counts the values of a channel.
+    // This operator uses `shape` only to count the elements of a channel.
     runningStatisticStep: ({ attrs, layer }, inputs) =>
       builder.add('runningStatisticStep', inputs, { ...attrs, shape: [...attrs.shape, ranks] }, layer),
   }
@@ -53,7 +53,7 @@ export function withSlabStatistics(graph: Graph, parts: ReadonlySet<string>, ran
   return builder.build()
 }
 
-/** `[2, channels]`, as of the whole value. */
+/** Computes the statistics `[2, channels]` over all slabs. */
 function addStatistics(builder: GraphBuilder, part: Value, ranks: number, layer: string | undefined): Value {
   const own = builder.add('batchStatistics', [part], {}, layer)
   const all = builder.add('gatherParts', [own], { ranks })

@@ -1,13 +1,14 @@
 /**
- * A network whose images are shared by ranks: each has a slab, an equal part along the first spatial dim. A window that reaches over the
- * edge of a slab sees planes of the neighbours, its halo, or what padding is at the edge of the image.
+ * Spatial parallelism: each worker has a slab of every image, an equal slice along the first spatial dimension. A window that crosses the
+ * edge of a slab reads planes from the neighbouring worker (the halo), or padding at the edge of the image.
  *
  *   rank 0   ░░░░░░░░▒            ░ slab   ▒ halo
  *   rank 1          ▒░░░░░░░░▒
  *   rank 2                   ▒░░░░░░░░
  *
- * What looks farther than that, such as a dense layer, gets the slabs put together, and every rank computes it.
- * @see Oyama et al., The case for strong scaling in deep learning: training large 3D CNNs with hybrid parallelism, IEEE TPDS 2021, section 3
+ * For a layer that needs more than a halo, such as a dense layer, the slabs are gathered and every worker computes the whole layer.
+ * @see Oyama et al., The case for strong scaling in deep learning: training large 3D CNNs with hybrid parallelism, IEEE TPDS 2021, section
+ * 3
  * @packageDocumentation
  */
 import { GraphBuilder, type Value } from '../builder.ts'
@@ -15,40 +16,40 @@ import { edgePrefix, type Graph, maskPrefix, type Node, type Shape, type TensorT
 import { joinParts } from './join-parts.ts'
 import { carries } from './split-layers.ts'
 
-/** A forward graph as one of the ranks computes it. */
+/** The forward graph of one worker. */
 export interface SlabGraph {
   readonly graph: Graph
-  /** Convolutions that work on slabs. */
+  /** Number of convolutions that run on slabs. */
   readonly convolutions: number
-  /** Values of which a rank has a part. */
+  /** The values that are split across the workers. */
   readonly parts: ReadonlySet<string>
-  /** Masks of dropouts of which a rank has a part, and the dim that is cut. */
+  /** The dropout masks that are split across the workers, each with its split dimension. */
   readonly masks: ReadonlyMap<string, number>
 }
 
-/** Name of the input that holds a rank's slab. */
+/** Name of the input that holds the worker's slab. */
 export const slabInput = `${edgePrefix}slab`
 
-/** Dim of an image that is cut: depth, or height where there is none. */
+/** The dimension along which images are split: the depth in 3D, and the height in 2D. */
 export const slabDim = 2
 
-/** What a maximum never chooses. */
+/** The lowest float32 value, used as padding for max pooling. */
 const lowest = -(2 - 2 ** -23) * 2 ** 127
 
-/** Planes of the neighbours that a window sees, and what it sees at the edge of the image. */
+/** The number of planes that a window needs from each neighbour, and the padding value at the ends of the image. */
 interface Halo {
   readonly before: number
   readonly behind: number
   readonly ends: number
 }
 
-/** @param image - The input that is shared; its first spatial extent is a multiple of `ranks` */
+/** @param image - The input to split. Its first spatial dimension must be a multiple of `ranks` */
 export function onSlabs(whole: Graph, image: string, ranks: number): SlabGraph {
   const types = valueTypes(whole)
   const shapeOf = (id: string): Shape => (types.get(id) as TensorType).shape
   const builder = new GraphBuilder()
   const made = new Map<string, Value>()
-  /** The cut dim of what ranks have parts of. */
+  /** The split dimension of each split value. */
   const cut = new Map([[image, slabDim]])
   const masks = new Map<string, number>()
   let convolutions = 0
@@ -63,7 +64,7 @@ export function onSlabs(whole: Graph, image: string, ranks: number): SlabGraph {
     joined.set(id, all)
     return all
   }
-  /** Layers that look equally far get the same planes once. */
+  /** Caches values with their halos, so that layers with the same halo share one exchange. */
   const extended = new Map<string, Value>()
   const withHalo = (id: string, halo: Halo): Value => {
     const key = `${id} ${Object.values(halo).join(' ')}`
@@ -100,11 +101,11 @@ export function onSlabs(whole: Graph, image: string, ranks: number): SlabGraph {
   return { graph: builder.build(), convolutions, parts: new Set([...cut.keys()].map((id) => (made.get(id) as Value).id)), masks }
 }
 
-/** The cut dim of a value that ranks compute of parts; undefined: they need the whole, or have it. */
+/** The split dimension of a node's value. Undefined if no input is split, or if the node needs its inputs in full. */
 function carriedDim(node: Node, cut: ReadonlyMap<string, number>, shapeOf: (id: string) => Shape, ranks: number): number | undefined {
   const dims = node.inputs.map((id) => cut.get(id))
   if (dims.every((dim) => dim === undefined)) return undefined
-  // In training statistics are those of all parts (slab-statistics.ts); a channel is never cut.
+  // In training, the statistics cover all slabs (slab-statistics.ts). The channel dimension must not be split.
   if (node.op === 'batchNorm') return dims[0] === 1 ? undefined : dims[0]
   return carries[node.op]?.({ node, dims, ranks, inputs: node.inputs.map(shapeOf) })
 }
@@ -113,7 +114,7 @@ function partOf(shape: Shape, dim: number, ranks: number): Shape {
   return shape.map((extent, d) => (d === dim ? (extent as number) / ranks : extent))
 }
 
-/** What a window sees of other slabs, where its positions are shared out as its input is, and the neighbours have all that it sees. */
+/** The halo of a window. Undefined unless the output splits like the input and the halo fits within the neighbouring slabs. */
 function haloOf(node: Node, shapeOf: (id: string) => Shape, ranks: number): Halo | undefined {
   if (node.op !== 'conv' && node.op !== 'avgPool' && node.op !== 'maxPool') return undefined
   const [image, filter] = node.inputs as [string, string]

@@ -24,7 +24,7 @@ const drivers: readonly DriverName[] = hasLibrary() ? ['onnxruntime', 'onednn'] 
 
 const click = ctrNetwork({ fields: 4, ids, width: 5, hidden: [8] })
 
-/** Two uses of one table, and two readers of another, one of which is a product: tied weights. */
+/** One table is looked up twice. Another is both looked up and used in a product (tied weights). */
 const twice = nn.model('twice', { ids: { shape: [2], dtype: 'int32' } }, ({ ids: given }) => {
   const column = (k: number) => nn.reshape(nn.slice(given, 1, k, k + 1), [])
   const [shared, tied] = ['shared', 'tied'].map((name) => nn.parameter(given, name, [ids, 3])) as [nn.Tensor, nn.Tensor]
@@ -59,7 +59,7 @@ async function run(graphs: readonly Graph[], arrays: Arrays, driver: DriverName 
   return all
 }
 
-/** Adds the rows of every use into zeros. */
+/** Scatter-adds the row gradients of every use into a zero table. */
 function summed({ uses }: Pick<SparseRows, 'uses'>, arrays: Arrays, dense: Arrays): Arrays {
   const sums: Arrays = {}
   for (const use of uses) {
@@ -96,7 +96,7 @@ describe.each(drivers)('on %s', (driver) => {
   })
 })
 
-test('a table that is used twice has two lists of rows; one with other readers stays dense', async () => {
+test('a table that is looked up twice has two lists of rows, and a tied table stays dense', async () => {
   const whole = graphOf(twice, 'cross-entropy')
   const sparse = sparseRows(whole, batchSize)
   expect(sparse.uses.map(({ gradient }) => gradient)).toEqual(['row-gradient:0:shared', 'row-gradient:1:shared'])
@@ -107,11 +107,11 @@ test('a table that is used twice has two lists of rows; one with other readers s
   const sums = summed(sparse, got, expected)['gradient:shared'] as Float32Array
   const dense = expected['gradient:shared'] as Float32Array
   expect(dense.some((value) => value !== 0)).toBe(true)
-  // Two lists are added in another order than their two sums.
+  // The two lists are added in a different order than in the dense graph.
   for (const [i, value] of dense.entries()) expect(sums[i]).toBeCloseTo(value, 6)
 })
 
-test('the buckets of a graph have rows too', async () => {
+test('works on the segments of a bucketed graph', async () => {
   const whole = graphOf(click, 'binary-cross-entropy')
   const order = backwardOrder(whole)
   const arrays = inputsOf(whole)
@@ -127,9 +127,9 @@ test('the buckets of a graph have rows too', async () => {
   for (const name of denseNames(whole)) expect(all[name], name).toEqual(expected[name])
 })
 
-test('stays dense where a batch uses as many rows as there are, and where the graph itself sums micro-batches', () => {
+test('stays dense if a batch uses as many rows as the table has, or if the graph accumulates micro-batches', () => {
   const whole = graphOf(click, 'binary-cross-entropy')
-  // Four fields of a sample: 12 of them use 48 rows, 13 use 52.
+  // Each sample has four fields, so 12 samples use 48 rows and 13 use 52.
   expect(sparseRows(whole, 12).uses.length).toBe(2)
   expect(sparseRows(whole, 13)).toEqual({ graph: whole, uses: [] })
   const { graph } = micro(whole, 12, 2)

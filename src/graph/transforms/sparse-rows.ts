@@ -2,32 +2,32 @@ import { bindShape, elementCount, gradientPrefix, rowGradientPrefix, rowsPrefix,
 import type { Graph, GraphOutput, Node, NodeOf } from '../graph.ts'
 import { prune } from '../prune.ts'
 
-/** The gradient of a table as one use of it gives it, in two outputs. */
+/** The two outputs that hold the gradient from one lookup in a table. */
 export interface RowUse {
   /** Name of the table. */
   readonly parameter: string
-  /** Output with the int32 numbers of the rows that are used, any of them any number of times. */
+  /** The output with the int32 indices of the rows that were used. Indices may repeat. */
   readonly rows: string
-  /** Output with a gradient for each of them, float32 `[…, width]`. */
+  /** The output with one gradient per index, float32 `[…, width]`. */
   readonly gradient: string
 }
 
-/** A graph that leaves sums into tables to whoever runs it. */
+/** A graph that outputs row gradients, which the caller must add into the tables. */
 export interface SparseRows {
   readonly graph: Graph
-  /** By table, in the order in which the whole graph adds them. */
+  /** The lookups, by table, in the order in which the dense graph adds their gradients. */
   readonly uses: readonly RowUse[]
 }
 
 /**
- * Hands out the gradient of an embedding table as rows: in place of `gradient:<table>` there are, for each use k of the table,
- * `rows:<k>:<table>` and `row-gradient:<k>:<table>`. Added up in order, into zeros, they are that gradient: bit for bit where the table is used
- * once, otherwise to the order of the sums. So no step makes or copies a tensor of the table's size.
+ * Makes the gradients of embedding tables sparse, so that no step creates or copies a tensor as large as a table. `gradient:<table>` is
+ * replaced by `rows:<k>:<table>` and `row-gradient:<k>:<table>` for each lookup k. Adding these rows in order into zeros gives the dense
+ * gradient: exactly for one lookup, and up to rounding for several.
  *
- * Stays dense: a table whose gradient has other parts (tied weights, sums of micro-batches that the graph itself makes), and one with no more rows
- * than a batch uses. It takes any training graph or piece of one, so apply it after the transforms that cut it.
+ * A table stays dense if its gradient has other terms (tied weights, or micro-batches that the graph accumulates), or if a batch uses at
+ * least as many rows as the table has. This works on any training graph or subgraph, so apply it after the transforms that cut.
  *
- * @param batchSize - Rows of the batch that the graph will be compiled for
+ * @param batchSize - The batch size for which the graph will be compiled
  */
 export function sparseRows(graph: Graph, batchSize: number): SparseRows {
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
@@ -56,7 +56,7 @@ export function sparseRows(graph: Graph, batchSize: number): SparseRows {
   }
 }
 
-/** The embedding gradients that a value is the sum of, in the order in which they are added; undefined when something else is in it. */
+/** The embedding gradients whose sum is this value, in the order in which they are added. Undefined if the sum has other terms. */
 function tableUses(
   byId: ReadonlyMap<string, Node>,
   id: string,

@@ -1,8 +1,9 @@
 /**
- * Which layers ranks can share so that they only exchange sums: one by its outputs (columns), the next by its inputs (rows), with nothing
- * in between that needs more than a rank has. Dense layers and the heads of attention work so, and convolutions by their channels.
+ * Tensor parallelism: finds layers that can be split across workers so that only an all-reduce is needed. One layer is split by its outputs
+ * (columns) and the next by its inputs (rows). The operators between them must work on a shard. This applies to dense layers, attention
+ * heads, and the channels of convolutions.
  *
- *   x ─ W₁ by outputs ─▸ a part of the units ─ relu, heads, pools, batch norm ─▸ W₂ by inputs ─ Σ over the ranks ─▸ whole
+ *   x ─ W₁ by outputs ─▸ a shard of the units ─ relu, heads, pooling, batch norm ─▸ W₂ by inputs ─ Σ over the workers ─▸ full value
  *
  * @see Shoeybi et al., Megatron-LM: training multi-billion parameter language models using model parallelism, 2019, section 3
  * @packageDocumentation
@@ -20,30 +21,27 @@ import {
 } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
 
-/** What ranks share of a model. */
+/** How a model is split across workers. */
 export interface SplitPlan {
-  /** How a layer is dealt out, by the id of its product. */
+  /** How each layer is split, by the id of its product node. */
   readonly layers: ReadonlyMap<string, 'outputs' | 'inputs'>
-  /** Values of which each rank has an equal part, and the dim that is cut. */
+  /** The values that are split equally across the workers, each with its split dimension. */
   readonly values: ReadonlyMap<string, number>
-  /** Parameters, and masks of dropouts, of which each rank has an equal part, by the name of their input. */
+  /** The parameters and dropout masks that are split equally, by input name, each with its split dimension. */
   readonly parameters: ReadonlyMap<string, number>
 }
 
-/** What is shared, and how. */
+/** Options of {@link planSplit}. */
 export interface SplitRules {
-  /** Products that may be shared (default: all). */
+  /** The operators that may be split (default: both). */
   readonly kinds?: readonly ('matmul' | 'conv')[]
-  /**
-   * A layer that needs a value whole of which ranks have parts gets it whole, and is dealt out by its outputs, too (default: by its
-   * inputs).
-   */
+  /** Whether a layer with a split input gathers it and is also split by its outputs. By default, it is split by its inputs. */
   readonly gathers?: boolean
-  /** What is dealt out first: products (default), or tables of rows, by their columns, with the products that read them. */
+  /** Where a split starts: at `products`, or at embedding `tables`, which are split by columns (default: `products`). */
   readonly begins?: 'products' | 'tables'
 }
 
-/** Plans a forward graph for so many ranks. Layers whose parts would be needed whole somewhere stay whole. */
+/** Chooses how to split a forward graph across `ranks` workers. A layer is not split if a later operator needs its full output. */
 export function planSplit(graph: Graph, ranks: number, rules: SplitRules = {}): SplitPlan {
   const { kinds = ['matmul', 'conv'], gathers = false, begins = 'products' } = rules
   const types = valueTypes(graph)
@@ -55,7 +53,7 @@ export function planSplit(graph: Graph, ranks: number, rules: SplitRules = {}): 
   )
   const tables = graph.nodes.filter((node) => node.op === 'embedding' && node.inputs[0].startsWith(parameterPrefix) && !isShared(node))
   const byOutputs = begins === 'tables' ? new Set(tables.map(({ id }) => id)) : new Set(able)
-  // Where a part gets to what cannot use it, the layers that it comes from keep their outputs whole, and all begins again.
+  // If a shard reaches an operator that needs the full value, the layers that it came from are excluded, and the search starts again.
   for (;;) {
     const attempt = tryPlan(graph, ranks, able, byOutputs, types, gathers)
     if (!(attempt instanceof Set)) return attempt
@@ -63,7 +61,7 @@ export function planSplit(graph: Graph, ranks: number, rules: SplitRules = {}): 
   }
 }
 
-/** @returns a plan, or the layers that cannot be shared. */
+/** @returns the split, or the layers that cannot be split. */
 function tryPlan(
   graph: Graph,
   ranks: number,
@@ -75,7 +73,7 @@ function tryPlan(
   const layers = new Map<string, 'outputs' | 'inputs'>()
   const values = new Map<string, number>()
   const parameters = new Map<string, number>()
-  /** Layers that a part comes from. */
+  /** For each split value, the layers that it comes from. */
   const origins = new Map<string, ReadonlySet<string>>()
   for (const node of graph.nodes) {
     const [x, weight, bias] = node.inputs as [string, string, string?]
@@ -90,7 +88,7 @@ function tryPlan(
     const groups = node.op === 'conv' ? node.attrs.groups : 1
     const mayBeByOutputs = byOutputs.has(node.id) && Number(types.get(weight)?.shape[0]) % ranks === 0
     if (mayBeByOutputs && (groups === 1 ? isWhole || (gathers && values.get(x) === 1) : values.get(x) === 1 && groups % ranks === 0)) {
-      // Groups of channels that a rank has need nothing of the others.
+      // In a grouped convolution, each worker's groups need no channels from other workers.
       if (groups === 1) layers.set(node.id, 'outputs')
       values.set(node.id, 1)
       origins.set(node.id, new Set([node.id, ...(groups === 1 ? [] : (origins.get(x) ?? []))]))
@@ -115,7 +113,7 @@ function tryPlan(
   return lost.length > 0 ? new Set(lost) : { layers, values, parameters }
 }
 
-/** A product with a weight whose first dim are outputs and whose second are inputs. */
+/** Whether the node is a product with a weight of shape `[outputs, inputs, …]`. */
 function isLayer(node: Node): boolean {
   if (!node.inputs[1]?.startsWith(parameterPrefix)) return false
   if (node.op === 'matmul') return node.attrs.transposeB && !node.attrs.transposeA
@@ -124,19 +122,19 @@ function isLayer(node: Node): boolean {
 
 interface Carried {
   readonly node: Node
-  /** Cut dim of each input; undefined where it is whole. */
+  /** The split dimension of each input; undefined if it is not split. */
   readonly dims: readonly (number | undefined)[]
   readonly inputs: readonly Shape[]
   readonly ranks: number
 }
 
-/** The cut dim of a value, if a rank can compute its part from parts. */
+/** Returns the split dimension of a node's value, or undefined if a worker cannot compute its shard from the shards of the inputs. */
 type Carries = (of: Carried) => number | undefined
 
 const sameDim: Carries = ({ dims }) => dims[0]
 const channels: Carries = ({ dims }) => (dims[0] === 1 && dims.slice(1).every((dim) => dim === undefined) ? 1 : undefined)
 
-/** Operands are aligned at their last dim; one that is whole must be the same for all parts. */
+/** Operands are aligned at their last dimension. An operand that is not split must be broadcast along the split dimension. */
 const elementwise: Carries = ({ node, dims, inputs }) => {
   const cut = new Set(dims.flatMap((dim, i) => (dim === undefined ? [] : [dim + node.shape.length - inputs[i].length])))
   const [dim] = cut as Set<number> & Iterable<number>
@@ -145,14 +143,14 @@ const elementwise: Carries = ({ node, dims, inputs }) => {
   return fits ? dim : undefined
 }
 
-/** Blocks stay blocks where a dim begins at the same stride and can be dealt out itself. */
+/** A reshape keeps the shards contiguous if a dimension of the result starts at the same stride and is divisible by `ranks`. */
 const reshaped: Carries = ({ node, dims, inputs, ranks }) => {
   const size = elementsPerSample(inputs[0].slice(dims[0]))
   const dim = node.shape.findIndex((extent, d) => Number(extent) % ranks === 0 && elementsPerSample(node.shape.slice(d)) === size)
   return dim < 0 || node.shape.slice(dim).some(isBatchDim) ? undefined : dim
 }
 
-/** How parts go through operators that need no more than a part. */
+/** The rules for the operators that can work on shards. */
 export const carries: Partial<Record<OpName, Carries>> = {
   ...Object.fromEntries(
     (['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'silu', 'scale', 'exp', 'square', 'abs', 'clip'] as const).map((op) => [op, sameDim]),
@@ -168,7 +166,7 @@ export const carries: Partial<Record<OpName, Carries>> = {
     return dim === undefined || reduced.includes(dim) ? undefined : dim - reduced.filter((each) => each < dim).length
   },
   concat: ({ node, dims }) => (node.op === 'concat' && dims[0] !== node.attrs.dim && new Set(dims).size === 1 ? dims[0] : undefined),
-  // A mask is sample after sample.
+  // Masks always have the batch as their first dimension.
   dropout: ({ node, dims }) => (isBatchDim(node.shape[0]) ? dims[0] : undefined),
   // Heads are independent of each other.
   batchMatmul: ({ node, dims }) => (dims[0] === dims[1] && (dims[0] as number) < node.shape.length - 2 ? dims[0] : undefined),

@@ -3,7 +3,7 @@ import * as nn from '../../nn/index.ts'
 import { trainingGraph } from '../../nn/training-graph.ts'
 import { frozenTables } from './tables.ts'
 
-it('ranks may share a table that nobody learns, if it is read in one place and a batch reads some of its rows', () => {
+it('a frozen table can be sharded if it is looked up once and a batch reads only some of its rows', () => {
   const model = (isShared: boolean) =>
     nn.model('words', { ids: { shape: [3], dtype: 'int32' } }, ({ ids }) => {
       const weight = nn.parameter(ids, 'table', [50, 4])

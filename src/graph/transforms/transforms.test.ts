@@ -34,12 +34,12 @@ const batchSize = 4
 interface Subject {
   readonly name: string
   readonly model: Model
-  /** Layers at which it is cut in two and in more. */
+  /** Lists of boundary layers, for two stages and for more. */
   readonly boundaries: readonly (readonly string[])[]
   readonly classes: number
-  /** int32 inputs are below this. */
+  /** The exclusive upper bound of int32 inputs. */
   readonly vocabulary?: number
-  /** Its gradients depend on what else is in the batch: micro-batches do not add up to the whole. */
+  /** Whether it uses batch statistics, so that micro-batches do not add up to the full batch. */
   readonly normalisesBatches?: boolean
 }
 
@@ -95,7 +95,7 @@ function inputsOf({ model, classes, vocabulary = 1 }: Subject, graph: Graph, row
   )
 }
 
-/** Runs graphs one after the other over common arrays; those of outputs and edges are made on the way. */
+/** Runs graphs in order on shared arrays, and allocates the arrays for outputs and edges as needed. */
 async function run(graphs: readonly Graph[], arrays: Arrays, rows = batchSize, driver: DriverName = 'onnxruntime'): Promise<Arrays> {
   const all = { ...arrays }
   for (const graph of graphs) {
@@ -114,7 +114,7 @@ const bytesOf = (array: NumericArray | undefined): Buffer =>
 
 function expectSameBits(got: Arrays, expected: Arrays, graph: Graph): void {
   for (const { name } of graph.outputs) {
-    // Element by element a matcher takes seconds for the gradients of a whole network.
+    // Bytes are compared first, because `toEqual` takes seconds for the gradients of a whole network.
     const same = bytesOf(got[name]).equals(bytesOf(expected[name]))
     if (!same) expect(got[name], name).toEqual(expected[name])
     expect(expected[name]?.every(Number.isFinite), name).toBe(true)
@@ -134,7 +134,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
   const whole = trainingGraph(subject.model, 'cross-entropy')
   const cases = subject.boundaries.map((boundaries) => [boundaries.join(', '), boundaries] as const)
 
-  test.each(cases)('cut before %s has the bits of the whole', async (__, boundaries) => {
+  test.each(cases)('a cut before %s is bit-identical to the uncut graph', async (__, boundaries) => {
     const arrays = inputsOf(subject, whole)
     const expected = await run([whole], arrays)
     const pieces = cut(whole, boundaries)
@@ -145,30 +145,27 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
       ...boundaries.map((___, k) => `backward ${boundaries.length - 1 - k}`),
     ])
     expectSameBits(await run(graphsOf(pieces), arrays), expected, whole)
-    // What a segment reads has been written by an earlier one; gradients come going backward.
+    // Segments read only earlier ones, and only backward segments output gradients.
     for (const { from, to } of pieces.edges) expect(to.every((segment) => segment > from)).toBe(true)
     for (const { graph, direction } of pieces.segments) {
       if (direction === 'forward') expect(graph.outputs.filter(({ name }) => name.startsWith('gradient:'))).toEqual([])
     }
   })
 
-  test.each(cases)(
-    'recomputation before %s has the values of the whole and stashes nothing that it can compute',
-    async (__, boundaries) => {
-      const arrays = inputsOf(subject, whole)
-      const expected = await run([whole], arrays)
-      const pieces = cut(whole, boundaries)
-      for (const policy of ['always', 'except-last'] as const) {
-        const again = remat(pieces, policy)
-        const got = await run(graphsOf(again), arrays)
-        for (const { name } of whole.outputs) expectClose(got[name], expected[name], 1e-5, name)
-        const stashing = new Set(again.edges.filter(({ kind }) => kind === 'stash').map(({ source }) => source))
-        expect([...stashing]).toEqual(policy === 'always' ? [] : [boundaries.length])
-      }
-    },
-  )
+  test.each(cases)('remat with a cut before %s gives the same values and stashes nothing that it can recompute', async (__, boundaries) => {
+    const arrays = inputsOf(subject, whole)
+    const expected = await run([whole], arrays)
+    const pieces = cut(whole, boundaries)
+    for (const policy of ['always', 'except-last'] as const) {
+      const again = remat(pieces, policy)
+      const got = await run(graphsOf(again), arrays)
+      for (const { name } of whole.outputs) expectClose(got[name], expected[name], 1e-5, name)
+      const stashing = new Set(again.edges.filter(({ kind }) => kind === 'stash').map(({ source }) => source))
+      expect([...stashing]).toEqual(policy === 'always' ? [] : [boundaries.length])
+    }
+  })
 
-  test.skipIf(subject.normalisesBatches)('micro-batches add up to the whole batch', async () => {
+  test.skipIf(subject.normalisesBatches)('micro-batches add up to the full batch', async () => {
     const arrays = inputsOf(subject, whole)
     const expected = await run([whole], arrays)
     const { graph, parts } = micro(whole, batchSize, 3)
@@ -191,7 +188,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     }
   })
 
-  test.each(cases)('cut before %s, pieces add to what is there, in place', async (__, boundaries) => {
+  test.each(cases)('segments of a cut before %s accumulate in place', async (__, boundaries) => {
     const arrays = inputsOf(subject, whole)
     const once = await run([whole], arrays)
     const learned = whole.outputs.filter(({ name }) => name === 'loss' || name.startsWith('gradient:'))
@@ -226,7 +223,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
       expected,
       whole,
     )
-    // Backward through half the weights: the loss stays, the gradient that went through them is halved with every layer below the loss.
+    // With halved weights in the backward pass, the loss is unchanged, and the gradient is halved by every layer that it passes.
     const halved = await run(
       versioned,
       bind((values) => values.map((value) => value / 2)),
@@ -236,11 +233,11 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     expect(halved[first]).not.toEqual(expected[first])
   })
 
-  test('a delayed edge hands over what was written so many ticks ago', async () => {
+  test('a delayed edge delivers the value that was written depth ticks earlier', async () => {
     const pieces = cut(whole, subject.boundaries[0])
     const still = delay(pieces, () => 0)
     expect(firstTick(still)).toEqual(pieces.segments.map(() => 0))
-    // Errors two ticks late for each stage that they pass: gradients of stage k are 2·(K − 1 − k) ticks old.
+    // Errors are delayed by two ticks per stage, so the gradients of stage k are 2·(K − 1 − k) ticks old.
     const late = delay(pieces, ({ kind }) => (kind === 'error' ? 2 : 0))
     const last = subject.boundaries[0]?.length as number
     expect(firstTick(late)).toEqual(pieces.segments.map(({ stage, direction }) => (direction === 'backward' ? 2 * (last - stage) : 0)))
@@ -272,26 +269,26 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
     }
     const error = late.edges.find(({ kind, source }) => kind === 'error' && source === last)
     expect(queues.get(error?.name ?? '')).toHaveLength(3)
-    // The last stage works on the batch of the tick; its gradients are those of the whole.
+    // The last stage works on the current batch, so its gradients equal those of the uncut graph.
     const own = late.segments.find(({ stage, direction }) => stage === last && direction === 'backward')
     for (const { name } of own?.graph.outputs ?? []) {
       if (name.startsWith('gradient:')) expect(queues.get(name)?.at(-1), name).toEqual(ticks[2]?.ofWhole[name])
     }
   })
 
-  test('simplifying changes no bit', async () => {
+  test('simplify gives bit-identical results', async () => {
     const arrays = inputsOf(subject, whole)
     const simpler = simplify(whole)
     expect(simpler.nodes.length).toBeLessThanOrEqual(whole.nodes.length)
     expectSameBits(await run([simpler], arrays), await run([whole], arrays), whole)
   })
 
-  test('buckets have the bits of the whole', async () => {
+  test('buckets are bit-identical to the uncut graph', async () => {
     const arrays = inputsOf(subject, whole)
     const expected = await run([whole], arrays)
     const order = backwardOrder(whole)
     const thirds = [order.slice(0, 2), order.slice(2, 5), order.slice(5)].filter((names) => names.length > 0)
-    // Of a few parameters each can have its own.
+    // Small models are also tested with one bucket per parameter.
     const each = order.length > 12 ? [] : [order.map((name) => [name])]
     for (const buckets of [[order], thirds, ...each]) {
       const segments = bucket(whole, buckets)
@@ -309,7 +306,7 @@ describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s',
 
 const onOnednn: readonly Subject[] = [
   ...subjects.filter(({ name }) => name === 'ResNet-20'),
-  // Wide enough for every segment to run there.
+  // Wide enough that every segment runs on oneDNN.
   {
     name: 'a wide LSTM',
     model: lstmLm({ vocabulary: 500, width: 128, steps: 9 }),
@@ -319,19 +316,22 @@ const onOnednn: readonly Subject[] = [
   },
 ]
 
-test.skipIf(!hasLibrary()).each(onOnednn)('$name: cut and in buckets it has the bits of the whole on oneDNN too', async (subject) => {
-  const whole = trainingGraph(subject.model, 'cross-entropy')
-  const arrays = inputsOf(subject, whole)
-  const expected = await run([whole], arrays, batchSize, 'onednn')
-  const order = backwardOrder(whole)
-  const middle = Math.ceil(order.length / 2)
-  const halves = bucket(whole, [order.slice(0, middle), order.slice(middle)]).map(({ graph }) => graph)
-  for (const graphs of [graphsOf(cut(whole, subject.boundaries[0])), halves]) {
-    expectSameBits(await run(graphs, arrays, batchSize, 'onednn'), expected, whole)
-  }
-})
+test.skipIf(!hasLibrary()).each(onOnednn)(
+  '$name: cuts and buckets are bit-identical to the uncut graph on oneDNN, too',
+  async (subject) => {
+    const whole = trainingGraph(subject.model, 'cross-entropy')
+    const arrays = inputsOf(subject, whole)
+    const expected = await run([whole], arrays, batchSize, 'onednn')
+    const order = backwardOrder(whole)
+    const middle = Math.ceil(order.length / 2)
+    const halves = bucket(whole, [order.slice(0, middle), order.slice(middle)]).map(({ graph }) => graph)
+    for (const graphs of [graphsOf(cut(whole, subject.boundaries[0])), halves]) {
+      expectSameBits(await run(graphs, arrays, batchSize, 'onednn'), expected, whole)
+    }
+  },
+)
 
-test('simplify merges what is computed twice, folds constants and drops what nobody reads', () => {
+test('simplify merges duplicates, folds constants and removes unused nodes', () => {
   const perceptron = trainingGraph(mlp([5, 7, 2]), 'cross-entropy')
   const [first] = perceptron.nodes
   const twice = { ...first, id: '#900' }
@@ -356,20 +356,20 @@ test('simplify merges what is computed twice, folds constants and drops what nob
   expect(simpler.outputs.find(({ name }) => name === 'merged')?.value).toBe(first?.id)
 })
 
-describe('refusals', () => {
+describe('errors', () => {
   const whole = trainingGraph(lenet5(), 'cross-entropy')
 
-  test('of layers that do not exist or are out of order', () => {
-    expect(() => cut(whole, ['c4'])).toThrow(/^cut: there is no layer c4 — expected one of c1, .*, out — did you mean c1\?$/)
+  test('cut rejects layers that do not exist or are out of order', () => {
+    expect(() => cut(whole, ['c4'])).toThrow(/^cut: unknown layer c4 — expected one of c1, .*, out — did you mean c1\?$/)
     expect(() => cut(whole, ['c5', 'c3'])).toThrow('cut: c3 does not come after c5 — expected layers in the order of the model')
   })
 
-  test('of parts and delays that cannot be', () => {
+  test('micro and delay reject invalid counts', () => {
     for (const m of [0, 5, 1.5]) expect(() => micro(whole, 4, m)).toThrow(ConfigError)
     expect(() => delay(cut(whole, ['c5']), () => -1)).toThrow(ConfigError)
   })
 
-  test('of buckets that miss, repeat or invent parameters', () => {
+  test('bucket rejects missing, repeated and unknown parameters', () => {
     const order = backwardOrder(whole)
     for (const buckets of [[order.slice(1)], [order, ['c1.bias']], [order.slice(1), ['c1.offset']], [order, []]]) {
       expect(() => bucket(whole, buckets)).toThrow(ConfigError)

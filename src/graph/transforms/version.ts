@@ -7,9 +7,9 @@ export function versionedName(parameter: string, version: string): string {
 }
 
 /**
- * Makes the version of the parameters that a segment reads explicit: the input `param:c1.weight` becomes `param:c1.weight@<version>`. Forward and backward
- * of one batch can then read the same stashed version while newer ones exist, or different versions on purpose; what a version is, and where it lies, is
- * up to whoever binds the inputs.
+ * Names the version of the parameters that a segment reads: the input `param:c1.weight` becomes `param:c1.weight@<version>`. The forward
+ * and backward pass of a batch can then read the same stashed version while newer ones exist, or different versions on purpose. The caller
+ * that binds the inputs defines the versions and stores them.
  * @param version - A name, such as `latest`, `stashed` or `predicted`
  * @see Narayanan et al., PipeDream: generalized pipeline parallelism for DNN training, SOSP 2019, section 3.3 (weight stashing)
  */

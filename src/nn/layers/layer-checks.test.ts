@@ -47,7 +47,7 @@ describe('layers reject', () => {
     [
       'a number for dims',
       build(sequence, (x) => nn.mean(x, given(1))),
-      'mean-1: dims cannot be used — expected an array of whole numbers, got 1',
+      'mean-1: dims cannot be used — expected an array of integers, got 1',
     ],
     [
       'texts for numbers',
@@ -57,12 +57,12 @@ describe('layers reject', () => {
     [
       'both values of a recurrence',
       build(sequence, (x) => nn.dense(given(nn.lstm(x, 3)), 2)),
-      'dense: what it reads is no value of a model — expected what a layer returned, got { sequence, state }, as nn.lstm and nn.gru give it (use .sequence)',
+      'dense: the input is not a tensor of a model — expected the result of a layer, got { sequence, state } from nn.lstm or nn.gru (use .sequence)',
     ],
     [
       'nothing to read',
       build(sequence, () => nn.relu(given(undefined))),
-      'relu: what it reads is no value of a model — expected what a layer returned, got nothing',
+      'relu: the input is not a tensor of a model — expected the result of a layer, got nothing',
     ],
     [
       'nothing to add',
@@ -91,30 +91,26 @@ describe('models reject', () => {
     [
       'no output',
       build(sequence, () => undefined),
-      'm: the function gives no output — expected that it returns what a layer returned, got nothing (is a return missing?)',
+      'm: the function returned no output — expected the tensor of a layer, got nothing (is a return missing?)',
     ],
     ['a promise', build(sequence, async (x) => nn.dense(x, 2)), 'got a Promise'],
-    ['several outputs', build(sequence, (x) => [nn.dense(x, 2)]), 'the function gives no output'],
+    ['several outputs', build(sequence, (x) => [nn.dense(x, 2)]), 'the function returned no output'],
     ['both values of a recurrence', build(sequence, (x) => nn.lstm(x, 3)), '(use .sequence)'],
     ['another input', () => nn.model('m', { image: [3] }, given(dense)), 'm: the model has no input x — expected image'],
     [
       'a number for a shape',
       () => nn.model('m', { x: given(10) }, dense),
-      'm: the input x has no usable shape — expected that of one sample, such as [1, 28, 28], got 10 (write [10])',
+      'm: the input x has an invalid shape — expected the shape of one sample, such as [1, 28, 28], got 10 (write [10])',
     ],
     ['no inputs', () => nn.model('m', given(null), dense), 'm: inputs cannot be used — expected an object, got null'],
     ['no function', () => nn.model('m', { x: [3] }, given(undefined)), 'm: build cannot be used — expected a function'],
-    ['an empty name', () => nn.model('', { x: [3] }, dense), 'model: name cannot be used — expected a text that is not empty, got ""'],
-    [
-      'a number for a name',
-      () => nn.model(given(5), { x: [3] }, dense),
-      'model: name cannot be used — expected a text that is not empty, got 5',
-    ],
+    ['an empty name', () => nn.model('', { x: [3] }, dense), 'model: name cannot be used — expected a non-empty string, got ""'],
+    ['a number for a name', () => nn.model(given(5), { x: [3] }, dense), 'model: name cannot be used — expected a non-empty string, got 5'],
     ['an input without a name', () => nn.model('m', { '': [3] }, given(dense)), 'an input cannot be named ""'],
     [
       'other element kinds',
       () => nn.model('m', { x: given({ shape: [3], dtype: 'int64' }) }, dense),
-      'expected dtype float32 or int32, got "int64"',
+      'expected float32 or int32, got "int64"',
     ],
     [
       'unknown fields of inputs',

@@ -58,10 +58,10 @@ describe('sequence layers', () => {
       new ShapeError('l: a recurrent layer takes a sequence — expected [batch, steps, features], got [batch, 8]'),
     )
     expect(build((x) => nn.lstm(x, 6, { name: 'l', state: x }).sequence)).toThrow(
-      'l: the state before the first step has another shape — expected [batch, 1, 2, 6], got [batch, 5, 8]',
+      'l: the initial state has the wrong shape — expected [batch, 1, 2, 6], got [batch, 5, 8]',
     )
     expect(build((x) => nn.multiHeadAttention(x, 3, { name: 'a' }))).toThrow(
-      new ConfigError('a: the heads cannot share the width — expected a divisor of 8, got 3'),
+      new ConfigError('a: heads does not divide the width — expected a divisor of 8, got 3'),
     )
     const short = (x: nn.Tensor): nn.Tensor => nn.slice(x, 1, 0, 2)
     expect(build((x) => nn.multiHeadAttention(x, 2, { name: 'a', causal: true, context: short(x) }))).toThrow(

@@ -74,7 +74,7 @@ describe('shapes and parameters', () => {
     expect(() => shapeOf([4, 9, 9], (x) => nn.conv3d(x, 6, 3))).toThrow(
       /^conv3d-1: conv3d takes volumes — expected \[batch, channels, depth/,
     )
-    expect(() => shapeOf([4, 9, 9], (x) => nn.maxPool(x, [2, 2, 2]))).toThrow('kernel cannot be used — expected 2 integers from 1 on')
+    expect(() => shapeOf([4, 9, 9], (x) => nn.maxPool(x, [2, 2, 2]))).toThrow('kernel cannot be used — expected 2 integers of at least 1')
     expect(() => shapeOf([4, 9, 9], (x) => nn.convTranspose2d(x, 2, 2, { stride: 2, outputPadding: 2 }))).toThrow(ConfigError)
     expect(() => shapeOf([4, 9, 9], (x) => nn.groupNorm(x, 3))).toThrow(ShapeError)
     expect(() => shapeOf([4], (x) => nn.upsample(x))).toThrow(/^upsample-1: upsample takes images or volumes/)

@@ -136,10 +136,10 @@ describe('parameter counts', () => {
 describe('errors', () => {
   test('rejects invalid edges, convolutions on flat states, and inputs that are not graphs', () => {
     for (const wrong of [[[0, 1]], [0, 1, 2], [0.5, 1], 'edges'] as unknown as number[][]) {
-      expect(() => nn.gcn({ ...graph, edges: wrong })).toThrow(/^gcn: edges cannot be used — expected pairs of node numbers/)
+      expect(() => nn.gcn({ ...graph, edges: wrong })).toThrow(/^gcn: edges cannot be used — expected a flat list of node pairs/)
     }
     expect(nn.gcn({ ...graph, edges: { values: edges } }).graph).toEqual(nn.gcn(graph).graph)
-    expect(() => nn.gcn({ ...graph, edges: [0, 6] })).toThrow(/an edge has no end — expected nodes from 0 to 5, got 0 and 6/)
+    expect(() => nn.gcn({ ...graph, edges: [0, 6] })).toThrow(/an edge refers to an unknown node — expected nodes from 0 to 5, got 0 and 6/)
     expect(() => nn.dqn({ state: [4], actions: 2, body: { kind: 'nature' } })).toThrow(ConfigError)
     expect(() => nn.model('flat', { x: [4] }, ({ x }) => nn.neighbours(x, edges))).toThrow(ShapeError)
   })

@@ -234,7 +234,7 @@ describe('shared parameters and carried states', () => {
       })
     expect(build).toThrow(ConfigError)
     units = 4
-    expect(build).toThrow('share: a later run declared another parameter — expected dense-1.weight [4, 4], got dense-2.weight [5, 4]')
+    expect(build).toThrow('share: a later call declared a different parameter — expected dense-1.weight [4, 4], got dense-2.weight [5, 4]')
   })
 
   test.each<[string, () => (h: nn.Tensor) => nn.Tensor]>([
@@ -266,7 +266,7 @@ describe('shared parameters and carried states', () => {
 
   test('a carried state needs a next value with the same shape', () => {
     const lost = (): nn.Model => nn.model('lost', { x: [4] }, ({ x }) => nn.add(x, nn.carry(x, 's', [4])))
-    expect(lost).toThrow('lost: the carried state s is never handed on — expected a value for the next batch (nn.carryOut)')
+    expect(lost).toThrow('lost: the carried state s is never set — expected a value for the next batch (call nn.carryOut)')
     const bent = (): nn.Model =>
       nn.model('bent', { x: [4] }, ({ x }) => {
         const sum = nn.add(x, nn.carry(x, 's', [4]))

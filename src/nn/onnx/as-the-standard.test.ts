@@ -136,9 +136,7 @@ test('the error for an unsupported node names what is supported', async () => {
         weights: { w: [[4], [1, 2, 3, 4]] },
       }),
     ),
-  ).toThrow(
-    'BatchNormalization y normalises by the batch that it is given — expected training_mode 0, got 1 (export the model for inference: model.eval())',
-  )
+  ).toThrow('BatchNormalization y is in training mode — expected training_mode 0, got 1 (export the model for inference: model.eval())')
   const nodes: FileNode[] = [
     ['Softmax', ['x'], ['probabilities']],
     ['ArgMax', ['probabilities'], ['best'], { axis: 1 }],

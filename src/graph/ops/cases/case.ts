@@ -1,19 +1,19 @@
 import type { Shape } from '../../graph.ts'
 import type { OpAttributes, OpName } from '../attributes.ts'
 
-/** One use of an operator: it is run on ONNX Runtime, on the float64 reference, and differentiated by central differences. */
+/** A test case for an operator. It runs on ONNX Runtime and on the float64 reference, and is differentiated by central differences. */
 export interface Case {
   readonly op: OpName
   readonly attrs: object
-  /** Shapes of the inputs; `int32` inputs hold class numbers below `classes`. */
+  /** Shapes of the inputs. An input with `classes` is int32, with values below that number. */
   readonly inputs: readonly (Shape | { readonly classes: number; readonly shape: Shape })[]
-  /** Values lie in this range (default −1 to 1); kinks and poles stay outside of it. */
+  /** Range of the input values, chosen to avoid kinks and poles (default: −1 to 1). */
   readonly range?: readonly [number, number]
-  /** The inputs to differentiate (default all float32 inputs): others are given numbers, such as the weights of a loss. */
+  /** The inputs to differentiate (default: all float32 inputs). The others count as constants, such as the weights of a loss. */
   readonly differentiate?: readonly number[]
 }
 
-/** A {@link Case}, checked against the operator's attributes. */
+/** Creates a {@link Case} with type-checked attributes. */
 export function use<O extends OpName>(
   op: O,
   attrs: OpAttributes[O],

@@ -1,7 +1,7 @@
 import { use } from './case.ts'
 import type { Case } from './case.ts'
 
-/** Products, element-wise operators, arrangements, classification. */
+/** Cases for products, element-wise operators, reshaping and classification. */
 export const coreCases: readonly Case[] = [
   use('matmul', { transposeA: false, transposeB: false }, [['batch', 4], [4, 5], [5]]),
   use('matmul', { transposeA: true, transposeB: false }, [

@@ -1,5 +1,5 @@
 /**
- * How each operator is tested: every one has a case here.
+ * Test cases for the operators. Every operator needs at least one.
  * @packageDocumentation
  */
 import type { Case } from './case.ts'

@@ -16,7 +16,7 @@ const volume: Shape = ['batch', 2, 4, 5, 6]
 const unit3 = { stride: [1, 1, 1], padding: [1, 0, 1], dilation: [1, 1, 1], groups: 1 } as const
 const strided3 = { stride: [2, 1, 2], padding: [1, 1, 0], dilation: [1, 2, 1], groups: 2 } as const
 
-/** Convolutions and pools over two and three spatial dims. */
+/** Convolutions and pools over two and three spatial dimensions. */
 export const spatialCases: readonly Case[] = [
   use('conv', unit, [image, [3, 2, 3, 2], [3]]),
   use('conv', strided, [image, [3, 2, 3, 3], [3]]),
@@ -93,7 +93,7 @@ export const spatialCases: readonly Case[] = [
   use('avgPoolGradient', { kernel: [2, 5, 3], stride: [2, 5, 3], padding: [0, 0, 0], size: [4, 5, 6] }, [['batch', 2, 2, 1, 2]]),
   use('maxPool', { kernel: [2, 3, 2], stride: [2, 2, 2], padding: [0, 1, 0] }, [volume]),
   use('maxPoolGradient', { kernel: [2, 3, 2], stride: [2, 2, 2], padding: [0, 1, 0] }, [volume, ['batch', 2, 2, 3, 3]]),
-  // Long rows: few channels, many channels, many with a stride, dilated groups.
+  // Large images with few channels, many channels, a stride, and dilated groups.
   use('convFilterGradient', { ...unit, padding: [1, 1], kernel: [3, 3] }, [
     ['batch', 2, 12, 13],
     ['batch', 3, 12, 13],
