@@ -8,7 +8,7 @@ import { lockFolder } from './folder-lock.ts'
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-lock-'))
 
 describe('lockFolder', () => {
-  it('lets one in at a time, and leaves nothing behind', () => {
+  it('admits one run at a time, and removes its lock file', () => {
     const dir = folder()
     {
       using _ = lockFolder(dir)
@@ -18,42 +18,39 @@ describe('lockFolder', () => {
     expect(readdirSync(dir)).toEqual([])
   })
 
-  it('takes no notice of who was killed', () => {
+  it('ignores the lock of a killed process', () => {
     const dir = folder()
     const { pid } = spawnSync(process.execPath, ['--version'])
     const leave = (holder: object) => writeFileSync(join(dir, 'running.json'), JSON.stringify(holder))
     leave({ host: hostname(), pid, since: '1' })
     lockFolder(dir)[Symbol.dispose]()
-    // The same id was given to another process: in containers to each first one.
+    // The process id was reused. In containers, every first process has the same id.
     leave({ host: hostname(), pid: process.pid, since: '1' })
     lockFolder(dir)[Symbol.dispose]()
   })
 
-  it.skipIf(process.platform !== 'linux')(
-    'knows at once that the machine was started anew, or that nobody has asked how a run ended',
-    async () => {
-      const dir = folder()
-      const path = join(dir, 'running.json')
-      using held = lockFolder(dir)
-      const own = JSON.parse(readFileSync(path, 'utf8')) as object
-      held[Symbol.dispose]()
-      writeFileSync(path, JSON.stringify({ ...own, boot: 'an earlier one' }))
+  it.skipIf(process.platform !== 'linux')('ignores a lock from before a reboot, or of a zombie process', async () => {
+    const dir = folder()
+    const path = join(dir, 'running.json')
+    using held = lockFolder(dir)
+    const own = JSON.parse(readFileSync(path, 'utf8')) as object
+    held[Symbol.dispose]()
+    writeFileSync(path, JSON.stringify({ ...own, boot: 'an earlier one' }))
+    lockFolder(dir)[Symbol.dispose]()
+    // `sleep` becomes the parent of the ended process and never reaps it.
+    const parent = spawn('sh', ['-c', 'sh -c "echo \\$\\$" & exec sleep 30'], { stdio: ['ignore', 'pipe', 'ignore'] })
+    try {
+      const pid = Number(await new Promise((resolve) => parent.stdout.once('data', resolve)))
+      const stat = (): string[] => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+      await expect.poll(() => stat()[0]).toBe('Z')
+      writeFileSync(path, JSON.stringify({ ...own, pid, since: stat()[19] }))
       lockFolder(dir)[Symbol.dispose]()
-      // `sleep` becomes the parent of what has ended, and does not care.
-      const parent = spawn('sh', ['-c', 'sh -c "echo \\$\\$" & exec sleep 30'], { stdio: ['ignore', 'pipe', 'ignore'] })
-      try {
-        const pid = Number(await new Promise((resolve) => parent.stdout.once('data', resolve)))
-        const stat = (): string[] => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
-        await expect.poll(() => stat()[0]).toBe('Z')
-        writeFileSync(path, JSON.stringify({ ...own, pid, since: stat()[19] }))
-        lockFolder(dir)[Symbol.dispose]()
-      } finally {
-        parent.kill('SIGKILL')
-      }
-    },
-  )
+    } finally {
+      parent.kill('SIGKILL')
+    }
+  })
 
-  it('takes a file without a word for that of a run that begins, but not for long', () => {
+  it('treats an empty lock file as held, but only briefly', () => {
     const dir = folder()
     const path = join(dir, 'running.json')
     writeFileSync(path, '')
@@ -63,7 +60,7 @@ describe('lockFolder', () => {
     lockFolder(dir)[Symbol.dispose]()
   })
 
-  it('believes another host as long as it is heard of', () => {
+  it('respects the lock of another host as long as it is refreshed', () => {
     const dir = folder()
     const path = join(dir, 'running.json')
     writeFileSync(path, JSON.stringify({ host: 'elsewhere', pid: 1, since: '1' }))

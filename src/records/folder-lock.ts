@@ -6,62 +6,64 @@ import { readText } from '../memory/machine.ts'
 import { objectIn } from './object-in.ts'
 import { temporaryName } from './replace-file.ts'
 
-/** Lies in a folder while a run writes there, and says which. */
+/** The lock file. It exists while a run writes to the folder, and identifies the run's process. */
 const fileName = 'running.json'
 
-/** A holder on another host that has not been heard of for so long is gone. */
+/** The lock of another host expires if it is not refreshed within this time. */
 const lostAfterMs = 120_000
-const heardEveryMs = 15_000
-/** Between the making of the file and its first word. What says nothing for longer was cut short, as by a power cut. */
+const refreshEveryMs = 15_000
+/**
+ * The time allowed between creating the lock file and writing it. A file that stays empty for longer is left over, as after a power cut.
+ */
 const writtenAfterMs = 5000
 
 interface Holder {
   readonly host: string
   readonly pid: number
-  /** Process ids are given again, to every first process of a container above all. */
+  /** The start time of the process. It is needed because process ids are reused, especially in containers. */
   readonly since: string
-  /** Of the machine, whose process ids and times begin anew with it. */
+  /** The boot id of the machine, because process ids and start times restart after a reboot. */
   readonly boot?: string
 }
 
 /**
- * Keeps other runs out of a folder until it is disposed of. What a killed run left behind does not count.
- * @throws {ConfigError} when another run writes there
+ * Locks a folder against other runs until the result is disposed. The lock of a killed run is ignored.
+ * @throws {ConfigError} if another run writes to the folder
  */
 export function lockFolder(dir: string): Disposable {
   const path = join(dir, fileName)
   const own = JSON.stringify({ host: hostname(), pid: process.pid, since: startOf(process.pid), boot: bootId() } satisfies Holder)
-  while (!isMade(path, own)) {
+  while (!tryCreate(path, own)) {
     const found = readText(path)
     if (found !== undefined && isHeld(path, found)) {
       const { pid = '?', host = '?' } = holderIn(found) ?? {}
       throw new ConfigError(
-        `out: another run writes to ${dir}, process ${pid} on ${host} — expected a folder of its own (choose another with --out; if no run writes there, delete ${path})`,
+        `out: another run writes to ${dir}, process ${pid} on ${host} — expected a separate folder (choose another with --out; if no run writes there, delete ${path})`,
         { dir },
       )
     }
-    if (found !== undefined) takeAway(path, found)
+    if (found !== undefined) removeStale(path, found)
   }
-  const heard = setInterval(() => {
-    // Written over, never emptied: who is killed meanwhile leaves a whole word.
+  const refresh = setInterval(() => {
+    // The file is overwritten without truncating it, so it stays complete even if this process is killed.
     if (readText(path) === own) writeFileSync(path, own, { flag: 'r+' })
-  }, heardEveryMs).unref()
+  }, refreshEveryMs).unref()
   return {
     [Symbol.dispose]() {
-      clearInterval(heard)
+      clearInterval(refresh)
       if (readText(path) === own) rmSync(path, { force: true })
     },
   }
 }
 
-/** Whether the file was not there and is now. */
-function isMade(path: string, text: string): boolean {
+/** Creates the file. Returns false if it already exists. */
+function tryCreate(path: string, text: string): boolean {
   try {
     writeFileSync(path, text, { flag: 'wx' })
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
-    // On a full disk the file is there, but empty.
+    // On a full disk, the file is created but stays empty.
     if (readText(path) === '') rmSync(path, { force: true })
     throw new ConfigError(`out: cannot write ${path} — ${(error as NodeJS.ErrnoException).code} (choose another folder with --out)`, {
       path,
@@ -69,7 +71,7 @@ function isMade(path: string, text: string): boolean {
   }
 }
 
-/** Undefined where the file was made this moment, and is not yet written. */
+/** Parses the lock file. Returns undefined if it was just created and is still empty. */
 function holderIn(text: string): Partial<Holder> | undefined {
   return objectIn(text)
 }
@@ -81,7 +83,7 @@ function isHeld(path: string, text: string): boolean {
   return now(path) - mtimeMs < (host === undefined ? writtenAfterMs : lostAfterMs)
 }
 
-/** The time by the clock that stamps files there: that of a file server, perhaps. */
+/** The current time by the clock of the file system, which may be that of a file server. */
 function now(path: string): number {
   const probe = temporaryName(path)
   writeFileSync(probe, '')
@@ -98,21 +100,21 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** When a process began, in the ticks of Linux; empty elsewhere, and of one that has ended though nobody has asked how. */
+/** The start time of a process in Linux clock ticks. Empty on other systems and for zombie processes. */
 function startOf(pid: number): string {
   const text = readText(`/proc/${pid}/stat`) ?? ''
-  // The name of the program comes second, in brackets, and may hold anything.
+  // The second field is the program name in brackets, which may contain any character.
   const [state, ...rest] = text.slice(text.lastIndexOf(')') + 2).split(' ')
   return state === 'Z' ? '' : (rest[18] ?? '')
 }
 
-/** Another one each time that Linux starts; empty elsewhere. */
+/** An id that changes with every boot of Linux. Empty on other systems. */
 function bootId(): string {
   return readText('/proc/sys/kernel/random/boot_id')?.trim() ?? ''
 }
 
-/** Removes what a killed run left, unless a new one was quicker. */
-function takeAway(path: string, found: string): void {
+/** Removes the lock of a killed run, unless a new run has already replaced it. */
+function removeStale(path: string, found: string): void {
   const aside = temporaryName(path)
   try {
     renameSync(path, aside)

@@ -2,7 +2,7 @@ import { arch, availableParallelism, cpus, platform, release } from 'node:os'
 import { machineMemory, readText } from '../memory/machine.ts'
 import type { MachineInfo } from './record.ts'
 
-/** Instruction sets that decide how fast the native parts run, widest first, as /proc/cpuinfo calls them → as people do. */
+/** The instruction sets that affect native speed, widest first: the flag in /proc/cpuinfo and the common name. */
 const instructionSets: readonly (readonly [flag: string, name: string])[] = [
   ['amx_tile', 'AMX'],
   ['avx512_vnni', 'AVX-512 VNNI'],
@@ -18,9 +18,9 @@ const instructionSets: readonly (readonly [flag: string, name: string])[] = [
 
 let processor: Pick<MachineInfo, 'cpu' | 'simd'> | undefined
 
-/** What a record, a report and `tutti doctor` say about the machine. `versions` are the caller's to complete. */
+/** Describes the machine for records, reports and `tutti doctor`. The caller provides the `versions` of packages. */
 export function machineInfo(versions: Readonly<Record<string, string>> = {}, { totalBytes } = machineMemory()): MachineInfo {
-  // A processor stays what it is, and to ask takes longer than a small fit learns.
+  // The result is cached, because reading it takes longer than a small fit.
   processor ??= { cpu: cpus()[0]?.model.trim() || 'unknown processor', simd: simdSets() }
   return {
     ...processor,
@@ -32,9 +32,9 @@ export function machineInfo(versions: Readonly<Record<string, string>> = {}, { t
 }
 
 /**
- * SIMD instruction sets of the processor, widest first. Read from `cpuinfo` on Linux; elsewhere what every processor of the architecture
- * has.
- * @param cpuinfo - text of /proc/cpuinfo, undefined where there is none
+ * The SIMD instruction sets of the processor, widest first. On Linux they come from `cpuinfo`; elsewhere, from the baseline of the
+ * architecture.
+ * @param cpuinfo - The content of /proc/cpuinfo; undefined if it does not exist
  */
 export function simdSets(cpuinfo: string | undefined = readText('/proc/cpuinfo'), architecture: string = arch()): string[] {
   const line = cpuinfo?.split('\n').find((text) => /^(flags|Features)\s*:/.test(text))

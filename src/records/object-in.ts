@@ -1,4 +1,4 @@
-/** The object or list that a text of JSON holds; undefined where it was cut short or holds another value. */
+/** Parses JSON that should be an object or an array. Returns undefined for invalid JSON and other values. */
 export function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(text)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { DataError } from '../errors.ts'
 import { kinds, requireKind } from '../option-checks.ts'
 
-/** The bytes of a file that the `save` of an estimator has written, or of the one in the folder of a `tutti fit`. @throws {DataError} when it cannot be read */
+/** Reads a file from an estimator's `save`, or the model in the run folder of `tutti fit`. @throws {DataError} if it cannot be read */
 export function readSaved(from: string): Uint8Array {
   requireKind('load', 'path', kinds.text, from)
   const path = statSync(from, { throwIfNoEntry: false })?.isDirectory() ? join(from, 'model.safetensors') : from

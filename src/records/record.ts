@@ -1,27 +1,27 @@
 /**
- * A run is a record: `runs/<id>/` holds config.json, metrics.jsonl, traffic.json, ranks.json, trace.json, model.onnx and checkpoint/.
- * Reports, claims and calibration read records and nothing else. All times are seconds, all sizes bytes.
+ * The record of a run is its folder `runs/<id>/`, with config.json, metrics.jsonl, traffic.json, ranks.json, trace.json, model.onnx and
+ * checkpoint/. Reports, claims and calibration read only records. All times are in seconds, and all sizes in bytes.
  * @packageDocumentation
  */
 import type { ErrorJSON } from '../errors.ts'
 import type { LinkTraffic } from '../fabric/communicator.ts'
 import type { FabricName } from '../fabric/launch.ts'
 
-/** Form of the files; readers refuse another major. */
+/** The version of the file format. Readers reject any other version. */
 export const recordVersion = 1
 
-/** What was run: workload × system × fabric × ranks × seed, every option at its effective value. */
+/** The configuration of a run: workload, system, fabric, workers, seed, and the effective value of every option. */
 export interface RunConfig {
   readonly recordVersion: number
   readonly id: string
   readonly system: string
-  /** `lenet-5/mnist`, `kmeans/mnist`, or `model/data` of the user's own. */
+  /** `lenet-5/mnist`, `kmeans/mnist`, or `model/data` for the user's own model and dataset. */
   readonly workload: string
   readonly fabric: FabricName
-  /** How it is spread: solo (1 rank), parallel (threads), distributed (processes), hybrid, virtual. */
+  /** Where the workers run: solo (1 worker), parallel (threads), distributed (processes), hybrid or virtual. */
   readonly paradigm: 'solo' | 'parallel' | 'distributed' | 'hybrid' | 'virtual'
   readonly workers: number
-  /** Processes × rank threads in each. */
+  /** The number of processes, each with `threadsPerProcess` workers. */
   readonly processes: number
   readonly threadsPerProcess: number
   readonly hosts: readonly string[]
@@ -29,13 +29,13 @@ export interface RunConfig {
   readonly rows: number
   readonly globalBatchSize?: number
   readonly systemOptions: Readonly<Record<string, unknown>>
-  /** Everything else, by the library's option names (optimizer, until, schedule, …). */
+  /** All other options, under their names in the library (optimizer, until, schedule, …). */
   readonly options: Readonly<Record<string, unknown>>
   readonly programHash: string
   readonly dataHash: string
   /** SHA-256 of the training and test rows before preprocessing; a resumed run compares it. Absent without rows and in older records. */
   readonly givenHash?: string
-  /** Name of the metric that decides (`accuracy`, `inertia`, `relativeError`, `rmse`) and which way is better. */
+  /** The main metric (`accuracy`, `inertia`, `relativeError`, `rmse`), and whether higher or lower is better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly preflight: Preflight
   readonly machine: MachineInfo
@@ -43,10 +43,10 @@ export interface RunConfig {
   readonly version: string
 }
 
-/** Steps of what ends by itself, whenever that may be. */
+/** The step count for runs that stop by their own criterion. */
 export const anySteps = 1e9
 
-/** What is known before the start; the CLI prints it as one line. */
+/** The estimates before a run starts. The command line prints them in one line. */
 export interface Preflight {
   readonly ranks: number
   readonly threads: number
@@ -56,12 +56,12 @@ export interface Preflight {
   readonly rowBytes?: number
   /** The option `memory`, if it was given. */
   readonly limitBytes?: number
-  /** Present if the run trains in passes because its rows do not fit: what it would need with all rows in memory. */
+  /** The memory that the run would need with all rows loaded. Present only if it trains in passes because they do not fit. */
   readonly inMemoryBytes?: number
   readonly freeBytes: number
   readonly bytesPerStep: number
   readonly steps: number
-  /** Expected time on the train clock, where it could be estimated. */
+  /** Expected time on the train clock, if it could be estimated. */
   readonly expectedSeconds?: number
 }
 
@@ -74,7 +74,10 @@ export interface MachineInfo {
   readonly versions: Readonly<Record<string, string>>
 }
 
-/** One line of metrics.jsonl. `time` is the train clock: from the barrier after launch, build, data and warm-up, evaluation excluded. */
+/**
+ * One line of metrics.jsonl. `time` is the train clock, which starts at the barrier after launch, compilation, data loading and warm-up. It
+ * excludes evaluation.
+ */
 export type MetricRow =
   | {
       readonly kind: 'step'
@@ -96,7 +99,7 @@ export type MetricRow =
       readonly metric: number
     }
 
-/** What one rank spent; `compute + communicate + wait` ≤ `train` (the rest is the executor itself and evaluation). */
+/** The resources that one worker used. `compute + communicate + wait` ≤ `train`; the rest is executor overhead and evaluation. */
 export interface RankRecord {
   readonly rank: number
   readonly host: string
@@ -104,24 +107,24 @@ export interface RankRecord {
   readonly steps: number
   readonly trainSeconds: number
   readonly computeSeconds: number
-  /** Moving or reducing bytes, without waiting for others. */
+  /** Time spent sending or reducing data, without waiting. */
   readonly communicateSeconds: number
-  /** Waiting for other ranks. */
+  /** Time spent waiting for other workers. */
   readonly waitSeconds: number
-  /** Evaluation, checkpoints and everything else that is off the train clock. */
+  /** Time for evaluation, checkpoints and everything else that the train clock excludes. */
   readonly otherSeconds: number
   readonly cpuSeconds: number
   readonly peakRssBytes: number
   /** Histogram of the staleness (in updates) of the parameters that each gradient was computed on. */
   readonly staleness?: Readonly<Record<number, number>>
-  /** Blocks that steps have read from the disk, where tables lie there. */
+  /** Number of blocks that were read during steps, for tables on disk. */
   readonly blockReads?: number
   /** Per sampled step: [step, compute, communicate, wait] in seconds, for the check T_step = max(T_rank). */
   readonly stepTimes: readonly (readonly [number, number, number, number])[]
   readonly error?: ErrorJSON
 }
 
-/** traffic.json: summed over all ranks. */
+/** The content of traffic.json, summed over all workers. */
 export interface TrafficRecord {
   readonly links: readonly LinkTraffic[]
   readonly phases: Readonly<Record<string, { rounds: number; waitSeconds: number; operations: number }>>
@@ -145,11 +148,12 @@ export interface RunSummary {
   readonly error?: ErrorJSON
   readonly steps: number
   /**
-   * Step that a resumed run went on from: times, bytes and traces of ranks are of the steps after it; metrics and `trainSeconds` of all.
+   * The step from which the run resumed. The workers' times, bytes and traces cover only later steps; the metrics and `trainSeconds` cover
+   * all.
    */
   readonly resumedAt?: number
   readonly epochs: number
-  /** Train clock and total clock (from the command). */
+  /** Time on the train clock. `totalSeconds` is the time since the command started. */
   readonly trainSeconds: number
   readonly totalSeconds: number
   readonly samplesPerSecond: number
@@ -157,11 +161,11 @@ export interface RunSummary {
   readonly peakRssBytes: number
   readonly finalMetric?: number
   readonly finalLoss?: number
-  /** Where `--resume` goes on. */
+  /** The checkpoint from which `--resume` continues. */
   readonly checkpoint?: string
 }
 
-/** A whole record, as `readRun` gives it. */
+/** A complete record, as `readRun` returns it. */
 export interface RunRecord {
   readonly config: RunConfig
   readonly summary: RunSummary

@@ -9,7 +9,7 @@ const dir = mkdtempSync(join(tmpdir(), 'tutti-replace-'))
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
 describe('replaceFile', () => {
-  it('puts the new file in place of the old and leaves nothing beside it', () => {
+  it('replaces the file and leaves no temporary file', () => {
     const path = join(dir, 'deep', 'file.bin')
     for (const byte of [1, 2]) replaceFile(path, Uint8Array.of(byte))
     expect([...readFileSync(path)]).toEqual([2])
@@ -17,7 +17,7 @@ describe('replaceFile', () => {
     expect(() => replaceFile(join(path, 'below'), Uint8Array.of(3))).toThrow(/^out: cannot write/)
   })
 
-  it('writes under a name that no thread of another process or host has', () => {
+  it('uses a temporary name that is unique to the host, process and thread', () => {
     const parts = temporaryName('/a/model.bin').replace('/a/model.bin.', '').split('.')
     expect(parts.slice(-3)).toEqual([String(process.pid), String(threadId), 'tmp'])
     expect(parts.slice(0, -3).join('.')).toBe(hostname())

@@ -16,29 +16,29 @@ import { dirname } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { ConfigError, StorageError, type TuttiError } from '../errors.ts'
 
-/** Makes a folder and those above it. Level by level, because Node's own recursive form never returns where the system refuses with ENOENT (/proc). */
+/** Creates a folder and its parents one by one. Node's recursive `mkdirSync` hangs if the system answers ENOENT, as it does in /proc. */
 export function makeFolder(dir: string): void {
   if (statSync(dir, { throwIfNoEntry: false })?.isDirectory()) return
   if (dirname(dir) !== dir) makeFolder(dirname(dir))
   try {
     mkdirSync(dir)
   } catch (error) {
-    // Another process may have been first.
+    // Another process may have created it in the meantime.
     if (!statSync(dir, { throwIfNoEntry: false })?.isDirectory()) throw error
   }
 }
 
-/** Name beside `path` that no other writer uses, on a shared folder neither: threads have one process id, and hosts count alike. */
+/** A name next to `path` that no other writer uses. Threads share a process id and hosts can have equal ones, so it includes all three. */
 export function temporaryName(path: string): string {
   return `${path}.${hostname()}.${process.pid}.${threadId}.tmp`
 }
 
-/** Whether a name ends as those of {@link temporaryName}. */
+/** Whether a name comes from {@link temporaryName}. */
 export function isTemporary(name: string): boolean {
   return /\.\d+\.\d+\.tmp$/.test(name)
 }
 
-/** The system writes and reads less than 2 GiB at once. */
+/** Maximum bytes per read or write call. The operating system transfers less than 2 GiB at once. */
 export const mostAtOnce = 2 ** 30
 
 /** Error codes for a full or broken disk, which is not a mistake of the user. */
@@ -49,16 +49,19 @@ export function writeError(path: string, cause: unknown): TuttiError {
   const reason = cause instanceof Error && 'code' in cause ? cause.code : cause
   const details = { path, reason: String(reason) }
   return diskFailures.has(reason)
-    ? new StorageError(`out: cannot write ${path} — expected room on the disk, got ${reason} (make room, or choose another place)`, details)
-    : new ConfigError(`out: cannot write ${path} — ${reason} (choose another place)`, details)
+    ? new StorageError(
+        `out: cannot write ${path} — expected room on the disk, got ${reason} (free some space, or choose another path)`,
+        details,
+      )
+    : new ConfigError(`out: cannot write ${path} — ${reason} (choose another path)`, details)
 }
 
-/** Whether an error is one of {@link writeError}. */
+/** Whether an error comes from {@link writeError}. */
 export function isWriteError(error: unknown): error is TuttiError {
   return (error instanceof StorageError || error instanceof ConfigError) && 'reason' in error.details
 }
 
-/** Writes something that the caller can do without. @returns the error if it could not be written */
+/** Runs a write that is allowed to fail. @returns the error if it failed */
 export function writeFailure(write: () => void): TuttiError | undefined {
   try {
     write()
@@ -86,14 +89,14 @@ export function requireWritable(path: string): void {
   }
 }
 
-/** A file that is written part by part beside its target: readers see the old file or the new one, never half of it. */
+/** Writes a file atomically: to a temporary file first, which then replaces the target. Readers never see a partial file. */
 export class Replacement {
   readonly #path: string
   readonly #temporary: string
   #file: number | undefined
   #isFinished = false
 
-  /** Makes the folder if there is none. @throws {ConfigError} {@link StorageError} when the file cannot be written there */
+  /** Creates the folder if necessary. @throws {ConfigError} {@link StorageError} if the file cannot be written */
   constructor(path: string) {
     this.#path = path
     this.#temporary = temporaryName(path)
@@ -103,7 +106,7 @@ export class Replacement {
     })
   }
 
-  /** @throws {StorageError} when there is no room for it */
+  /** @throws {StorageError} if the disk is full */
   write(part: Uint8Array): void {
     this.#attempt(() => {
       for (let at = 0; at < part.length; ) at += writeSync(this.#file as number, part, at, Math.min(part.length - at, mostAtOnce))
@@ -123,7 +126,7 @@ export class Replacement {
     })
   }
 
-  /** What has not been finished never was. */
+  /** Removes the temporary file unless `finish` was called. */
   [Symbol.dispose](): void {
     if (this.#isFinished) return
     this.#close()
@@ -145,9 +148,9 @@ export class Replacement {
 }
 
 /**
- * Writes a whole file by {@link Replacement}.
- * @param bytes - all of the file, or its parts in order
- * @throws {ConfigError} {@link StorageError} when the file cannot be written there
+ * Writes a whole file atomically with {@link Replacement}.
+ * @param bytes - The content, or its parts in order
+ * @throws {ConfigError} {@link StorageError} if the file cannot be written
  */
 export function replaceFile(path: string, bytes: Uint8Array | readonly Uint8Array[]): void {
   using file = new Replacement(path)

@@ -8,7 +8,7 @@ import { readMetrics, readRun, RunFolder } from './run-folder.ts'
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-record-'))
 
 describe('RunFolder', () => {
-  it('gives the record back that was written', () => {
+  it('reads back the record that was written', () => {
     const record = syntheticRecord()
     const dir = join(folder(), 'a', 'b')
     new RunFolder(dir).finish(record)
@@ -23,7 +23,7 @@ describe('RunFolder', () => {
     expect(() => readRun(writer.dir)).toThrow(/no config\.json/)
   })
 
-  it('starts anew where another run wrote before, and outlives a folder that vanishes', () => {
+  it('replaces an earlier record, and survives the deletion of its folder', () => {
     const record = syntheticRecord()
     const dir = folder()
     new RunFolder(dir).finish(record)
@@ -38,7 +38,7 @@ describe('RunFolder', () => {
     expect(readRun(dir)).toEqual(JSON.parse(JSON.stringify(record)))
   })
 
-  it('keeps the models of a record that is written over until there are new ones', () => {
+  it('keeps the models of an overwritten record until there are new ones', () => {
     const dir = folder()
     new RunFolder(dir).finish(syntheticRecord())
     for (const name of ['model.onnx', 'best.onnx', 'command.json']) writeFileSync(join(dir, name), 'old')
@@ -49,7 +49,7 @@ describe('RunFolder', () => {
     expect(readdirSync(dir)).toEqual(['model.onnx'])
   })
 
-  it('reads the rows of a killed driver up to the line that it began', () => {
+  it('skips the incomplete last line of a killed driver', () => {
     const dir = folder()
     const rows = syntheticRecord().metrics.slice(0, 3)
     writeFileSync(join(dir, 'metrics.jsonl'), `${rows.map((row) => JSON.stringify(row)).join('\n')}\n{"kind":"st`)
@@ -61,7 +61,7 @@ describe('RunFolder', () => {
     expect(readMetrics(folder())).toEqual([])
   })
 
-  it('refuses a folder that cannot be written in one line', () => {
+  it('gives a one-line error for a folder that cannot be written', () => {
     expect(() => new RunFolder('/proc/tutti/run')).toThrow(/out: cannot write to .*(ENOENT|EACCES|EPERM)/)
     const file = join(folder(), 'file')
     writeFileSync(file, '')
@@ -69,7 +69,7 @@ describe('RunFolder', () => {
     expect(() => new RunFolder(join(file, 'run'))).toThrow(/cannot write to .*got the file/)
   })
 
-  it('names damaged and foreign records', () => {
+  it('names damaged records and those of another version', () => {
     const dir = folder()
     const record = syntheticRecord()
     new RunFolder(dir).finish(record)

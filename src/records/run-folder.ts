@@ -1,6 +1,6 @@
 /**
- * `runs/<id>/` on disk. Rows of metrics are appended while the run goes on, so that a killed driver loses at most the last line; the other files are
- * written at its end.
+ * Reads and writes `runs/<id>/`. Metrics are appended during the run, so a killed driver loses at most the last line. The other files are
+ * written at the end.
  * @packageDocumentation
  */
 import { accessSync, appendFileSync, constants, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { objectIn } from './object-in.ts'
 import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary } from './record.ts'
 import { isTemporary, makeFolder, replaceFile } from './replace-file.ts'
 
-/** Files of a record; metrics.jsonl has one row a line. */
+/** The files of a record. metrics.jsonl has one row per line. */
 const files = {
   config: 'config.json',
   summary: 'summary.json',
@@ -20,30 +20,30 @@ const files = {
   trace: 'trace.json',
 } as const
 
-/** Models of a run, and pictures of their scores. */
+/** The models of a run, and the charts of their scores. */
 const learned = ['model.onnx', 'best.onnx', 'model.safetensors', 'confusion.svg', 'importance.svg'] as const
 
 /** Other files of a run: the checkpoint to resume from, and the options of its command. */
 const companions = ['checkpoint', 'command.json'] as const
 
-/** Names of the models of a record that was written over. It lies there until the new run has learned something, also if that run is killed and resumed. */
+/** Lists the models of an overwritten record. The file stays until the new run has a model, even if that run is killed and resumed. */
 const replacedFile = 'replaced.json'
 
-/** Folder in that of a run, for records that were there before: one each, named by the time at which its run began. */
+/** The subfolder for earlier records. Each is in a folder named after the start time of its run. */
 const earlierFolder = 'earlier'
 
-/** The file that stands where a folder, or one above it, should be. */
+/** Finds a file that has the path of the folder or of one of its parents. */
 function fileInTheWay(dir: string): string | undefined {
   let path = dir
   while (!existsSync(path) && dirname(path) !== path) path = dirname(path)
   return existsSync(path) && statSync(path).isFile() ? path : undefined
 }
 
-/** The folder of one run, while it is written. */
+/** Writes the folder of one run. */
 export class RunFolder {
   readonly dir: string
 
-  /** Makes the folder. @throws {ConfigError} when it cannot be written. */
+  /** Creates the folder. @throws {ConfigError} if it cannot be written */
   constructor(dir: string) {
     this.dir = dir
     try {
@@ -57,7 +57,10 @@ export class RunFolder {
     }
   }
 
-  /** Makes room for another record: moves what a run left here to `earlier/`, or removes it. Its models are removed later, by {@link removeReplaced}. */
+  /**
+   * Prepares the folder for a new record. `keep` moves the old one to `earlier/`. `remove` deletes it, except for its models, which
+   * {@link removeReplaced} deletes later.
+   */
   clear(how: 'keep' | 'remove'): void {
     const isThere = (name: string): boolean => existsSync(join(this.dir, name))
     if (!isThere(files.config)) return
@@ -75,7 +78,7 @@ export class RunFolder {
     for (const name of [...others, ...models]) renameSync(join(this.dir, name), join(aside, name))
   }
 
-  /** Removes the models of the record that was written over, except those `written` anew. To be called once the new run has learned something. */
+  /** Removes the models of the overwritten record, except those in `written`. Call it after the new run has saved a model. */
   removeReplaced(written: readonly string[]): void {
     const path = join(this.dir, replacedFile)
     if (!existsSync(path)) return
@@ -84,23 +87,23 @@ export class RunFolder {
     this.#remove(replacedFile)
   }
 
-  /** Starts the record, with the `earlier` rows that a resumed run goes on from. */
+  /** Starts the record. For a resumed run, `earlier` has the rows up to its checkpoint. */
   begin(config: RunConfig, earlier: readonly MetricRow[]): void {
     this.#writeJSON(files.config, config)
     this.#writeMetrics(earlier)
     for (const name of [files.summary, files.ranks, files.traffic, files.trace]) this.#remove(name)
   }
 
-  /** Appends one row. A folder that vanished meanwhile is no reason to lose a run: {@link finish} writes everything again, and says what it cannot. */
+  /** Appends one row. Errors are ignored, so that the run continues; {@link finish} writes all rows again and reports any error. */
   append(row: MetricRow): void {
     try {
       appendFileSync(join(this.dir, files.metrics), `${JSON.stringify(row)}\n`)
     } catch {
-      // Written at the end.
+      // `finish` writes the row.
     }
   }
 
-  /** Writes everything that is known at the end. */
+  /** Writes the complete record. */
   finish(record: RunRecord): void {
     this.#writeJSON(files.config, record.config)
     this.#writeJSON(files.ranks, record.ranks)
@@ -110,7 +113,7 @@ export class RunFolder {
     this.#writeJSON(files.summary, record.summary)
   }
 
-  /** Adds to the options in the configuration of a record that has been written; does nothing where there is none. */
+  /** Adds options to the configuration of an existing record. Does nothing if there is no record. */
   addOptions(options: Readonly<Record<string, unknown>>): void {
     const config = readConfig(this.dir)
     if (config) this.#writeJSON(files.config, { ...config, options: { ...config.options, ...options } })
@@ -133,7 +136,7 @@ export class RunFolder {
   }
 }
 
-/** Removes the files that a killed run has left incomplete in its folder and in that of its checkpoints. The caller holds the lock of the folder. */
+/** Removes the temporary files that a killed run left in its folder and its checkpoint folder. The caller must hold the lock. */
 export function removeIncomplete(dir: string): void {
   for (const folder of [dir, join(dir, 'checkpoint')]) {
     if (!existsSync(folder)) continue
@@ -141,7 +144,7 @@ export function removeIncomplete(dir: string): void {
   }
 }
 
-/** Reads a record back. @throws {DataError} naming the file that is missing, damaged or of another form. */
+/** Reads a record. @throws {DataError} naming the file that is missing, damaged or of another version */
 export function readRun(dir: string): RunRecord {
   const text = (name: string): string => {
     const path = join(dir, name)
@@ -151,13 +154,13 @@ export function readRun(dir: string): RunRecord {
   const json = <T>(name: string, isWhole: (value: Partial<T>) => boolean): T => {
     const value = objectIn(text(name)) as Partial<T> | undefined
     if (value === undefined || !isWhole(value))
-      throw new DataError(`run: ${join(dir, name)} is damaged (take a whole copy of it)`, { dir, name })
+      throw new DataError(`run: ${join(dir, name)} is damaged (restore it from a complete copy)`, { dir, name })
     return value as T
   }
   const config = json<RunConfig>(files.config, (value) => value.recordVersion !== undefined)
   if (config.recordVersion !== recordVersion) {
     throw new DataError(
-      `run: ${dir} has form ${config.recordVersion} — expected ${recordVersion} (read it with the version that wrote it)`,
+      `run: ${dir} has record version ${config.recordVersion} — expected ${recordVersion} (read it with the version of tutti that wrote it)`,
       { dir },
     )
   }
@@ -171,20 +174,23 @@ export function readRun(dir: string): RunRecord {
   }
 }
 
-/** Rows of a run, whether it has ended or not; none where it had written none. A last line that was cut off is left out. */
+/** The metric rows of a finished or unfinished run. An incomplete last line is skipped. */
 export function readMetrics(dir: string): MetricRow[] {
   const path = join(dir, files.metrics)
   if (!existsSync(path)) return []
   const lines = readFileSync(path, 'utf8').split('\n')
-  // What follows the last line break is empty, or a line that a killed driver began.
+  // The text after the last line break is empty, or an incomplete line from a killed driver.
   return lines.slice(0, -1).map((text, index) => {
     const row = objectIn(text)
     if (typeof row?.step === 'number' && typeof row.time === 'number') return row as MetricRow
     const line = index + 1
-    throw new DataError(`run: ${path} is damaged — line ${line} is no row of metrics (take a whole copy of it, or remove the line)`, {
-      path,
-      line,
-    })
+    throw new DataError(
+      `run: ${path} is damaged — line ${line} is not a row of metrics (restore the file from a complete copy, or remove the line)`,
+      {
+        path,
+        line,
+      },
+    )
   })
 }
 
@@ -194,13 +200,13 @@ export function readConfig(dir: string): RunConfig | undefined {
   return existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as RunConfig | undefined) : undefined
 }
 
-/** How a run ended, or undefined where it has not (or its driver was killed, or the file is damaged). */
+/** How a run ended. Undefined if it is still running, its driver was killed, or the file is damaged. */
 export function readSummary(dir: string): RunSummary | undefined {
   const path = join(dir, files.summary)
   return existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as RunSummary | undefined) : undefined
 }
 
-/** When the run of a configuration began, as a name; when the file was written, where it does not say. */
+/** The start time of a run as a folder name. If config.json has none, it uses the file's modification time. */
 function stampOf(path: string): string {
   const startedAt = objectIn(readFileSync(path, 'utf8'))?.startedAt
   const time = typeof startedAt === 'string' && /^[\d:.TZ-]+$/.test(startedAt) ? startedAt : statSync(path).mtime.toISOString()

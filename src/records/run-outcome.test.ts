@@ -5,7 +5,7 @@ import { declaredTarget, isFaulty, rankLoss } from './run-outcome.ts'
 const error = { code: 'PEER_LOST', message: 'mpi: rank 1 was lost', details: { ranks: [1] } } as const
 
 describe('rankLoss', () => {
-  it('grades how a run ended that lost a rank', () => {
+  it('grades the outcome of a run that lost a worker', () => {
     const ended = { paradigm: 'distributed', status: 'failed', error } as const
     expect(rankLoss(syntheticRecord({ ...ended, checkpoint: 'runs/a/checkpoint' }))).toMatchObject({
       level: 2,
@@ -22,14 +22,14 @@ describe('rankLoss', () => {
     })
   })
 
-  it('does not take other ends for a lost rank', () => {
+  it('does not count other failures as a lost worker', () => {
     expect(rankLoss(syntheticRecord())).toBeUndefined()
     expect(rankLoss(syntheticRecord({ status: 'failed', error: { code: 'CONFIG', message: 'no', details: {} } }))).toBeUndefined()
     expect(rankLoss(syntheticRecord({ status: 'interrupted', checkpoint: 'c' }))).toBeUndefined()
     expect(rankLoss(syntheticRecord({ options: { faults: [{ rank: 0, kind: 'slow', afterOperations: 1 }] } }))).toBeUndefined()
   })
 
-  it('sees injected faults in every form of the option', () => {
+  it('isFaulty detects every form of the option', () => {
     expect(isFaulty(syntheticRecord({ options: { fault: 'crash:1@100' } }).config)).toBe(true)
     expect(isFaulty(syntheticRecord({ options: { faults: [{ rank: 0, kind: 'slow', afterOperations: 1 }] } }).config)).toBe(true)
     expect(isFaulty(syntheticRecord({ options: { faults: [] } }).config)).toBe(false)
@@ -38,7 +38,7 @@ describe('rankLoss', () => {
 })
 
 describe('declaredTarget', () => {
-  it('reads the target of the deciding metric and no other', () => {
+  it('reads only the target of the main metric', () => {
     const target = (until: unknown) => declaredTarget(syntheticRecord({ options: { until } }).config)
     expect([
       target({ accuracy: 0.98 }),

@@ -1,17 +1,17 @@
 /**
- * How a run ended when something was lost, and what it was asked to reach, read from its configuration and summary.
+ * Reads from a record whether the run lost a worker, and which score it was meant to reach.
  * @packageDocumentation
  */
 import type { ErrorCode } from '../errors.ts'
 import type { RunConfig, RunRecord } from './record.ts'
 
-/** Outcome of a run that lost a rank: 3 it went on, 2 a checkpoint resumes it, 1 it ended with a typed error, 0 nothing is known. */
+/** The outcome of a run that lost a worker. `level` is 3 if it continued, 2 if it can resume, 1 if it ended with a typed error, else 0. */
 export interface RankLoss {
-  /** Ranks that were lost, as far as the record names them. */
+  /** The ranks of the lost workers, as far as the record names them. */
   readonly ranks: readonly number[]
   readonly injected: boolean
   readonly level: 0 | 1 | 2 | 3
-  /** Step at which the run ended, and the steps it had planned (0: unknown). */
+  /** The step at which the run ended. `plannedSteps` is 0 if unknown. */
   readonly step: number
   readonly plannedSteps: number
   readonly message?: string
@@ -42,7 +42,7 @@ function injectedFaults(config: RunConfig): Fault[] {
   })
 }
 
-/** What became of a run that lost a rank; undefined for a run that lost none. A slow rank is not a lost one. */
+/** The outcome of a run that lost a worker; undefined if it lost none. A slow worker does not count as lost. */
 export function rankLoss(record: RunRecord): RankLoss | undefined {
   const { config, summary } = record
   const faults = injectedFaults(config).filter((fault) => !fault.kind.startsWith('slow'))
@@ -68,7 +68,7 @@ function ranksIn(details: Readonly<Record<string, unknown>> | undefined): number
   return typeof details?.rank === 'number' ? [details.rank] : []
 }
 
-/** Value of the deciding metric that the run's `until` asks for (`{ accuracy: 0.98 }`, `{ metric: 0.98 }` or `'accuracy=0.98'`). */
+/** The score of the main metric that `until` asks for: `{ accuracy: 0.98 }`, `{ metric: 0.98 }` or `'accuracy=0.98'`. */
 export function declaredTarget(config: RunConfig): number | undefined {
   const until = config.options.until
   if (typeof until === 'string') {

@@ -4,18 +4,18 @@ import { StorageError } from '../errors.ts'
 import { isWriteError } from './replace-file.ts'
 import { unusedPath } from './unused-path.ts'
 
-/** A file that was saved in another place than the one that was asked for. */
+/** A file that could not be saved at the requested path. */
 export interface Rescued {
-  /** Where it is now; undefined if no place had room. */
+  /** The path that was used instead; undefined if no folder had room. */
   readonly path: string | undefined
   readonly error: StorageError
 }
 
 /**
- * Saves the result of long work, such as a trained model. If it cannot be written to `path`, it is written to the working folder, the home folder or the folder for
- * temporary files instead.
+ * Saves the result of long work, such as a trained model. If `path` cannot be written, it tries the working folder, the home folder and the
+ * folder for temporary files.
  * @param save - Writes the file, as `model.save` does
- * @returns undefined if the file is where it belongs
+ * @returns undefined if the file was saved at `path`
  */
 export function saveSomewhere(path: string, save: (path: string) => void): Rescued | undefined {
   try {
@@ -42,7 +42,7 @@ function isSaved(path: string, save: (path: string) => void): boolean {
   }
 }
 
-/** A name for the file that tells which run it is from, and that no other file has: `my-run-model.onnx`. */
+/** An unused path whose name includes the run folder's name: `my-run-model.onnx`. */
 function freeName(folder: string, path: string): string {
   const extension = extname(path)
   return unusedPath(join(folder, `${basename(dirname(resolve(path)))}-${basename(path, extension)}`), extension)

@@ -3,7 +3,7 @@ import { syntheticRecord } from '../../tests/compare/synthetic-record.ts'
 import type { RankRecord, RunRecord } from './record.ts'
 import { stepCheck } from './step-check.ts'
 
-/** Two ranks, steps as [compute, communicate, wait] in seconds. */
+/** A record with two workers. Each step is [compute, communicate, wait] in seconds. */
 function recordOf(
   a: readonly (readonly [number, number, number])[],
   b: readonly (readonly [number, number, number])[],
@@ -19,7 +19,7 @@ function recordOf(
 }
 
 describe('T_step = max(T_rank)', () => {
-  it('takes the slowest rank of every step, not the slowest on average', () => {
+  it('takes the slowest worker of each step, not the slowest on average', () => {
     const check = stepCheck(
       recordOf(
         [
@@ -69,7 +69,7 @@ describe('T_step = max(T_rank)', () => {
     expect(check?.residual).toBeCloseTo(0.4, 12)
   })
 
-  it('never books more waiting than the train clock holds, even where steps of ranks overlap', () => {
+  it('never counts more waiting than fits on the train clock, even if the steps of workers overlap', () => {
     const check = stepCheck(
       recordOf(
         [
@@ -87,7 +87,7 @@ describe('T_step = max(T_rank)', () => {
     expect(check?.outsideSeconds).toBeCloseTo(0.1, 12)
   })
 
-  it('looks only at steps that every rank sampled', () => {
+  it('uses only the steps that every worker sampled', () => {
     const record = recordOf(
       [
         [1, 0, 0],
@@ -99,7 +99,7 @@ describe('T_step = max(T_rank)', () => {
     expect(stepCheck(record)?.sampledSteps).toBe(1)
   })
 
-  it('falls back to totals, and says so by zero sampled steps', () => {
+  it('falls back to totals, and then reports zero sampled steps', () => {
     const record = syntheticRecord({ paradigm: 'distributed' })
     const check = stepCheck({ ...record, ranks: record.ranks.map((rank) => ({ ...rank, stepTimes: [] })) })
     expect(check?.sampledSteps).toBe(0)
@@ -107,7 +107,7 @@ describe('T_step = max(T_rank)', () => {
     expect(check?.residual).toBeLessThan(0.1)
   })
 
-  it('knows asynchronous runs by their staleness, and runs without steps', () => {
+  it('detects asynchronous runs by their staleness, and returns undefined without steps', () => {
     expect(stepCheck(syntheticRecord({ paradigm: 'parallel', asynchronous: true }))?.synchronous).toBe(false)
     expect(stepCheck(syntheticRecord({ paradigm: 'parallel' }))?.synchronous).toBe(true)
     expect(stepCheck({ ...syntheticRecord(), ranks: [] })).toBeUndefined()

@@ -1,15 +1,15 @@
 /**
- * Is a step as long as its slowest rank needs? A parallel job lasts as long as its longest part, T = max(T_1, …, T_n). Here:
+ * Checks whether a step takes as long as its slowest worker, T = max(T_1, …, T_n):
  *
- *   T_rank = compute + communicate        what a rank does itself
- *   T_step = train clock / steps          what a step lasts
+ *   T_rank = compute + communicate        a worker's own work
+ *   T_step = train clock / steps          the duration of a step
  *
  *   T_step ──────────────────────────────────────────────┐
  *   │ max(T_rank)             │ waiting  │ outside        │
  *
- * `waiting`: the rank that was longest in the step still waited (latency, arrival in turn); `outside`: between instructions, which
- * no rank booked as work or waiting. Ranks that do not wait for each other (asynchronous systems) have no common step. A lone rank
- * exchanges nothing: what it booked on collectives of one is `outside`.
+ * `waiting` is the time that even the slowest worker waited, such as for latency. `outside` is the time between instructions, which counts
+ * as neither work nor waiting. In asynchronous systems, workers have no common step. A single worker does not communicate, so its time in
+ * collectives counts as `outside`.
  * @packageDocumentation
  */
 import type { RunRecord } from './record.ts'
@@ -17,21 +17,21 @@ import { mean } from '../statistics.ts'
 
 /** The check of one run, in seconds; `residual` = (T_step − max(T_rank)) / T_step. */
 export interface StepCheck {
-  /** Steps with a row for every rank; 0 when only totals are known. */
+  /** Number of steps that all workers sampled; 0 if only totals are known. */
   readonly sampledSteps: number
   readonly stepSeconds: number
   readonly slowestSeconds: number
   readonly waitSeconds: number
   readonly outsideSeconds: number
   readonly residual: number
-  /** Rank that was slowest most often, and in which share of the sampled steps. */
+  /** The worker that was slowest most often. `slowestShare` is the fraction of the sampled steps in which it was. */
   readonly slowestRank: number
   readonly slowestShare: number
-  /** False when gradients were computed on old parameters: then ranks have no common step. */
+  /** False if gradients were computed on stale parameters, in which case the workers have no common step. */
   readonly synchronous: boolean
 }
 
-/** Checks T_step = max(T_rank) on the sampled steps of a record; undefined when no rank took a step. */
+/** Checks T_step = max(T_rank) on the sampled steps of a record. Returns undefined if no worker took a step. */
 export function stepCheck(record: RunRecord): StepCheck | undefined {
   const steps = Math.max(0, ...record.ranks.map((rank) => rank.steps))
   const trainSeconds = record.summary.trainSeconds
@@ -39,8 +39,8 @@ export function stepCheck(record: RunRecord): StepCheck | undefined {
   const stepSeconds = trainSeconds / steps
   const synchronous = !record.ranks.some((rank) => Object.keys(rank.staleness ?? {}).some((updates) => Number(updates) > 0))
   const sampled = perStep(record)
-  const { own, lived, slowestRank, slowestShare } = sampled.length > 0 ? fromSteps(sampled) : fromTotals(record, steps)
-  const waitSeconds = Math.max(0, lived - own)
+  const { own, elapsed, slowestRank, slowestShare } = sampled.length > 0 ? fromSteps(sampled) : fromTotals(record, steps)
+  const waitSeconds = Math.max(0, elapsed - own)
   return {
     sampledSteps: sampled.length,
     stepSeconds,
@@ -57,17 +57,17 @@ export function stepCheck(record: RunRecord): StepCheck | undefined {
 interface RankTime {
   readonly rank: number
   readonly own: number
-  readonly lived: number
+  readonly elapsed: number
 }
 
-/** Times of every rank in each step that all ranks sampled. */
+/** The times of all workers, for each step that they all sampled. */
 function perStep(record: RunRecord): RankTime[][] {
   const bySteps = new Map<number, RankTime[]>()
   for (const { rank, stepTimes } of record.ranks) {
     for (const [step, compute, moving, waiting] of stepTimes) {
       const times = bySteps.get(step) ?? []
       const [communicate, wait] = record.config.workers === 1 ? [0, 0] : [moving, waiting]
-      times.push({ rank, own: compute + communicate, lived: compute + communicate + wait })
+      times.push({ rank, own: compute + communicate, elapsed: compute + communicate + wait })
       bySteps.set(step, times)
     }
   }
@@ -85,26 +85,26 @@ function fromSteps(sampled: readonly RankTime[][]) {
   const [slowestRank, steps] = [...wins].reduce((best, entry) => (entry[1] > best[1] ? entry : best))
   return {
     own: mean(slowest.map((time) => time.own)),
-    lived: longestLived(sampled),
+    elapsed: longestElapsed(sampled),
     slowestRank,
     slowestShare: steps / sampled.length,
   }
 }
 
-/** The rank whose steps are longest on average, waiting included: its sum cannot exceed the train clock, a sum of maxima could. */
-function longestLived(sampled: readonly RankTime[][]): number {
+/** The longest mean step time of any worker, including waiting. Unlike a mean of maxima, it cannot exceed the train clock. */
+function longestElapsed(sampled: readonly RankTime[][]): number {
   const sums = new Map<number, number>()
-  for (const { rank, lived } of sampled.flat()) sums.set(rank, (sums.get(rank) ?? 0) + lived)
+  for (const { rank, elapsed } of sampled.flat()) sums.set(rank, (sums.get(rank) ?? 0) + elapsed)
   return Math.max(...sums.values()) / sampled.length
 }
 
-/** Without rows per step, the totals give a lower bound: the maximum of sums is at most the sum of the maxima. */
+/** Without sampled steps, the totals give a lower bound, because the maximum of sums is at most the sum of maxima. */
 function fromTotals(record: RunRecord, steps: number) {
   const totals = record.ranks.map((rank) => {
     const [communicate, wait] = record.config.workers === 1 ? [0, 0] : [rank.communicateSeconds, rank.waitSeconds]
     const own = (rank.computeSeconds + communicate) / steps
-    return { rank: rank.rank, own, lived: own + wait / steps }
+    return { rank: rank.rank, own, elapsed: own + wait / steps }
   })
   const slowest = slowestOf(totals)
-  return { own: slowest.own, lived: Math.max(...totals.map((time) => time.lived)), slowestRank: slowest.rank, slowestShare: 1 }
+  return { own: slowest.own, elapsed: Math.max(...totals.map((time) => time.elapsed)), slowestRank: slowest.rank, slowestShare: 1 }
 }

@@ -3,7 +3,7 @@ import { syntheticRecord } from '../../tests/compare/synthetic-record.ts'
 import { summarizeRun } from './summary.ts'
 
 describe('summarizeRun', () => {
-  it('takes bytes and rounds per worker and step from the traffic of a ring', () => {
+  it('computes bytes and rounds per worker and step from the traffic of a ring', () => {
     const row = summarizeRun(syntheticRecord({ paradigm: 'distributed', processes: 4, gradientBytes: 1000, rows: 12_800, epochs: 2 }))
     expect(row.steps).toBe(200)
     const allReduce = row.phases.find((phase) => phase.phase === 'allReduce')
@@ -13,7 +13,7 @@ describe('summarizeRun', () => {
     expect(row.busiestWorkerBytes).toBeCloseTo(1505, 9)
   })
 
-  it('leaves scores and checkpoints out of what a step sends, and lists them', () => {
+  it('lists evaluation and checkpoint traffic, but excludes it from the bytes per step', () => {
     const record = syntheticRecord({ paradigm: 'distributed' })
     const scores = { from: 1, to: 0, phase: 'assemble', bytes: 1e9, messages: 1 }
     const row = summarizeRun({ ...record, traffic: { ...record.traffic, links: [...record.traffic.links, scores] } })
@@ -39,14 +39,14 @@ describe('summarizeRun', () => {
     expect(summarizeRun(twoHosts)).toMatchObject({ peakBytesPerHost: perProcess, hosts: 2, ranksPerHost: 2 })
   })
 
-  it('shares of a rank add up to its train time', () => {
+  it('the time shares of a worker add up to 1', () => {
     for (const rank of summarizeRun(syntheticRecord({ paradigm: 'distributed' })).ranks) {
       expect(rank.compute + rank.communicate + rank.wait + rank.rest).toBeCloseTo(1, 9)
       expect(rank.rest).toBeGreaterThanOrEqual(0)
     }
   })
 
-  it('books what a lone rank spends on exchanges with nobody as rest', () => {
+  it('counts the time of a single worker in collectives as rest', () => {
     const record = syntheticRecord()
     const [rank] = record.ranks
     const seconds = 0.1 * (rank?.trainSeconds ?? 0)
@@ -57,7 +57,7 @@ describe('summarizeRun', () => {
     expect(row.ranks[0]?.rest).toBeGreaterThan(0)
   })
 
-  it('prefers test snapshots, and makes one of the final metric where there are none', () => {
+  it('prefers test evaluations, and uses the final metric if there are none', () => {
     const record = syntheticRecord({ evaluations: 3 })
     const noise = { kind: 'evaluation', split: 'train', step: 1, epoch: 1, samples: 1, time: 1, metric: 0.1 } as const
     expect(summarizeRun({ ...record, metrics: [noise, ...record.metrics] }).curve).toHaveLength(3)
@@ -67,7 +67,7 @@ describe('summarizeRun', () => {
     ])
   })
 
-  it('survives a run that failed before it recorded anything', () => {
+  it('handles a run that failed before it recorded anything', () => {
     const record = syntheticRecord({ paradigm: 'distributed', status: 'failed' })
     const row = summarizeRun({
       ...record,

@@ -1,5 +1,5 @@
 /**
- * One run as one row: what a record says, reduced to the figures that tables, charts and verdicts use. Pure; seconds and bytes.
+ * Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes.
  * @packageDocumentation
  */
 import type { ErrorJSON } from '../errors.ts'
@@ -9,10 +9,10 @@ import { type RankLoss, declaredTarget, isFaulty, rankLoss } from './run-outcome
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../statistics.ts'
 
-/** How ranks are spread over processes and threads. */
+/** Whether the workers are threads, processes or both. */
 export type Paradigm = RunConfig['paradigm']
 
-/** One scored snapshot. `time` is the train clock in seconds. */
+/** One evaluation. `time` is the train clock in seconds. */
 export interface CurvePoint {
   readonly time: number
   readonly epoch: number
@@ -28,7 +28,7 @@ export interface PhaseTraffic {
   readonly waitSeconds: number
 }
 
-/** Where the train time of one rank went; `rest` is the executor itself, and what a lone rank spends on exchanges with nobody. */
+/** The fractions of one worker's train time. `rest` is executor overhead, plus the time in collectives if there is only one worker. */
 export interface RankShare {
   readonly rank: number
   readonly host: string
@@ -39,7 +39,7 @@ export interface RankShare {
   readonly rest: number
 }
 
-/** A run in figures; the rows of `results.json`. */
+/** The summary of a run, which is one row of `results.json`. */
 export interface RunRow {
   readonly id: string
   readonly workload: string
@@ -54,17 +54,17 @@ export interface RunRow {
   readonly hosts: number
   readonly seed: number
   readonly globalBatchSize?: number
-  /** Link shaping that the run was given, as its option was written. */
+  /** The simulated network, as given in the run's options. */
   readonly network?: string
   readonly startedAt: string
   readonly status: RunRecord['summary']['status']
   readonly error?: ErrorJSON
   readonly checkpoint?: string
-  /** True when faults were injected: such a run is not compared for cost. */
+  /** Whether faults were injected. Such a run is excluded from cost comparisons. */
   readonly faulty: boolean
-  /** Present when the run lost a rank (injected or not). */
+  /** Present if the run lost a worker, through an injected fault or otherwise. */
   readonly loss?: RankLoss
-  /** Most ranks on one machine, and that machine's cores; more ranks than cores share them. */
+  /** The largest number of workers on one machine. If it exceeds `cores`, workers share cores. */
   readonly ranksPerHost: number
   readonly cores: number
   readonly steps: number
@@ -80,26 +80,26 @@ export interface RunRow {
   readonly better: 'higher' | 'lower'
   readonly finalMetric?: number
   readonly finalLoss?: number
-  /** Target that the run's `until` names for its metric. */
+  /** The score that the run's `until` asks for. */
   readonly target?: number
   readonly curve: readonly CurvePoint[]
-  /** What all ranks together send to learn, per step; `bytesBetweenProcesses` is the part that leaves a process. */
+  /** Bytes that all workers send per step for training. `bytesBetweenProcesses` is the part that leaves a process. */
   readonly bytesPerStep: number
   readonly bytesBetweenProcesses: number
   readonly messagesPerStep: number
-  /** Mean over workers, and the busiest worker, of bytes sent per step. */
+  /** Mean bytes that a worker sends per step. `busiestWorkerBytes` is the maximum. */
   readonly bytesPerWorkerStep: number
   readonly busiestWorkerBytes: number
   readonly roundsPerWorkerStep: number
   readonly phases: readonly PhaseTraffic[]
-  /** Mean shares of the train time over the ranks. */
+  /** Fractions of the train time, averaged over the workers. */
   readonly communicateShare: number
   readonly waitShare: number
   readonly ranks: readonly RankShare[]
   readonly stepCheck?: StepCheck
 }
 
-/** The row of a record. */
+/** Summarises a record. */
 export function summarizeRun(record: RunRecord): RunRow {
   const { config, summary } = record
   const loss = rankLoss(record)
@@ -118,7 +118,7 @@ export function summarizeRun(record: RunRecord): RunRow {
     workers: config.workers,
     processes: config.processes,
     threadsPerProcess: config.threadsPerProcess,
-    // A rank that was lost before it reported has no host.
+    // A worker that was lost before it reported has no host.
     hosts: Math.max(1, new Set(record.ranks.flatMap((rank) => (rank.host === '' ? [] : [rank.host]))).size),
     seed: config.seed,
     ...(config.globalBatchSize === undefined ? {} : { globalBatchSize: config.globalBatchSize }),
@@ -152,7 +152,7 @@ export function summarizeRun(record: RunRecord): RunRow {
 
 const splits = ['validation', 'test', 'train'] as const
 
-/** Scored snapshots on the best split there is; a single point at the end when only the final metric is known. */
+/** The evaluations on the first available of `splits`. If only the final score is known, the curve has a single point. */
 function curveOf(record: RunRecord): CurvePoint[] {
   const evaluations = record.metrics.filter((row): row is Extract<MetricRow, { kind: 'evaluation' }> => row.kind === 'evaluation')
   const split = splits.find((name) => evaluations.some((row) => row.split === name))
@@ -178,7 +178,7 @@ function ranksPerHost(record: RunRecord): number {
   return Math.max(...perHost.values(), record.ranks.length === 0 ? record.config.workers : 0)
 }
 
-/** Ranks of one process report the same resident size, so each process counts once. */
+/** Workers in one process report the same resident size, so each process counts once. */
 function peakMemory(record: RunRecord): { peakBytesPerHost: number; peakBytesPerProcess: number } {
   const processes = new Map<string, { host: string; bytes: number }>()
   for (const { host, pid, peakRssBytes } of record.ranks) {
@@ -194,10 +194,12 @@ function peakMemory(record: RunRecord): { peakBytesPerHost: number; peakBytesPer
   }
 }
 
-/** What ranks tell each other so that a run is scored and saved: how often that happens says nothing of the system. */
+/** The phases for starting, evaluating and saving a run. Their traffic does not depend on the system, so the totals exclude it. */
 const besideLearning: ReadonlySet<string> = new Set(['start', 'evaluate', 'assemble', 'checkpoint'])
 
-/** Bytes are counted on the sending side; consecutive ranks share a process. The totals are those of learning, `phases` has everything. */
+/**
+ * Bytes are counted at the sender, and consecutive ranks share a process. The totals cover only training, while `phases` covers everything.
+ */
 function trafficOf(record: RunRecord) {
   const { config, traffic } = record
   const steps = Math.max(1, record.summary.steps - (record.summary.resumedAt ?? 0))

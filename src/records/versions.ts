@@ -6,7 +6,7 @@ import { onnxruntimePackage } from '../memory/vendored-packages.ts'
 
 /** The version of this package. */
 export function packageVersion(): string {
-  // By its own name, so that it is found from the sources, from dist/ and from any other folder that a build goes to.
+  // The package resolves itself by name, which works from src/, from dist/ and from any other build folder.
   try {
     return (createRequire(import.meta.url)('tutti/package.json') as { version: string }).version
   } catch {
@@ -16,7 +16,7 @@ export function packageVersion(): string {
 
 let installed: Readonly<Record<string, string>> | undefined
 
-/** Versions of Node, of this package and of the native packages under it, for records and reports. Loads nothing native, and looks once a process. */
+/** The versions of Node, tutti and its native packages, for records and reports. It loads no native code, and caches the result. */
 export function installedVersions(): Readonly<Record<string, string>> {
   installed ??= {
     tutti: packageVersion(),
@@ -27,7 +27,7 @@ export function installedVersions(): Readonly<Record<string, string>> {
   return installed
 }
 
-/** Read from the file, because `exports` of a package may hide its package.json. */
+/** Reads the file directly, because the `exports` of a package may hide its package.json. */
 function versionOf(name: string): string {
   try {
     const require = createRequire(import.meta.url)

@@ -10,43 +10,42 @@ import type { ArenaKind } from './ort.ts'
 import { compilePartitioned } from './partition/partitioned.ts'
 
 /**
- * What runs a graph. `onnxruntime`: ONNX Runtime alone. `onednn`: convolutions, large products of
- * matrices and what lies around them on oneDNN, the rest on ONNX Runtime.
- * `auto`: the faster of the two, by a measurement that is made once for each graph and machine. `reference`: the plain interpreter in float64
- * that the tests trust.
+ * The backends that can execute a graph. `onnxruntime` uses ONNX Runtime alone. `onednn` runs convolutions, large matrix products and the
+ * operators around them on oneDNN, and the rest on ONNX Runtime. `auto` takes the faster of the two, measured once per graph and machine.
+ * `reference` is a simple float64 interpreter for tests.
  */
 export const driverNames = ['onnxruntime', 'onednn', 'auto', 'reference'] as const
 
-/** Name of a driver. */
+/** Name of a backend. */
 export type DriverName = (typeof driverNames)[number]
 
 /** Options of {@link compile}. */
 export interface CompileOptions {
-  /** What `'batch'` becomes. One executable per distinct batch size. */
+  /** The value of `'batch'`. Each batch size needs its own executable. */
   readonly batchSize: number
-  /** Default `'onnxruntime'`. */
+  /** The backend (default: `'onnxruntime'`). */
   readonly driver?: DriverName
-  /** An earlier choice (of another rank, or from a checkpoint), in place of `driver`. */
+  /** An earlier backend choice, such as from another worker or a checkpoint. It overrides `driver`. */
   readonly plan?: DriverPlan
-  /** Threads inside one operator (default 1: parallelism comes from ranks). */
+  /** Number of threads that compute one operator (default: 1, because the workers already run in parallel). */
   readonly intraOpThreads?: number
   /**
-   * Where intermediate values lie (default `own`). `shared` for the segments of a cut model, which run one after the other: together they
-   * then need what the uncut model needs.
+   * Where intermediate values are allocated (default: `own`). Use `shared` for the segments of a cut model. They run one at a time, so
+   * together they then need only as much memory as the uncut model.
    */
   readonly arena?: ArenaKind
 }
 
-/** What a driver is told: the options with their defaults. */
+/** The options for a backend, with defaults applied. */
 export interface DriverOptions {
   readonly intraOpThreads: number
   readonly arena: ArenaKind
 }
 
 /**
- * Prepares a graph for one batch size. On a rank's thread what is left open is closed when the run is over.
- * @throws {ConfigError} CONFIG when the batch size is not a positive integer
- * @throws {BackendError} BACKEND when the native runtime refuses the graph, or oneDNN is asked for and not installed
+ * Compiles a graph for one batch size. On a worker's thread, executables that are still open are closed when the run ends.
+ * @throws {ConfigError} CONFIG if the batch size is not a positive integer
+ * @throws {BackendError} BACKEND if the backend rejects the graph, or if oneDNN is requested but not installed
  */
 export async function compile(graph: Graph, options: CompileOptions): Promise<Executable> {
   const { batchSize, plan, intraOpThreads = 1, arena = 'own' } = options
@@ -71,7 +70,7 @@ function compileFor(
   }
 }
 
-/** A segment of a cut graph whose edges have layouts must agree with the other segments, so it cannot choose for itself. */
+/** A segment whose edges have layouts must agree with the other segments, so it always uses ONNX Runtime. */
 async function autoPlan(graph: Graph, batchSize: number, intraOpThreads: number): Promise<DriverPlan> {
   const isTied = [...graph.inputs, ...graph.outputs].some(({ name }) => graph.layouts?.[name] !== undefined)
   return isTied ? { driver: 'onnxruntime' } : choosePlan(graph, { batchSize, intraOpThreads })

@@ -37,7 +37,7 @@ function arrays(rows = 2) {
 
 const relus = [1, 2, 3, 0, 0.5, 2]
 
-describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('driver %s', (driver: DriverName) => {
+describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('backend %s', (driver: DriverName) => {
   test('describes inputs and outputs with concrete shapes', async () => {
     await using executable = await compile(sample(), { batchSize: 2, driver })
     expect(executable.inputs).toEqual([
@@ -54,7 +54,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     ])
   })
 
-  test('writes outputs in place and reads inputs anew in every run', async () => {
+  test('writes outputs in place and reads the current inputs in every run', async () => {
     await using executable = await compile(sample(), { batchSize: 2, driver })
     const buffers = arrays()
     const bound = executable.bind(buffers)
@@ -68,7 +68,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     expect([buffers.total[0], buffers.hits[0]]).toEqual([0, 2])
   })
 
-  test('keeps several bindings apart', async () => {
+  test('supports several independent bindings', async () => {
     await using executable = await compile(sample(), { batchSize: 2, driver })
     const [first, second] = [arrays(), arrays()]
     second.x.fill(1)
@@ -98,7 +98,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     expect([...new Float32Array(memory.buffer, 1024, 6)]).toEqual(relus)
   })
 
-  test('refuses arrays that are missing, of another kind or of another length, by name', async () => {
+  test('names an array that is missing or has the wrong dtype or length', async () => {
     await using executable = await compile(sample(), { batchSize: 2, driver })
     const { target: _, ...incomplete } = arrays()
     expect(() => executable.bind(incomplete)).toThrow(new ConfigError('bind: there is no array for target — expected int32 of length 2'))
@@ -108,7 +108,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     )
   })
 
-  test('closes once and refuses to run afterwards', async () => {
+  test('can be closed twice, and cannot run afterwards', async () => {
     const executable = await compile(sample(), { batchSize: 2, driver })
     const bound = executable.bind(arrays())
     await executable.close()
@@ -116,7 +116,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     await expect(bound.run()).rejects.toThrow(BackendError)
   })
 
-  test('refuses batch sizes that are no positive integer', async () => {
+  test('rejects batch sizes that are not positive integers', async () => {
     for (const batchSize of [0, -1, 1.5, Number.NaN]) await expect(compile(sample(), { batchSize, driver })).rejects.toThrow(ConfigError)
   })
 })

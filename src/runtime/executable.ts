@@ -10,37 +10,37 @@ export interface TensorInfo {
   readonly length: number
 }
 
-/** Typed arrays by the name of the input or output that they serve. */
+/** Typed arrays by input or output name. */
 export type Buffers = Readonly<Record<string, NumericArray>>
 
 /**
- * A graph that is ready to run at one batch size. Close it to give back the driver's memory; `await using` does.
- * Not shared between threads: every thread compiles its own.
+ * A compiled graph for one batch size. Close it or declare it with `await using` to free its native memory. It cannot be shared between
+ * threads.
  */
 export interface Executable extends AsyncDisposable {
   readonly inputs: readonly TensorInfo[]
   readonly outputs: readonly TensorInfo[]
-  /** What it was compiled for: given to `compile` as `plan`, it makes one that computes the same bits. Absent for the reference. */
+  /** The backend choice. Pass it to `compile` as `plan` to get bit-identical results. Absent for the reference backend. */
   readonly plan?: DriverPlan
   /**
-   * Fixes the arrays that runs read and write. Several bindings may exist at once (double buffering). Arrays may live anywhere,
-   * shared segments included (through their aliased `ArrayBuffer`); additional entries are ignored.
-   * @throws {ConfigError} CONFIG when an array is missing
-   * @throws {DTypeError} DTYPE when an array has other elements
-   * @throws {ShapeError} SHAPE when an array has another length
+   * Binds the arrays that runs read and write. Several bindings may exist at once, such as for double buffering. Arrays may be in shared
+   * segments, through their aliased `ArrayBuffer`. Extra entries are ignored.
+   * @throws {ConfigError} CONFIG if an array is missing
+   * @throws {DTypeError} DTYPE if an array has the wrong dtype
+   * @throws {ShapeError} SHAPE if an array has the wrong length
    */
   bind(buffers: Buffers): Bound
-  /** Releases native memory. Idempotent; bindings cannot run afterwards. */
+  /** Frees the native memory, after which bindings cannot run. Can be called more than once. */
   close(): Promise<void>
 }
 
 /** An {@link Executable} with its arrays. */
 export interface Bound {
   /**
-   * Reads the bound inputs as they are now and writes the bound outputs in place. Blocks the calling thread although it returns a
-   * promise; about every ten milliseconds it lets the event loop have a turn before it resolves, so that timers, messages and signals are
-   * not starved by a loop of runs. One run at a time for each executable.
-   * @throws {BackendError} BACKEND when the native runtime fails or the executable is closed
+   * Reads the bound inputs and writes the bound outputs in place. It blocks the calling thread, although it returns a promise. About every
+   * 10 ms it yields to the event loop, so that a loop of runs does not starve timers, messages and signals. An executable supports only one
+   * run at a time.
+   * @throws {BackendError} BACKEND if the backend fails or the executable is closed
    */
   run(): Promise<void>
 }

@@ -11,15 +11,18 @@ import { OnnxBuilder } from './onnx.ts'
 export interface LowerOptions {
   /** See {@link LowerContext.target}. */
   readonly target: 'native' | 'portable'
-  /** ONNX names of the graph's inputs, where they are not to keep their own; those in `initializers` become stored tensors. */
+  /** Maps the name of an input to its ONNX name (default: unchanged). */
   readonly rename?: (input: string) => string
   /** Values of inputs that are stored in the file instead of being fed. */
   readonly initializers?: Readonly<Record<string, Float32Array>>
-  /** Nodes that compute inputs of the graph, and by which name each. Outputs are then values for nodes behind the graph, and get their names from `rename`. */
+  /**
+   * Embeds the graph in an existing ONNX graph. `inputs` names the ONNX values that feed it. Its outputs become inner values, named by
+   * `rename`.
+   */
   readonly within?: { readonly onnx: OnnxBuilder; readonly inputs: Readonly<Record<string, string>> }
 }
 
-/** An operator graph as ONNX nodes, each node by the lowering of its operator. */
+/** Converts an operator graph to ONNX nodes, using the lowering rule of each operator. */
 export function lowerGraph(graph: Graph, options: LowerOptions): OnnxBuilder {
   const { target, rename = (name) => name, initializers = {}, within } = options
   const lowering = new Lowering(graph, target, within?.onnx)
@@ -32,7 +35,7 @@ export function lowerGraph(graph: Graph, options: LowerOptions): OnnxBuilder {
   return lowering.onnx
 }
 
-/** State of one lowering: ONNX names of the values so far, by layout. */
+/** The state of one lowering. */
 class Lowering {
   readonly onnx: OnnxBuilder
   readonly #types: Map<string, TensorType>
@@ -42,7 +45,7 @@ class Lowering {
   /** ONNX names by value and layout; the first entry is the one that was computed. */
   readonly #names = new Map<string, Map<Layout | undefined, string>>()
   readonly #shared = new Map<string, unknown>()
-  /** An input that is fed, and its dim that grows with the batch. */
+  /** An input with a batch dimension, from which an exported graph reads the batch size. */
   #rows: { readonly name: string; readonly dim: number; readonly perSample: number } | undefined
 
   constructor(graph: Graph, target: LowerOptions['target'], onnx = new OnnxBuilder()) {
@@ -65,7 +68,7 @@ class Lowering {
 
   node(node: Graph['nodes'][0]): void {
     const layout = this.#layouts[node.id]
-    // Read one by one: whoever reads an input in its layout shall not have it converted.
+    // Getters convert lazily, so an input that the rule reads in its own layout is never converted.
     const inputs: string[] = []
     node.inputs.forEach((id, i) => {
       Object.defineProperty(inputs, i, { get: () => this.#stored(id, undefined), enumerable: true })
@@ -92,17 +95,17 @@ class Lowering {
     this.#names.set(node.id, new Map([[layout, name]]))
   }
 
-  /** Every output gets a node of its own name: one value may serve several outputs, or be an input. */
+  /** Every output gets its own Identity node, because a value may be several outputs, or an input. */
   output({ name, value, shape, dtype }: Graph['outputs'][0], innerName?: string): void {
     this.onnx.node('Identity', [this.#stored(value, this.#layouts[name])], {}, [innerName ?? name])
     if (innerName !== undefined) return
     this.onnx.output(name, this.#storedShape(name, shape), dtype)
   }
 
-  /** A value in a layout; converted once where it is stored otherwise. */
+  /** The ONNX name of a value in a layout. Each conversion is emitted only once. */
   #stored(id: string, layout: Layout | undefined): string {
     const names = this.#names.get(id)
-    if (names === undefined) throw new ConfigError(`lower: there is no value ${id} — expected a complete graph`)
+    if (names === undefined) throw new ConfigError(`lower: unknown value ${id} — expected a complete graph`)
     const existing = names.get(layout)
     if (existing !== undefined) return existing
     const [[from, name]] = names as unknown as [[Layout | undefined, string]]
@@ -113,7 +116,7 @@ class Lowering {
     return names.get(layout) as string
   }
 
-  /** Out of a layout, or into it. */
+  /** Converts to a layout, or back to the plain layout if `isBack` is set. */
   #convert(name: string, shape: readonly number[], layout: Layout | undefined, isBack: boolean): string {
     if (layout === 'transposed') return this.#emit('Transpose', [name], { perm: [1, 0] })
     const side = layout ?? 1
@@ -136,7 +139,7 @@ class Lowering {
     return side === 1 ? deep : this.#emit('DepthToSpace', [deep], { blocksize: side })
   }
 
-  /** Values travel between the segments of a cut graph as they are stored. */
+  /** Edges between the segments of a cut graph keep their layouts. */
   #storedShape(name: string, shape: TensorType['shape']): TensorType['shape'] {
     const layout = this.#layouts[name]
     return layout === undefined ? shape : storedShape(shape.map(Number), layout)
@@ -157,7 +160,7 @@ class Lowering {
     const extents = (values: readonly number[]): string => this.onnx.constant(values, [values.length], 'int64')
     const rows = this.#rows
     if (!shape.some(isBatchDim)) return extents(shape.map(Number))
-    if (rows === undefined) throw new ConfigError('lower: no input has rows — expected one that grows with the batch')
+    if (rows === undefined) throw new ConfigError('lower: no input has a batch dimension — expected at least one')
     const batch = this.#once('batch extent', () => {
       const extent = this.#emit('Gather', [this.#emit('Shape', [rows.name]), extents([rows.dim])], { axis: 0 })
       return rows.perSample === 1 ? extent : this.#emit('Div', [extent, extents([rows.perSample])])
@@ -174,7 +177,7 @@ class Lowering {
 
   #typeOf(id: string): TensorType {
     const type = this.#types.get(id)
-    if (type === undefined) throw new ConfigError(`lower: there is no value ${id} — expected a complete graph`)
+    if (type === undefined) throw new ConfigError(`lower: unknown value ${id} — expected a complete graph`)
     return type
   }
 }

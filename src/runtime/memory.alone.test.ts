@@ -20,7 +20,7 @@ const collect = runInNewContext('gc') as () => void
 
 const drivers = hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime'] as const)
 
-/** relu(x · w), or of a convolution where oneDNN is to compute it. */
+/** relu(x · w). For oneDNN, the product is a convolution. */
 function smallGraph(driver: (typeof drivers)[number]): Graph {
   const builder = new GraphBuilder()
   const isImage = driver === 'onednn'
@@ -42,7 +42,7 @@ function inputsOf(graph: Graph, batchSize: number): Record<string, NumericArray>
   )
 }
 
-/** Adds arrays for what executables write that has none yet, and binds them. */
+/** Allocates the missing output arrays, and binds all executables. */
 function bindAll(executables: readonly Executable[], arrays: Record<string, NumericArray>): Bound[] {
   return executables.map((executable) => {
     for (const { name, dtype, length } of executable.outputs) arrays[name] ??= new (arrayConstructor(dtype))(length)
@@ -51,7 +51,7 @@ function bindAll(executables: readonly Executable[], arrays: Record<string, Nume
 }
 
 describe.each(drivers)('%s', (driver) => {
-  test('thousands of executables that are made and closed do not grow the process', async () => {
+  test('compiling and closing thousands of executables does not grow the process', async () => {
     const graph = smallGraph(driver)
     const arrays = { ...inputsOf(graph, 2), y: new Float32Array(2 * 1024) }
     const residentAfter = async (count: number): Promise<number> => {
@@ -69,19 +69,19 @@ describe.each(drivers)('%s', (driver) => {
       resident = await residentAfter(5_000)
       return (resident - before) / 2 ** 20
     }
-    // 4 KiB that each left behind would be 20 MiB. What only waits to be collected does not grow twice.
+    // A leak of 4 KiB each would add 20 MiB. Uncollected garbage would not cause growth in both rounds.
     const most = 16
     expect((await grown()) < most || (await grown()) < most).toBe(true)
   }, 240_000)
 
-  test('executables that share memory compute what each computes alone, also when a larger one comes later', async () => {
+  test('executables with shared memory give the same results, even if a larger one is compiled later', async () => {
     const whole = trainingGraph(lenet5(), 'cross-entropy')
     const segments = cut(whole, ['c3', 'c5', 'f6']).segments.map(({ graph }) => graph)
     const resultsOf = async (arena: ArenaKind): Promise<Record<string, NumericArray>> => {
       const arrays = inputsOf(whole, 4)
       const executables: Executable[] = []
       try {
-        // The last segments are small: the memory that they share must grow.
+        // The last segments are the smallest and are compiled first, so the shared memory must grow.
         for (const graph of segments.toReversed()) {
           const executable = await compile(graph, { batchSize: 4, driver, arena })
           executables.unshift(executable)

@@ -4,12 +4,12 @@
  */
 import { onnx } from './onnx-proto.ts'
 
-/** Calls `take` with every value, in order. A list calls it twice: to measure the values and to write them. */
+/** Calls `take` with every value, in order. A list may call it twice: to compute its size, and to write the values. */
 export type Each<Value> = (take: (value: Value) => void) => void
 
 const kinds = onnx.AttributeProto.AttributeType
 
-/** The tag of a protobuf field that begins with its length. */
+/** The tag of a length-delimited protobuf field. */
 const tagOf = (field: number): number => (field << 3) | 2
 
 /** A long attribute of an ONNX node, encoded without an object for each value. */
@@ -18,7 +18,7 @@ export class OnnxList {
   readonly byteLength: number
   readonly #type: number
   readonly #write: (bytes: Buffer, at: number) => void
-  /** The field that holds all values; none where each value is a field. */
+  /** The protobuf field for packed values; undefined if each value is a separate field. */
   readonly #field: number | undefined
 
   private constructor(type: number, byteLength: number, write: (bytes: Buffer, at: number) => void, field?: number) {
@@ -54,7 +54,7 @@ export class OnnxList {
     return new OnnxList(kinds.FLOATS, 4 * count, write, 7)
   }
 
-  /** Short ASCII texts, of fewer than 128 characters. */
+  /** ASCII strings of fewer than 128 characters. */
   static strings(each: Each<string>): OnnxList {
     let size = 0
     each((text) => {
@@ -86,7 +86,7 @@ export class OnnxList {
   }
 }
 
-/** Bytes of an integer in protobuf: seven bits in each. */
+/** The size of a protobuf varint, which stores seven bits per byte. */
 export function integerBytes(value: number): number {
   if (value < 2 ** 7) return 1
   if (value < 2 ** 14) return 2
@@ -94,7 +94,7 @@ export function integerBytes(value: number): number {
   return value < 2 ** 28 ? 4 : 5
 }
 
-/** Returns where the next value begins. */
+/** Writes a varint, and returns the offset after it. */
 function writeInteger(bytes: Buffer, start: number, value: number): number {
   let [at, rest] = [start, value]
   for (; rest > 127; rest >>>= 7) bytes[at++] = (rest & 127) | 128

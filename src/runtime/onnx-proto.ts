@@ -1,5 +1,6 @@
 /**
- * The protobuf classes of ONNX. By `require`: for an `import` Node looks through all of the package's 330 kB for names, in every thread that starts.
+ * The protobuf classes of ONNX. They are loaded with `require`, because for an `import` Node would scan the package's 330 kB for export
+ * names in every new thread.
  * @packageDocumentation
  */
 import { existsSync } from 'node:fs'
@@ -9,6 +10,6 @@ import { vendored } from '../memory/vendored-packages.ts'
 
 const copy = vendored('onnx-proto/index.cjs')
 
-// A clone has no copy before its first build.
+// A fresh clone has no vendored copy until it is built.
 export const { onnx } = createRequire(import.meta.url)(existsSync(copy) ? copy : 'onnx-proto') as typeof import('onnx-proto')
 export type { messages }

@@ -11,10 +11,10 @@ import { formatBytes } from '../memory/machine.ts'
 import { OnnxList } from './onnx-list.ts'
 import { onnx } from './onnx-proto.ts'
 
-/** Element kinds of ONNX that we write. */
+/** The ONNX element types that tutti writes. */
 export type OnnxDType = DType | 'int64' | 'string'
 
-/** Element kinds of constants. */
+/** The element types of constants. */
 type ConstantDType = 'float32' | 'float64' | 'int32' | 'int64' | 'bool'
 
 const elementTypes = {
@@ -27,16 +27,16 @@ const elementTypes = {
   string: onnx.TensorProto.DataType.STRING,
 } satisfies Record<OnnxDType, number>
 
-/** Operator set of the files that we write: the first in which ScatterND adds and reductions take their modern forms. */
+/** The opset of the written files. It supports ScatterND with addition and the newer forms of reductions. */
 export const opset = 17
 
 /** Maximum size of an ONNX file, in bytes: protobuf reads no larger message. */
 export const maximumOnnxBytes = 2 ** 31 - 1
 
-/** Attributes of a node; long lists are encoded apart. */
+/** Attributes of a node. Long lists are encoded separately. */
 type Attributes = Readonly<Record<string, OnnxAttributes[string] | OnnxList>>
 
-/** Versions of other operator sets, where it is not the first. */
+/** The opset version of each domain (default: 1). */
 const versions: Readonly<Record<string, number>> = { '': opset, 'ai.onnx.ml': 3 }
 
 /** One ONNX node. */
@@ -66,14 +66,14 @@ export class OnnxBuilder {
     this.#taken = new Set(taken)
   }
 
-  /** The name itself, or the name with `_` behind it if the graph has it already: inputs and outputs may be called anything. */
+  /** Reserves `name`, with `_` appended as often as needed to make it unique. Users can give inputs and outputs any name. */
   unique(name: string): string {
     if (this.#taken.has(name)) return this.unique(`${name}_`)
     this.#taken.add(name)
     return name
   }
 
-  /** Declares an input; `'batch'` becomes a free dimension. */
+  /** Declares an input. `'batch'` becomes a dynamic dimension. */
   input(name: string, shape: Shape, dtype: OnnxDType): void {
     this.#taken.add(name)
     this.#inputs.set(name, valueInfo(name, shape, dtype))
@@ -117,13 +117,13 @@ export class OnnxBuilder {
     return this.#taken.has(name) ? this.#free(kind) : name
   }
 
-  /** A float32 tensor stored under a name of its own. */
+  /** Stores a float32 tensor under the given name. */
   initializer(name: string, values: Float32Array, shape: readonly number[]): void {
     const rawData = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
     this.#initializers.set(name, onnx.TensorProto.create({ name, dims: [...shape], dataType: elementTypes.float32, rawData }))
   }
 
-  /** Says something beside the graph. */
+  /** Adds a metadata entry. */
   describe(key: string, value: string): void {
     this.#metadata.set(key, value)
   }
@@ -137,7 +137,7 @@ export class OnnxBuilder {
     return name
   }
 
-  /** The graph as a file. @param metadata - What else it says, of the graph that it holds */
+  /** Encodes the file. @param metadata - Computes further metadata from the finished graph */
   finish(name: string, metadata: (graph: object) => Readonly<Record<string, string>> = () => ({})): Uint8Array {
     const domains = new Set(['', ...this.#nodes.map((node) => node.domain)])
     const graph = {
@@ -147,7 +147,7 @@ export class OnnxBuilder {
       output: [...this.#outputs.values()],
       initializer: [...this.#initializers.values()],
     }
-    // In the order of the fields. The nodes are encoded one by one, because long lists are not part of `graph`.
+    // Fields are written in order. The nodes are encoded one by one, because long lists are not part of `graph`.
     const writer = onnx.ModelProto.encode({ irVersion: 8, producerName: 'tutti' })
     writer.uint32(messageTag(7)).fork()
     for (const [at, node] of graph.node.entries()) {

@@ -1,6 +1,6 @@
 /**
- * Runs graphs on ONNX Runtime's CPU provider: one session for each executable. Tensors are made once in `bind`, over the caller's arrays,
- * so a run reads and writes them in place and allocates nothing.
+ * Runs graphs on ONNX Runtime's CPU provider, with one session per executable. `bind` wraps the caller's arrays in tensors once, so a run
+ * reads and writes them in place and allocates nothing.
  * @packageDocumentation
  */
 import type { Graph } from '../graph/graph.ts'
@@ -13,7 +13,7 @@ import { OrtSession } from './ort.ts'
 import type { OrtTensor } from './ort.ts'
 import { takeTurn } from './turn.ts'
 
-/** Compiles a bound graph to a session. @throws {BackendError} BACKEND when ONNX Runtime refuses it */
+/** Compiles a bound graph to a session. @throws {BackendError} BACKEND if ONNX Runtime rejects it */
 export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(graph)
   const session = OrtSession.create(lowerGraph(graph, { target: 'native' }).finish('graph'), options)

@@ -3,7 +3,7 @@ import koffi from 'koffi'
 import { expect, test } from 'vitest'
 import { libraryFile, sendNoTelemetry } from './ort-library.ts'
 
-test.runIf(process.platform !== 'win32')('the library is told to send no telemetry, by the name that it knows', () => {
+test.runIf(process.platform !== 'win32')('sendNoTelemetry sets the environment variable that ONNX Runtime reads', () => {
   const name = 'ORT_DISABLE_TELEMETRY'
   delete process.env[name]
   sendNoTelemetry()

@@ -1,10 +1,9 @@
 /**
- * ONNX Runtime through its C interface: the library that the package `onnxruntime-node` ships, called with koffi. The package's own
- * binding copies every output into a new array after each run, even where it was given one (allocation, zeroing and copying took a tenth
- * to a half of a training step), converts every tensor anew, and waits for a turn of the event loop. Here tensors are made once over the
- * caller's memory, and a run is one call: see `ort.ts`.
+ * Calls the C interface of the library in `onnxruntime-node` with koffi. The package's own binding is too slow for training. It copies
+ * every output into a new array after each run, which took a tenth to a half of a step. It also converts every tensor again and waits for
+ * the event loop. Here, tensors wrap the caller's memory once, and a run is a single call; see `ort.ts`.
  *
- * The interface is a table of functions to which entries are only ever added, so positions hold for all later versions.
+ * The interface is a table of functions that only ever grows, so the positions are valid for all later versions.
  * @packageDocumentation
  * @see ONNX Runtime C API, onnxruntime_c_api.h, struct OrtApi
  */
@@ -15,10 +14,10 @@ import { tellNativeCode } from '../memory/native-environment.ts'
 import { created } from './created.ts'
 import { nativeFolder } from './ort-package.ts'
 
-/** Version of the interface that we ask for: that of ONNX Runtime 1.16. */
+/** The requested version of the interface, that of ONNX Runtime 1.16. */
 const apiVersion = 16
 
-/** Position and C signature of the entries that we use; a `void *` result is a status, null for success. */
+/** The position and C signature of each function in use. A `void *` result is a status, and null means success. */
 const entries = {
   getErrorMessage: [2, 'const char *(void *status)'],
   createEnv: [3, 'void *(int level, const char *id, void *out)'],
@@ -56,20 +55,20 @@ export type Entry = keyof typeof entries
 export type Pointer = bigint
 type Functions = Readonly<Record<Entry, readonly [Pointer, ReturnType<typeof koffi.proto>]>>
 
-/** No log: what it says of errors comes back as their messages, and warnings about graphs that it folds are of no use to anybody here. */
+/** The log level that disables logging. Errors are returned as messages anyway, and the warnings about folded graphs are noise. */
 export const fatalOnly = 4
 
 /** Kinds of allocators. */
 export const allocators = { device: 0, arena: 1 } as const
 
-/** The library as a thread uses it. */
+/** The library with the environment of one thread. */
 export interface OrtLibrary {
-  /** Kept: a library whose handle is collected is unloaded. */
+  /** The handle must stay referenced, or the library is unloaded. */
   readonly library: object
   call(entry: Entry, ...args: unknown[]): unknown
   readonly env: Pointer
   readonly memory: Pointer
-  /** Options of a run that ends by giving free memory of its arena back to the system. */
+  /** Run options that return the free memory of the allocator to the system after the run. */
   readonly shrinking: Pointer
 }
 
@@ -91,7 +90,7 @@ export function hasOrtLibrary(): boolean {
   }
 }
 
-/** ONNX Runtime from 1.29 on tells its makers over the network which models are run, unless it is told not to before its first use. */
+/** Disables the telemetry of ONNX Runtime 1.29 and later, which reports the models that it runs. Call it before the library's first use. */
 export function sendNoTelemetry(): void {
   tellNativeCode({ ORT_DISABLE_TELEMETRY: '1' })
 }
@@ -105,7 +104,7 @@ function load(): OrtLibrary {
   const unchecked: OrtLibrary = { library, call, env: 0n, memory: 0n, shrinking: 0n }
   sendNoTelemetry()
   const env = created((out) => check(unchecked, call('createEnv', fatalOnly, 'tutti', out)))
-  // What Windows is told: it heeds no variable.
+  // On Windows, the environment variable has no effect, so this call is needed.
   check(unchecked, call('disableTelemetryEvents', env))
   const memory = created((out) => check(unchecked, call('createCpuMemoryInfo', allocators.device, 0, out)))
   const shrinking = created((out) => check(unchecked, call('createRunOptions', out)))
@@ -136,13 +135,13 @@ function openLibrary(): { library: object; functions: Functions } {
   }
 }
 
-/** Where it is installed. */
+/** The path of the library. */
 export function libraryFile(): string {
   const names: Partial<Record<NodeJS.Platform, string>> = { darwin: 'libonnxruntime.1.dylib', win32: 'onnxruntime.dll' }
   return join(nativeFolder(), names[process.platform] ?? 'libonnxruntime.so.1')
 }
 
-/** @throws {BackendError} BACKEND with ONNX Runtime's own words */
+/** Checks a status. @throws {BackendError} BACKEND with ONNX Runtime's message */
 export function check({ call }: OrtLibrary, status: unknown): void {
   if (status === null) return
   const message = call('getErrorMessage', status) as string

@@ -16,7 +16,7 @@ function doubling(n: number): Uint8Array {
 }
 
 describe('OrtSession', () => {
-  test('runs over the caller’s memory, slices included, and survives collections between runs', () => {
+  test('runs on the caller’s memory, including slices, and survives garbage collection between runs', () => {
     const session = OrtSession.create(doubling(3), options)
     const memory = new Float32Array(12).fill(7)
     const call = (() => {
@@ -25,7 +25,7 @@ describe('OrtSession', () => {
     })()
     for (let round = 1; round <= 50; round++) {
       memory.set([round, 2 * round, 3 * round], 2)
-      // Garbage that makes the collector move and free what it can.
+      // Creates garbage, so that the collector moves and frees objects.
       expect(Array.from({ length: 500 }, (_, i) => new Float32Array(i % 16)).length).toBe(500)
       call()
       expect([...memory]).toEqual([7, 7, round, 2 * round, 3 * round, 7, 2 * round, 4 * round, 6 * round, 7, 7, 7])
@@ -35,7 +35,7 @@ describe('OrtSession', () => {
     expect(call).toThrow(BackendError)
   })
 
-  test("reports ONNX Runtime's own words", () => {
+  test("reports ONNX Runtime's error message", () => {
     expect(() => OrtSession.create(new Uint8Array([1, 2, 3]), options)).toThrow(BackendError)
     const onnx = new OnnxBuilder()
     onnx.input('x', [2], 'float32')

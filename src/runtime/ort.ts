@@ -1,5 +1,5 @@
 /**
- * Sessions of ONNX Runtime over memory of the caller's; see `ort-library.ts`.
+ * ONNX Runtime sessions that work on the caller's memory; see `ort-library.ts`.
  * @packageDocumentation
  */
 import { koffi } from '../memory/koffi.ts'
@@ -11,26 +11,29 @@ import { allocators, check, fatalOnly, ortLibrary } from './ort-library.ts'
 import { created } from './created.ts'
 import type { Entry, OrtLibrary, Pointer } from './ort-library.ts'
 
-/** ONNX's numbers of our element kinds. */
+/** The ONNX element type of each dtype. */
 const elementTypes = { float32: 1, uint8: 2, int32: 6, bool: 9, float64: 11 } as const satisfies Record<DType, number>
 
 const allOptimizations = 99
 
 /**
- * Where a session's intermediate values lie.
+ * Where a session allocates its intermediate values.
  *
- * - `own`: in an arena of its own. From the second run on all values of a run are one block, which is fastest.
- * - `shared`: in an arena with others of the process, value by value. Sessions that run one after the other need no more than the largest of
- *   them: for the segments of a cut model. The system gets it back when the last of them is closed. (`own` in a thread that cannot tell whether the
- *   process has such an arena.)
- * - `none`: from the system, which gets all back after every run: slow where values are large.
+ * - `own`: in its own memory pool. From the second run on, all values of a run are in one block, which is fastest.
+ * - `shared`: value by value, in a pool that the process shares. Sessions that run one at a time, such as the segments of a cut model, need
+ *   only as much memory as the largest. The pool is freed when the last of them closes. A thread that cannot check whether the pool exists
+ *   uses `own`.
+ * - `none`: directly from the system, and freed after every run. This is slow for large values.
  */
 export type ArenaKind = 'own' | 'shared' | 'none'
 
-/** Open sessions of this thread that share it. */
+/** Number of open sessions in this thread that use the shared pool. */
 let sharing = 0
 
-/** Makes the arena that sessions share, with the growth of an ordinary one. Threads have one environment: a second would take its place. */
+/**
+ * Registers the shared pool, with the default growth. Call it once per process: all threads have the same environment, so a second pool
+ * would replace the first.
+ */
 function shareArena(ort: OrtLibrary): void {
   const [noLimit, doubling, ordinary] = [0, 0, -1]
   const memory = created((out) => check(ort, ort.call('createCpuMemoryInfo', allocators.arena, 0, out)))
@@ -56,11 +59,14 @@ export interface OrtTensor {
   readonly data: ArrayBufferView<ArrayBuffer>
 }
 
-/** A model that is ready to run. Close it: native memory is not collected. */
+/** A model that is ready to run. Close it, because its native memory is not garbage-collected. */
 export class OrtSession {
   readonly #pointer: Pointer
   readonly #values: Pointer[] = []
-  /** The first run of a session with its own arena takes values one by one, later ones take one block: pieces of the first must not stay. */
+  /**
+   * Whether the next run shrinks the pool. The first run allocates values one by one and later runs use one block, so the first run's
+   * memory must be freed.
+   */
   #shrinks: boolean
   readonly #isSharing: boolean
   #isOpen = true
@@ -72,10 +78,10 @@ export class OrtSession {
     if (this.#isSharing) sharing++
   }
 
-  /** @throws {BackendError} BACKEND when ONNX Runtime refuses the model */
+  /** @throws {BackendError} BACKEND if ONNX Runtime rejects the model */
   static create(model: Uint8Array, { intraOpThreads, arena: wanted }: OrtSessionOptions): OrtSession {
     const ort = ortLibrary()
-    // Sessions that read the list of shared arenas while another thread changes it would crash.
+    // A session would crash if it read the list of shared pools while another thread changed it.
     const arena = wanted === 'shared' && !onceAProcess(() => shareArena(ort)) ? 'own' : wanted
     const options = created((out) => check(ort, ort.call('createSessionOptions', out)))
     try {
@@ -84,12 +90,12 @@ export class OrtSession {
       set('setSessionGraphOptimizationLevel', allOptimizations)
       set('setIntraOpNumThreads', intraOpThreads)
       set('setInterOpNumThreads', 1)
-      // Threads that spin while they wait take the cores of other ranks.
+      // Threads that spin while they wait would take the cores of other workers.
       set('addSessionConfigEntry', 'session.intra_op.allow_spinning', '0')
       if (arena === 'none') set('disableCpuMemArena')
       if (arena === 'shared') {
         set('addSessionConfigEntry', 'session.use_env_allocators', '1')
-        // One block for all values of a run would fit into no gap that other sessions leave.
+        // A single block for all values of a run would not fit into the gaps that other sessions leave.
         set('disableMemPattern')
       }
       const pointer = created((out) => check(ort, ort.call('createSessionFromArray', ort.env, model, model.byteLength, options, out)))
@@ -99,14 +105,14 @@ export class OrtSession {
     }
   }
 
-  /** A call that reads and writes these tensors, by name. It holds them; what it needs is given back when the session is closed. */
+  /** Returns a function that runs the model on these named tensors. Its native objects are freed when the session closes. */
   bind(inputs: ReadonlyMap<string, OrtTensor>, outputs: ReadonlyMap<string, OrtTensor>): () => void {
     const ort = ortLibrary()
     const [inputNames, outputNames] = [new Names([...inputs.keys()]), new Names([...outputs.keys()])]
     const values = (tensors: Iterable<OrtTensor>): BigUint64Array => BigUint64Array.from(tensors, (tensor) => this.#value(ort, tensor))
     const [inputValues, outputValues] = [values(inputs.values()), values(outputs.values())]
     const [numInputs, numOutputs] = [inputs.size, outputs.size]
-    // The native side has addresses only: this list keeps the memory behind them from being collected.
+    // The native code has only addresses, so this list keeps the memory from being garbage-collected.
     const kept = [inputNames, outputNames, ...inputs.values(), ...outputs.values()]
     return () => {
       if (!this.#isOpen || kept.length === 0)
@@ -117,7 +123,7 @@ export class OrtSession {
     }
   }
 
-  /** Idempotent. */
+  /** Frees the session. Can be called more than once. */
   close(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
@@ -129,7 +135,7 @@ export class OrtSession {
     sharing--
   }
 
-  /** By a run of a session that needs next to nothing: arenas shrink at the end of a run. */
+  /** A pool shrinks only at the end of a run, so this method runs a trivial session. */
   static #emptySharedArena(): void {
     const onnx = new OnnxBuilder()
     onnx.input('x', [1], 'float32')

@@ -1,6 +1,6 @@
 /**
- * Interprets graphs in float64, operator by operator, as plainly as possible: slow, and the oracle of the tests. Arrays are read and
- * written in their own element kind; everything between is float64.
+ * A simple, slow float64 interpreter that the tests use as their reference. Inputs and outputs keep their dtype, and all intermediate
+ * values are float64.
  * @packageDocumentation
  */
 import { BackendError } from '../errors.ts'
@@ -10,7 +10,7 @@ import type { ReferenceTensor } from '../graph/ops/rule.ts'
 import { bufferFor, interfaceOf } from './bind-buffers.ts'
 import type { Buffers, Executable } from './executable.ts'
 
-/** "Compiles" a bound graph: nothing but checks of the bound arrays. */
+/** Wraps the interpreter as an executable for a bound graph. */
 export async function compileReference(graph: Graph): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(graph)
   let isOpen = true

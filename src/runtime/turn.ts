@@ -1,11 +1,11 @@
 import { setImmediate } from 'node:timers/promises'
 
-/** For how long runs follow each other before timers, messages and signals of the thread get their turn. */
+/** The time after which a loop of runs yields to the timers, messages and signals of its thread, in ms. */
 const turnMs = 10
 
 let lastTurn = 0
 
-/** Lets the event loop have a turn, if it had none for a while. @throws the reason of `signal` if it is aborted by then */
+/** Yields to the event loop if it has not run for `turnMs`. @throws the reason of `signal` if it is aborted by then */
 export async function takeTurn(signal?: AbortSignal): Promise<void> {
   if (performance.now() - lastTurn < turnMs) return
   await setImmediate()

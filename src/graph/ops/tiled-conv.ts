@@ -6,7 +6,7 @@
  *   result tiles  [0 1][2 3]                result 0 = Σ w·(0…4), result 1 = Σ w·(1…5)
  *
  *   P = gathered patches                    [batch·tiles, (m·t)²·c]
- *   W = weights spread over the patch       [(m·t)²·c, t²·o]: for every result offset a shifted copy of the filter, zeros elsewhere
+ *   W = weights expanded to the patch       [(m·t)²·c, t²·o]: for every result offset a shifted copy of the filter, zeros elsewhere
  *   value = P·W + bias,   dW = Pᵀ·dY gathered back,   dP = dY·Wᵀ, whose overlapping patches are added into the input's tiles
  *
  * Zeros cost arithmetic, (m·t)²/k² times as many products for each result pixel, but the products are wide, and far fewer pixels are
@@ -144,7 +144,7 @@ function patchTaps({ tile, kernel, patch }: TiledConv): number[] {
   return taps
 }
 
-/** W: the filter `[o, c, kh, kw]` spread over the patch, `[patch elements, tile²·o]`. */
+/** W: the filter `[o, c, kh, kw]` expanded to the patch, `[patch elements, tile²·o]`. */
 export function spreadFilter(context: Context, conv: TiledConv, filter: string): string {
   const { emit, constant, shared } = context
   const { tile, channels, filters, kernel, patch } = conv

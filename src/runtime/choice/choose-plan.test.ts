@@ -23,7 +23,7 @@ function convolution(name = 'x', channels = 3): Graph {
 }
 
 describe('choosePlan', () => {
-  test('does not measure what only ONNX Runtime can run', async () => {
+  test('does not measure a graph that only ONNX Runtime can run', async () => {
     const builder = new GraphBuilder()
     builder.output('y', builder.add('relu', [builder.input('x', ['batch', 4], 'float32')], {}))
     const cacheFile = join(folder, 'none.json')
@@ -31,7 +31,7 @@ describe('choosePlan', () => {
     expect(() => readFileSync(cacheFile)).toThrow('ENOENT')
   })
 
-  test.runIf(hasLibrary())('remembers what it measured, and believes it', async () => {
+  test.runIf(hasLibrary())('caches its choice, and reuses it', async () => {
     const cacheFile = join(folder, 'a', 'plans.json')
     const plan = await choosePlan(convolution(), { batchSize: 2, cacheFile, remember: true })
     expect(['onnxruntime', 'onednn']).toContain(plan.driver)
@@ -41,7 +41,7 @@ describe('choosePlan', () => {
     expect(await choosePlan(convolution('renamed'), { batchSize: 2, cacheFile, remember: true })).toEqual({ driver: other })
   })
 
-  test.runIf(hasLibrary())('measures again when the file is broken or foreign', async () => {
+  test.runIf(hasLibrary())('measures again if the cache file is damaged or has another format', async () => {
     const cacheFile = join(folder, 'broken.json')
     for (const content of ['{', '[]', 'null', '{"format":"other","version":3,"plans":{}}', '{"format":"tutti-driver-plans","version":3}']) {
       writeFileSync(cacheFile, content)
@@ -51,8 +51,8 @@ describe('choosePlan', () => {
   })
 })
 
-describe('plans', () => {
-  test.runIf(hasLibrary())('of a graph tell how each of its large products is computed, by the plans of single products', async () => {
+describe('backend choices', () => {
+  test.runIf(hasLibrary())('include a formulation for each large product, measured on its own', async () => {
     const builder = new GraphBuilder()
     const x = builder.input('x', ['batch', 256], 'float32')
     const orders = { transposeA: false, transposeB: true }
@@ -64,19 +64,19 @@ describe('plans', () => {
       expect(Object.keys(plan.products ?? {})).toEqual(['matmul 128×256 · 256×256ᵀ'])
       expect(formulations).toContain(Object.values(plan.products ?? {})[0])
     }
-    // Measured once each: the product, which both layers share, and the whole.
+    // There are two measurements: the product, which both layers share, and the whole graph.
     expect(Object.keys((JSON.parse(readFileSync(cacheFile, 'utf8')) as { plans: object }).plans)).toHaveLength(2)
     await using executable = await compile(builder.build(), { batchSize: 128, plan })
     expect(executable.plan).toEqual(plan)
   })
 
-  test('that name an unknown way to compute a product count as none', () => {
+  test('with an unknown formulation are invalid', () => {
     expect(isDriverPlan({ driver: 'onednn', products: { a: 'packed' } })).toBe(true)
     expect(isDriverPlan({ driver: 'onednn', products: { a: 'folded' } })).toBe(false)
     expect(isDriverPlan({ driver: 'onednn', products: 3 })).toBe(false)
   })
 
-  test('have keys that tell shapes, threads and libraries apart, but no names', () => {
+  test('have keys that depend on shapes, threads and libraries, but not on names', () => {
     const key = (graph: Graph, batch = 2, threads = 1, version = '2.6.3'): string => planKey(bindBatch(graph, batch), threads, version)
     expect(key(convolution('renamed'))).toBe(key(convolution()))
     const different = [
@@ -89,7 +89,7 @@ describe('plans', () => {
     expect(new Set(different).size).toBe(different.length)
   })
 
-  test('the file forgets the oldest, and what is no plan', () => {
+  test('the cache drops the oldest and the invalid entries', () => {
     const file = join(folder, 'many.json')
     writeFileSync(file, JSON.stringify({ format: 'tutti-driver-plans', version: 3, plans: { odd: { driver: 'other' } } }))
     expect(readPlan('odd', file)).toBeUndefined()
@@ -107,12 +107,12 @@ describe('plans', () => {
     ])
   })
 
-  test('a folder that cannot be written is no error', () => {
+  test('a read-only cache folder is not an error', () => {
     writePlan('k', { driver: 'onednn' }, join('/proc/none', 'plans.json'))
     expect(readPlan('k', join('/proc/none', 'plans.json'))).toBeUndefined()
   })
 
-  test('a plan decides in place of the driver, and the executable has it', async () => {
+  test('the option plan overrides driver, and the executable reports it', async () => {
     await using executable = await compile(convolution(), { batchSize: 2, driver: 'reference', plan: { driver: 'onnxruntime' } })
     expect(executable.plan).toEqual({ driver: 'onnxruntime' })
   })

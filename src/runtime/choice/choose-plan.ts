@@ -15,30 +15,30 @@ import { sampleBuffers } from './sample-buffers.ts'
 /** Options of {@link choosePlan}. */
 export interface ChoiceOptions {
   readonly batchSize: number
-  /** Default 1. */
+  /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
-  /** File in which plans are kept (default in the user's cache folder). */
+  /** The file that caches the choices (default: a file in the user's cache folder). */
   readonly cacheFile?: string
-  /** Whether what is measured is remembered (default: unless the machine is busy with other work). */
+  /** Whether to cache the result (default: true, unless the machine is busy with other work). */
   readonly remember?: boolean
 }
 
-/** Where a candidate is so much slower than another in its first run, it is not run again. */
+/** A candidate that is this many times slower than the best one after the first round is not run again. */
 const clearFactor = 3
 const rounds = 7
 const budgetMs = 400
-/** A first run touches memory, so that only later ones are fair; beside so many milliseconds it is nothing. */
+/** The first run includes page faults, so it is normally ignored. If it takes longer than this, in ms, they are negligible. */
 const longMs = 4000
-/** A product that leaves oneDNN ends one session and begins another: it must gain more than that costs. */
+/** Moving a product from oneDNN to ONNX Runtime adds a session, so it must be faster by this factor. */
 const leavingFactor = 1.1
 
 /**
- * Chooses what runs a graph fastest, by measuring: first how each of its large products of matrices is computed, then whether the whole is
- * faster on oneDNN beside ONNX Runtime or on ONNX Runtime alone. What was measured is remembered for this machine, unless the machine was
- * busy. Graphs without convolutions or large products, and machines without oneDNN, need no measurement.
+ * Chooses the fastest backend for a graph by measuring. It first chooses a formulation for each large matrix product. It then compares the
+ * whole graph on oneDNN plus ONNX Runtime with ONNX Runtime alone. The result is cached for this machine, unless the machine was busy.
+ * Nothing is measured without oneDNN, or for graphs without convolutions and large products.
  *
- * Ranks that measure for themselves may choose differently: choose on one and hand its plan to the others. For a graph that is cut into
- * segments, choose with the uncut graph and give the plan to every segment, since segments must agree on how edges are stored.
+ * Workers that measure separately may choose differently, so choose on one worker and send the result to the others. For a cut graph,
+ * choose with the uncut graph and use the result for every segment, because segments must agree on the layouts of their edges.
  */
 export async function choosePlan(graph: Graph, options: ChoiceOptions): Promise<DriverPlan> {
   const { batchSize, intraOpThreads = 1, cacheFile = planFile(), remember = !isBusy() } = options
@@ -74,10 +74,10 @@ function anchorsOf(graph: Graph): Anchor[] {
   })
 }
 
-/** Operators that are products of matrices, or mostly made of them. */
+/** Operators that consist mostly of matrix products. */
 const products: ReadonlySet<string> = new Set(['matmul', 'batchMatmul', 'lstm', 'lstmGradient', 'gru', 'gruRecurrentGradient'])
 
-/** How a product alone is computed fastest: its plan is that of a graph of one node. */
+/** Finds the fastest formulation of one product, by measuring a graph with only that node. */
 async function formulationOf(
   node: Node,
   shapes: Anchor['shapes'],
@@ -98,8 +98,8 @@ async function formulationOf(
 }
 
 /**
- * Runs the graph by each of the plans in turn, and compares the best times.
- * @param handicap - By how much ONNX Runtime alone must be faster
+ * Runs the graph with each of the `plans` in turn, and returns the one with the best time.
+ * @param handicap - The factor by which ONNX Runtime alone must be faster
  */
 async function fastest(graph: Graph, intraOpThreads: number, plans: readonly DriverPlan[], handicap = 1): Promise<DriverPlan> {
   const made: { readonly plan: DriverPlan; readonly executable: Executable; readonly run: () => Promise<void>; best: number }[] = []

@@ -1,19 +1,19 @@
 /**
- * What runs a graph, as plain data: chosen once by measuring, stored, handed to other ranks, given to `compile`. The same plan gives the same
- * bits wherever it is used on machines of one kind.
+ * The backend choice for a graph, as plain data. It is measured once, cached, sent to the other workers and passed to `compile`. The same
+ * choice gives bit-identical results on machines of the same type.
  */
 export interface DriverPlan {
   readonly driver: 'onnxruntime' | 'onednn'
-  /** With oneDNN, how products of matrices are computed that were measured, by {@link productKey}; others go by their sizes. */
+  /** With oneDNN, the formulations of the measured matrix products, by {@link productKey}. For other products, their size decides. */
   readonly products?: Products
 }
 
-/** Formulations by the keys of products. */
+/** Formulations by product key. */
 export type Products = Readonly<Record<string, Formulation>>
 
 /**
- * Ways to compute a product of matrices. oneDNN has two: `copied`, operands brought whole into the order that a kernel likes before it
- * begins, and `packed`, piece by piece. `onnxruntime`: left to ONNX Runtime.
+ * Ways to compute a matrix product. With `copied`, oneDNN first copies the whole operands into its preferred layout. With `packed`, it
+ * packs them block by block. With `onnxruntime`, ONNX Runtime computes the product.
  */
 export const formulations = ['copied', 'packed', 'onnxruntime'] as const
 
@@ -21,8 +21,8 @@ export const formulations = ['copied', 'packed', 'onnxruntime'] as const
 export type Formulation = (typeof formulations)[number]
 
 /**
- * Nodes that multiply matrices of the same extents in the same orientations have the same key, and recurrent layers with weights of the same
- * extents: those of an evaluation are computed as those of the training, whatever the batch size.
+ * Identifies a product by the shapes and transposes of its operands. A recurrent layer is identified by the shape of its weights only, so
+ * that evaluation and training use the same formulation for any batch size.
  */
 export function productKey({ op, attrs }: { readonly op: string; readonly attrs: object }, shapes: readonly (readonly number[])[]): string {
   const [a, b, bias] = shapes.map((shape) => shape.join('×'))
@@ -30,7 +30,7 @@ export function productKey({ op, attrs }: { readonly op: string; readonly attrs:
   return `${op} ${a}${attrs.transposeA ? 'ᵀ' : ''} · ${b}${attrs.transposeB ? 'ᵀ' : ''}${bias === undefined ? '' : ' + bias'}`
 }
 
-/** True for a plan that came from outside and can be used. */
+/** Validates a backend choice that was read from a file or a message. */
 export function isDriverPlan(value: unknown): value is DriverPlan {
   const { driver, products } = (value ?? {}) as { readonly driver?: unknown; readonly products?: unknown }
   if (driver !== 'onnxruntime' && driver !== 'onednn') return false

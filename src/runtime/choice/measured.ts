@@ -1,26 +1,26 @@
 /**
- * Files of the user's cache folder with what was measured on this machine, by key.
+ * Caches measurements of this machine by key, in files in the user's cache folder.
  * @packageDocumentation
  */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { replaceFile } from '../../records/replace-file.ts'
 
-/** One kind of measurements. */
+/** The format of one cache file. */
 export interface Measured<V> {
-  /** What the file says that it is. */
+  /** The format name in the file. */
   readonly format: string
-  /** Another one as soon as more is measured, or something else: what is older is measured again. */
+  /** Increase it when the measurement changes. Files with another version are ignored. */
   readonly version: number
   /** Field that holds the values. */
   readonly field: string
   isValue(value: unknown): value is V
 }
 
-/** Values that a file keeps: the oldest go first. */
+/** Maximum number of values in a file. The oldest are dropped first. */
 const capacity = 1000
 
-/** All values of a file. One that cannot be read or is none of ours counts as empty. */
+/** Reads all values of a file. A file that is unreadable or has another format counts as empty. */
 export function readMeasured<V>({ format, version, field, isValue }: Measured<V>, file: string): Readonly<Record<string, V>> {
   try {
     const content = JSON.parse(readFileSync(file, 'utf8')) as Readonly<Record<string, unknown>> | null
@@ -32,7 +32,7 @@ export function readMeasured<V>({ format, version, field, isValue }: Measured<V>
   }
 }
 
-/** Adds values. A folder that cannot be written costs the next process a measurement, nothing else. */
+/** Adds values to a file. Write errors are ignored, so the next process just measures again. */
 export function writeMeasured<V>(kind: Measured<V>, values: Readonly<Record<string, V>>, file: string): void {
   const { format, version, field } = kind
   const others = Object.entries(readMeasured(kind, file)).filter(([name]) => !Object.hasOwn(values, name))
@@ -41,11 +41,11 @@ export function writeMeasured<V>(kind: Measured<V>, values: Readonly<Record<stri
   try {
     replaceFile(file, new TextEncoder().encode(`${JSON.stringify({ format, version, [field]: kept }, undefined, 1)}\n`))
   } catch {
-    // Read-only homes exist.
+    // The home folder may be read-only.
   }
 }
 
-/** What is measured beside other work is used once, and not believed for ever. */
+/** Whether the machine is so busy that a measurement should not be cached. */
 export function isBusy(): boolean {
   return (loadavg()[0] as number) > 1.5 * availableParallelism()
 }

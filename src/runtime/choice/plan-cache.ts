@@ -1,6 +1,5 @@
 /**
- * Plans that were measured on this machine, in a file of the user's cache folder: measured once for each graph, processor, version of the
- * libraries and number of threads.
+ * Caches backend choices in the user's cache folder, for each combination of graph, processor, library versions and number of threads.
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -15,15 +14,15 @@ import { type Measured, readMeasured, writeMeasured } from './measured.ts'
 
 const plans: Measured<DriverPlan> = { format: 'tutti-driver-plans', version: 3, field: 'plans', isValue: isDriverPlan }
 
-/** Where the plans are kept. */
+/** The path of the cache file. */
 export function planFile(environment: NodeJS.ProcessEnv = process.env): string {
   return join(cacheFolder(environment), 'driver-plans.json')
 }
 
 /**
- * Names a measurement: the same for graphs that compute the same, whatever their layers and inputs are called.
- * @param graph - With a bound batch size
- * @param libraryVersion - Of oneDNN
+ * The cache key for a graph. It does not depend on the names of layers and inputs.
+ * @param graph - A graph with a bound batch size
+ * @param libraryVersion - The version of oneDNN
  */
 export function planKey(graph: Graph, intraOpThreads: number, libraryVersion: string): string {
   const numbers = new Map<string, number>()
@@ -39,12 +38,12 @@ export function planKey(graph: Graph, intraOpThreads: number, libraryVersion: st
     .slice(0, 32)
 }
 
-/** The plan of a measurement, if there is one. */
+/** The cached choice, if there is one. */
 export function readPlan(key: string, file: string = planFile()): DriverPlan | undefined {
   return readMeasured(plans, file)[key]
 }
 
-/** Adds a plan. */
+/** Adds a choice to the cache. */
 export function writePlan(key: string, plan: DriverPlan, file: string = planFile()): void {
   writeMeasured(plans, { [key]: plan }, file)
 }

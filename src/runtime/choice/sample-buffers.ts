@@ -1,12 +1,12 @@
 import { arrayConstructor } from '../../memory/dtype.ts'
 import type { Buffers, Executable, TensorInfo } from '../executable.ts'
 
-/** Arrays for everything that a graph reads and writes, with numbers to measure it on. */
+/** Allocates arrays for all inputs and outputs, filled with values that are suitable for timing. */
 export function sampleBuffers({ inputs, outputs }: Pick<Executable, 'inputs' | 'outputs'>): Buffers {
   return Object.fromEntries([...inputs, ...outputs].map((info) => [info.name, sampleOf(info)]))
 }
 
-/** Ordinary numbers: zeros and denormals run at speeds of their own. Scalars and vectors hold ones, which nothing divides into infinity. */
+/** Avoids zeros and denormals, which change the speed. Scalars and vectors are filled with ones, so that divisions stay finite. */
 function sampleOf({ dtype, length, shape }: TensorInfo) {
   const array = new (arrayConstructor(dtype))(length)
   if (dtype === 'float32') {

@@ -1,4 +1,6 @@
-/** Most dims that a descriptor can have. */
+import type { Operation } from './operations.ts'
+
+/** Maximum number of dimensions in a descriptor. */
 const maximumRank = 12
 
 /** `dnnl_dims_t`. */
@@ -10,16 +12,26 @@ export function dims(extents: readonly number[]): BigInt64Array {
   return all
 }
 
-/** Numbers that describe tensors, the same in all versions. */
+/** Constants for memory descriptors, which are the same in all versions. */
 export const strided = {
   float32: 3,
-  /** The order that the kernel likes best. */
+  /** Lets the kernel choose the layout. */
   any: 1,
 } as const
 
-/** Strides of a dense tensor in the usual order. */
+/** The strides of a dense row-major tensor. */
 export function plainStrides(shape: readonly number[]): number[] {
   const strides = new Array<number>(shape.length).fill(1)
   for (let d = shape.length - 2; d >= 0; d--) strides[d] = (strides[d + 1] as number) * (shape[d + 1] as number)
   return strides
+}
+
+/** The window arguments of a convolution, in the order of the C interface. */
+export function windowOf(op: Extract<Operation, { stride: readonly number[] }>): BigInt64Array[] {
+  return [dims(op.stride), dims(op.dilation), dims(op.padding), dims(op.padding)]
+}
+
+/** The window arguments of a pooling, in the order of the C interface. */
+export function poolOf(op: Extract<Operation, { kernel: readonly number[] }>): BigInt64Array[] {
+  return [dims(op.stride), dims(op.kernel), dims(op.dilation), dims(op.padding), dims(op.padding)]
 }

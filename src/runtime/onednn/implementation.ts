@@ -4,7 +4,7 @@ import type { Pointer } from './operations.ts'
 
 const nameQuery = 8
 
-/** Tells the names of kernels: several can serve an operation, and the library offers them one after the other. */
+/** Returns a function that gives the kernel name of a descriptor. oneDNN may offer several kernels for an operation, one after another. */
 export function implementationNames(declare: Declare): (descriptor: Pointer) => string {
   const query = declare('int dnnl_primitive_desc_query(void *descriptor, int what, int index, void *out)')
   return (descriptor) => {
@@ -14,7 +14,7 @@ export function implementationNames(declare: Declare): (descriptor: Pointer) => 
   }
 }
 
-/** True for an operation that is better served by the kernel that packs its operands than by the one that the library offers first. */
+/** Whether to use a kernel that packs its operands instead of the first kernel that oneDNN offers. */
 export function wantsPacking(operation: { readonly kind: string; readonly packs?: boolean }): boolean {
   return operation.kind === 'matmul' && operation.packs === true
 }

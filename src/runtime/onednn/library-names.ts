@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** Where the library may be: version 3 before 2, system names before Homebrew's folder. */
+/** The library names to try, in order: version 3 before 2, and system names before Homebrew's folder. */
 export function* libraryNames(): Generator<string> {
   yield 'libdnnl.so.3'
   if (process.platform === 'linux') yield* minorNames([loaderCache(), ...libraryPath()])
@@ -8,7 +8,7 @@ export function* libraryNames(): Generator<string> {
 }
 
 /**
- * Names with a minor version that occur in texts, newest first. Debian's packages are named by it: `libdnnl3.6` has `libdnnl.so.3.6` and no
+ * Finds library names with a minor version in `texts`, newest first. Debian's package `libdnnl3.6` has only `libdnnl.so.3.6`, not
  * `libdnnl.so.3`.
  */
 export function minorNames(texts: readonly string[]): string[] {
@@ -16,7 +16,7 @@ export function minorNames(texts: readonly string[]): string[] {
   return [...names].sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
 }
 
-/** What the system's loader finds by name. Its strings are plain text. */
+/** The content of the dynamic loader's cache, which contains the library names as plain text. */
 function loaderCache(): string {
   try {
     return readFileSync('/etc/ld.so.cache', 'latin1')
@@ -25,7 +25,7 @@ function loaderCache(): string {
   }
 }
 
-/** The files in the folders where the loader looks first. */
+/** The file names in the folders of `LD_LIBRARY_PATH`. */
 function libraryPath(): string[] {
   return (process.env['LD_LIBRARY_PATH'] ?? '').split(':').flatMap((folder) => {
     try {

@@ -5,7 +5,7 @@ import type { Graph } from '../../graph/graph.ts'
 import { compile } from '../compile.ts'
 import { findLibrary, hasLibrary, libraryVariable, requireLibrary } from './library.ts'
 
-// The library is looked for once in each thread: this file is a process of its own.
+// The library is loaded only once per thread, so this file runs in its own process.
 process.env[libraryVariable] = 'off'
 
 function convolution(): Graph {
@@ -17,13 +17,13 @@ function convolution(): Graph {
 }
 
 describe('without oneDNN', () => {
-  test('says why in one line', () => {
+  test('findLibrary gives the reason in one line', () => {
     expect(findLibrary()).toEqual({ problem: 'the library is switched off — expected no TUTTI_ONEDNN=off in the environment' })
     expect(hasLibrary()).toBe(false)
     expect(requireLibrary).toThrow(BackendError)
   })
 
-  test('its driver refuses, and auto is ONNX Runtime', async () => {
+  test('the backend onednn throws, and auto chooses ONNX Runtime', async () => {
     await expect(compile(convolution(), { batchSize: 1, driver: 'onednn' })).rejects.toThrow('onednn: the library is switched off')
     await using executable = await compile(convolution(), { batchSize: 1, driver: 'auto' })
     expect(executable.plan).toEqual({ driver: 'onnxruntime' })

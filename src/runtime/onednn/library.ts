@@ -1,8 +1,8 @@
 /**
- * oneDNN through its C interface, called with koffi: convolution, pooling, normalisation and their gradients in the blocked orders of
- * memory that its kernels like best. Optional: where the library is not installed, everything runs on ONNX Runtime.
+ * Loads oneDNN and calls its C interface with koffi. It computes convolution, pooling, normalisation and their gradients in the blocked
+ * memory layouts that its kernels prefer. It is optional: without it, everything runs on ONNX Runtime.
  *
- * Versions 2 and 3 differ in how descriptors are made; what differs is in `v2.ts` and `v3.ts`, behind {@link Binding}.
+ * Versions 2 and 3 create descriptors differently. `v2.ts` and `v3.ts` implement {@link Binding} for them.
  * @packageDocumentation
  * @see oneAPI Deep Neural Network Library, C API, dnnl.h
  */
@@ -10,35 +10,35 @@ import { koffi } from '../../memory/koffi.ts'
 import { BackendError } from '../../errors.ts'
 import { keepLoaded } from '../../memory/keep-loaded.ts'
 import { created } from '../created.ts'
-import { letIdleThreadsSleep } from './idle-threads.ts'
+import { tellNativeCode } from '../../memory/native-environment.ts'
 import { libraryNames } from './library-names.ts'
 import type { Activation, Descriptor, Operation, Pointer } from './operations.ts'
 import { bindVersion2 } from './v2.ts'
 import { bindVersion3 } from './v3.ts'
 
-/** What the two versions do differently. Everything returns what it made; failures throw {@link DnnError}. */
+/** The functions that differ between the two versions. They throw {@link DnnError} on failure. */
 export interface Binding {
-  /** Descriptor of a tensor: with the strides of its dims, or `undefined` for "whatever the kernel likes best". */
+  /** Creates the descriptor of a tensor. Without `strides`, the kernel chooses the layout. */
   describe(shape: readonly number[], strides: readonly number[] | undefined): { readonly pointer: Descriptor; free(): void }
-  /** Descriptor of a box within a tensor. */
+  /** Creates the descriptor of a sub-tensor. */
   part(whole: Descriptor, shape: readonly number[], offsets: readonly number[]): ReturnType<Binding['describe']>
-  /** Descriptor of a primitive; `attributes` null for none. */
+  /** Creates the descriptor of a primitive. `attributes` may be null. */
   operation(operation: Operation, attributes: Pointer | null): Pointer
-  /** Adds an element-wise function to what follows a primitive. */
+  /** Appends an element-wise function to the post-ops of a primitive. */
   appendActivation(postOps: Pointer, activation: Activation, alpha: number): void
-  /** Adds the sum with what lies in its place to what follows a primitive. */
+  /** Appends a post-op that adds the result to the existing content of the output. */
   appendSum(postOps: Pointer): void
-  /** True where the gradient of a normalisation must be given β, although it does not read it. */
+  /** Whether the gradient of a normalisation requires β as an argument, although it does not read it. */
   readonly asksForShift: boolean
 }
 
 /** A function of the library. */
 export type NativeFunction = (...args: unknown[]) => unknown
 
-/** Finds a function of the library by its C declaration; a function that returns `int` throws {@link DnnError} unless that is 0. */
+/** Looks up a function by its C declaration. If it returns `int`, the wrapper throws {@link DnnError} for any status except 0. */
 export type Declare = (declaration: string) => NativeFunction
 
-/** oneDNN refused something; `isUnimplemented` where it simply has no kernel for it. */
+/** An error from oneDNN. `isUnimplemented` means that it has no kernel for the operation. */
 export class DnnError extends BackendError {
   readonly isUnimplemented: boolean
 
@@ -49,7 +49,7 @@ export class DnnError extends BackendError {
   }
 }
 
-/** The library as one thread uses it: an engine and a stream of its own. */
+/** The library with the engine and stream of one thread. */
 export interface Library {
   /** Such as `2.6.3`. */
   readonly version: string
@@ -59,7 +59,7 @@ export interface Library {
   readonly engine: Pointer
   readonly stream: Pointer
   readonly functions: ReturnType<typeof commonFunctions>
-  /** Number of threads inside one operator, for calls of this thread. */
+  /** Sets the number of threads per operator, for calls from this thread. */
   setThreads(count: number): void
 }
 
@@ -68,7 +68,7 @@ export const libraryVariable = 'TUTTI_ONEDNN'
 
 let found: Library | { readonly problem: string } | undefined
 
-/** The library, or one line that says why there is none. Loaded once in each thread; it stays until the process ends. */
+/** The library, or a one-line reason why it is unavailable. It is loaded once per thread, and stays loaded until the process ends. */
 export function findLibrary(): Library | { readonly problem: string } {
   found ??= open()
   return found
@@ -79,10 +79,10 @@ export function hasLibrary(): boolean {
   return !('problem' in findLibrary())
 }
 
-/** @throws {BackendError} BACKEND when oneDNN is not installed or of a version that cannot be used */
+/** @throws {BackendError} BACKEND if oneDNN is not installed or has an unsupported version */
 export function requireLibrary(): Library {
   const library = findLibrary()
-  if ('problem' in library) throw new BackendError(`onednn: ${library.problem} (tutti doctor says how to install it)`)
+  if ('problem' in library) throw new BackendError(`onednn: ${library.problem} (run tutti doctor to see how to install it)`)
   return library
 }
 
@@ -96,14 +96,14 @@ function open(): Library | { readonly problem: string } {
     if (library === undefined) continue
     const version = koffi.decode(library.func('const int *dnnl_version()')(), koffi.array('int', 3)) as number[]
     if (isUsable(version)) return prepare(library, file, version)
-    problem ??= `${file} is of another version — expected 2.6 to 3.x, got ${version.join('.')}`
+    problem ??= `${file} has an unsupported version — expected 2.6 to 3.x, got ${version.join('.')}`
   }
   if (problem !== undefined) return { problem }
   if (wanted !== undefined) return { problem: `${wanted} (${libraryVariable}) cannot be loaded — expected a library of oneDNN 2.6 or 3` }
   return { problem: 'the library is not installed — expected libdnnl of version 2.6 or 3' }
 }
 
-/** Earlier ones have no `dnnl_softmax_v2`. */
+/** Versions before 2.6 lack `dnnl_softmax_v2`. */
 function isUsable([major, minor]: readonly number[]): boolean {
   return major === 3 || (major === 2 && (minor as number) >= 6)
 }
@@ -114,7 +114,7 @@ function tryLoad(file: string): ReturnType<typeof koffi.load> | undefined {
     keepLoaded(file)
     return library
   } catch {
-    // Not this one: the next name is another version or platform.
+    // The caller tries the next name, which is for another version or platform.
     return undefined
   }
 }
@@ -148,13 +148,13 @@ function commonFunctions(declare: Declare) {
     createPrimitive: declare('int dnnl_primitive_create(void *primitive, void *descriptor)'),
     destroyPrimitive: declare('int dnnl_primitive_destroy(void *primitive)'),
     destroyOperation: declare('int dnnl_primitive_desc_destroy(void *descriptor)'),
-    // Returns its status as it is, without a wrapper that would allocate in every call.
+    // Declared as `int32_t` to skip the status-checking wrapper, which would allocate in every call.
     execute: declare('int32_t dnnl_primitive_execute(void *primitive, void *stream, int count, void *arguments)'),
     createMemory: declare('int dnnl_memory_create(void *memory, void *descriptor, void *engine, void *handle)'),
     destroyMemory: declare('int dnnl_memory_destroy(void *memory)'),
     query: declare('void *dnnl_primitive_desc_query_md(void *descriptor, int what, int index)'),
     sizeOf: declare('size_t dnnl_memory_desc_get_size(void *descriptor)'),
-    // Not a status: 1 where the two are equal.
+    // Returns whether the two are equal, not a status.
     isEqual: declare('bool dnnl_memory_desc_equal(void *left, void *right)'),
     createReorder: declare(
       'int dnnl_reorder_primitive_desc_create(void *out, void *from, void *engine, void *to, void *engine2, void *attr)',
@@ -169,8 +169,8 @@ function commonFunctions(declare: Declare) {
 }
 
 /**
- * The library brings its OpenMP runtime along, and symbols of what a library depends on are found through it. The number of threads belongs
- * to the calling thread, so workers do not disturb each other.
+ * Finds `omp_set_num_threads` through oneDNN, which links to its OpenMP runtime. The setting is per calling thread, so workers do not
+ * affect each other.
  */
 function threadSetter(library: ReturnType<typeof koffi.load>): (count: number) => void {
   let current = -1
@@ -178,7 +178,7 @@ function threadSetter(library: ReturnType<typeof koffi.load>): (count: number) =
   try {
     call = library.func('void omp_set_num_threads(int count)') as NativeFunction
   } catch {
-    // Built on another threading runtime, which has no such switch.
+    // The library was built with a different threading runtime, which has no such setting.
     return () => undefined
   }
   return (count) => {
@@ -186,4 +186,15 @@ function threadSetter(library: ReturnType<typeof koffi.load>): (count: number) =
     call(count)
     current = count
   }
+}
+
+/**
+ * OpenMP settings, which it reads when it is loaded. By default, its threads spin for milliseconds after each operator. They take the cores
+ * from other workers and from ONNX Runtime, which makes a step several times slower. A short spin keeps the gap between primitives small.
+ */
+const settings = { OMP_WAIT_POLICY: 'passive', GOMP_SPINCOUNT: '2000' } as const
+
+/** Makes idle OpenMP threads sleep in this process, unless the environment already configures how they wait. */
+export function letIdleThreadsSleep(environment: NodeJS.ProcessEnv = process.env): void {
+  if (Object.keys(settings).every((name) => environment[name] === undefined)) tellNativeCode(settings)
 }

@@ -1,26 +1,25 @@
 /**
- * The operations of oneDNN that we use, as plain records: what both versions of its C interface are told, each in its own way (`v2.ts`,
- * `v3.ts`).
+ * The oneDNN operations that tutti uses, as plain records. `v2.ts` and `v3.ts` translate them to calls of the C interface.
  * @packageDocumentation
  */
 
 /** Address of a native object. */
 export type Pointer = bigint
 
-/** Address of a memory descriptor: shape, element kind and order in memory. */
+/** Address of a memory descriptor, which holds a shape, a dtype and a layout. */
 export type Descriptor = Pointer
 
-/** How a window moves: one number for each spatial dim. `dilation` counts the gaps between taps, so 0 is dense. */
+/** A window, with one number per spatial dimension. In oneDNN, `dilation` counts the gaps between filter elements, so 0 means none. */
 export interface Window {
   readonly stride: readonly number[]
   readonly dilation: readonly number[]
   readonly padding: readonly number[]
 }
 
-/** Element-wise functions. Gradients take the function's value, but for those of `gelu` and `silu`, which take its argument. */
+/** Element-wise functions. The gradients of `gelu` and `silu` read the function's input; all others read its output. */
 export type Activation = 'relu' | 'tanh' | 'sigmoid' | 'linear' | 'gelu' | 'silu'
 
-/** What batch normalisation does beside normalising. */
+/** Flags of a normalisation. */
 export interface NormFlags {
   /** Mean and variance are inputs, not computed. */
   readonly globalStatistics: boolean
@@ -28,7 +27,7 @@ export interface NormFlags {
   readonly shift: boolean
 }
 
-/** γ and β as inputs, statistics of what is normalised. */
+/** Uses γ and β, and computes the statistics from the input. */
 export const withScaleAndShift: NormFlags = { globalStatistics: false, scale: true, shift: true }
 
 interface Convolved extends Window {
@@ -68,7 +67,7 @@ export type Operation =
     }
   | {
       readonly kind: 'matmul'
-      /** Whether operands are better packed piece by piece than copied whole before the product begins. */
+      /** Whether to pack the operands block by block instead of copying them first. */
       readonly packs: boolean
       readonly src: Descriptor
       readonly weights: Descriptor
@@ -80,7 +79,7 @@ export type Operation =
   | {
       readonly kind: 'layer-norm'
       readonly data: Descriptor
-      /** Of mean and variance: one number for each row. */
+      /** The descriptor of the mean and the variance, which have one value per row. */
       readonly statistics: Descriptor
       readonly epsilon: number
     }
@@ -107,7 +106,7 @@ export type Operation =
       readonly hint: Pointer
     }
 
-/** Numbers that mean the same in both versions. */
+/** Propagation kinds, which have the same numbers in both versions. */
 export const propagation = { training: 64, inference: 96, backward: 128 } as const
 
 /** Algorithms with the same number in both versions. */
@@ -123,12 +122,12 @@ export const algorithms = {
 } as const
 
 /**
- * The backward algorithms of {@link Activation} in terms of the function's value: the same numbers in both versions. Others have the number
- * of the function.
+ * The backward algorithms that read an activation's output, which have the same numbers in both versions. Other activations use the number
+ * of their forward algorithm.
  */
 export const gradientAlgorithms: Readonly<Partial<Record<Activation, number>>> = { relu: 256, tanh: 257, sigmoid: 260 }
 
-/** What a primitive's descriptor can be asked for. */
+/** The memory descriptors that can be queried from a primitive descriptor. */
 export const queries = {
   src: 129,
   diffSrc: 130,
@@ -140,7 +139,7 @@ export const queries = {
   scratchpad: 136,
 } as const
 
-/** Numbers of a primitive's arguments. */
+/** The argument ids of primitives. */
 export const args = {
   src: 1,
   src1: 2,

@@ -6,33 +6,33 @@ import type { Library } from './library.ts'
 import { queries } from './operations.ts'
 import type { Activation, Descriptor, Operation, Pointer } from './operations.ts'
 
-/** A primitive with what it was made of. */
+/** A primitive (a compiled oneDNN operation) and its descriptor. */
 export interface Primitive {
   readonly pointer: Pointer
-  /** Of the operation: what backward operations take as their hint. */
+  /** The descriptor of the operation, which backward operations take as their hint. */
   readonly operation: Pointer
-  /** Threads that work on it. */
+  /** Number of threads that execute it. */
   readonly threads: number
-  /** The order in memory of an argument, as the kernel has chosen it; undefined where it has none. */
+  /** The layout that the kernel chose for an argument; undefined if it has no such argument. */
   query(what: keyof typeof queries): Descriptor | undefined
 }
 
-/** What a primitive does with what it computes, in this order. */
+/** The post-ops that a primitive applies to its result, in this order. */
 export interface Afterwards {
-  /** Multiplied by this (default 1). */
+  /** A factor for the result (default: 1). */
   readonly factor?: number
-  /** Added to what lies in its place (default: takes the place of it). */
+  /** Whether to add the result to the output instead of overwriting it (default: false). */
   readonly adds?: boolean
   readonly activation?: Activation | undefined
 }
 
 /**
- * Native objects of one executable: descriptors, primitives, memory objects. They live until `close`, which is idempotent. Made and used in
- * one thread.
+ * Owns the native descriptors, primitives and memory objects of one executable until `close`, which can be called more than once. Use it
+ * from one thread only.
  */
 export class Resources implements Disposable {
   readonly library: Library = requireLibrary()
-  /** Of the executable. */
+  /** Number of threads per operator. */
   readonly threads: number
   readonly #frees: (() => void)[] = []
   readonly #plain = new Map<string, Descriptor>()
@@ -50,24 +50,24 @@ export class Resources implements Disposable {
     return this.#isOpen
   }
 
-  /** A float32 tensor as the rest of the library stores it: dense, last dim fastest. */
+  /** Describes a dense row-major float32 tensor. This is the plain layout that the rest of tutti uses. */
   plain(shape: readonly number[]): Descriptor {
     return this.#described(this.#plain, shape, plainStrides(shape))
   }
 
-  /** A float32 tensor whose elements lie so far apart along its dims. */
+  /** Describes a float32 tensor with these strides. */
   strided(shape: readonly number[], strides: readonly number[]): Descriptor {
     return this.#described(this.#strided, shape, strides)
   }
 
-  /** A float32 tensor in the order that a kernel likes best. */
+  /** Describes a float32 tensor whose layout the kernel may choose. */
   any(shape: readonly number[]): Descriptor {
     return this.#described(this.#any, shape, undefined)
   }
 
   /**
-   * A box within a tensor, in the tensor's own order.
-   * @throws {DnnError} BACKEND where the box cuts through the blocks of that order
+   * Describes a sub-tensor, in the layout of the whole tensor.
+   * @throws {DnnError} BACKEND if the sub-tensor does not align with the blocks of that layout
    */
   part(whole: Descriptor, shape: readonly number[], offsets: readonly number[]): Descriptor {
     const { pointer, free } = this.library.binding.part(whole, shape, offsets)
@@ -75,7 +75,7 @@ export class Resources implements Disposable {
     return pointer
   }
 
-  /** The order in which convolutions like to write an image. */
+  /** The layout that convolutions prefer for an output image. */
   imageOrder(shape: readonly number[]): Descriptor {
     const key = shape.join(' ')
     const existing = this.#orders.get(key)
@@ -98,7 +98,7 @@ export class Resources implements Disposable {
     return order
   }
 
-  /** Bytes that a tensor takes, padding of blocks included. */
+  /** The size of a tensor in bytes, including the padding of blocks. */
   bytesOf(descriptor: Descriptor): number {
     return Number(this.library.functions.sizeOf(descriptor))
   }
@@ -112,14 +112,14 @@ export class Resources implements Disposable {
     return this.#primitive(() => this.library.binding.operation(operation, this.#attributesOf(afterwards)), threads)
   }
 
-  /** Copies from one order of memory to another. */
+  /** Creates a primitive that copies from one layout to another. */
   reorder(from: Descriptor, to: Descriptor, threads = this.threads): Primitive {
     const { functions, engine } = this.library
     const attributes = this.#attributesOf({})
     return this.#primitive(() => created((out) => functions.createReorder(out, from, engine, to, engine, attributes)), threads)
   }
 
-  /** A tensor at an address. */
+  /** Creates a memory object for a tensor at an address. */
   memory(descriptor: Descriptor, address: Pointer): Pointer {
     const { functions, engine } = this.library
     const memory = created((out) => functions.createMemory(out, descriptor, engine, address))
@@ -150,7 +150,7 @@ export class Resources implements Disposable {
 
   #primitive(describe: () => Pointer, threads: number): Primitive {
     const { functions, setThreads } = this.library
-    // Kernels divide their work when they are made, not when they run.
+    // Kernels divide their work among threads when they are created, not when they run.
     setThreads(threads)
     const operation = describe()
     this.#frees.push(() => functions.destroyOperation(operation))
@@ -163,7 +163,7 @@ export class Resources implements Disposable {
     return { pointer, operation, threads, query }
   }
 
-  /** Scratch memory is ours, so that it is shared by all primitives of an executable. */
+  /** tutti provides the scratchpad memory, so that all primitives of an executable can share it. */
   #attributesOf({ factor = 1, adds = false, activation }: Afterwards): Pointer {
     const key = `${factor} ${adds} ${activation}`
     const existing = this.#attributes.get(key)
@@ -177,7 +177,7 @@ export class Resources implements Disposable {
       if (factor !== 1) binding.appendActivation(postOps, 'linear', factor)
       if (adds) binding.appendSum(postOps)
       if (activation !== undefined) binding.appendActivation(postOps, activation, 0)
-      // Copied into the attributes.
+      // The attributes keep a copy of the post-ops.
       functions.setPostOps(attributes, postOps)
       functions.destroyPostOps(postOps)
     }

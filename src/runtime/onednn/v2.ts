@@ -1,13 +1,13 @@
-/** Version 2 of oneDNN: descriptors of memory and of operations are structures of the caller's, filled in by `…_init` functions. */
+/** Bindings for oneDNN 2, in which the caller allocates descriptors and `…_init` functions fill them. */
 import { koffi } from '../../memory/koffi.ts'
 import type { Binding, Declare, NativeFunction } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { dims, strided } from './dims.ts'
+import { dims, poolOf, strided, windowOf } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
-/** More than any version 2 needs (696 and at most 15,344 bytes in 2.6). */
+/** Upper bounds for the sizes of descriptors in version 2. In 2.6, they need 696 and at most 15,344 bytes. */
 const memoryDescriptorBytes = 1024
 const operationBytes = 32_768
 
@@ -32,7 +32,7 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
   const destroy = declare('int dnnl_primitive_desc_destroy(void *descriptor)')
   const nameOf = implementationNames(declare)
   const init = initFunctions(declare)
-  // One thread, one call at a time: the structure is copied by the library.
+  // One buffer is enough, because calls are sequential and the library copies it.
   const scratch = new Uint8Array(operationBytes)
   return {
     asksForShift: true,
@@ -66,7 +66,7 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
   }
 }
 
-/** A descriptor in memory of ours, which the returned object keeps from being collected. */
+/** Allocates a descriptor. The returned object keeps it from being garbage-collected. */
 function structure(init: (out: Uint8Array) => void): ReturnType<Binding['describe']> {
   let kept: Uint8Array | undefined = new Uint8Array(memoryDescriptorBytes)
   init(kept)
@@ -170,12 +170,4 @@ function fill(init: InitFunctions, out: Uint8Array, op: Operation): void {
       init.normGradient(out, propagation.backward, op.upstream, op.data, op.epsilon, normFlags(op.flags))
       break
   }
-}
-
-function windowOf(op: Extract<Operation, { stride: readonly number[] }>): BigInt64Array[] {
-  return [dims(op.stride), dims(op.dilation), dims(op.padding), dims(op.padding)]
-}
-
-function poolOf(op: Extract<Operation, { kernel: readonly number[] }>): BigInt64Array[] {
-  return [dims(op.stride), dims(op.kernel), dims(op.dilation), dims(op.padding), dims(op.padding)]
 }

@@ -1,8 +1,8 @@
-/** Version 3 of oneDNN: descriptors are opaque objects of the library's, made by one call each. */
+/** Bindings for oneDNN 3, in which descriptors are opaque objects that the library creates. */
 import type { Binding, Declare, NativeFunction } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { dims, strided } from './dims.ts'
+import { dims, poolOf, strided, windowOf } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
@@ -178,12 +178,4 @@ function create(make: ReturnType<typeof makers>, out: BigUint64Array, engine: Po
       )
       break
   }
-}
-
-function windowOf(op: Extract<Operation, { stride: readonly number[] }>): BigInt64Array[] {
-  return [dims(op.stride), dims(op.dilation), dims(op.padding), dims(op.padding)]
-}
-
-function poolOf(op: Extract<Operation, { kernel: readonly number[] }>): BigInt64Array[] {
-  return [dims(op.stride), dims(op.kernel), dims(op.dilation), dims(op.padding), dims(op.padding)]
 }

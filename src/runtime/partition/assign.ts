@@ -6,30 +6,28 @@ import { productKey } from '../choice/driver-plan.ts'
 import type { Products } from '../choice/driver-plan.ts'
 import { fuse } from './fuse.ts'
 
-/** What runs a node. */
+/** The backend that runs a node. */
 export type Side = 'onnxruntime' | 'onednn'
 
-/** Who runs what, and what runs as part of what. */
+/** The backend of each node, and the fused nodes. */
 export interface Assignment {
   readonly sides: ReadonlyMap<string, Side>
   readonly fusions: Fusions
-  /** Nodes that wait for others although they do not read them: whoever absorbs a node computes its value, and needs its inputs. */
+  /** Extra ordering constraints by node id. A node that computes a fused node's value must also wait for that node's inputs. */
   readonly after: ReadonlyMap<string, readonly string[]>
 }
 
 /** Options of {@link assignSides}. */
 export interface AssignOptions {
-  /** Nodes that oneDNN refused: they stay with ONNX Runtime. */
+  /** Nodes that oneDNN rejected. They run on ONNX Runtime. */
   readonly excluded?: ReadonlySet<string>
-  /** Products that are measured: some stay with ONNX Runtime. */
+  /** The formulations of the measured products, some of which run on ONNX Runtime. */
   readonly products?: Products
-  /** Followers go to oneDNN even without neighbours there (default false). */
+  /** Whether followers run on oneDNN even if no neighbour does (default: false). */
   readonly eager?: boolean
 }
 
-/**
- * Assigns every node of a bound graph: anchors of oneDNN go there, and what lies around them follows as far as oneDNN has primitives for it.
- */
+/** Assigns every node of a bound graph to a backend. Anchors go to oneDNN, and their neighbours follow as far as oneDNN supports them. */
 export function assignSides(graph: Graph, { excluded = new Set(), products = {}, eager = false }: AssignOptions = {}): Assignment {
   const types = valueTypes(graph)
   const shapesOf = (node: Node): number[][] => node.inputs.map((id) => (types.get(id)?.shape ?? []).map(Number))

@@ -13,7 +13,7 @@ import type { Block } from './block.ts'
 import { wholeOf } from './step.ts'
 import type { LoopStep, Operand, PrimitiveStep, SessionStep, Slot, Step } from './step.ts'
 
-/** What steps are bound to. */
+/** The resources and memory that steps are bound to. */
 export interface Binding {
   readonly resources: Resources
   readonly sessions: ReadonlyMap<Step, OrtSession>
@@ -22,7 +22,7 @@ export interface Binding {
   readonly arrays: ReadonlyMap<string, NumericArray>
 }
 
-/** Fixes all addresses. @returns What runs the steps in order; it allocates nothing */
+/** Resolves all addresses. @returns A function that runs the steps in order, without allocating */
 export function bindSteps(steps: readonly Step[], binding: Binding): () => void {
   const calls = steps.map((step) => bindStep(step, binding))
   return () => {

@@ -7,7 +7,7 @@ import type { Slot, Step } from './step.ts'
 
 const alignment = 64
 
-/** Bytes that begin at a cache line. */
+/** Memory that is aligned to a cache line. */
 interface Place {
   readonly buffer: ArrayBuffer
   readonly start: number
@@ -21,14 +21,14 @@ function placeOf(bytes: number): Place {
   return { buffer, start: Number(start), address: address + start }
 }
 
-/** The place that blocks of this thread share, as soon as one of them is used: with room for the largest of those that are open. */
+/** The memory that the shared blocks of this thread use. It is allocated on first use, with the size of the largest open block. */
 let shared: Place | undefined
 const sharers = new Set<Block>()
 let sharedBytes = 0
 
 /**
- * The memory of an executable: one allocation that its steps share, and, if told so, with the steps of other executables. Those of one thread
- * run one after the other, and nothing of a run is needed when it has ended.
+ * One allocation for all intermediate values of an executable. With `isShared`, the executables of a thread use the same allocation. This
+ * is safe because they run one at a time, and keep nothing between runs.
  */
 export class Block {
   readonly #plan: MemoryPlan
@@ -51,7 +51,7 @@ export class Block {
     return this.#plan.bytes
   }
 
-  /** Another object as soon as the slots lie elsewhere, because a larger block has come to share its place. */
+  /** Identifies the current allocation. It changes when a larger block starts to share the memory, which moves all slots. */
   get place(): object {
     return this.#place
   }
@@ -62,19 +62,19 @@ export class Block {
     return shared
   }
 
-  /** Where a slot of the block lies. */
+  /** The address of a slot. */
   addressOf(slot: Slot): bigint {
     return this.#place.address + BigInt(this.#plan.offsetOf(slot))
   }
 
-  /** A slot of the block, from `offset` bytes on, as an array. */
+  /** An array view of a slot that starts at `offset` bytes. */
   arrayOf(slot: Slot, offset: number, dtype: DType, length: number): NumericArray {
     const Constructor = arrayConstructor(dtype) as unknown as new (buffer: ArrayBuffer, offset: number, length: number) => NumericArray
     const { buffer, start } = this.#place
     return new Constructor(buffer, start + this.#plan.offsetOf(slot) + offset, length)
   }
 
-  /** Gives back its memory, or its share. Idempotent. */
+  /** Releases the memory. Can be called more than once. */
   close(): void {
     this.#own = undefined
     if (!sharers.delete(this) || sharers.size > 0) return

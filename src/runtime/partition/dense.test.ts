@@ -13,7 +13,7 @@ import { evaluate } from '../reference.ts'
 import { assignSides } from './assign.ts'
 import { compilePartitioned } from './partitioned.ts'
 
-/** Numbers for every input: class numbers below `classes`, ones for weights and the divisor. */
+/** Values for every input: class indices below `classes`, and ones for the weights and the divisor. */
 function feedsOf(graph: Graph, classes: number): Record<string, Float64Array> {
   const draw = (name: string, dtype: string, i: number, j: number): number => {
     if (name === 'weight' || name === 'divisor') return 1
@@ -59,7 +59,7 @@ function product(m: number, k: number, n: number, transposeA: boolean, transpose
 const anchors = (graph: Graph): string[] => [...assignSides(graph).sides].filter(([, side]) => side === 'onednn').map(([id]) => id)
 
 describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
-  test('a transformer: values and gradients equal the float64 reference', async () => {
+  test('a Transformer model: values and gradients equal the float64 reference', async () => {
     const net = transformerLm({ vocabulary: 11, steps: 5, width: 16, layers: 2, heads: 2 })
     await expectReference(bindBatch(trainingGraph(net, 'cross-entropy'), 3), 11)
   })
@@ -68,7 +68,7 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
     await expectReference(bindBatch(trainingGraph(mlp([7, 20, 9, 4]), 'cross-entropy'), 6), 4)
   })
 
-  test('a product adds itself to an input, whether the sum lies in its place or apart', async () => {
+  test('a product accumulates into an input, both in place and into another array', async () => {
     const builder = new GraphBuilder()
     const [a, b] = [builder.input('a', [2, 3], 'float32'), builder.input('b', [2, 4], 'float32')]
     const before = builder.input('before', [3, 4], 'float32')
@@ -83,7 +83,7 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
     expect(sum).toEqual(new Float32Array(12).fill(9))
   })
 
-  test('an activation may follow such a sum, and a long product has the bits of one that is added afterwards', async () => {
+  test('an activation may follow such a sum, and a long product is bit-identical to a separate addition', async () => {
     const builder = new GraphBuilder()
     const [x, w] = [builder.input('x', [3, 4], 'float32'), builder.input('w', [4, 4], 'float32')]
     const product = builder.add('matmul', [x, w], { transposeA: false, transposeB: false })
@@ -127,7 +127,7 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
     expect([...assignSides(dense, { eager: true }).fusions.activationOf.values()].map(({ op }) => op)).toEqual(['relu', 'relu'])
   })
 
-  test('a loss and its gradient share one softmax, exact for scores far apart and for rows that do not count', async () => {
+  test('a loss and its gradient share one softmax, and are exact for extreme logits and ignored rows', async () => {
     const builder = new GraphBuilder()
     const scores = builder.input('scores', [5, 4], 'float32')
     const loss = [
@@ -141,7 +141,7 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
     const graph = builder.build()
     expect(assignSides(graph, { eager: true }).fusions.absorbed.size).toBe(1)
     const arrays = {
-      // The probability of the first row's target is no float32: its logarithm is −180 all the same.
+      // The probability of the first row's target underflows in float32, but its logarithm must still be −180.
       scores: Float32Array.of(-90, 90, 0, 0, 1, 2, 3, 4, 80, 0, 0, -80, 5, 6, 7, 8, 0.5, 0.25, 0, -0.25),
       target: Int32Array.of(0, 3, 3, -1, 1),
       weight: Float32Array.of(1, 2, 1, 1, 0.5),
@@ -159,7 +159,7 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
     expect([...made.gradient.subarray(12, 16)]).toEqual([0, 0, 0, 0])
   })
 
-  test.each([4, -2])('a target that is no class is refused: %i', async (target) => {
+  test.each([4, -2])('rejects a target that is not a class: %i', async (target) => {
     const builder = new GraphBuilder()
     const loss = [builder.input('scores', [2, 4], 'float32'), builder.input('target', [2], 'int32')]
     loss.push(builder.input('weight', [2], 'float32'), builder.input('divisor', [], 'float32'))
@@ -172,31 +172,28 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
       gradient: new Float32Array(8),
     }
     await expect(executable.bind({ ...arrays, target: Int32Array.of(1, target) }).run()).rejects.toThrow(
-      `target ${target} of row 1 is no class — expected 0 to 3`,
+      `target ${target} of row 1 is not a class — expected 0 to 3`,
     )
   })
 
-  test.each(['copied', 'packed', 'onnxruntime'] as const)(
-    'a product that was measured is computed as its plan says: %s',
-    async (formulation) => {
-      const graph = product(256, 256, 256, false, true)
-      const key = 'matmul 256×256 · 256×256ᵀ + bias'
-      const products = { [key]: formulation }
-      expect(assignSides(graph, { products }).sides.get(graph.nodes[0]?.id ?? '')).toBe(
-        formulation === 'onnxruntime' ? 'onnxruntime' : 'onednn',
-      )
-      await using executable = await compilePartitioned(graph, { intraOpThreads: 1, products })
-      const feeds = feedsOf(graph, 2)
-      const arrays = Object.fromEntries(Object.entries(feeds).map(([name, values]) => [name, Float32Array.from(values)]))
-      const y = new Float32Array(256 * 256)
-      await executable.bind({ ...arrays, y }).run()
-      const expected = evaluate(graph, feeds)['y'] as Float64Array
-      expect(Math.max(...expected.map((value, i) => Math.abs(value - (y[i] as number))))).toBeLessThan(1e-4)
-      expect(executable.plan).toEqual({ driver: 'onednn', products })
-    },
-  )
+  test.each(['copied', 'packed', 'onnxruntime'] as const)('a measured product uses the chosen formulation: %s', async (formulation) => {
+    const graph = product(256, 256, 256, false, true)
+    const key = 'matmul 256×256 · 256×256ᵀ + bias'
+    const products = { [key]: formulation }
+    expect(assignSides(graph, { products }).sides.get(graph.nodes[0]?.id ?? '')).toBe(
+      formulation === 'onnxruntime' ? 'onnxruntime' : 'onednn',
+    )
+    await using executable = await compilePartitioned(graph, { intraOpThreads: 1, products })
+    const feeds = feedsOf(graph, 2)
+    const arrays = Object.fromEntries(Object.entries(feeds).map(([name, values]) => [name, Float32Array.from(values)]))
+    const y = new Float32Array(256 * 256)
+    await executable.bind({ ...arrays, y }).run()
+    const expected = evaluate(graph, feeds)['y'] as Float64Array
+    expect(Math.max(...expected.map((value, i) => Math.abs(value - (y[i] as number))))).toBeLessThan(1e-4)
+    expect(executable.plan).toEqual({ driver: 'onednn', products })
+  })
 
-  test('only large products are worth leaving ONNX Runtime for', () => {
+  test('only large products move to oneDNN', () => {
     expect(anchors(product(32, 64, 64, false, true))).toEqual([])
     expect(anchors(product(256, 256, 256, false, true))).toHaveLength(1)
     expect(anchors(bindBatch(trainingGraph(mlp([4, 64, 64, 2]), 'cross-entropy'), 32))).toEqual([])

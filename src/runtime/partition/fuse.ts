@@ -1,14 +1,18 @@
 import { type Graph, type Node, sameShape, type TensorType } from '../../graph/graph.ts'
 import type { Assignment } from './assign.ts'
 
-/** Operators whose primitives apply a following activation at once. */
+/** Operators whose primitives can fuse a following activation. */
 const activatable: ReadonlySet<string> = new Set(['conv', 'matmul', 'add', 'sub', 'mul'])
 
 /**
- * Finds nodes that run as part of others: an activation after a convolution, a product or a sum, the sum of an input and a product, the
- * gradient of a bias beside that of its filter, the statistics of a batch beside its normalisation, the input gradient of a normalisation
- * beside its sums, the gradients of gain and bias beside that of what a layer norm takes, a loss beside its gradient, the gates of a
- * recurrent layer beside its value, and what its other inputs get beside the gradient of its products.
+ * Finds the nodes that a primitive can compute together with its own node:
+ * - an activation after a convolution, a product or a sum
+ * - the sum of a product and a graph input
+ * - the bias gradient with the filter gradient of a convolution
+ * - the statistics of a batch with its normalisation, and the input gradient with the sums
+ * - the gain and bias gradients with the input gradient of a layer norm
+ * - a loss with its gradient
+ * - the gates of a recurrent layer with its value, and its other gradients with the gradient of its products
  * @param onednn - Nodes that run on oneDNN
  * @param consumers - Nodes that read each value
  */
@@ -43,7 +47,7 @@ export function fuse(
     const siblings = new Set(node.inputs.flatMap((id) => consumers.get(id) ?? []))
     for (const companion of siblings) {
       if (absorbed.has(companion.id) || !isCompanion(node, companion) || dependsOn(nodes, node, companion.id)) continue
-      // The host computes the companion's value, so it waits for what the companion reads.
+      // The host computes the companion's value, so it must wait for the companion's inputs.
       const extra = companion.inputs.filter((id) => id !== node.id && nodes.has(id) && !node.inputs.includes(id))
       if (extra.some((id) => dependsOn(nodes, nodes.get(id) as Node, node.id))) continue
       const others = companionsOf.get(node.id) ?? []
@@ -58,10 +62,10 @@ export function fuse(
   return { fusions: { activationOf, sumOf, companionsOf, absorbed }, after }
 }
 
-/** Kernels sum longer products block by block: added to what is there, they would have other last bits than when they are added as a whole. */
+/** Kernels sum longer products block by block. Accumulating those into the output would round differently from a separate addition. */
 const longestSum = 256
 
-/** The sum of a product without a bias and an input of the graph, as gradients add up over the parts of a batch. */
+/** Matches the sum of a product without a bias and a graph input, as in gradient accumulation. */
 function addedTo(graph: Graph, product: Node, sum: Node): { id: string; input: string } | undefined {
   if (product.op !== 'matmul' || product.inputs.length !== 2 || sum.op !== 'add') return undefined
   const [left] = product.inputs
@@ -88,7 +92,7 @@ function isCompanion(host: Node, other: Node): boolean {
     case 'batchNormTrain':
       return other.op === 'batchStatistics' && other.inputs[0] === host.inputs[0]
     case 'batchNormReductions':
-      // x, dL/dy and the statistics are the same; the companion reads the sums of the host.
+      // Both must have the same x, dL/dy and statistics, and the companion must read the sums of the host.
       return other.op === 'batchNormInputGradient' && other.inputs[4] === host.id && sameOperands(host, other)
     case 'softmaxCrossEntropyGradient':
       return other.op === 'softmaxCrossEntropy' && other.inputs.every((id, i) => id === host.inputs[i])
@@ -110,7 +114,7 @@ function isCompanion(host: Node, other: Node): boolean {
   }
 }
 
-/** True when `gates` takes what the layer takes, and the layer's value as its input number `value`. */
+/** Whether the gates node has the same inputs as the layer, plus the layer's value at index `value`. */
 function isGatesOf(layer: Node, { inputs }: Node, value: number): boolean {
   const others = inputs.filter((_, i) => i !== value)
   return inputs[value] === layer.id && others.length === layer.inputs.length && others.every((id, i) => id === layer.inputs[i])

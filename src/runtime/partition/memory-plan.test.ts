@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { planMemory } from './memory-plan.ts'
 import type { CopyStep, Slot, Step } from './step.ts'
 
-/** A chain of copies: what each writes is read by the next, and some by a later one too. */
+/** A chain of copies. Each result is read by the next copy, and some also by a later one. */
 function chain(sizes: readonly number[], reach: readonly number[]): { slots: Slot[]; steps: CopyStep[] } {
   const slots = sizes.map((bytes) => ({ bytes }))
   const steps: CopyStep[] = []
@@ -14,7 +14,7 @@ function chain(sizes: readonly number[], reach: readonly number[]): { slots: Slo
   return { slots, steps }
 }
 
-test('slots that are needed at the same time never overlap, and none lies outside', () => {
+test('slots that are live at the same time never overlap, and all are within the block', () => {
   const extents = fc.array(fc.integer({ min: 1, max: 500 }), { minLength: 1, maxLength: 30 })
   fc.assert(
     fc.property(extents, fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 30, maxLength: 30 }), (sizes, reach) => {
@@ -39,12 +39,12 @@ test('slots that are needed at the same time never overlap, and none lies outsid
   )
 })
 
-test('a long chain needs the memory of two neighbours', () => {
+test('a long chain needs the memory of only two slots', () => {
   const { steps } = chain(new Array<number>(20).fill(640), new Array<number>(20).fill(0))
   expect(planMemory(steps).bytes).toBe(1280)
 })
 
-test('the result of an element-wise step takes the place of an operand that nobody reads again', () => {
+test('an element-wise step overwrites an operand that is not read again', () => {
   const [x, y, z]: [Slot, Slot, Slot] = [{ bytes: 640 }, { bytes: 640 }, { bytes: 640 }]
   const operand = (slot: Slot) => ({ slot, descriptor: 0n })
   const primitive = { pointer: 0n, operation: 0n, query: () => undefined, threads: 1 }

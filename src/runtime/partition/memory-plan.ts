@@ -1,7 +1,7 @@
 import { slotsOf } from './step.ts'
 import type { Slot, Step } from './step.ts'
 
-/** Where the slots of a block lie. */
+/** The offsets of the slots in a block. */
 export interface MemoryPlan {
   /** Size of the block in bytes. */
   readonly bytes: number
@@ -9,12 +9,12 @@ export interface MemoryPlan {
   offsetOf(slot: Slot): number
 }
 
-/** Vectors and cache lines. */
+/** The size of a cache line and of the widest vector. */
 const alignment = 64
 
 /**
- * Places the slots of the block: slots that are never needed at the same time share memory. Each takes the lowest place that is free from its
- * first step to its last; the result of an element-wise step takes the place of an operand that is not read again.
+ * Assigns offsets to slots. Slots that are never live at the same time share memory. Each slot gets the lowest offset that is free for its
+ * whole lifetime. The result of an element-wise step overwrites an operand that is not read again.
  */
 export function planMemory(steps: readonly Step[]): MemoryPlan {
   const spans = lifetimes(steps)
@@ -64,7 +64,7 @@ function lifetimes(steps: readonly Step[]): Spans {
   return spans
 }
 
-/** Which slots take the place of which. The span of the place then covers both. */
+/** Maps each slot that is computed in place to the slot that it overwrites, and extends the lifetime of that slot. */
 function mergeInPlace(steps: readonly Step[], spans: Spans): Map<Slot, Slot> {
   const places = new Map<Slot, Slot>()
   const rootOf = (slot: Slot): Slot => {

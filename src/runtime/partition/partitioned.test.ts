@@ -19,7 +19,7 @@ import { compilePartitioned } from './partitioned.ts'
 
 const options = { intraOpThreads: 1 }
 
-/** What a random net does with its image. */
+/** The layers from which random networks are built. */
 const layers = [
   'conv',
   'strided',
@@ -144,7 +144,7 @@ function expectClose(got: Record<string, Float32Array>, expected: Record<string,
   }
 }
 
-describe.runIf(hasLibrary())('a graph over two drivers', () => {
+describe.runIf(hasLibrary())('a graph on two backends', () => {
   test('random nets: values and gradients equal the float64 reference', async () => {
     const nets = fc.tuple(fc.array(fc.constantFrom(...layers), { minLength: 1, maxLength: 7 }), fc.constantFrom(3, 16, 20))
     await fc.assert(
@@ -157,7 +157,7 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     )
   })
 
-  test('of equal pixels in a window the first gets the gradient', async () => {
+  test('in a tie within a window, the first pixel gets the gradient', async () => {
     const builder = new GraphBuilder()
     const image = builder.input('image', [1, 1, 4, 4], 'float32')
     const filter = builder.input('filter', [16, 1, 1, 1], 'float32')
@@ -170,7 +170,7 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     expect([...(got.gradient as Float32Array)]).toEqual([16, 0, 16, 0, 0, 0, 0, 0, 16, 0, 16, 0, 0, 0, 0, 0])
   })
 
-  test('a value may be handed back twice, and an input as it came', async () => {
+  test('a value may be two outputs, and an input may be an output', async () => {
     const builder = new GraphBuilder()
     const image = builder.input('image', [1, 2, 3, 3], 'float32')
     const classes = builder.input('classes', [2], 'int32')
@@ -198,12 +198,12 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     expect([...arrays.classes]).toEqual([4, 5])
   })
 
-  test('a convolutional net runs in one piece between what starts the walk back and the sum of the loss', () => {
+  test('a convolutional network runs in one oneDNN part, between the initial gradient and the sum of the loss', () => {
     const graph = randomNet(['conv', 'norm', 'relu', 'residual', 'maxPool', 'conv', 'avgPool'], 16)
     expect(planParts(graph, assignSides(graph)).map(({ side }) => side)).toEqual(['onnxruntime', 'onednn', 'onnxruntime'])
   })
 
-  test('the segments of a cut graph give the bits of the whole', async () => {
+  test('the segments of a cut graph are bit-identical to the uncut graph', async () => {
     const net = nn.model('net', { image: [3, 8, 8] }, ({ image }) => {
       const first = nn.relu(nn.batchNorm(nn.conv2d(image, 16, 3, { name: 'c1', padding: 1 })))
       const second = nn.relu(nn.add(nn.batchNorm(nn.conv2d(first, 16, 3, { name: 'c2', padding: 1, bias: false })), first))
@@ -232,7 +232,7 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     for (const { name } of whole.outputs) expect(got[name], name).toEqual(expected[name])
   })
 
-  test('computes what the reference does where nothing is kept for a way back', async () => {
+  test('matches the reference for graphs without a backward pass', async () => {
     const conv = (x: nn.Tensor, name: string): nn.Tensor => nn.conv2d(x, 4, 3, { padding: 1, name })
     const forms: readonly ((h: nn.Tensor) => nn.Tensor)[] = [
       (h) => nn.relu(nn.add(h, conv(h, 'a'))),
@@ -261,7 +261,7 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     }
   })
 
-  test('refuses to run after it was closed', async () => {
+  test('cannot run after it is closed', async () => {
     const graph = randomNet(['conv'], 3)
     const executable = await compilePartitioned(graph, options)
     const arrays = Object.fromEntries(
@@ -274,7 +274,7 @@ describe.runIf(hasLibrary())('a graph over two drivers', () => {
     await expect(bound.run()).rejects.toThrow(BackendError)
   })
 
-  test('gives native memory back', async () => {
+  test('frees its native memory', async () => {
     const graph = randomNet(['conv', 'norm', 'maxPool', 'residual'], 16)
     const cycles = async (count: number): Promise<number> => {
       for (let i = 0; i < count; i++) {

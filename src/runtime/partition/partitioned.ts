@@ -24,20 +24,20 @@ import type { Step } from './step.ts'
 /** Options of {@link compilePartitioned}. */
 export interface PartitionOptions {
   readonly intraOpThreads: number
-  /** Where intermediate values lie (default `own`); `none` concerns the sessions of ONNX Runtime alone. */
+  /** Where intermediate values are allocated (default: `own`). `none` affects only the ONNX Runtime sessions. */
   readonly arena?: ArenaKind
-  /** How measured products are computed; others go by their sizes. */
+  /** The formulations of the measured products. For other products, their size decides. */
   readonly products?: Products
-  /** Everything that oneDNN can run goes there, even where that does not pay (default false): for tests. */
+  /** For tests: runs every supported node on oneDNN, even if that is slower (default: false). */
   readonly eager?: boolean
 }
 
 /**
- * Compiles a bound graph to steps of two drivers: convolutions, large products of matrices and what lies around them run on oneDNN, images
- * in the orders of memory that its kernels like best from layer to layer, everything else in sessions of ONNX Runtime. One block holds all
- * values between the steps.
- * @throws {BackendError} BACKEND when oneDNN is not installed, or ONNX Runtime refuses a part
- * @param bound - With a bound batch size
+ * Compiles a graph to steps on two backends. Convolutions, large matrix products and the operators around them run on oneDNN, and images
+ * stay in its preferred layouts from layer to layer. Everything else runs in ONNX Runtime sessions. One block of memory holds all values
+ * between the steps.
+ * @throws {BackendError} BACKEND if oneDNN is not installed, or ONNX Runtime rejects a subgraph
+ * @param bound - A graph with a bound batch size
  */
 export async function compilePartitioned(bound: Graph, options: PartitionOptions): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(bound)
@@ -54,7 +54,7 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
   try {
     const steps = recordSteps(graph, resources, options)
     const parts = steps.filter((step) => step.kind === 'session')
-    // Parts run one after the other, as segments do.
+    // The sessions run one at a time, so they can share their memory.
     const partArena = arena === 'own' && parts.length > 1 ? 'shared' : arena
     for (const part of parts) {
       const model = lowerGraph(part.graph, { target: 'native' }).finish('part')
@@ -68,7 +68,7 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
         ...inputs.map((info) => [`input ${info.name}`, bufferFor(info, buffers)] as const),
         ...outputs.map((info) => [`output ${info.name}`, bufferFor(info, buffers)] as const),
       ])
-      // Addresses are taken at the first run: memory that is shared has its size when all executables are there.
+      // Addresses are resolved in the first run, because shared memory has its final size only after all executables are compiled.
       let place: object | undefined
       let run = (): void => {}
       return {
@@ -91,7 +91,7 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
   }
 }
 
-/** Records all steps; nodes that oneDNN refuses go to ONNX Runtime, and the rest is planned again. */
+/** Records all steps. If oneDNN rejects a node, that node moves to ONNX Runtime and the recording starts again. */
 function recordSteps(graph: Graph, resources: Resources, { eager, products = {} }: PartitionOptions): readonly Step[] {
   const excluded = new Set<string>()
   for (;;) {

@@ -2,15 +2,16 @@ import { ConfigError } from '../../errors.ts'
 import type { Graph, Node } from '../../graph/graph.ts'
 import type { Assignment, Side } from './assign.ts'
 
-/** Nodes that run one after the other on one side. */
+/** Consecutive nodes that run on one backend. */
 export interface Part {
   readonly side: Side
   readonly nodes: readonly Node[]
 }
 
 /**
- * Orders the nodes so that sides change as rarely as a greedy choice allows: all that can run on one side runs before the other gets its turn.
- * Each way from one side to the other costs reorders and the start of a session. Of the two ways to begin, the one with fewer parts.
+ * Orders the nodes greedily, so that the backend changes rarely, because each change costs layout conversions and a session call. All nodes
+ * that are ready on one backend run before the other takes over. It tries starting with each backend, and returns the order with fewer
+ * parts.
  */
 export function planParts(graph: Graph, { sides, after }: Assignment): readonly Part[] {
   const plans = (['onnxruntime', 'onednn'] as const).map((first) => order(graph, sides, after, first))
@@ -28,7 +29,7 @@ function order(graph: Graph, sides: ReadonlyMap<string, Side>, after: Assignment
     const isReady = (node: Node): boolean => {
       return node.inputs.every((id) => done.has(id)) && (after.get(node.id) ?? []).every((id) => done.has(id))
     }
-    // Nodes are in topological order, but for those that wait for the node that absorbs them: sweep until nothing more is ready.
+    // Fused nodes wait for their host, which breaks the topological order, so this loop repeats until no more nodes are ready.
     for (let before = -1; before !== nodes.length; ) {
       before = nodes.length
       waiting = waiting.filter((node) => {

@@ -7,7 +7,7 @@ import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
 import type { Primitive, Resources } from '../onednn/resources.ts'
 import type { LoopOperand, Operand, Slot, Step } from './step.ts'
 
-/** Where a value lies: as the rest of the library stores it, and in the orders that kernels have chosen. */
+/** The copies of a value: in the plain layout, and in the blocked layouts that kernels chose. */
 interface Stored {
   readonly type: TensorType
   plain: Slot | undefined
@@ -15,9 +15,8 @@ interface Stored {
 }
 
 /**
- * Writes down the steps of a partitioned executable, in the order in which they run, and knows in which orders of memory every value exists so
- * far. A value that is read in another order is reordered, once. Values that the graph hands back are written to their bound arrays as soon as
- * they exist in the usual order.
+ * Records the steps of a partitioned executable in execution order, and tracks the layouts in which each value exists. A value that is read
+ * in a new layout is converted once. An output is written to its bound array as soon as it exists in the plain layout.
  */
 export class Recorder {
   readonly steps: Step[] = []
@@ -25,11 +24,11 @@ export class Recorder {
   readonly #types: ReadonlyMap<string, TensorType>
   readonly #values = new Map<string, Stored>()
   readonly #graph: Graph
-  /** The bound arrays of outputs, by value; the first output of a value is written by whoever computes it. */
+  /** The bound array of the first output for each value. The value is computed directly into it. */
   readonly #targets = new Map<string, Slot>()
   readonly #ones = new Map<number, Slot>()
 
-  /** @param graph - With a bound batch size */
+  /** @param graph - A graph with a bound batch size */
   constructor(graph: Graph, resources: Resources) {
     this.resources = resources
     this.#graph = graph
@@ -40,19 +39,19 @@ export class Recorder {
     }
   }
 
-  /** Extents of a value. */
+  /** The shape of a value. */
   shapeOf(value: string): readonly number[] {
     return this.#typeOf(value).shape.map(Number)
   }
 
-  /** Says that a value lies in a slot, in the usual order. */
+  /** Records that a slot holds a value in the plain layout. */
   define(value: string, slot: Slot): void {
     this.#values.set(value, { type: this.#typeOf(value), plain: slot, blocked: [] })
   }
 
   /**
-   * Makes a value another name of an existing one, or of a run of its elements.
-   * @param start - The first element
+   * Defines a value as a view of another value, or of a contiguous range of it.
+   * @param start - Index of the first element
    */
   view(value: string, of: string, start = 0): void {
     const slot = this.plainSlot(of)
@@ -61,14 +60,14 @@ export class Recorder {
     this.define(value, isWhole ? slot : { bytes, within: { slot, offset: start * bytesPerElement(this.#typeOf(value).dtype) } })
   }
 
-  /** A slot for a value that is about to be computed in the usual order. */
+  /** Allocates the slot for a value that is about to be computed in the plain layout. */
   defineNew(value: string): Slot {
     const slot = this.#newPlain(value)
     this.define(value, slot)
     return slot
   }
 
-  /** A value in the usual order. */
+  /** The slot with a value in the plain layout. Converts the value if necessary. */
   plainSlot(value: string): Slot {
     const stored = this.#stored(value)
     if (stored.plain !== undefined) return stored.plain
@@ -78,19 +77,19 @@ export class Recorder {
     return slot
   }
 
-  /** The order in which a value was first computed by a kernel; the usual one for values that no kernel has seen. */
+  /** The first blocked layout of a value, or the plain layout if it has none. */
   orderOf(value: string): Descriptor {
     return this.#stored(value).blocked[0]?.descriptor ?? this.#plainDescriptor(value)
   }
 
-  /** True when a value exists in an order that a kernel has chosen. */
+  /** Whether a value exists in a blocked layout. */
   isBlocked(value: string): boolean {
     return this.#stored(value).blocked.length > 0
   }
 
   /**
-   * A value in a given order.
-   * @param shape - Other extents over the same elements, as for the filters of groups
+   * Returns a value in the given layout, and converts it if necessary.
+   * @param shape - A different shape for the same elements, as for grouped filters
    */
   read(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
     const stored = this.#stored(value)
@@ -98,7 +97,7 @@ export class Recorder {
     if (existing !== undefined) return existing
     const plain = this.resources.plain(shape)
     if (this.resources.isEqual(plain, descriptor)) return { slot: this.plainSlot(value), descriptor: plain }
-    // What a kernel has computed is reordered directly; a value with other extents passes through the usual order.
+    // A blocked value is converted directly. If the shape differs, it goes through the plain layout first.
     const isReshaped = shape.length !== stored.type.shape.length
     const source = isReshaped ? undefined : stored.blocked[0]
     const made = { slot: this.#newSlot(descriptor), descriptor }
@@ -107,7 +106,9 @@ export class Recorder {
     return made
   }
 
-  /** Memory for a value that a primitive is about to compute; with other extents, {@link settle} brings it back into its own. */
+  /**
+   * Allocates the output of a primitive. If `shape` differs from the value's shape, {@link run} converts the result to the plain layout.
+   */
   write(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
     const plain = this.resources.plain(shape)
     if (this.resources.isEqual(plain, descriptor)) return { slot: this.defineNew(value), descriptor: plain }
@@ -118,12 +119,12 @@ export class Recorder {
     return operand
   }
 
-  /** Memory for what only primitives know: workspaces and scratch. */
+  /** Allocates a workspace or scratch memory for a primitive. */
   temporary(descriptor: Descriptor): Operand {
     return { slot: this.#newSlot(descriptor), descriptor }
   }
 
-  /** Memory for so many float32 numbers. */
+  /** Allocates a slot for `length` float32 values. */
   newSlot(length: number): Slot {
     return { bytes: length * Float32Array.BYTES_PER_ELEMENT }
   }
@@ -147,17 +148,17 @@ export class Recorder {
     }
   }
 
-  /** Adds a copy of the bytes of one slot to another: none where both are bound to the same memory. */
+  /** Adds a copy from one slot to another. It is skipped if both are bound to the same memory. */
   copy(from: Slot, to: Slot): void {
     this.steps.push({ kind: 'copy', from, to })
   }
 
-  /** Adds zeros. */
+  /** Adds a step that fills a slot with zeros. */
   clear(slot: Slot): void {
     this.steps.push({ kind: 'fill', slot, value: 0 })
   }
 
-  /** So many float32 ones, written once in a run. */
+  /** A slot with `length` float32 ones, which is filled once per run. */
   ones(length: number): Slot {
     const existing = this.#ones.get(length)
     if (existing !== undefined) return existing
@@ -167,7 +168,7 @@ export class Recorder {
     return slot
   }
 
-  /** Adds a loop of our own. */
+  /** Adds a JavaScript loop. */
   loop<Name extends string>(
     operands: Readonly<Record<Name, LoopOperand>>,
     bind: (arrays: Readonly<Record<Name, NumericArray>>) => () => void,
@@ -175,12 +176,12 @@ export class Recorder {
     this.steps.push({ kind: 'loop', operands, bind })
   }
 
-  /** Adds a copy from one order of memory, or a box in it, to another. */
+  /** Adds a copy between two layouts or sub-tensors. */
   reorder(from: Operand, to: Operand): void {
     this.run(this.resources.reorder(from.descriptor, to.descriptor), { src: from, dst: to })
   }
 
-  /** Brings a value that the graph hands back to its bound array, if it is not there. */
+  /** If a value is an output, makes sure that it is written to its bound array. */
   settle(value: string): void {
     if (this.#targets.has(value) && this.#values.has(value)) this.plainSlot(value)
   }
@@ -199,7 +200,7 @@ export class Recorder {
     this.steps.push({ kind: 'session', graph: { inputs, nodes, outputs, layouts: {} }, slots })
   }
 
-  /** Copies what the graph hands back twice, or hands back as it came in. */
+  /** Adds the copies for outputs that repeat another output or an input, and returns all steps. */
   finish(): readonly Step[] {
     for (const { name, value, ...type } of this.#graph.outputs) {
       const from = this.plainSlot(value)
@@ -225,18 +226,18 @@ export class Recorder {
 
   #stored(value: string): Stored {
     const stored = this.#values.get(value)
-    if (stored === undefined) throw new ConfigError(`partition: there is no value ${value} — expected one that was computed before`)
+    if (stored === undefined) throw new ConfigError(`partition: unknown value ${value} — expected one that was computed before`)
     return stored
   }
 
   #typeOf(value: string): TensorType {
     const type = this.#types.get(value)
-    if (type === undefined) throw new ConfigError(`partition: there is no value ${value} — expected a complete graph`)
+    if (type === undefined) throw new ConfigError(`partition: unknown value ${value} — expected a complete graph`)
     return type
   }
 }
 
-/** The bound array of an input or output, as the caller knows it. */
+/** The slot for the caller's array of an input or output. */
 function boundSlot(bound: string, type: TensorType): Slot {
   return { bytes: bytesOf(type), bound }
 }

@@ -3,23 +3,23 @@ import type { NumericArray } from '../../memory/dtype.ts'
 import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
 import type { Primitive } from '../onednn/resources.ts'
 
-/** A piece of memory: an array that the caller binds, or a part of the executable's own block. Two slots are the same when they are one object. */
+/** A region of memory: an array that the caller binds, or a part of the executable's block. Slots are compared by identity. */
 export interface Slot {
   readonly bytes: number
-  /** The bound array that it is; absent for slots of the block. */
+  /** The name of the bound array; absent for slots in the block. */
   readonly bound?: string
-  /** The slot that it is a part of, and where that part begins, in bytes. */
+  /** For a view, the slot that contains it and the offset in bytes. */
   readonly within?: { readonly slot: Slot; readonly offset: number }
 }
 
-/** The slot that a part belongs to, and where it begins in there. */
+/** Resolves a view to its outermost slot and the offset in it. */
 export function wholeOf(slot: Slot): { readonly slot: Slot; readonly offset: number } {
   if (slot.within === undefined) return { slot, offset: 0 }
   const whole = wholeOf(slot.within.slot)
   return { slot: whole.slot, offset: whole.offset + slot.within.offset }
 }
 
-/** A slot, and how a tensor lies in it. */
+/** A slot, and the layout of the tensor in it. */
 export interface Operand {
   readonly slot: Slot
   readonly descriptor: Descriptor
@@ -30,7 +30,7 @@ export interface PrimitiveStep {
   readonly kind: 'primitive'
   readonly primitive: Primitive
   readonly operands: readonly (readonly [ArgumentName, Operand])[]
-  /** The second may take the place of the first, if nobody reads that afterwards. */
+  /** `to` may overwrite `from`, if no later step reads `from`. */
   readonly inPlace?: readonly [from: Slot, to: Slot]
 }
 
@@ -49,28 +49,28 @@ export interface CopyStep {
   readonly to: Slot
 }
 
-/** One float32 number, everywhere. */
+/** Fills a slot with one float32 value. */
 export interface FillStep {
   readonly kind: 'fill'
   readonly slot: Slot
   readonly value: number
 }
 
-/** A slot, and what a loop sees in it. */
+/** A slot, and the shape and dtype with which a loop reads it. */
 export type LoopOperand = TensorType & { readonly slot: Slot }
 
-/** A loop of our own: for what no primitive computes and concerns few elements. */
+/** A JavaScript loop, for work on a few elements that no primitive supports. */
 export interface LoopStep {
   readonly kind: 'loop'
   readonly operands: Readonly<Record<string, LoopOperand>>
-  /** Takes the operands' arrays. @returns The loop; it allocates nothing */
+  /** Binds the arrays of the operands. @returns The loop, which must not allocate */
   bind(arrays: Readonly<Record<string, NumericArray>>): () => void
 }
 
 /** One instruction of a partitioned executable. */
 export type Step = PrimitiveStep | SessionStep | CopyStep | FillStep | LoopStep
 
-/** Every slot that a step reads or writes, whole. */
+/** The slots that a step reads or writes, with views resolved to their outermost slots. */
 export function slotsOf(step: Step): readonly Slot[] {
   return partsOf(step).map((slot) => wholeOf(slot).slot)
 }

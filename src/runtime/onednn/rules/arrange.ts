@@ -1,4 +1,4 @@
-/** Other shapes of the same elements, and boxes within images: joined, cut out, surrounded by zeros. */
+/** Rules for reshape, transpose, concat, slice and pad. */
 import { elementCount } from '../../../graph/graph.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
@@ -9,14 +9,14 @@ import type { Resources } from '../resources.ts'
 import { inputsOf, isImage } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
-/** Costs nothing but the way back to the usual order of memory. */
+/** A view, which is free unless the input must be converted to the plain layout. */
 export const reshape: DnnRule<'reshape'> = {
   role: 'follower',
   supports: () => true,
   emit: ({ node, record }) => record.view(node.id, node.inputs[0] as string),
 }
 
-/** Extent d of the value is extent `permutation[d]` of the input. */
+/** Dimension d of the result is dimension `permutation[d]` of the input. */
 export const transpose: DnnRule<'transpose'> = {
   role: 'follower',
   supports: () => true,
@@ -33,13 +33,13 @@ export const transpose: DnnRule<'transpose'> = {
   },
 }
 
-/** Where a box lies in a tensor. */
+/** The shape and position of a sub-tensor. */
 interface Box {
   readonly shape: readonly number[]
   readonly offsets: readonly number[]
 }
 
-/** Boxes of a tensor in the first of some orders whose blocks they do not cut; the last one is the usual order, which has none. */
+/** Describes the boxes in the first layout whose blocks they align with. The last of `orders` must be the plain layout. */
 function boxesIn(resources: Resources, orders: readonly Descriptor[], boxes: readonly Box[]): { order: Descriptor; parts: Descriptor[] } {
   for (const order of orders) {
     try {
@@ -48,23 +48,23 @@ function boxesIn(resources: Resources, orders: readonly Descriptor[], boxes: rea
       if (!(error instanceof DnnError && error.isUnimplemented) || order === orders.at(-1)) throw error
     }
   }
-  throw new RangeError('no order was given')
+  throw new RangeError('no layout was given')
 }
 
-/** The orders that a new image may take: that of convolutions where its operands have one, and the usual one. */
+/** The candidate layouts for a new image: that of convolutions if an input is blocked, then the plain layout. */
 function ordersFor(record: Recorder, resources: Resources, shape: readonly number[], inputs: readonly string[]): Descriptor[] {
   const isBlocked = isImage(shape) && inputs.some((input) => record.isBlocked(input))
   return [...(isBlocked ? [resources.imageOrder(shape)] : []), resources.plain(shape)]
 }
 
-/** A value as it lies. */
-function asItLies(record: Recorder, value: string): Operand {
+/** Reads a value in its current layout. */
+function inCurrentLayout(record: Recorder, value: string): Operand {
   return record.read(value, record.orderOf(value))
 }
 
 const firstIsImage = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => isImage(shape)
 
-/** Images one after the other along a dim. */
+/** Concatenates images along a dimension. */
 export const concat: DnnRule<'concat'> = {
   role: 'follower',
   supports: firstIsImage,
@@ -77,13 +77,13 @@ export const concat: DnnRule<'concat'> = {
       return box
     })
     const { order, parts } = boxesIn(resources, ordersFor(record, resources, shape, node.inputs), boxes)
-    const sources = node.inputs.map((input) => asItLies(record, input))
+    const sources = node.inputs.map((input) => inCurrentLayout(record, input))
     const { slot } = record.write(node.id, order)
     for (const [i, source] of sources.entries()) record.reorder(source, { slot, descriptor: parts[i] as Descriptor })
   },
 }
 
-/** Positions start to end along a dim; what lies in one piece needs no copy. */
+/** Slices along a dimension. A contiguous slice needs no copy. */
 export const slice: DnnRule<'slice'> = {
   role: 'follower',
   supports: (node, [shape]) => isImage(shape) || node.attrs.dim === 0,
@@ -103,7 +103,7 @@ export const slice: DnnRule<'slice'> = {
   },
 }
 
-/** Zeros around an image. */
+/** Pads an image with zeros. */
 export const pad: DnnRule<'pad'> = {
   role: 'follower',
   supports: firstIsImage,
@@ -111,7 +111,7 @@ export const pad: DnnRule<'pad'> = {
     const [x] = inputsOf(node)
     const box = { shape: record.shapeOf(x), offsets: node.attrs.before }
     const { order, parts } = boxesIn(resources, ordersFor(record, resources, node.shape.map(Number), [x]), [box])
-    const source = asItLies(record, x)
+    const source = inCurrentLayout(record, x)
     const { slot } = record.write(node.id, order)
     record.clear(slot)
     record.reorder(source, { slot, descriptor: parts[0] as Descriptor })

@@ -1,4 +1,5 @@
 /** Batch normalisation, with the statistics of the batch or with running ones, and its gradient. */
+import { withScaleAndShift } from '../operations.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import type { Descriptor, NormFlags } from '../operations.ts'
@@ -6,13 +7,12 @@ import type { Primitive, Resources } from '../resources.ts'
 import { isImage } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
-const withScale: NormFlags = { globalStatistics: false, scale: true, shift: true }
 const withRunning: NormFlags = { globalStatistics: true, scale: true, shift: true }
 const bare: NormFlags = { globalStatistics: false, scale: false, shift: false }
 
 const firstIsImage = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => isImage(shape)
 
-/** One number for each channel. */
+/** Reads a vector with one value per channel. */
 function ofChannels(record: Recorder, resources: Resources, value: string): Operand {
   return record.read(value, resources.plain(record.shapeOf(value)))
 }
@@ -26,8 +26,8 @@ function rowsOf(resources: Resources, slot: Slot, channels: number): readonly [O
 }
 
 /**
- * The order in which an image is normalised: its own, or that of convolutions where it comes from elsewhere, such as from another segment of a
- * cut graph, whose sums must not differ by the order of their terms.
+ * The layout in which an image is normalised: its own if it is blocked, otherwise that of convolutions. An image from another segment is
+ * thus summed in the same order as in the uncut graph.
  */
 function orderFor(record: Recorder, resources: Resources, x: string): Descriptor {
   return record.isBlocked(x) ? record.orderOf(x) : resources.imageOrder(record.shapeOf(x))
@@ -57,7 +57,7 @@ export const batchNorm: DnnRule<'batchNorm'> = {
   },
 }
 
-/** Inputs: x, γ, β. The statistics of the batch come along. */
+/** Inputs: x, γ, β. Also computes the statistics of the batch. */
 export const batchNormTrain: DnnRule<'batchNormTrain'> = {
   role: 'anchor',
   supports: firstIsImage,
@@ -68,7 +68,7 @@ export const batchNormTrain: DnnRule<'batchNormTrain'> = {
     const channels = Number(node.shape[1])
     const slot = statistics === undefined ? record.newSlot(2 * channels) : record.defineNew(statistics)
     const [mean, variance] = rowsOf(resources, slot, channels)
-    record.run(training(resources, data, node.attrs.epsilon, withScale), {
+    record.run(training(resources, data, node.attrs.epsilon, withScaleAndShift), {
       src: record.read(x, data),
       scale: ofChannels(record, resources, gamma),
       shift: ofChannels(record, resources, beta),
@@ -79,7 +79,7 @@ export const batchNormTrain: DnnRule<'batchNormTrain'> = {
   },
 }
 
-/** Input: x. On its own, where x is normalised in another graph. */
+/** Input: x. Used only if x is normalised in another graph. */
 export const batchStatistics: DnnRule<'batchStatistics'> = {
   role: 'anchor',
   supports: firstIsImage,
@@ -91,7 +91,7 @@ export const batchStatistics: DnnRule<'batchStatistics'> = {
   },
 }
 
-/** Inputs: x, dL/dy, statistics. dL/dx comes along. */
+/** Inputs: x, dL/dy, statistics. Also computes dL/dx. */
 export const batchNormReductions: DnnRule<'batchNormReductions'> = {
   role: 'anchor',
   supports: firstIsImage,
@@ -101,8 +101,8 @@ export const batchNormReductions: DnnRule<'batchNormReductions'> = {
     const channels = Number(node.shape[1])
     const data = orderFor(record, resources, x)
     const { epsilon } = node.attrs
-    const hint = training(resources, data, epsilon, withScale).operation
-    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, upstream: data, epsilon, flags: withScale, hint })
+    const hint = training(resources, data, epsilon, withScaleAndShift).operation
+    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, upstream: data, epsilon, flags: withScaleAndShift, hint })
     const [mean, variance] = rowsOf(resources, record.plainSlot(statistics), channels)
     const gamma = companion === undefined ? undefined : nodes.get(companion)?.inputs[2]
     const one = (): Operand => ({ slot: record.newSlot(channels), descriptor: resources.plain([channels]) })
@@ -110,7 +110,7 @@ export const batchNormReductions: DnnRule<'batchNormReductions'> = {
     const diffDst = record.read(upstream, data)
     const [diffShift, diffScale] = rowsOf(resources, record.defineNew(node.id), channels)
     const diffSrc = companion === undefined ? record.temporary(data) : record.write(companion, data)
-    // Without a companion nobody asks for dL/dx, and γ only scales that.
+    // Without a companion, dL/dx is unused. γ affects only dL/dx, so any values will do.
     const scale = gamma === undefined ? one() : ofChannels(record, resources, gamma)
     const beta = resources.library.binding.asksForShift ? { shift: one() } : {}
     record.run(primitive, { src, diffDst, mean, variance, scale, ...beta, diffSrc, diffScale, diffShift }, [diffDst, diffSrc])

@@ -1,7 +1,6 @@
 /**
- * What recurrent layers are made of on oneDNN: arithmetic on blocks, the numbers of all samples of a batch at one step, and products of a block
- * with recurrent weights. The library's own primitives for whole layers keep the gates and cells of the steps to themselves, which the other
- * segments of a cut graph need.
+ * Building blocks for recurrent layers on oneDNN. A block holds the `batch · hidden` values of one gate or state at one step. oneDNN's own
+ * RNN primitives are not used, because they hide the gates and cells, which other segments of a cut graph need.
  */
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Slot } from '../../partition/step.ts'
@@ -10,21 +9,21 @@ import type { Primitive, Resources } from '../resources.ts'
 
 const bytesEach = Float32Array.BYTES_PER_ELEMENT
 
-/** What concerns one step takes microseconds. A second thread must be woken for that each time, and comes late where others use its core. */
+/** The work of one step takes microseconds. A second thread would have to be woken each time, and would be late on a busy core. */
 const threadsOfStep = 1
 
-/** How far apart neighbours lie along the first extents of `[steps, gates, batch, hidden]`. */
+/** The strides of the first three dimensions of `[steps, gates, batch, hidden]`. */
 type Distances = readonly [step: number, gate: number, row: number]
 
-/** Records arithmetic on blocks of `batch · hidden` numbers. Blocks that lie in one piece are worked on at once. */
+/** Records arithmetic on blocks of `batch · hidden` values. Contiguous blocks are processed in one call. */
 export class Blocks {
   readonly #record: Recorder
   readonly #resources: Resources
   readonly #batch: number
   readonly #hidden: number
-  /** Numbers of one block. */
+  /** Number of values in a block. */
   readonly #size: number
-  /** Steps do the same with other blocks, so they share their primitives. */
+  /** All steps do the same operations on different blocks, so they share their primitives. */
   readonly #primitives = new Map<string, Primitive>()
 
   constructor({ record, resources }: { readonly record: Recorder; readonly resources: Resources }, batch: number, hidden: number) {
@@ -35,24 +34,24 @@ export class Blocks {
     this.#size = batch * hidden
   }
 
-  /** Memory for so many blocks. */
+  /** Allocates `count` blocks. */
   make(count: number): Slot {
     return this.#record.newSlot(count * this.#size)
   }
 
-  /** Blocks within others. */
+  /** A view of `count` blocks, starting at block `first`. */
   at(blocks: Slot, first: number, count = 1): Slot {
     const bytes = this.#size * bytesEach
     return { bytes: count * bytes, within: { slot: blocks, offset: first * bytes } }
   }
 
-  /** Four gates one after the other, each of so many blocks. */
+  /** Views of four consecutive gates, each with `count` blocks. */
   gatesIn(blocks: Slot, first = 0, count = 1): readonly [Slot, Slot, Slot, Slot] {
     const gate = (k: number): Slot => this.at(blocks, first + k * count, count)
     return [gate(0), gate(1), gate(2), gate(3)]
   }
 
-  /** The blocks of a state before the first step, zeros where there is none. */
+  /** The blocks of the initial state, or zeros if there is none. */
   initial(state: string | undefined, count: number): Slot {
     if (state !== undefined) return this.#record.plainSlot(state)
     const zeros = this.make(count)
@@ -94,7 +93,7 @@ export class Blocks {
     return to
   }
 
-  /** Copies blocks `[steps, gates]` from one arrangement to another. */
+  /** Copies `[steps, gates]` blocks from one set of strides to another. */
   arrange(extents: readonly [steps: number, gates: number], from: Slot, apart: Distances, to: Slot, toApart: Distances): void {
     const shape = [...extents, this.#batch, this.#hidden]
     const [source, target] = [apart, toApart].map((distances) => this.#resources.strided(shape, [...distances, 1])) as [bigint, bigint]
@@ -104,31 +103,31 @@ export class Blocks {
     this.#record.run(primitive, { src: { slot: from, descriptor: source }, dst: { slot: to, descriptor: target } })
   }
 
-  /** Distances of blocks one after the other, all of a step together. */
+  /** Strides for contiguous blocks, grouped by step. */
   byStep(gates: number): Distances {
     return [gates * this.#size, this.#size, this.#hidden]
   }
 
-  /** Distances of blocks one after the other, all of a gate together. */
+  /** Strides for contiguous blocks, grouped by gate. */
   byGate(steps: number): Distances {
     return [this.#size, steps * this.#size, this.#hidden]
   }
 
-  /** What lies side by side, from a gate on. */
+  /** A view of side-by-side gates that starts at `gate`. */
   fromGate(rows: Slot, gate: number): Slot {
     const offset = gate * this.#hidden * bytesEach
     return { bytes: rows.bytes - offset, within: { slot: rows, offset } }
   }
 
-  /** Distances of blocks whose rows lie side by side, those of a step in one matrix. */
+  /** Strides for gates that are side by side: each step is one `[batch, gates·hidden]` matrix. */
   sideBySide(gates: number): Distances {
     return [gates * this.#size, this.#hidden, gates * this.#hidden]
   }
 
   /**
-   * Products with the transposed weights of some gates: y_k += x·W_kᵀ, or y = x·Wᵀ + b.
-   * @param recurrent - The value `[…, hidden]` that the weights are a part of
-   * @param gates - The first gate, and how many
+   * Multiplies by the transposed weights of some gates: y_k += x·W_kᵀ, or y = x·Wᵀ + b.
+   * @param recurrent - The value `[…, hidden]` that contains the weights
+   * @param gates - The first gate and the number of gates
    */
   forward(recurrent: string, [first, count]: readonly [number, number], packs: boolean, bias?: string): (x: Slot, y: Slot) => void {
     const [batch, hidden] = [this.#batch, this.#hidden]
@@ -140,7 +139,7 @@ export class Blocks {
     return this.#product(shapes, seen, packs, bias)
   }
 
-  /** Products of gradients of gate sums, side by side, with the weights: dx += dy·W. */
+  /** Multiplies the side-by-side gradients of the gate pre-activations by the weights: dx += dy·W. */
   backward(recurrent: string, gates: number, packs: boolean): (dy: Slot, dx: Slot) => void {
     const [batch, hidden] = [this.#batch, this.#hidden]
     const shape = [1, gates * hidden, hidden]
@@ -165,7 +164,7 @@ export class Blocks {
       dst,
     } as const
     const primitive = resources.primitive(operation, { adds: bias === undefined }, threadsOfStep)
-    // Brought into the order that the kernel likes once for all steps.
+    // The weights are converted to the kernel's layout once for all steps.
     const liked = this.#record.temporary(primitive.query('weights') ?? weights.descriptor)
     this.#record.reorder(weights, liked)
     const shift = bias === undefined ? {} : { bias: { slot: this.#record.plainSlot(bias), descriptor: row } }

@@ -5,10 +5,10 @@ import type { Primitive, Resources } from '../resources.ts'
 import { inputsOf, isImage } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
-/** Shapes of a convolution, as oneDNN sees them. */
+/** The shapes of a convolution in oneDNN's format. */
 interface Shapes {
   readonly image: readonly number[]
-  /** With a dim of groups in front, where there is more than one. */
+  /** Has a leading group dimension if there is more than one group. */
   readonly filter: readonly number[]
   readonly result: readonly number[]
 }
@@ -34,7 +34,7 @@ function forward(resources: Resources, { image, filter, result }: Shapes, attrs:
   return resources.primitive(
     {
       kind: 'convolution',
-      // In evaluation too, and in a segment without its backward half: the same kernel, so the same bits.
+      // Evaluation and forward-only segments also use the training kernel, so that the results are bit-identical.
       training: true,
       src: resources.any(image),
       weights: resources.any(filter),
@@ -101,7 +101,7 @@ export const convInputGradient: DnnRule<'convInputGradient'> = {
   },
 }
 
-/** Inputs: image, dL/dy. The gradient of the bias comes along. */
+/** Inputs: image, dL/dy. Also computes the gradient of the bias. */
 export const convFilterGradient: DnnRule<'convFilterGradient'> = {
   role: 'anchor',
   supports,

@@ -1,14 +1,14 @@
-/** The cross-entropy of class numbers and its gradient, which share one softmax. */
+/** Softmax cross-entropy and its gradient, which share one softmax. */
 import { DataError } from '../../../errors.ts'
 import type { NumericArray } from '../../../memory/dtype.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import { forward } from './softmax.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
 
-/** A probability below this has lost digits on its way to zero: its logarithm is computed from the scores. */
+/** Below this, a float32 probability loses precision, so its logarithm is computed from the logits instead. */
 const smallest = 1e-30
 
-/** log softmax of one score of the row that begins at `start`. */
+/** The log-softmax of one logit in the row that begins at `start`. */
 function logProbability(scores: NumericArray, start: number, classes: number, score: number): number {
   let max = -Infinity
   for (let k = start; k < start + classes; k++) max = Math.max(max, scores[k] as number)
@@ -18,8 +18,8 @@ function logProbability(scores: NumericArray, start: number, classes: number, sc
 }
 
 /**
- * Inputs: scores `[rows, classes]`, target `[rows]` (−1: the row does not count), weight `[rows]`, divisor `[]`. One element of a row is
- * another than its probability times the row's weight: a loop over the rows changes those. The loss comes along.
+ * Inputs: logits `[rows, classes]`, target `[rows]` (−1 ignores the row), weight `[rows]`, divisor `[]`. The gradient is the probability
+ * times the row's weight, except at the target, which a loop corrects. Also computes the loss.
  */
 export const softmaxCrossEntropyGradient: DnnRule<'softmaxCrossEntropyGradient'> = {
   role: 'follower',
@@ -28,7 +28,8 @@ export const softmaxCrossEntropyGradient: DnnRule<'softmaxCrossEntropyGradient'>
     const { node, record, resources, fusions } = context
     const data = { slot: record.defineNew(node.id), descriptor: resources.plain(node.shape.map(Number)) }
     const factors = subtractTargets(context, data, fusions.companionsOf.get(node.id)?.[0])
-    // An image of one pixel a class: the kernel for one number a channel is fast, that for one number a row is not.
+    // The matrix is treated as an image with one channel per row, because oneDNN has a fast kernel for per-channel factors but not for
+    // per-row factors.
     const [rows, classes] = node.shape.map(Number) as [number, number]
     const [image, channels] = [resources.plain([1, rows, classes, 1]), resources.plain([1, rows, 1, 1])]
     const primitive = resources.primitive({ kind: 'binary', operator: 'mul', left: image, right: channels, dst: image })
@@ -37,7 +38,7 @@ export const softmaxCrossEntropyGradient: DnnRule<'softmaxCrossEntropyGradient'>
   },
 }
 
-/** The loss where nobody wants its gradient. */
+/** The loss alone, for graphs without its gradient. */
 export const softmaxCrossEntropy: DnnRule<'softmaxCrossEntropy'> = {
   role: 'follower',
   supports: () => true,
@@ -52,7 +53,7 @@ type Context = Pick<EmitContext<'softmaxCrossEntropy' | 'softmaxCrossEntropyGrad
 
 /**
  * Writes softmax − one-hot, and the loss.
- * @returns What the rows are to be multiplied by
+ * @returns The factor for each row
  */
 function subtractTargets({ node, record, resources }: Context, result: Operand, loss: string | undefined): Slot {
   const [scores, target, weight, divisor] = node.inputs as [string, string, string, string]
@@ -86,9 +87,7 @@ function walkTargets({ scores, probabilities, targets, weights, divisor, factors
   for (let i = 0; i < targets.length; i++) {
     const target = targets[i] as number
     if (target < -1 || target >= classes) {
-      throw new DataError(
-        `loss: target ${target} of row ${i} is no class — expected 0 to ${classes - 1}, or −1 for a row that does not count`,
-      )
+      throw new DataError(`loss: target ${target} of row ${i} is not a class — expected 0 to ${classes - 1}, or −1 to ignore the row`)
     }
     const factor = target < 0 ? 0 : (weights[i] as number) / (divisor[0] as number)
     factors[i] = factor

@@ -8,7 +8,7 @@ import type { DnnRule, EmitContext } from './rule.ts'
 
 const hasElements = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) > 0
 
-/** The order that the first blocked operand is in: the others follow it. */
+/** The layout of the first blocked operand. The other operands are converted to it. */
 function commonOrder(record: Recorder, inputs: readonly string[]): bigint {
   const [first] = inputs as readonly [string]
   return record.orderOf(inputs.find((input) => record.isBlocked(input)) ?? first)
@@ -34,7 +34,7 @@ function alphaOf(name: ActivationOp): number {
   return name === 'silu' ? 1 : 0
 }
 
-/** Inputs: the activation's value y, or its argument x where `takes` says so, and dL/dy. */
+/** Inputs: the activation's output y (or its input x if `takes` is `src`), and dL/dy. */
 function activationGradient<O extends `${ActivationOp}Gradient`>(name: ActivationOp, takes: 'dst' | 'src'): DnnRule<O> {
   return {
     role: 'follower',
@@ -76,14 +76,14 @@ export const scale: DnnRule<'scale'> = {
 
 type Operator = 'add' | 'mul' | 'sub' | 'div'
 
-/** The second operand with all dims, where it is one number for each channel. */
+/** If `other` has one value per channel, returns its shape with all dimensions of the image. */
 function ofChannels(image: readonly number[], other: readonly number[] | undefined): readonly number[] | undefined {
   if (other === undefined) return undefined
   const spread = [...new Array<number>(image.length - other.length).fill(1), ...other]
   return spread.every((extent, d) => extent === (d === 1 ? image[1] : 1)) ? spread : undefined
 }
 
-/** The second operand as one row, where it has the last extents of the first: the same for everything along the dims before. */
+/** If `other` equals the trailing dimensions of `shape`, returns its shape as a single row. */
 function asRow(shape: readonly number[], other: readonly number[]): readonly number[] | undefined {
   const length = other.reduce((product, extent) => product * extent, 1)
   const isLast = other.length > 0 && length > 1 && other.every((extent, d) => extent === shape[shape.length - other.length + d])
@@ -91,14 +91,14 @@ function asRow(shape: readonly number[], other: readonly number[]): readonly num
 }
 
 /**
- * What a sum or product may overwrite: its first operand, but not when an activation follows at once. oneDNN then computes the activation of what it has
- * already overwritten.
+ * A binary operation may overwrite its first operand, unless it has a fused activation. oneDNN would then apply the activation to values
+ * that it has already overwritten.
  */
 function inPlaceOf(src: Operand, dst: Operand, followedBy: unknown): readonly [Operand, Operand] | undefined {
   return followedBy === undefined ? [src, dst] : undefined
 }
 
-/** Two operands of one shape, or a second one that is the same for all pixels of a channel or for all rows: others have no fast kernel. */
+/** Supports equal shapes, and a second operand that is per channel or a single row. oneDNN has no fast kernel for other broadcasts. */
 function binary<O extends Operator>(operator: O): DnnRule<O> {
   return {
     role: 'follower',
@@ -120,7 +120,7 @@ function binary<O extends Operator>(operator: O): DnnRule<O> {
       const spread = isSame ? undefined : ofChannels(shape, other)
       const data = commonOrder(record, spread === undefined ? [a, b] : [a])
       const src = record.read(a, data)
-      // The kernels want both operands in blocks.
+      // The kernels need both operands in a blocked layout.
       const order = (): bigint => (record.isBlocked(a) ? resources.imageOrder(spread ?? []) : resources.plain(spread ?? []))
       const right = spread === undefined ? record.read(b, data) : record.read(b, order(), spread)
       const primitive = resources.primitive(
@@ -133,7 +133,7 @@ function binary<O extends Operator>(operator: O): DnnRule<O> {
   }
 }
 
-/** The first operand as rows of the length of the second. */
+/** Treats the first operand as rows with the length of the second. */
 function emitWithRow({ node, record, resources, fusions }: EmitContext<OpName>, operator: Operator, row: readonly number[]): void {
   const [a, b] = inputsOf(node)
   const followedBy = fusions.activationOf.get(node.id)

@@ -1,10 +1,10 @@
-/** Gated recurrent units, step by step, and their gradients; the formulas are those of `graph/ops/gru.ts` and `gru-gradient.ts`. */
+/** A GRU layer and its gradients, step by step. The formulas are in `graph/ops/gru.ts` and `gru-gradient.ts`. */
 import type { Slot } from '../../partition/step.ts'
 import { Blocks } from './blocks.ts'
 import { isLarge, isMeasuredPacked } from './matmul.ts'
 import type { DnnRule } from './rule.ts'
 
-/** Inputs: projected, recurrent, bias, state. The gates come along. */
+/** Inputs: projected, recurrent, bias, state. Also outputs the gates. */
 export const gru: DnnRule<'gru'> = {
   role: 'anchor',
   anchors: (node, [projected = []]) => isLarge(projected, Number(node.shape[2])),
@@ -40,7 +40,7 @@ export const gru: DnnRule<'gru'> = {
   },
 }
 
-/** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. dL/dprojected and dL/dstate come along. */
+/** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. Also computes dL/dprojected and dL/dstate. */
 export const gruRecurrentGradient: DnnRule<'gruRecurrentGradient'> = {
   role: 'anchor',
   anchors: (node, [gates]) => isLarge(node.shape.map(Number), gates?.[3]),
@@ -56,7 +56,7 @@ export const gruRecurrentGradient: DnnRule<'gruRecurrentGradient'> = {
       return id === undefined ? undefined : record.defineNew(id)
     }
 
-    // What the gradients of outputs are multiplied by, for all steps at once.
+    // The factors for the output gradients, computed for all steps at once.
     const factors = [blocks.make(steps), blocks.make(steps), blocks.make(steps)] as const
     const [ofReset, ofUpdate, ofProduct] = factors
     const [ofCandidate, kept] = [blocks.make(steps), blocks.make(steps)]
@@ -91,7 +91,8 @@ export const gruRecurrentGradient: DnnRule<'gruRecurrentGradient'> = {
     }
     const ofProjected = companion('gruGradient')
     if (ofProjected === undefined) return
-    // The gates r and z have the same sums in both; the candidate's own inputs are outside of the reset gate.
+    // The two gradients are equal for r and z. They differ for the candidate, because the reset gate does not multiply its input
+    // projection.
     blocks.copy(sums, ofProjected)
     blocks.combine('mul', [gradients, ofCandidate], kept)
     blocks.arrange([steps, 1], kept, blocks.byStep(1), blocks.fromGate(ofProjected, 2), blocks.sideBySide(3))

@@ -11,7 +11,7 @@ function forward(resources: Resources, rows: readonly [number, number], epsilon:
   return resources.primitive({ kind: 'layer-norm', data: resources.plain(rows), statistics: resources.plain([rows[0]]), epsilon })
 }
 
-/** A value as rows. */
+/** Reads a value as a plain tensor of this shape. */
 function seen(record: Recorder, resources: Resources, value: string, shape: readonly number[]): Operand {
   return { slot: record.plainSlot(value), descriptor: resources.plain(shape) }
 }
@@ -42,7 +42,7 @@ type Context = Pick<EmitContext<'layerNorm'>, 'record' | 'resources' | 'norms'>
 interface Given {
   readonly gain?: string
   readonly bias?: string
-  /** The value that is computed; nobody reads it where only the statistics are wanted. */
+  /** The value to write. Absent if only the statistics are needed. */
   readonly dst?: string
 }
 
@@ -57,7 +57,7 @@ export const layerNorm: DnnRule<'layerNorm'> = {
   },
 }
 
-/** Inputs: x, gain, dL/dy. The gradients of gain and bias come along. */
+/** Inputs: x, gain, dL/dy. Also computes the gradients of gain and bias. */
 export const layerNormGradient: DnnRule<'layerNormGradient'> = {
   role: 'follower',
   supports: hasRows,
@@ -77,7 +77,7 @@ export const layerNormGradient: DnnRule<'layerNormGradient'> = {
     const diffDst = seen(record, resources, upstream, rows)
     const src = seen(record, resources, x, rows)
     const scale = seen(record, resources, gain, [rows[1]])
-    // The library asks for the bias, although no gradient depends on it.
+    // oneDNN requires the bias, although no gradient depends on it.
     const shift = record.temporary(width)
     const [diffScale, diffShift] = [companion('layerNormGainGradient'), companion('reduceSum')]
     const diffSrc = { slot: record.defineNew(node.id), descriptor: data }

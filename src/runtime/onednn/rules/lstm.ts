@@ -1,10 +1,10 @@
-/** Long short-term memory, step by step, and its gradient; the formulas are those of `graph/ops/lstm.ts` and `lstm-gradient.ts`. */
+/** An LSTM layer and its gradient, step by step. The formulas are in `graph/ops/lstm.ts` and `lstm-gradient.ts`. */
 import type { Slot } from '../../partition/step.ts'
 import { Blocks } from './blocks.ts'
 import { isLarge, isMeasuredPacked } from './matmul.ts'
 import type { DnnRule } from './rule.ts'
 
-/** Inputs: projected, recurrent, state. The gates come along. */
+/** Inputs: projected, recurrent, state. Also outputs the gates. */
 export const lstm: DnnRule<'lstm'> = {
   role: 'anchor',
   anchors: (node, [projected = []]) => isLarge(projected, Number(node.shape[3])),
@@ -40,7 +40,7 @@ export const lstm: DnnRule<'lstm'> = {
   },
 }
 
-/** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. dL/dstate comes along. */
+/** Inputs: gates, recurrent, the layer's value, dL/dvalue, state. Also computes dL/dstate. */
 export const lstmGradient: DnnRule<'lstmGradient'> = {
   role: 'anchor',
   anchors: (node, [gates]) => isLarge(node.shape.map(Number), gates?.[3]),
@@ -54,7 +54,7 @@ export const lstmGradient: DnnRule<'lstmGradient'> = {
     const cells = blocks.at(record.plainSlot(value), steps, steps)
     const firstCell = blocks.at(blocks.initial(state, 2), 1)
 
-    // What the gradients of cells and outputs are multiplied by, for all steps at once.
+    // The factors for the cell and output gradients, computed for all steps at once.
     const factors = [blocks.make(steps), blocks.make(steps), blocks.make(steps), blocks.make(steps)] as const
     const [ofInput, ofForget, ofCandidate, ofOutput] = factors
     const [squashed, intoCell] = [blocks.make(steps), blocks.make(steps)]

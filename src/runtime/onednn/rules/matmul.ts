@@ -1,4 +1,4 @@
-/** Products of matrices, alone and in stacks. Operands are read as they lie: a transposed one through other strides. */
+/** Single and batched matrix products. A transposed operand is read through its strides, without a copy. */
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { productKey } from '../../choice/driver-plan.ts'
 import type { Recorder } from '../../partition/recorder.ts'
@@ -6,12 +6,10 @@ import type { Operand } from '../../partition/step.ts'
 import type { Resources } from '../resources.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
 
-/**
- * Multiplications of a product from which on it is worth leaving ONNX Runtime: below, calls cost as much as they save.
- */
+/** The minimum number of multiplications for which a product moves to oneDNN. Below it, the extra calls cost more than they save. */
 const anchorSize = 2 ** 21
 
-/** A stack of matrices in the usual order, seen with rows and columns in place of each other where it is to be transposed. */
+/** Describes a stack of plain matrices, with swapped strides if `transpose` is set. */
 function matrices(record: Recorder, resources: Resources, value: string, stack: readonly number[], transpose: boolean): Operand {
   const [rows, columns] = record.shapeOf(value).slice(-2) as [number, number]
   const shape = [...stack, ...(transpose ? [columns, rows] : [rows, columns])]
@@ -19,21 +17,21 @@ function matrices(record: Recorder, resources: Resources, value: string, stack: 
   return { slot: record.plainSlot(value), descriptor: resources.strided(shape, strides) }
 }
 
-/** Extents of a layer from which on its operands are packed. */
+/** The minimum layer sizes for which operands are packed. */
 const wide = 2560
 const wideStraight = 512
 
 /**
- * For products that nobody has measured: packing is faster than copying where the matrix of a layer is wide, and with neither operand
- * transposed, where rows of the right one are long; by up to a half, with version 2.6 on AVX-512.
+ * The heuristic for products that were not measured. Packing is faster than copying if the layer is wide, or if neither operand is
+ * transposed and the right one has long rows. The gain was up to a half with version 2.6 on AVX-512.
  */
 function isPacked(columns: number, leftShape: readonly number[], transposeA: boolean, transposeB: boolean): boolean {
   if (!transposeA && !transposeB && columns >= wideStraight) return true
-  // Rows on the left are samples; all other extents belong to the layer.
+  // The rows of the left operand are samples. All other dimensions belong to the layer.
   return columns >= wide || (leftShape[1] as number) >= wide
 }
 
-/** Whether a node's products pack their operands, where that was measured. */
+/** Whether packing was measured to be faster for a node. Undefined if it was not measured. */
 export function isMeasuredPacked({
   products,
   node,
@@ -44,7 +42,7 @@ export function isMeasuredPacked({
   return formulation === undefined ? undefined : formulation === 'packed'
 }
 
-/** @param inner - The extent that is summed over */
+/** @param inner - The size of the dimension that is summed over */
 export function isLarge(result: readonly number[], inner = 0): boolean {
   return result.reduce((product, extent) => product * extent, inner) >= anchorSize
 }
@@ -87,7 +85,7 @@ export const matmul: DnnRule<'matmul'> = {
   },
 }
 
-/** Inputs: A, B, with the same leading extents. */
+/** Inputs: A and B, with the same leading dimensions. */
 export const batchMatmul: DnnRule<'batchMatmul'> = {
   role: 'anchor',
   anchors: (node, [a]) => isLarge(node.shape.map(Number), a?.at(node.attrs.transposeA ? -2 : -1)),

@@ -1,4 +1,4 @@
-/** Pools and their gradients. */
+/** Pooling and its gradients. */
 import type { PoolAttributes } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Descriptor } from '../operations.ts'
@@ -8,7 +8,7 @@ import type { DnnRule, EmitContext, RememberedPool } from './rule.ts'
 
 type Method = 'maximum' | 'mean'
 
-/** Finds a forward pool: mean pools by the shape that they pool, maximum pools by the value. */
+/** The key of a forward pooling. `what` is the input shape for average pooling, and the input value for max pooling. */
 function keyOf(method: Method, what: string, { kernel, stride, padding }: PoolAttributes): string {
   return JSON.stringify([method, what, kernel, stride, padding])
 }
@@ -28,7 +28,7 @@ function forward(
   return resources.primitive({ kind: 'pooling', training, src, dst: resources.any(pooled), ...operationOf(method, attrs) })
 }
 
-/** Runs a pool forwards, and remembers what its gradient needs. */
+/** Records the forward pooling, and returns what its gradient needs. */
 function runForward(
   record: Recorder,
   primitive: Primitive,
@@ -83,7 +83,7 @@ export const maxPool: DnnRule<'maxPool'> = { role: 'follower', supports, emit: (
 /** Inputs: image. */
 export const avgPool: DnnRule<'avgPool'> = { role: 'follower', supports, emit: (context) => emitPool(context, 'mean') }
 
-/** Inputs: image, dL/dy. Where the forward pool is not part of the graph, it runs again for the places of its maxima. */
+/** Inputs: image, dL/dy. If the forward pooling is not in this graph, it runs again to find the positions of the maxima. */
 export const maxPoolGradient: DnnRule<'maxPoolGradient'> = {
   role: 'follower',
   supports,

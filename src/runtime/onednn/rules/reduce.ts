@@ -1,10 +1,10 @@
-/** Sums over leading dims: those of rows, as the gradients of biases are. */
+/** Sums over leading dimensions, as in the gradients of biases. */
 import { inputsOf } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
 const product = (extents: readonly number[]): number => extents.reduce((total, extent) => total * extent, 1)
 
-/** As a product with a row of ones, since the library has no fast kernel for sums of this kind. */
+/** Computed as a product with a row of ones, because oneDNN has no fast kernel for such sums. */
 export const reduceSum: DnnRule<'reduceSum'> = {
   role: 'follower',
   supports: (node, [shape = []]) => node.attrs.dims.length < shape.length && node.attrs.dims.every((dim, d) => dim === d),

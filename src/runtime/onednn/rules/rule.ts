@@ -1,5 +1,5 @@
 /**
- * How an operator of the graph runs on oneDNN. The table of all rules is `table.ts`.
+ * The interface of the rules that run graph operators on oneDNN. `table.ts` lists all rules.
  * @packageDocumentation
  */
 import type { Node, NodeOf } from '../../../graph/graph.ts'
@@ -10,24 +10,24 @@ import type { Operand } from '../../partition/step.ts'
 import type { Pointer } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
 
-/** What a rule is told when its node is about to run. */
+/** The context in which a rule records its node. */
 export interface EmitContext<O extends OpName> {
   readonly node: NodeOf<O>
   readonly record: Recorder
   readonly resources: Resources
   readonly fusions: Fusions
-  /** How measured products are computed. */
+  /** The formulations of the measured products. */
   readonly products: Products
-  /** Pools that run in this executable, by what they pool: their gradients need what they remember. */
+  /** The forward poolings in this executable, by input, for use by their gradients. */
   readonly pools: Map<string, RememberedPool>
-  /** Layer normalisations that run in this executable, by what they normalise: their gradients need the statistics. */
+  /** The layer norms in this executable, by input. Their gradients reuse the statistics. */
   readonly norms: Map<string, RememberedNorm>
   readonly nodes: ReadonlyMap<string, Node>
   /** True when a node of `op` in the same graph takes the value `id` as its input number `input`. */
   usedBy(id: string, op: OpName, input: number): boolean
 }
 
-/** A forward pool, and what it remembers of its maxima. */
+/** A forward pooling, and the workspace with the positions of its maxima. */
 export interface RememberedPool {
   readonly primitive: Primitive
   readonly workspace: Operand | undefined
@@ -40,47 +40,47 @@ export interface RememberedNorm {
   readonly variance: Operand
 }
 
-/** Nodes that run as part of others. */
+/** The nodes that are fused into others. */
 export interface Fusions {
-  /** The activation that a node applies at once, by the node's id. */
+  /** The fused activation of a node, by node id. */
   readonly activationOf: ReadonlyMap<string, { readonly id: string; readonly op: 'relu' | 'tanh' | 'sigmoid' }>
-  /** The nodes whose values a primitive computes beside its own, by the own node's id. */
+  /** The companions of a node, by node id: other nodes whose values its primitive also computes. */
   readonly companionsOf: ReadonlyMap<string, readonly string[]>
-  /** The sum, with an input of the graph, that a product adds itself to, by the product's id. */
+  /** The fused sum of a product and a graph input, by the product's id. */
   readonly sumOf: ReadonlyMap<string, { readonly id: string; readonly input: string }>
-  /** All that needs no step of its own. */
+  /** All fused nodes, which need no step of their own. */
   readonly absorbed: ReadonlySet<string>
 }
 
 /** How one operator runs on oneDNN. */
 export interface DnnRule<O extends OpName> {
   /**
-   * `anchor`: worth leaving ONNX Runtime for. `follower`: runs here when a neighbour does, since its operands are then in orders that only
-   * oneDNN reads.
+   * An `anchor` gains enough to move to oneDNN by itself. A `follower` moves only if a neighbouring node does, because its operands then
+   * have layouts that only oneDNN reads.
    */
   readonly role: 'anchor' | 'follower'
-  /** For anchors that are worth it only in some uses: those. The others follow. */
+  /** Restricts the anchor role to some nodes. The others are followers. */
   anchors?(node: NodeOf<O>, shapes: readonly (readonly number[])[]): boolean
-  /** True when there is a primitive for this use of the operator. Shapes are concrete. */
+  /** Whether oneDNN has a primitive for this node. Shapes are concrete. */
   supports(node: NodeOf<O>, shapes: readonly (readonly number[])[]): boolean
   /** Records the primitives. */
   emit(context: EmitContext<O>): void
 }
 
-/** The rules that exist. */
+/** The rules by operator. */
 export type DnnRules = { readonly [O in OpName]?: DnnRule<O> }
 
-/** An image: `[batch, channels, …]` with two or three spatial dims. */
+/** Whether a shape is `[batch, channels, …]` with two or three spatial dimensions. */
 export function isImage(shape: readonly number[] | undefined): boolean {
   return shape !== undefined && (shape.length === 4 || shape.length === 5)
 }
 
-/** A tensor as a matrix: all extents but the last in one. */
+/** The shape as a matrix, with all dimensions except the last merged. */
 export function rowsOf(shape: readonly number[]): readonly [number, number] {
   return [shape.slice(0, -1).reduce((product, extent) => product * extent, 1), shape.at(-1) ?? 1]
 }
 
-/** Inputs of a node, none of which may be missing. */
+/** The inputs of a node, typed as always present. */
 export function inputsOf(node: { readonly inputs: readonly string[] }): readonly [string, string, string] {
   return node.inputs as readonly [string, string, string]
 }

@@ -24,7 +24,7 @@ function graphOf({ op, attrs, inputs }: Case, batch: number): Graph {
   return bindBatch(builder.build(), batch)
 }
 
-/** Numbers for every input: rounded to float32, or class numbers and −1. */
+/** Values for every input: floats rounded to float32, or class indices and −1. */
 function feedsOf(graph: Graph, { inputs, range = [-1, 1] }: Case): Record<string, Float64Array> {
   const [low, high] = range
   const draw = (i: number, j: number): number => {
@@ -39,7 +39,7 @@ function feedsOf(graph: Graph, { inputs, range = [-1, 1] }: Case): Record<string
 
 const image = ['batch', 20, 3, 5] as const
 
-/** Operators that the general cases use on matrices only. */
+/** Image cases for the operators that the general cases test only on matrices. */
 const onImages: readonly Case[] = [
   ...(['relu', 'tanh', 'sigmoid'] as const).flatMap((op) => [use(op, {}, [image]), use(`${op}Gradient`, {}, [image, image])]),
   ...(['add', 'sub', 'mul', 'div'] as const).flatMap((op) => [
@@ -65,7 +65,7 @@ const supported = [...cases, ...onImages].filter((each) => {
 })
 
 describe.runIf(hasLibrary())('oneDNN', () => {
-  test('has a case that it runs for every one of its rules', () => {
+  test('has a supported test case for every rule', () => {
     expect(new Set(supported.map(({ op }) => op))).toEqual(new Set(Object.keys(dnnRules)))
   })
 
@@ -85,7 +85,7 @@ describe.runIf(hasLibrary())('oneDNN', () => {
       const bound = executable.bind({ ...arrays, y })
       await bound.run()
       const first = y.slice()
-      // What a run leaves behind in the block is no part of the next.
+      // A second run must not depend on what the first left in memory.
       await bound.run()
       expect(y).toEqual(first)
       const expected = evaluate(graph, feeds).y as Float64Array

@@ -59,7 +59,7 @@ export function dnnRuleOf(node: Node): DnnRule<OpName> | undefined {
   return dnnRules[node.op] as DnnRule<OpName> | undefined
 }
 
-/** True for a node that is worth leaving ONNX Runtime for. */
+/** Whether a node gains enough to move to oneDNN by itself. */
 export function isAnchor(node: Node, shapes: readonly (readonly number[])[]): boolean {
   const rule = dnnRuleOf(node)
   return rule?.role === 'anchor' && (rule.anchors?.(node as NodeOf<OpName>, shapes) ?? true)
