@@ -1,5 +1,5 @@
 /**
- * What the process of a case and the one that compares say to each other: plain data.
+ * The messages between the process that compares (parent) and the process of a case (child), as plain data.
  *
  *   start ─▶ child ── event … event ── ended | failed | broke ─▶ parent
  *   stop ──▶
@@ -12,31 +12,31 @@ import type { RunEvent } from '../run/options/events.ts'
 import type { SystemReference } from '../user-code/system-reference.ts'
 import type { WorkloadOptions } from '../workloads/run.ts'
 
-/** A run for a process of its own. */
+/** The run that a child process executes. */
 export interface CaseSpec {
   readonly workload: string
   readonly options: Omit<WorkloadOptions, 'system' | 'out'>
   readonly system: SystemReference
-  /** Takes the place of `options.train.validation` where that is a data set. */
+  /** Replaces `options.train.validation` if that is a dataset. */
   readonly validation?: DataReference
-  /** Folder that gets the record. */
+  /** The folder for the record. */
   readonly dir: string
-  /** The folder is only a way to hand the record over: the run itself saves nothing, and the folder goes when nobody waits for it. */
+  /** Whether the folder only passes the record to the parent. If so, the run saves nothing else, and the folder is deleted afterwards. */
   readonly temporary: boolean
 }
 
-/** What the process of a case is told; `stop` asks for a stop at a step on which all ranks agree. */
+/** Messages to the child. `stop` makes all workers stop at the same step. */
 export type ToCase = { readonly type: 'start'; readonly spec: CaseSpec } | { readonly type: 'stop' }
 
-/** What the process of a case says; the last word is one of the last three. */
+/** Messages from the child. Its last message is `ended`, `failed` or `broke`. */
 export type FromCase =
   | { readonly type: 'event'; readonly event: RunEvent }
-  /** The record lies in the folder, whether the run went well or not. */
+  /** The record is in the folder, whether the run succeeded or not. */
   | { readonly type: 'ended' }
-  /** There is no record: the run could not start. */
+  /** The run could not start, so there is no record. */
   | { readonly type: 'failed'; readonly error: ErrorJSON }
-  /** Something threw where nobody caught it. */
+  /** The child had an uncaught exception. */
   | { readonly type: 'broke'; readonly message: string }
 
-/** Set in processes of cases: a file that compares while it is loaded there would start processes without end. */
+/** Set in child processes. Without it, a system's file that calls `compare` when it is loaded would start processes endlessly. */
 export const caseVariable = 'TUTTI_CASE'

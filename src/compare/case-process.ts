@@ -3,13 +3,13 @@ import { errorFromJSON, type TuttiError } from '../errors.ts'
 import { caseVariable, type CaseSpec, type FromCase, type ToCase } from './case-messages.ts'
 import type { RunEvent } from '../run/options/events.ts'
 
-/** How the process of a case ended: with a record in its folder, with an error before there was one, or before it could say anything. */
+/** How a child process ended: with a record, with an error before the run started, or without a result message. */
 export type CaseEnd =
   | { readonly type: 'ended' }
   | { readonly type: 'failed'; readonly error: TuttiError }
   | { readonly type: 'died'; readonly pid: number | undefined; readonly how: string }
 
-/** What the process of a case is watched with. */
+/** The abort signal and the listeners for a child process. */
 export interface CaseOptions {
   readonly signal?: AbortSignal | undefined
   onStart(pid: number | undefined): void
@@ -17,15 +17,15 @@ export interface CaseOptions {
 }
 
 /**
- * Runs a case in a process of its own. Resolves when that process is gone, however it ended.
- * @throws what a listener throws, after the run has stopped
+ * Runs a case in a child process. Resolves when that process has ended, for any reason.
+ * @throws the error of a listener, after the run has stopped
  */
 export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }: CaseOptions): Promise<CaseEnd> {
   const child = startProcess()
   let last: CaseEnd | undefined
   let thrown: { readonly by: unknown } | undefined
   const stop = (): void => tell(child, { type: 'stop' })
-  /** A listener that throws ends the comparison, not the process. */
+  /** If a listener throws, the run is stopped and the error is rethrown later, so that this process does not crash. */
   const listen = (call: () => void): void => {
     if (thrown !== undefined) return
     try {
@@ -42,7 +42,7 @@ export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }:
     else last = { type: 'died', pid: child.pid, how: message.message }
   })
   const gone = new Promise<CaseEnd>((resolve) => {
-    // A process that could not be started has no other event.
+    // If the process could not be started, this is its only event.
     child.on('error', (error) => {
       if (child.pid === undefined) resolve({ type: 'died', pid: undefined, how: error.message })
     })
@@ -63,17 +63,17 @@ export async function runInProcess(spec: CaseSpec, { signal, onStart, onEvent }:
 
 function startProcess(): ChildProcess {
   return fork(new URL('./compare-case.js', import.meta.url), {
-    // Without the flags of this process: loaders of a development tool have no business in a run.
+    // The Node flags of this process are not inherited, because the loaders of development tools must not affect a run.
     execArgv: [],
-    // Losses need not be finite, which JSON cannot say.
+    // Losses may be NaN or infinite, which JSON cannot represent.
     serialization: 'advanced',
-    // The command's own standard output is its result (--json): what a run prints is not part of it.
+    // The child prints to stderr, because stdout is reserved for the result of the command (--json).
     stdio: ['ignore', 2, 2, 'ipc'],
     env: { ...process.env, [caseVariable]: '1' },
   })
 }
 
-/** What no longer arrives needs no answer: the end of the process says it. */
+/** Sends a message. A failure is ignored, because the `close` event reports that the process has ended. */
 function tell(child: ChildProcess, message: ToCase): void {
   if (child.connected) child.send(message, () => {})
 }

@@ -1,6 +1,6 @@
 /**
- * The entry of a process that runs one case of a comparison: so its peak memory is that of the case alone, and what it breaks is one case.
- * It stops at an agreed step when told to, and when the process that compares is gone.
+ * The entry point of the child process that runs one case of a comparison. A separate process measures the peak memory of that case alone,
+ * and a crash affects only that case. The run stops cleanly on a `stop` message, or if the parent ends.
  * @packageDocumentation
  */
 import { rmSync } from 'node:fs'
@@ -13,7 +13,7 @@ import type { CaseSpec, FromCase, ToCase } from './case-messages.ts'
 import { referencedSystem } from '../user-code/system-reference.ts'
 import { runWorkload } from '../workloads/run.ts'
 
-/** Once nobody waits for the run any more, it has this long to stop in order, in ms. */
+/** The time that a run has to stop cleanly after the parent has ended, in ms. */
 const aloneMs = 10_000
 
 const controller = new AbortController()
@@ -23,12 +23,12 @@ process.on('message', (message: ToCase) => {
   else void runCase(message.spec)
 })
 process.on('disconnect', () => {
-  // Told to stop and then left alone: whoever compares has ended at once, and so does this.
+  // If the parent sent `stop` and then ended, it was forced to quit, so this process also exits at once.
   if (controller.signal.aborted) exitNow(1)
   controller.abort()
   setTimeout(() => exitNow(1), aloneMs).unref()
 })
-// Ctrl-C reaches every process of the terminal: the one that compares decides, and says so.
+// Ctrl-C reaches every process of the terminal. The child ignores it and waits for the parent's `stop`.
 process.on('SIGINT', () => {})
 process.on('SIGHUP', () => {})
 process.on('SIGTERM', () => controller.abort())
@@ -50,7 +50,7 @@ async function runCase(spec: CaseSpec): Promise<void> {
   }
 }
 
-/** The record of the run; of a failed one, too, where there is one. @throws what kept the run from starting. */
+/** Runs the case and returns its record, even if the run failed. @throws the error if the run could not start */
 async function recordOf({ workload, options, system, validation, dir, temporary }: CaseSpec): Promise<RunRecord> {
   const scored = validation && { train: { ...options.train, validation: await dereference(validation) } }
   const own = { ...options, ...scored, system: await referencedSystem(system), ...(temporary ? {} : { out: dir, overwrite: true }) }
@@ -67,7 +67,7 @@ function say(message: FromCase): void {
   if (process.connected) process.send!(message, undefined, undefined, () => {})
 }
 
-/** Says the last word and ends the process without waiting for threads in native calls; returns where nobody listens. */
+/** Sends the last message and exits, without waiting for threads in native calls. Returns only if the parent is disconnected. */
 function leave(message: FromCase, exitCode: number): Promise<void> {
   return new Promise((resolve) => {
     if (!process.connected) return resolve()

@@ -4,7 +4,7 @@ import type { CompareCase } from './spec.ts'
 import type { WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
 
-/** The cases of `npm start`: solo, parallel, distributed and, where the cores allow it, hybrid, on a network, a clustering and a regression. */
+/** The cases of `npm start`: a network, a clustering and a regression, each solo, parallel, distributed and, with enough cores, hybrid. */
 export function defaultCases(available: { readonly mpi: boolean; readonly mnist: boolean }): { cases: CompareCase[]; skipped: Skipped[] } {
   const cores = availableParallelism()
   const hasHybrid = available.mpi && cores >= 4
@@ -22,16 +22,21 @@ export function defaultCases(available: { readonly mpi: boolean; readonly mnist:
     cases.push({ workload, system: alone, fabric: 'threads', workers: 1, ...budget })
     cases.push({ workload, system: many, fabric: 'threads', workers: 2, ...budget })
     if (available.mpi) cases.push({ workload, system: many, fabric: 'mpi', workers: 2, ...budget })
-    else skipped.push({ workload, paradigm: 'distributed', reason: 'there is no MPI on this machine (`tutti doctor` says how to get it)' })
+    else
+      skipped.push({
+        workload,
+        paradigm: 'distributed',
+        reason: 'MPI is not installed on this machine (run `tutti doctor` to see how to install it)',
+      })
     if (hasHybrid) cases.push({ workload, system: many, fabric: 'hybrid', workers: 4, threadsPerProcess: 2, ...budget })
     else {
       const reason = available.mpi
-        ? `needs 4 cores (two processes of two threads), this machine has ${cores}`
-        : 'there is no MPI on this machine'
+        ? `it needs 4 cores (two processes with two threads each), but this machine has ${cores}`
+        : 'MPI is not installed on this machine'
       skipped.push({ workload, paradigm: 'hybrid', reason })
     }
   }
-  // What a lost worker means is seen by losing one, on the smallest of the workloads.
+  // To show the effect of a lost worker, these cases crash one on the smallest workload.
   const workload = budgets[0]?.workload as string
   for (const fabric of ['threads', 'mpi'] as const) {
     if (fabric === 'mpi' && !available.mpi) continue

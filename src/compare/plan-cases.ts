@@ -13,31 +13,31 @@ import { findWorkload } from '../workloads/index.ts'
 import { ownTraining } from '../workloads/workload.ts'
 import type { Workload } from '../workloads/workload.ts'
 
-/** A case that has been checked: it can run, or a reason says why it is left out. */
+/** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {
   readonly case: CompareCase
   /** Name of its folder. */
   readonly name: string
   readonly system: AnySystem
-  /** All of it but where the record goes. */
+  /** All options except the output folder. */
   readonly options: WorkloadOptions
-  /** What its record begins with, or why the case is left out. */
+  /** The configuration of its run, or the reason why it is skipped. */
   readonly plan: RunConfig | { readonly reason: string }
 }
 
 /**
- * Checks all cases before the first one starts, so that no run is lost to a later one that cannot be. One whose only fault is its number of workers is
- * left out, as long as another stays.
- * @throws {ConfigError} for an option or a Program that cannot be; {DataError} when rows are nowhere to be had; {TransportError} without MPI
+ * Checks all cases before the first one starts, so that an invalid case cannot waste the runs before it. A case that fails only because of
+ * its number of workers is skipped, as long as another case remains.
+ * @throws {ConfigError} for an invalid option or Program; {DataError} if a dataset is unavailable; {TransportError} if MPI is missing
  */
 export async function planCases(cases: readonly CompareCase[], spec: CompareSpec, shelf: DataShelf): Promise<PlannedCase[]> {
   checkSystems(cases, spec.systemOptions ?? {})
   if (cases.some((one) => one.workers > 1 && isOnMpi(one.fabric))) await requireMpi()
-  // Where networks are compared with others, each takes the options that it has; elsewhere what none has is refused.
+  // If networks are compared with other models, each case takes only the options that apply to it. Otherwise, such options are errors.
   const isMixed = cases.some(({ workload }) => findWorkload(workload).kind === 'deep')
   const planned: PlannedCase[] = []
   const refused: ConfigError[] = []
-  // Where fabrics are compared, the hosts are for those that use them. Where none does, `hosts` is refused.
+  // If some cases use MPI, only they get `hosts`. If none does, `hosts` is an error.
   const { hosts: _, mpirunArgs: __, ...ofThisHost } = spec
   const ofOthers = [...cases.map(({ fabric }) => fabric), ...(spec.fabrics ?? [])].some(isOnMpi) ? ofThisHost : spec
   for (const one of cases) {
@@ -69,7 +69,7 @@ async function requireMpi(): Promise<void> {
   if (residentWorld() === undefined) await mpirunVersion()
 }
 
-/** The last data set is kept: cases come sorted by workload. */
+/** Caches the last dataset. This is enough, because cases are sorted by workload. */
 export class DataShelf {
   readonly #signal: AbortSignal | undefined
   #key = ''
@@ -90,7 +90,7 @@ export class DataShelf {
     return this.#dataset
   }
 
-  /** Lets the rows go: a case in another process loads its own. */
+  /** Frees the dataset, because a case in a child process loads its own. */
   clear(): void {
     this.#dataset = undefined
   }
@@ -112,17 +112,17 @@ function optionsOf({ workload: _, ...spread }: CompareCase, system: AnySystem, s
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
-/** Those of the given options that a system has. */
+/** The given options that a system accepts. */
 function ownOptions({ options }: AnySystem, given: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(given).filter(([name]) => name in options))
 }
 
-/** Records tell systems apart by id. @throws {ConfigError} when two have the same, or when no system has an option that was given. */
+/** Records identify systems by id. @throws {ConfigError} if two systems have the same id, or no system accepts a given option */
 function checkSystems(cases: readonly CompareCase[], given: Readonly<Record<string, unknown>>): void {
   const known = new Map<string, AnySystem>()
   for (const system of cases.map((one) => systemOf(one.system))) {
     if ((known.get(system.id) ?? system) !== system)
-      throw new ConfigError(`compare: two systems have the id ${system.id} — expected another for each (rename your own)`, {
+      throw new ConfigError(`compare: two systems have the id ${system.id} — expected unique ids (rename your own system)`, {
         id: system.id,
       })
     known.set(system.id, system)
@@ -131,7 +131,7 @@ function checkSystems(cases: readonly CompareCase[], given: Readonly<Record<stri
   for (const option of Object.keys(given)) {
     if (!names.includes(option))
       throw new ConfigError(
-        `compare: no option ${option} — the options of ${[...known.keys()].join(', ')} are ${names.join(', ') || 'none'}`,
+        `compare: unknown option ${option} — the options of ${[...known.keys()].join(', ')} are ${names.join(', ') || 'none'}`,
         { option },
       )
   }
@@ -147,7 +147,7 @@ function whyNot(
   const processes = fabric === 'mpi' ? workers : fabric === 'hybrid' ? workers / (threadsPerProcess ?? workers) : 1
   const bytes = denseBytes(data.features) * processes
   if (memoryLimitBytes !== undefined && bytes > memoryLimitBytes) {
-    return `its rows take ${formatBytes(bytes)} in ${processes} process${processes > 1 ? 'es' : ''}, the limit is ${formatBytes(memoryLimitBytes)}`
+    return `its rows take ${formatBytes(bytes)} in ${processes} process${processes > 1 ? 'es' : ''}, but the limit is ${formatBytes(memoryLimitBytes)}`
   }
   return undefined
 }

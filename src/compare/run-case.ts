@@ -13,21 +13,21 @@ import { referenceToSystem } from '../user-code/system-reference.ts'
 import { runWorkload } from '../workloads/run.ts'
 import { upTo } from '../up-to.ts'
 
-/** Where a case's record goes, and who watches it. */
+/** The output folder and the listeners for a case. */
 export interface RunCaseOptions {
-  /** Folder of the record; none is kept when absent. */
+  /** The folder for the record. If it is undefined, the record is not saved. */
   readonly dir: string | undefined
   readonly signal: AbortSignal | undefined
-  /** Called with the process of the run; without one where it runs in this process. */
+  /** Called with the id of the child process, or without an id if the case runs in this process. */
   onStart(pid?: number): void
   onEvent(event: RunEvent): void
 }
 
 /**
- * Runs a case that {@link PlannedCase} describes: in a process of its own, so that its memory is that of the case alone, or in this one
- * where only this process has the system or the ranks of MPI.
- * @returns its record, also of a run that failed or whose process died
- * @throws what kept the run from starting
+ * Runs a case in a child process, so that its memory is measured alone. It runs in this process if the system cannot be loaded from a file,
+ * or if this process is part of the MPI job.
+ * @returns the record, even if the run failed or its process died
+ * @throws the error if the run could not start
  */
 export async function runCase(planned: PlannedCase, shelf: DataShelf, options: RunCaseOptions): Promise<RunRecord> {
   const system = referenceToSystem(planned.system)
@@ -42,7 +42,7 @@ export async function runCase(planned: PlannedCase, shelf: DataShelf, options: R
   }
 }
 
-/** Whether the case runs in the world of processes to which this one belongs. */
+/** Whether the case uses the MPI job to which this process belongs. */
 async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean> {
   if (fabric !== 'mpi' && fabric !== 'hybrid') return false
   const { residentWorld } = await import('../fabric/mpi/resident.ts')
@@ -78,7 +78,7 @@ async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { signal, onSt
   })
   if (end.type === 'failed') throw end.error
   if (end.type === 'ended') return readRun(spec.dir)
-  // What lies in the folder of a run that had not begun is another's.
+  // If the run never began, any files in its folder are from an earlier run.
   const metrics = hasBegun && !spec.temporary ? readMetrics(spec.dir) : []
   const totalSeconds = (performance.now() - started) / 1000
   const record = recordOfDead({ ...(planned.plan as RunConfig), startedAt }, lossOf(planned, end), { metrics, totalSeconds, checkpoint })
@@ -86,7 +86,7 @@ async function runElsewhere(planned: PlannedCase, spec: CaseSpec, { signal, onSt
   return record
 }
 
-/** Options as plain data: rows to score on travel as ranks get rows. */
+/** The options as plain data. A validation dataset is passed by reference, in the same way as to workers. */
 function plain({ case: { workload }, options }: PlannedCase): Pick<CaseSpec, 'workload' | 'options' | 'validation'> {
   const { system: _, out: __, ...rest } = options
   const { validation, ...train } = rest.train ?? {}
@@ -95,9 +95,9 @@ function plain({ case: { workload }, options }: PlannedCase): Pick<CaseSpec, 'wo
 }
 
 function lossOf({ name, options }: PlannedCase, { pid, how }: Extract<CaseEnd, { type: 'died' }>): ErrorJSON {
-  const which = pid === undefined ? 'could not start its process' : `its process ${pid} is gone`
+  const which = pid === undefined ? 'could not start its process' : `its process ${pid} ended unexpectedly`
   const ranks = upTo(options.workers ?? 1)
-  const hint = how === 'SIGKILL' ? ' (the system ends processes this way when memory is short)' : ''
+  const hint = how === 'SIGKILL' ? ' (the operating system does this when it runs out of memory)' : ''
   return { code: 'PEER_LOST', message: `${name}: ${which} — expected a record, got ${how}${hint}`, details: { ranks } }
 }
 
@@ -106,7 +106,7 @@ interface LeftBehind extends Pick<RunRecord, 'metrics'> {
   readonly checkpoint: string | undefined
 }
 
-/** What is known of a run whose process died: its plan, and the metrics that it had written. */
+/** Builds the record of a run whose process died, from its configuration and the metrics that it had written. */
 function recordOfDead(config: RunConfig, error: ErrorJSON, { metrics, totalSeconds, checkpoint }: LeftBehind): RunRecord {
   const last = metrics.at(-1)
   return {

@@ -14,17 +14,17 @@ import { verdictChip } from './verdict-chip.ts'
 const tall = { scroll: true } as const
 const wide = { wide: true, scroll: true } as const
 
-/** Everything about one case: who was compared side by side, the verdicts, and the charts. */
+/** The section for one case: the comparison table, the verdicts and the charts. */
 export function casePanel(judged: JudgedCase, index: number, machine: MachineInfo, skipped: readonly Skipped[]): Markup {
   const { case: of, verdicts, others } = judged
   const missing = Object.values(missingOf(of, machine, skipped))
   const metric = of.metricTitle
-  const lost = of.cells.some((cell) => cell.runs.every((run) => run.faulty)) ? ' Runs with a worker lost on purpose are left out.' : ''
+  const lost = of.cells.some((cell) => cell.runs.every((run) => run.faulty)) ? ' Runs with an injected fault are excluded.' : ''
   const [progress, meaning] =
     of.rows === 0
-      ? ['steps', 'Steps of the environment, of all workers together.']
-      : ['epochs', 'Passes over the data. Lines that coincide learn the same from the same samples.']
-  const virtual = of.cells.some((cell) => cell.paradigm === 'virtual') ? '; virtual runs, whose time is simulated, are left out' : ''
+      ? ['steps', 'Environment steps, summed over all workers.']
+      : ['epochs', 'Passes over the dataset. If two lines coincide, those runs learn equally well from the same number of samples.']
+  const virtual = of.cells.some((cell) => cell.paradigm === 'virtual') ? '; virtual runs are excluded, because their time is simulated' : ''
   return html`<article class="panel" id="case-${index}" data-case="${index}" role="tabpanel" aria-label="${of.title}">
 <h3 class="case">${of.title}</h3>
 <p class="lead">${facts(of)}</p>
@@ -32,7 +32,7 @@ ${sideBySide(of, judged)}
 ${missing.length > 0 && html`<p class="note">${missing.join(' ')}</p>`}
 ${verdictList(verdicts)}
 ${others.map(
-  (contest) => html`<details class="contest"><summary>System against system, ${contest.on}</summary>
+  (contest) => html`<details class="contest"><summary>Systems compared in mode ${contest.on}</summary>
 ${sideBySide(of, contest)}
 ${verdictList(contest.verdicts)}</details>`,
 )}
@@ -40,15 +40,15 @@ ${verdictList(contest.verdicts)}</details>`,
 <div class="charts">
 ${chart('metric-time', `${metric} against time`, `Train clock, evaluation excluded; ${of.better} is better. One line per run${virtual}.${lost}`)}
 ${chart('metric-epoch', `${metric} against ${progress}`, meaning)}
-${chart('throughput', 'Throughput against workers', 'Samples/s by system and fabric; dashed: perfect scaling. Hollow: ranks share cores.')}
-${chart('efficiency', 'Efficiency against workers', 'Samples/s ÷ (workers × one worker’s). At 0.5 half of every worker is lost.')}
-${chart('bytes', 'Bytes per worker and step', 'Sent, by phase, mean over the workers; the mark is the busiest worker.', tall)}
-${chart('rounds', 'Rounds per worker and step', 'Messages that follow each other on the critical path, by phase.', tall)}
-${chart('step', 'Where the time of a step goes', 'Mean over the steps of each rank; the figure is what it computes and communicates. The mark is T_step, the gap before it the executor.', wide)}
+${chart('throughput', 'Throughput against workers', 'Samples/s by system and fabric. The dashed line is perfect scaling. Hollow markers mean that workers share cores.')}
+${chart('efficiency', 'Efficiency against workers', 'Samples/s ÷ (workers × samples/s of one worker). At 0.5, half of the computing power is wasted.')}
+${chart('bytes', 'Bytes per worker and step', 'Bytes sent in each phase, averaged over the workers. The mark shows the busiest worker.', tall)}
+${chart('rounds', 'Rounds per worker and step', 'Number of consecutive messages on the critical path, by phase.', tall)}
+${chart('step', 'Where the time of a step goes', 'Mean time per step of each worker. The number is its time for computing and communicating. The mark is T_step, and the gap before it is overhead.', wide)}
 ${stepTable(of)}
-${chart('timeline', 'A few steps, rank by rank', 'From one trace of each configuration. Communicate includes waiting where a trace does not part them.', wide)}
-${chart('cpu', 'CPU seconds', 'All ranks together, whole run.', tall)}
-${chart('memory', 'Peak memory', 'Resident bytes of all processes on the busiest host.', tall)}
+${chart('timeline', 'A few steps, worker by worker', 'From one trace of each configuration. “Communicate” includes waiting if the trace does not separate them.', wide)}
+${chart('cpu', 'CPU seconds', 'Sum over all workers, for the whole run.', tall)}
+${chart('memory', 'Peak memory', 'Resident memory of all processes on the busiest host.', tall)}
 </div>
 </article>`
 }
@@ -68,7 +68,7 @@ function facts(of: Case): string {
   const batches = distinct(runs.map((run) => run.globalBatchSize)).filter((size) => size < of.rows)
   const epochs = distinct(of.cells.flatMap((cell) => cell.done.map((run) => run.epochs)))
   const parts = [
-    // Agents have no rows to pass over.
+    // Reinforcement learning has no rows, and therefore no epochs.
     ...(of.rows === 0 ? [] : [`${formatRows(of.rows)} rows`]),
     ...(batches.length > 0 ? [`global batch ${batches.join(', ')}`] : []),
     ...(of.rows > 0 && epochs.length > 0 && epochs.length <= 3

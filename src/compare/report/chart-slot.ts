@@ -1,6 +1,6 @@
 import { type Markup, html } from '../../charts/html.ts'
 
-/** Place of a chart: the script draws into it. Without script a sentence says so. */
+/** The placeholder into which the page's script draws a chart. Without JavaScript, it shows a note. */
 export function chart(
   kind: string,
   title: string,
@@ -9,6 +9,6 @@ export function chart(
 ): Markup {
   return html`<figure class="chart${options.wide ? ' wide' : ''}" data-chart="${kind}">
 <figcaption><h4>${title}</h4><p>${caption}</p></figcaption>
-<div class="plot${options.scroll ? ' tall' : ''}"><noscript>This chart needs JavaScript; its figures are in results.json.</noscript></div>
+<div class="plot${options.scroll ? ' tall' : ''}"><noscript>This chart needs JavaScript; its numbers are in results.json.</noscript></div>
 </figure>`
 }

@@ -6,42 +6,51 @@ import { html } from '../../charts/html.ts'
 const percent = (part: number) => `${Math.round(part * 100)}\u00a0%`
 
 const entries: readonly (readonly [name: string, meaning: string])[] = [
-  ['Clocks', 'The train clock starts after launch, build, loading and warm-up, and leaves evaluation out. Total runs from the command.'],
   [
-    'Ways of running',
-    'Solo: one rank. Parallel: threads of one process, shared memory. Distributed: processes that exchange messages. ' +
-      'Hybrid: threads inside processes. Virtual: all ranks in one thread, with simulated time; never judged for time. One rank communicates nothing.',
+    'Clocks',
+    'The train clock starts after launch, compilation, data loading and warm-up, and excludes evaluation. The total time starts with the command.',
   ],
-  ['Who stands for whom', 'In the verdicts each way of running is its fastest configuration of the system that most of them ran.'],
+  [
+    'Modes',
+    'Solo: one worker, which does not communicate. Parallel: threads that share the memory of one process. Distributed: processes that exchange messages. ' +
+      'Hybrid: several processes with several threads each. Virtual: all workers in one thread. Its time is simulated, and is not compared with real times.',
+  ],
+  [
+    'Which runs are compared',
+    'The verdicts use the system that ran in the most modes. Each mode is represented by its fastest configuration of that system.',
+  ],
   [
     'Better, tie, unclear',
-    `Ratios are taken between repeats with the same seed, with a 95\u00a0% bootstrap interval. Outside ${percent(equalBand - 1)} around 1 ` +
-      `it is a difference, inside ${(1 / tieBand).toFixed(2)}–${tieBand.toFixed(2)} a tie, otherwise unclear. ` +
-      `With one run each only a ratio beyond ${formatFactor(singleRunBand)} counts.`,
+    `Ratios compare repeats with the same seed, and have a 95\u00a0% bootstrap interval. An interval more than ${percent(equalBand - 1)} away from 1 ` +
+      `shows a difference. An interval within ${(1 / tieBand).toFixed(2)}–${tieBand.toFixed(2)} is a tie, and any other is unclear. ` +
+      `With only one run each, the ratio must exceed ${formatFactor(singleRunBand)}.`,
   ],
   [
     'Cost',
-    'Seconds of the train clock for the whole budget where all end equally good; otherwise until the quality that all of them reached. ' +
-      'The total, with start-up and evaluation, stands beside it.',
+    'Time on the train clock. If all runs end with the same score, it covers the whole run; otherwise it ends at the best score that all of them reached. ' +
+      'The total time, including start-up and evaluation, is shown next to it.',
   ],
   [
     'Scalability',
-    `E(p) = samples/s of p workers ÷ (p × solo’s). The larger p with E of at least ${usefulEfficiency} wins, then the throughput.`,
+    `The efficiency E(p) is the samples/s of p workers ÷ (p × the samples/s of solo). The largest p with an E of at least ${usefulEfficiency} wins. For equal p, the higher throughput wins.`,
   ],
-  ['Accuracy', 'Final metric; a tie within half a point or 1\u00a0%, or within the range of the repeats.'],
+  [
+    'Accuracy',
+    'The final score. It is a tie if the difference is within half a percentage point (1\u00a0% for other metrics), or within the range of the repeats.',
+  ],
   [
     'Communication',
-    'Bytes that leave a process, and the share of time spent communicating and waiting. Times are decided as for cost. ' +
-      'Ahead in both, or in one while the other is open, wins; one each is a trade-off.',
+    'The bytes that leave a process, and the fraction of time spent communicating and waiting. Times are compared as for cost. ' +
+      'A winner is better in both, or better in one and not worse in the other. If each is better in one, it is a trade-off.',
   ],
-  ['Memory', `Peak resident bytes of all processes on the busiest host; differences above ${percent(equalBand - 1)} count.`],
+  ['Memory', `The peak resident memory of all processes on the busiest host. Differences above ${percent(equalBand - 1)} count.`],
   [
     'A lost worker',
-    'Goes on, ends with a checkpoint that resumes it, or ends with an error that names the rank; only from runs that lost one.',
+    'From best to worst: the run continues, it stops with a checkpoint to resume from, or it stops with an error that names the worker. This is measured only in runs that lost a worker.',
   ],
 ]
 
-/** How the figures were taken and what the verdicts go by. */
+/** Explains how the numbers were measured and how the verdicts are decided. */
 export const definitions = html`<section id="how">
 <h2>How to read this</h2>
 <dl class="defs">

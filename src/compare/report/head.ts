@@ -3,7 +3,7 @@ import { count, formatBytes, formatRows, joinWords } from '../verdict/format-qua
 import { type Markup, html } from '../../charts/html.ts'
 import { uniqueMachines } from './results.ts'
 
-/** Head of the page: what was compared, when, on which machine, with which versions. */
+/** The page header: what was compared, when, on which machine, and with which versions. */
 export function head(records: readonly RunRecord[], title: string, command: string | undefined): Markup {
   const configs = records.map((record) => record.config)
   const distinct = <T>(values: readonly T[]) => [...new Set(values)]
@@ -51,7 +51,7 @@ function versionWords(own: string | undefined, machines: readonly MachineInfo[])
   return [`tutti ${own ?? ''}`, ...[...versions].map(([name, version]) => `${name} ${version}`)].join(', ')
 }
 
-/** `2026-03-14 09:11 – 09:30 UTC`; what is no ISO time is shown as it is. */
+/** Formats the range of start times: `2026-03-14 09:11 – 09:30 UTC`. Times that are not in ISO format are shown unchanged. */
 function period(starts: readonly string[]): string {
   const sorted = [...starts].sort()
   const [first = '', last = ''] = [sorted[0], sorted.at(-1)]

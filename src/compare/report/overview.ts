@@ -7,7 +7,7 @@ import { type Markup, html } from '../../charts/html.ts'
 import { scrollFrame } from './scroll-frame.ts'
 import { sideName, verdictChip } from './verdict-chip.ts'
 
-/** Verdicts of all cases at a glance, what holds over all of them, and the speed-ups. */
+/** The overview: the verdicts of all cases, their summary, and the speed-ups. */
 export function overview(judged: readonly JudgedCase[], overall: readonly OverallVerdict[]): Markup {
   const several = judged.length > 1
   const present = comparedParadigms.filter((one) => judged.some(({ case: of }) => of.cells.some((cell) => cell.paradigm === one)))
@@ -23,7 +23,7 @@ ${scrollFrame(html`<table class="matrix">
 )}</tbody>
 </table>`)}
 <p class="key">${present.map((paradigm) => html`${sideName(paradigm)} `)}<span>a = b: a tie</span>
-<span>a or b?: the runs do not separate them</span> <span>a / b: each is better in one respect</span></p>
+<span>a or b?: unclear from these runs</span> <span>a / b: each is better in one respect</span></p>
 <div class="glance">
 ${
   several &&
@@ -31,14 +31,14 @@ ${
     (entry) => html`<div><dt>${dimensionTitles[entry.dimension]}</dt><dd>${entry.sentence}</dd></div>`,
   )}</dl></div>`
 }
-${chart('speedup', 'Speed-up against solo', 'Train clock, per case and configuration; right of 1 spreading the work pays.')}
+${chart('speedup', 'Speed-up over solo', 'Measured on the train clock, for each case and configuration. Above 1, several workers are faster than one.')}
 </div>
 </section>`
 }
 
-/** Who is first when start-up counts as well, where that is another one than on the train clock. */
+/** Names the winner by total time, if it differs from the winner on the train clock. */
 function totalNote({ ahead, outcome, leaders }: Verdict): Markup | false {
   const first = ahead?.['total']
   if (first === undefined || (outcome === 'wins' && leaders[0] === first)) return false
-  return html`<small>in all: ${first}</small>`
+  return html`<small>by total time: ${first}</small>`
 }

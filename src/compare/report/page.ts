@@ -13,7 +13,7 @@ import { cellColors, style } from './style.ts'
 import { summaryTable } from './summary-table.ts'
 import type { ReportView } from './view.ts'
 
-/** What a page is made of. */
+/** The inputs of {@link renderPage}. */
 export interface PageParts {
   readonly records: readonly RunRecord[]
   readonly judged: readonly JudgedCase[]
@@ -27,8 +27,8 @@ export interface PageParts {
 }
 
 /**
- * The whole page as one text. Tables and verdicts are markup and need no script; charts are drawn by the inline script from inline data.
- * The content security policy admits that one script by its hash and nothing from any network.
+ * Renders the whole page. Tables and verdicts are plain HTML, and an inline script draws the charts from inline data. The content security
+ * policy allows only that script, by its hash, and no network access.
  */
 export function renderPage(parts: PageParts): string {
   const script = parts.script.replace(/<\/(script)/gi, '<\\/$1')
@@ -48,7 +48,7 @@ export function renderPage(parts: PageParts): string {
   ].join('\n')
 }
 
-/** What the figures of a table are: of one run each, or medians. */
+/** Explains whether the numbers in a table come from single runs or are medians. */
 function repeats(judged: readonly JudgedCase[]): string {
   const counts = judged.flatMap((entry) => entry.case.cells.map((cell) => cell.runs.length))
   return counts.every((n) => n === 1) ? 'One run each.' : 'Medians over the repeats.'
@@ -80,6 +80,6 @@ ${judged.map((entry, i) => casePanel(entry, i, machine, skipped))}
 ${definitions}
 </main>
 <footer>Written by tutti ${records[0]?.config.version} from ${records.length} run records.
-The same figures as data: <a href="results.json">results.json</a>.</footer>
+The same numbers as JSON: <a href="results.json">results.json</a>.</footer>
 </div>`
 }

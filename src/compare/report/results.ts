@@ -8,12 +8,13 @@ import type { JudgedCase, JudgedContest } from '../verdict/judge.ts'
 import { type OverallVerdict, overallVerdicts } from '../verdict/overall.ts'
 import type { Verdict } from '../verdict/verdict.ts'
 
-/** Version of {@link ResultsDocument}; a changed meaning makes a new one. */
+/** The version of {@link ResultsDocument}. Increase it if the meaning of a field changes. */
 export const resultsVersion = 1
 
 /**
- * `results.json`: everything that the report shows, as data. Times in seconds, sizes in bytes, shares and efficiencies of 1; a spread is
- * `{ median, low, high, runs }` with quartiles. Fields that were not measured are absent.
+ * The content of `results.json`: everything in the report, as data. Times are in seconds, sizes in bytes, and shares and efficiencies are
+ * fractions of 1. A spread is `{ median, low, high, runs }`, where `low` and `high` are the quartiles. Fields that were not measured are
+ * absent.
  */
 export interface ResultsDocument {
   readonly form: 'tutti-results'
@@ -28,7 +29,7 @@ export interface ResultsDocument {
   readonly rows: readonly RunRow[]
   readonly cases: readonly CaseResult[]
   readonly overall: readonly OverallVerdict[]
-  /** What holds over all cases between systems, by way of running, where `overall` speaks of the ways. */
+  /** The overall verdicts between systems within each mode (solo, parallel, …), if `overall` compares the modes. */
   readonly systems: readonly { readonly on: Cell['paradigm']; readonly overall: readonly OverallVerdict[] }[]
 }
 
@@ -38,14 +39,14 @@ export interface CaseResult {
   readonly rows: number
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly cells: readonly CellResult[]
-  /** Label of the cell that stands for each way of running, and for each system where `verdicts` compares systems. */
+  /** The label of the configuration that represents each mode, and each system if `verdicts` compares systems. */
   readonly representatives: Readonly<Record<string, string>>
-  /** Why a paradigm has none. */
+  /** For each mode without a result, the reason. */
   readonly missing: Readonly<Partial<Record<ComparedParadigm, string>>>
-  /** Who is compared: ways of running, or systems where the case ran in one way only. */
+  /** What `verdicts` compares: modes, or systems if the case ran in only one mode. */
   readonly among: JudgedContest['among']
   readonly verdicts: readonly Verdict[]
-  /** Systems against each other, by way of running, where `verdicts` compares those. */
+  /** The verdicts between systems within each mode, if `verdicts` compares the modes. */
   readonly systems: readonly {
     readonly on: Cell['paradigm']
     readonly representatives: Readonly<Record<string, string>>
@@ -55,12 +56,12 @@ export interface CaseResult {
 
 /** One configuration with its repeats. */
 export type CellResult = Omit<Cell, 'key' | 'index' | 'runs' | 'done'> & {
-  /** Ids of all runs, and how many finished. */
+  /** The ids of all runs. `finished` counts those that finished. */
   readonly runs: readonly string[]
   readonly finished: number
 }
 
-/** Puts rows, cells and verdicts together. */
+/** Combines the runs, configurations and verdicts into the document. */
 export function resultsDocument(
   records: readonly RunRecord[],
   rows: readonly RunRow[],
@@ -88,7 +89,7 @@ export function resultsDocument(
   }
 }
 
-/** Machines of the records, each once. */
+/** The distinct machines of the records. */
 export function uniqueMachines(records: readonly RunRecord[]): MachineInfo[] {
   const byContent = new Map(records.map((record) => [JSON.stringify(record.config.machine), record.config.machine]))
   return [...byContent.values()]
@@ -122,7 +123,7 @@ function labels(chosen: Chosen): Record<string, string> {
   return Object.fromEntries(Object.entries(chosen).map(([name, cell]) => [name, cell.label]))
 }
 
-/** Why each absent paradigm of a case is absent. */
+/** For each mode without a result in a case, the reason. */
 export function missingOf(of: Case, machine: MachineInfo, skipped: readonly Skipped[]): Partial<Record<ComparedParadigm, string>> {
   return Object.fromEntries(
     comparedParadigms.flatMap((paradigm) => {

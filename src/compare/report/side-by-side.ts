@@ -19,29 +19,29 @@ import { sideName } from './verdict-chip.ts'
 
 interface Line {
   readonly title: string
-  /** Verdict whose winner is marked in this line; of its quantities, where it has several. */
+  /** The verdict whose winner is highlighted in this row. `quantity` selects one of its quantities, if it has several. */
   readonly dimension?: Dimension
   readonly quantity?: string
-  /** In this contest only. */
+  /** Restricts the highlight to this kind of contest. */
   readonly among?: JudgedContest['among']
   readonly text: (cell: Cell, of: Case, lost: string) => string
 }
 
 const middle = (cell: Cell, pick: (run: RunRow) => number) => median(cell.done.map(pick))
 
-/** One rank shares nothing with anyone. */
+/** Shows a dash for a single worker, which does not communicate. */
 const shared = (cell: Cell, text: () => string) => (cell.workers === 1 ? '–' : text())
 
 const lines: readonly Line[] = [
   { title: 'Configuration', text: (cell) => cell.label },
   { title: 'Time, train clock', dimension: 'cost', quantity: 'train', text: (cell) => formatSeconds(cell.trainSeconds?.median) },
-  { title: 'Time in all, with start-up', dimension: 'cost', quantity: 'total', text: (cell) => formatSeconds(cell.totalSeconds?.median) },
-  { title: 'Speed-up against solo', text: (cell) => formatFactor(cell.speedup) },
+  { title: 'Total time, with start-up', dimension: 'cost', quantity: 'total', text: (cell) => formatSeconds(cell.totalSeconds?.median) },
+  { title: 'Speed-up over solo', text: (cell) => formatFactor(cell.speedup) },
   { title: 'Throughput', text: (cell) => formatRate(cell.samplesPerSecond?.median) },
   { title: 'Efficiency', dimension: 'scalability', text: (cell, of) => formatShare(efficiencyOf(cell, of)) },
   { title: 'Metric', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.finalMetric?.median) },
   {
-    title: 'Bytes a step, all ranks',
+    title: 'Bytes per step, all workers',
     dimension: 'communication',
     quantity: 'bytes',
     among: 'systems',
@@ -69,11 +69,11 @@ const lines: readonly Line[] = [
       ),
   },
   { title: 'CPU seconds', text: (cell) => formatSeconds(cell.cpuSeconds?.median) },
-  { title: 'Peak memory a host', dimension: 'memory', text: (cell) => formatBytes(cell.peakBytesPerHost?.median) },
+  { title: 'Peak memory per host', dimension: 'memory', text: (cell) => formatBytes(cell.peakBytesPerHost?.median) },
   { title: 'A lost worker', dimension: 'faults', text: (_cell, _of, lost) => lost },
 ]
 
-/** Who stands in a contest, as columns; who is ahead in a line is marked. */
+/** A table with one column per contender, in which the winner of each row is highlighted. */
 export function sideBySide(of: Case, { chosen, verdicts, nameOf, among }: JudgedContest): Markup {
   const columns = Object.entries(chosen)
   const marked = ({ dimension, quantity, among: only = among }: Line, name: string) => {
@@ -97,5 +97,5 @@ ${columns.map(([name]) => html`<th scope="col">${sideName(name)}</th>`)}</tr></t
 function lossWords(of: Case, name: string, nameOf: JudgedContest['nameOf']): string {
   const levels = of.losses.flatMap((run) => (nameOf(run) === name && run.loss ? [run.loss.level] : []))
   if (levels.length === 0) return 'not measured'
-  return ['unknown end', 'ends, no checkpoint', 'ends, can be resumed', 'goes on'][Math.min(...levels)] as string
+  return ['outcome unknown', 'stops, no checkpoint', 'stops, can be resumed', 'continues'][Math.min(...levels)] as string
 }

@@ -5,19 +5,19 @@ import { scrollFrame } from './scroll-frame.ts'
 import { sideName } from './verdict-chip.ts'
 import { shownRun } from './view.ts'
 
-const figures = ['T_step', 'max T_rank', 'Residual', 'waiting', 'between', 'Slowest rank', 'Steps seen']
+const figures = ['T_step', 'max T_rank', 'Residual', 'waiting', 'between', 'Slowest worker', 'Steps sampled']
 
-/** The check T_step = max(T_rank) for every configuration, with its residual and where that comes from. */
+/** The check T_step = max(T_rank) for every configuration, with the residual and its causes. */
 export function stepTable(of: Case): Markup {
   const rows = of.cells.flatMap((cell) => row(cell))
   if (rows.length === 0) return html`<p class="note wide">No run of this case recorded the time of its steps.</p>`
-  return html`<div class="wide check"><h4>Is a step as long as its slowest rank? T_step = max(T_rank)</h4>
-<p>T_step is the train clock ÷ steps; T_rank what a rank computes and communicates itself.
-max T_rank takes the rank that was longest in each step, so it is at least as long as any rank’s mean above.
-The residual is (T_step − max T_rank) ÷ T_step: what the slowest rank still waited, and time between instructions.</p>
+  return html`<div class="wide check"><h4>Is a step as long as its slowest worker? T_step = max(T_rank)</h4>
+<p>T_step is the train clock ÷ steps. T_rank is the time that one worker spends computing and communicating.
+max T_rank uses the slowest worker of each step, so it is at least as long as any worker’s mean above.
+The residual is (T_step − max T_rank) ÷ T_step. It consists of the waiting time of the slowest worker and the time between instructions.</p>
 ${scrollFrame(
   html`<table>
-<thead><tr><th scope="col">Run as</th><th scope="col" class="label">Configuration</th>
+<thead><tr><th scope="col">Mode</th><th scope="col" class="label">Configuration</th>
 ${figures.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
 <tbody>${rows}</tbody></table>`,
   true,
@@ -32,7 +32,7 @@ function row(cell: Cell): Markup[] {
   const notes = [
     ...residualRange(cell),
     ...(check.synchronous ? [] : ['asynchronous: no common step']),
-    ...(check.residual < -0.01 ? ['ranks booked more than the clock ran'] : []),
+    ...(check.residual < -0.01 ? ['the workers recorded more time than the train clock'] : []),
   ]
   const residual = html`${formatShare(check.residual)}${notes.map((note) => html`<small>${note}</small>`)}`
   return [
@@ -43,7 +43,7 @@ function row(cell: Cell): Markup[] {
   ]
 }
 
-/** Smallest and largest residual of the repeats: the table shows the run with the middle time. */
+/** The range of the residuals over the repeats. The table itself shows the run with the median time. */
 function residualRange(cell: Cell): string[] {
   const residuals = cell.done.flatMap((run) => run.stepCheck?.residual ?? [])
   return residuals.length > 1

@@ -1,7 +1,9 @@
 import type { Case, Cell } from '../verdict/case.ts'
 import { seriesOf } from './view.ts'
 
-/** Light and dark by the system, or by the page's switch; printing is always light. Hues stay apart for every kind of colour vision. */
+/**
+ * The theme follows the system or the page's toggle, and printing is always light. The hues are distinct for all kinds of colour vision.
+ */
 const light = `--bg:#fff;--panel:#f7f8fa;--ink:#16191f;--soft:#4d5562;--faint:#7a8290;--line:#dfe3e9;--line2:#eceff3;--accent:#0b5cad;
 --solo:#6b7280;--parallel:#0072b2;--distributed:#c8560b;--hybrid:#00845f;--virtual:#a3478f;
 --compute:#4f5bb5;--communicate:#e0a100;--wait:#bcc4cf;--other:#8a6d5b;--good:#0a7350;--bad:#b3261e;--mark:#e8f1fb;
@@ -127,8 +129,8 @@ thead th,th:first-child{position:static}table{font-size:9px}th,td{padding:3px 5p
 `
 
 /**
- * A colour per configuration: the hue of its way of running; several of the same way differ in lightness (and, as lines, in dash).
- * Only numbers and fixed names enter the text.
+ * Defines a colour per configuration. The hue shows the mode, and configurations of one mode differ in lightness and in their dash pattern.
+ * The CSS contains only numbers and fixed names, so it needs no escaping.
  */
 export function cellColors(cases: readonly Case[]): string {
   const colors = cases.flatMap((of) =>
@@ -143,7 +145,7 @@ export function cellColors(cases: readonly Case[]): string {
   return `:root{${colors.join(';')}}`
 }
 
-/** Lightness goes by series where a way of running has several, so that one system keeps one shade over all worker counts. */
+/** If a mode has several series, the lightness depends on the series, so that a system has the same shade for all worker counts. */
 function colorOf(cell: Cell, group: readonly Cell[]): string {
   const series = [...new Set(group.map(seriesOf))]
   const [position, last] = series.length > 1 ? [series.indexOf(seriesOf(cell)), series.length - 1] : [group.indexOf(cell), group.length - 1]

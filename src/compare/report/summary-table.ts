@@ -15,10 +15,10 @@ import { scrollFrame } from './scroll-frame.ts'
 import { sideName } from './verdict-chip.ts'
 
 const columns = [
-  'Run as',
+  'Mode',
   'Configuration',
   'Train clock',
-  'In all',
+  'Total time',
   'Speed-up',
   'Samples/s',
   'Metric',
@@ -68,7 +68,9 @@ function row(cell: Cell, of: Case): Markup {
 </tr>`
 }
 
-/** Median, with half the distance of the quartiles under it when there are repeats: relative, or in points for shares. */
+/**
+ * The median, and below it half the interquartile range if there are repeats. The range is relative, or in percentage points for fractions.
+ */
 function spread(values: Spread | undefined, format: (value: number) => string, points = false): Markup | string {
   if (!values) return '–'
   if (values.runs < 2) return format(values.median)
@@ -77,7 +79,7 @@ function spread(values: Spread | undefined, format: (value: number) => string, p
   return html`${format(values.median)}<small>±\u00a0${around}</small>`
 }
 
-/** A run with injected faults is not compared: words stand for its figures. */
+/** A run with injected faults is not compared, so its row has a note instead of numbers. */
 function faultyRow(cell: Cell): Markup {
   const unique = (words: (run: RunRow) => string) => [...new Set(cell.runs.map(words))].join(', ')
   return html`<tr data-row="${cell.index}">
@@ -94,20 +96,20 @@ function status(cell: Cell): Markup {
   const mood = bad.length === 0 ? 'good' : bad.length === cell.runs.length ? 'bad' : 'mixed'
   const notes = [
     ...new Set(bad.map((run) => (run.error ? `${outcome(run)}: ${run.error.code}` : outcome(run)))),
-    ...(cell.oversubscribed ? ['ranks share cores'] : []),
+    ...(cell.oversubscribed ? ['workers share cores'] : []),
   ]
   return html`<span class="${mood}">${words}</span>${notes.map((note) => html`<small>${note}</small>`)}`
 }
 
-/** `rank 1 was lost on purpose at step 48`: why such a row has no figures. */
+/** Explains why a row has no numbers: `rank 1 was lost on purpose at step 48`. */
 function lossWords({ loss }: RunRow): string {
-  if (!loss) return 'a rank was slowed down on purpose'
+  if (!loss) return 'a worker was slowed down on purpose'
   return `rank ${loss.ranks.join(', ') || '?'} was lost on purpose${loss.level === 3 ? '' : ` at step ${loss.step}`}`
 }
 
 /** How one run ended, in a word or two. */
 function outcome(run: RunRow): string {
-  if (run.status === 'done') return run.faulty ? 'went on' : 'done'
+  if (run.status === 'done') return run.faulty ? 'continued' : 'done'
   const resumable = run.checkpoint !== undefined
   return run.faulty && resumable ? 'resumable' : resumable ? `${run.status}, resumable` : run.status
 }

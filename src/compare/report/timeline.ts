@@ -1,6 +1,6 @@
 import type { RunRecord, TraceEvent } from '../../records/record.ts'
 
-/** A piece of a trace: events of all ranks inside one window, times in seconds from the window's start. */
+/** The events of all workers within one window of a trace. Times are in seconds from the start of the window. */
 export interface Timeline {
   readonly ranks: number
   readonly seconds: number
@@ -16,8 +16,8 @@ export interface Timeline {
 const maxEvents = 400
 
 /**
- * The busiest window of `windowSeconds` in a record's trace, so that a trace with gaps between sampled steps shows steps and not gaps.
- * Undefined for a record without a trace. A lone rank communicates with nobody: its exchanges are `other`.
+ * Selects the busiest window of `windowSeconds` in a trace, so that the chart shows steps and not the gaps between sampled steps. Returns
+ * undefined for a record without a trace. A single worker does not communicate, so its collectives count as `other`.
  */
 export function timelineOf(record: RunRecord, windowSeconds: number): Timeline | undefined {
   const events = [...record.trace].filter((event) => event.dur > 0).sort((a, b) => a.ts - b.ts || a.tid - b.tid)
@@ -39,7 +39,10 @@ export function timelineOf(record: RunRecord, windowSeconds: number): Timeline |
   }
 }
 
-/** Start of the event from which a window holds most booked time; the last of those that are as good, so that no gap leads. */
+/**
+ * The start of the window with the most recorded time. Among almost equal windows it takes the last, so that the window does not begin with
+ * a gap.
+ */
 function busiestStart(events: readonly TraceEvent[], window: number): number {
   let end = 0
   let booked = 0

@@ -3,8 +3,8 @@ import type { Verdict } from '../verdict/verdict.ts'
 import { type Markup, html } from '../../charts/html.ts'
 
 /**
- * A verdict in one or two words: who wins, who ties, what is open. Colour is never alone: a shape, and as a rule the name, stands with
- * it. `compact` shows three or more by their shapes.
+ * A short label for a verdict. It never relies on colour alone: each contender has a shape, and usually its name. With `compact`, three or
+ * more contenders are shown only by their shapes.
  */
 export function verdictChip(verdict: Pick<Verdict, 'outcome' | 'leaders'>, compact = false): Markup {
   if (compact && verdict.leaders.length > 2 && (verdict.outcome === 'tie' || verdict.outcome === 'unclear')) {
@@ -32,12 +32,12 @@ export function verdictChip(verdict: Pick<Verdict, 'outcome' | 'leaders'>, compa
   }
 }
 
-/** Who stands in a verdict, with the colour and shape of a way of running, and punctuation that must not be parted from it. */
+/** The name of a contender with the colour and shape of its mode. `end` is punctuation that must stay on the same line. */
 export function sideName(name: string, end = ''): Markup {
   return html`<span class="paradigm ${lookOf(name)}"><i></i>${name}${end}</span>`
 }
 
-/** Systems have one look: their names tell them apart. */
+/** All systems have the same style, and differ only by name. */
 function lookOf(name: string): string {
   return (paradigms as readonly string[]).includes(name) ? name : 'system'
 }

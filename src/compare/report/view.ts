@@ -1,5 +1,5 @@
 /**
- * What the page's script draws: plain data, already reduced. The script computes nothing but positions.
+ * The data that the page's script draws. It is already aggregated, so the script computes only positions.
  * @packageDocumentation
  */
 import type { RunRecord } from '../../records/record.ts'
@@ -10,12 +10,12 @@ import { efficiencyOf } from '../verdict/scalability.ts'
 import type { Spread } from '../../statistics.ts'
 import { type Timeline, timelineOf } from './timeline.ts'
 
-/** A configuration as charts and legend know it. */
+/** The data of one configuration for the charts and the legend. */
 export interface CellView {
   readonly index: number
   readonly label: string
   readonly paradigm: Paradigm
-  /** Runs with the same series name form a line over workers. */
+  /** Configurations with the same series name form one line over the worker counts. */
   readonly series: string
   readonly system: string
   readonly workers: number
@@ -31,7 +31,7 @@ export interface CellView {
   readonly busiestBytes: number
   readonly rounds: number
   readonly phases: readonly { readonly phase: string; readonly bytes: number; readonly rounds: number }[]
-  /** Seconds of a step, and how each rank spent them. */
+  /** The duration of a step. `ranks` has how each worker spent it. */
   readonly stepSeconds?: number
   readonly slowestSeconds?: number
   readonly ranks: readonly {
@@ -44,11 +44,11 @@ export interface CellView {
   readonly timeline?: Timeline
 }
 
-/** Metric of one run. */
+/** The learning curve of one run. */
 export interface CurveView {
   readonly cell: number
   readonly name: string
-  /** Seconds, what {@link CaseView.progress} counts, metric. */
+  /** Each point is [seconds, epoch or step (see {@link CaseView.progress}), score]. */
   readonly points: readonly (readonly [number, number, number])[]
 }
 
@@ -57,7 +57,7 @@ export interface CaseView {
   readonly title: string
   readonly metric: { readonly title: string; readonly name: string; readonly better: 'higher' | 'lower'; readonly share: boolean }
   readonly cells: readonly CellView[]
-  /** How far runs are is counted in passes over the rows; agents have none, and count their steps. */
+  /** The unit of progress: epochs, or steps for reinforcement learning, which has no rows. */
   readonly progress: 'epoch' | 'step'
   readonly curves: readonly CurveView[]
   /** Samples/s of one worker, for the ideal line. */
@@ -78,7 +78,7 @@ export function buildView(cases: readonly Case[], recordOf: ReadonlyMap<RunRow, 
   return { cases: cases.map((of) => caseView(of, recordOf)) }
 }
 
-/** Runs with injected faults are no part of the charts: their few steps would stretch every axis. */
+/** The charts exclude runs with injected faults, because their few steps would distort every axis. */
 function drawn(of: Case): readonly Cell[] {
   const sound = of.cells.filter((cell) => !cell.runs.every((run) => run.faulty))
   return sound.length > 0 ? sound : of.cells
@@ -108,14 +108,14 @@ function caseView(of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>): CaseView 
   }
 }
 
-/** Length of a record's trace; none without one, or on virtual time. */
+/** The duration of a record's trace. Empty if there is no trace, or if the time is simulated. */
 function traceSeconds(record: RunRecord | undefined): number[] {
   if (!record || record.trace.length === 0 || record.config.paradigm === 'virtual') return []
   const [first, last] = [Math.min(...record.trace.map((event) => event.ts)), Math.max(...record.trace.map((event) => event.ts + event.dur))]
   return [(last - first) / 1e6]
 }
 
-/** The finished run with the middle time; the first one when none finished. */
+/** The finished run with the median time, or the first run if none finished. */
 export function shownRun(cell: Cell): RunRow {
   const byTime = [...cell.done].sort((a, b) => a.trainSeconds - b.trainSeconds)
   return byTime[Math.floor((byTime.length - 1) / 2)] ?? (cell.runs[0] as RunRow)
@@ -163,7 +163,7 @@ function cellView(cell: Cell, of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>
   }
 }
 
-/** The label without the worker count: what forms a line over workers. */
+/** The label without the worker count, which identifies a line over the worker counts. */
 export function seriesOf(cell: Cell): string {
   return cell.label.replace(/ × \d+(×\d+)?/, '')
 }

@@ -19,7 +19,7 @@ afterAll(async () => {
 const script = () => pathToFileURL(join(folder, 'client.js'))
 
 describe('writeReport', () => {
-  it('writes one page and the same figures as data', async () => {
+  it('writes report.html and results.json with the same numbers', async () => {
     const records = defaultComparison()
     const written = await writeReport(records, { out: join(folder, 'a', 'b'), clientScript: script() })
     const page = await readFile(written.reportPath, 'utf8')
@@ -46,7 +46,7 @@ describe('writeReport', () => {
     expect(a.results).toEqual(b.results)
   })
 
-  it('counts the steps of agents, who have no rows to pass over', () => {
+  it('counts steps instead of epochs for reinforcement learning', () => {
     const record = syntheticRecord({ system: 'rl-a3c', workload: 'rl/cart-pole', metric: { name: 'return', better: 'higher' } })
     const { html } = buildReport([{ ...record, config: { ...record.config, rows: 0 } }], 'x')
     expect(html).toContain('against steps')
@@ -54,7 +54,7 @@ describe('writeReport', () => {
     expect(html).not.toMatch(/\b0 rows|against epochs/)
   })
 
-  it('escapes everything that a record says', () => {
+  it('escapes all text from records', () => {
     const evil = '</script><script>alert("x")</script><img src=x onerror=alert(1)>$&'
     const record = syntheticRecord({
       id: evil,
@@ -81,7 +81,7 @@ describe('writeReport', () => {
     expect(JSON.parse(data)).toMatchObject({ cases: [{ title: evil }] })
   })
 
-  it('admits exactly its own script', async () => {
+  it('allows only its own script', async () => {
     const { createHash } = await import('node:crypto')
     const { html } = buildReport([syntheticRecord()], 'const text = "</script>"')
     const inline = /<script>(.*?)<\/script>/s.exec(html)?.[1] ?? ''
@@ -89,13 +89,13 @@ describe('writeReport', () => {
     expect(html).toContain(`script-src 'sha256-${createHash('sha256').update(inline).digest('base64')}'`)
   })
 
-  it('names paths as seen from the report', () => {
+  it('shows paths relative to the report', () => {
     const { html, results } = buildReport(defaultComparison(), 'x', { folder: 'runs' })
-    expect(html).toContain('its checkpoint lost-parallel/checkpoint resumes it')
+    expect(html).toContain('it can be resumed from lost-parallel/checkpoint')
     expect(results.rows.find((row) => row.id === 'lost-parallel')?.checkpoint).toBe('lost-parallel/checkpoint')
   })
 
-  it('shows what a run is made of: simulated time, a worker lost on purpose, no column that nothing fills', () => {
+  it('marks simulated times and injected faults, and omits empty columns', () => {
     const text = buildReport([...defaultComparison(), syntheticRecord({ paradigm: 'virtual' })], 'x').html.replaceAll('\u00a0', ' ')
     expect(text).toContain('<small>simulated</small>')
     expect(text).toContain('rank 1 was lost on purpose at step 562')
@@ -104,12 +104,12 @@ describe('writeReport', () => {
     expect(text).not.toContain('>hybrid</span></th>')
   })
 
-  it('says what was left out where nothing was run', () => {
+  it('lists the skipped cases if nothing ran', () => {
     const skipped = [{ paradigm: 'hybrid', workload: 'a/b', reason: 'needs 4 cores' }] as const
     expect(() => buildReport([], 'x', { skipped })).toThrow('compare: every case was left out — a/b hybrid: needs 4 cores')
   })
 
-  it('refuses in one line what it cannot do', async () => {
+  it('gives one-line errors for missing records, a bad folder and a missing script', async () => {
     await expect(writeReport([], { out: folder, clientScript: script() })).rejects.toThrow(/report: no records/)
     await expect(writeReport([syntheticRecord()], { out: join(folder, 'client.js'), clientScript: script() })).rejects.toThrow(
       /expected a writable folder, got a file/,

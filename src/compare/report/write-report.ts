@@ -17,32 +17,32 @@ import { buildView } from './view.ts'
 
 /** Options of {@link buildReport}. */
 export interface ReportOptions {
-  /** Heading (default: what was compared, counted). */
+  /** The heading (default: the numbers of cases and runs). */
   readonly title?: string
-  /** Command that made the records, shown so that it can be repeated. */
+  /** The command that produced the records. The report shows it, so that readers can repeat it. */
   readonly command?: string
-  /** Ways of running that were left out, with the reason. */
+  /** The modes that were skipped, each with its reason. */
   readonly skipped?: readonly Skipped[]
-  /** Folder of the report: paths in it are shown relative to that (default: as the records have them). */
+  /** The folder of the report. Paths are shown relative to it (default: as in the records). */
   readonly folder?: string
 }
 
 /** Options of {@link writeReport}. */
 export interface WriteReportOptions extends Omit<ReportOptions, 'folder'> {
-  /** Folder of `report.html` and `results.json`; made when absent. */
+  /** The folder for `report.html` and `results.json`. It is created if necessary. */
   readonly out: string
   /** The page's script (default: `client.js` beside this module, which the build puts there). */
   readonly clientScript?: URL
 }
 
-/** Where the report is, and what it says. */
+/** The paths and the content of a written report. */
 export interface WrittenReport {
   readonly reportPath: string
   readonly resultsPath: string
   readonly results: ResultsDocument
 }
 
-/** The report as text: the page with everything inline, and the document of `results.json`. Pure and deterministic. */
+/** Builds the self-contained HTML page and the content of `results.json`. It is pure and deterministic. */
 export function buildReport(
   records: readonly RunRecord[],
   script: string,
@@ -72,8 +72,8 @@ export function buildReport(
 }
 
 /**
- * Writes `report.html` (one file: no network, opened from disk) and `results.json` into a folder.
- * @throws {ConfigError} CONFIG without records, when the folder cannot be written, or when the page's script was not built.
+ * Writes `report.html` and `results.json` to a folder. The report is a single file that needs no network.
+ * @throws {ConfigError} CONFIG if there are no records, the folder cannot be written, or the page's script was not built
  * @throws {StorageError} if the disk is full
  */
 export async function writeReport(records: readonly RunRecord[], options: WriteReportOptions): Promise<WrittenReport> {
@@ -106,7 +106,7 @@ function nothingToReport(skipped: readonly Skipped[]): ConfigError {
     : new ConfigError(`compare: every case was left out — ${reasons.join('; ')}`)
 }
 
-/** A row whose checkpoint is named as seen from the report's folder. */
+/** Makes the checkpoint path of a row relative to the report's folder. */
 function shortPaths(row: RunRow, folder: string | undefined): RunRow {
   if (folder === undefined || row.checkpoint === undefined) return row
   const checkpoint = relative(resolve(folder), resolve(row.checkpoint))

@@ -1,6 +1,6 @@
 /**
- * Accuracy: quality at the end of the budget. A tie within half a point (metrics that are shares) or 1 %, or within the range of the
- * repeats; else the better one. Relative errors below 1e-5 are all exact as far as float32 can tell.
+ * The verdict on the final score. It is a tie within half a percentage point (for metrics that are fractions), within 1 % (for others), or
+ * within the range of the repeats. Relative errors below 1e-5 all count as exact, because float32 cannot resolve them.
  * @packageDocumentation
  */
 import type { Case } from './case.ts'
@@ -11,7 +11,7 @@ import { type Contender, type Verdict, contendersOf, noContest, notMeasured, ran
 /** Relative errors below this are exact in float32 (target of the least-squares workload). */
 const exactError = 1e-5
 
-/** Largest difference that still is a tie, in units of the metric. */
+/** The largest difference that is still a tie, in units of the metric. */
 export function accuracyBand(metricName: string, values: readonly number[]): number {
   if (isShareMetric(metricName)) return 0.005
   const onePercent = 0.01 * Math.max(0, ...values.map(Math.abs))
@@ -28,7 +28,7 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
     return noContest('accuracy', only.name, `its ${of.metricTitle} is ${formatMetric(of.metricName, only.value)}`, values)
   }
   const kinds = [...new Set(Object.values(chosen).flatMap(({ done }) => done.map(({ metricName }) => metricName)))]
-  if (kinds.length > 1) return notMeasured('accuracy', `systems report scores of their own here, ${joinWords(kinds)}`, values)
+  if (kinds.length > 1) return notMeasured('accuracy', `the systems report different metrics: ${joinWords(kinds)}`, values)
   const band = accuracyBand(
     of.metricName,
     contenders.map((entry) => entry.value),
@@ -43,19 +43,19 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
   if (behind.length === 0) {
     sentences.push(`All end with the same ${of.metricTitle} within ${tolerance}: ${joinWords(level.map(name))}.`)
   } else {
-    const best = level.length === 1 ? 'ends best' : 'end level'
-    sentences.push(`${capital(joinWords(level.map(name)))} ${best} in ${of.metricTitle}; ${worse}.`)
+    const best = level.length === 1 ? 'has the best' : 'have the best'
+    sentences.push(`${capital(joinWords(level.map(name)))} ${best} ${of.metricTitle}; ${worse}.`)
   }
   if (contenders.some((entry) => entry.samples.length === 1))
-    sentences.push('Where a configuration ran once, its spread over seeds is not known.')
+    sentences.push('Some configurations ran only once, so their variation across seeds is unknown.')
   return { dimension: 'accuracy', outcome: ranking.outcome, leaders: ranking.leaders, sentences, values }
 }
 
 function bandWords(of: Case, contenders: readonly Contender[], band: number): string {
   const widest = Math.max(...contenders.map(range))
   if (widest > band) return `the range of the repeats (${difference(of, widest)})`
-  if (isShareMetric(of.metricName)) return 'half a point'
-  return of.metricName === 'relativeError' && band === exactError ? 'what float32 can resolve' : '1\u00a0%'
+  if (isShareMetric(of.metricName)) return 'half a percentage point'
+  return of.metricName === 'relativeError' && band === exactError ? 'the precision of float32' : '1\u00a0%'
 }
 
 function difference(of: Case, value: number): string {

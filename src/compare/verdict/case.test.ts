@@ -8,7 +8,7 @@ const cases = (...options: SyntheticOptions[]) => groupCases(options.map((given)
 const labels = (...options: SyntheticOptions[]) => cases(...options)[0]?.cells.map((cell) => cell.label)
 
 describe('groupCases', () => {
-  it('makes a case of each workload and size and a cell of each configuration', () => {
+  it('makes one case per workload and size, and one cell per configuration', () => {
     const found = cases(
       { rows: 1_000_000, workload: 'ols/linear' },
       { rows: 10_000, workload: 'ols/linear' },
@@ -60,7 +60,7 @@ describe('groupCases', () => {
     expect(of?.cells[1]?.trainSeconds).toBeUndefined()
   })
 
-  it('notices ranks that share cores', () => {
+  it('detects workers that share cores', () => {
     const hybrid = cases({ paradigm: 'hybrid', cores: 2 })[0]?.cells[0]
     expect(hybrid?.oversubscribed).toBe(true)
     expect(cases({ paradigm: 'hybrid', cores: 4 })[0]?.cells[0]?.oversubscribed).toBe(false)
@@ -69,7 +69,7 @@ describe('groupCases', () => {
 })
 
 describe('cell labels', () => {
-  it('say no more than is needed to tell configurations apart', () => {
+  it('contain only what distinguishes the configurations', () => {
     expect(labels({}, { paradigm: 'parallel' }, { paradigm: 'hybrid' })).toEqual(['solo', 'bsp · threads × 2', 'bsp · hybrid × 2×2'])
     const staleness = (n: number): SyntheticOptions => ({ paradigm: 'parallel', system: 'ssp', systemOptions: { staleness: n, shards: 1 } })
     expect(labels(staleness(1), staleness(3))).toEqual(['ssp · threads × 2 · staleness 1', 'ssp · threads × 2 · staleness 3'])
@@ -80,8 +80,8 @@ describe('cell labels', () => {
   })
 })
 
-describe('ways of running', () => {
-  it('compare the system that most ways of running share, at its fastest', () => {
+describe('modes', () => {
+  it('are compared with the fastest configuration of the system that most modes ran', () => {
     const of = cases(
       {},
       { paradigm: 'parallel', system: 'asp', communicateSeconds: 0 },
@@ -97,7 +97,7 @@ describe('ways of running', () => {
     ])
   })
 
-  it('prefer a configuration with a core for every rank, and skip what never finished', () => {
+  it('prefer a configuration with a core for every worker, and skip unfinished ones', () => {
     const of = cases(
       { paradigm: 'parallel', threadsPerProcess: 8, cores: 4, stepSeconds: 0.001 },
       { paradigm: 'parallel', threadsPerProcess: 4, cores: 4 },

@@ -1,6 +1,6 @@
 /**
- * What is compared with what: runs of one workload at one size form a case, repeats of one configuration in it form a cell.
- * Time, quality and memory are only ever compared inside a case.
+ * Groups runs for comparison. A *case* is one workload at one size, and a *cell* is the repeats of one configuration in a case. Time,
+ * quality and memory are compared only within a case. A *mode* (`paradigm` in the code) is solo, parallel, distributed, hybrid or virtual.
  * @packageDocumentation
  */
 import type { Paradigm, RunRow } from '../../records/summary.ts'
@@ -8,19 +8,19 @@ import { cellLabels } from './cell-label.ts'
 import { formatRows, metricTitle } from './format-quantity.ts'
 import { type Sample, type Spread, median, spreadOf } from '../../statistics.ts'
 
-/** Order of columns, legends and sentences. */
+/** The modes, in the order of columns, legends and sentences. */
 export const paradigms = ['solo', 'parallel', 'distributed', 'hybrid', 'virtual'] as const satisfies readonly Paradigm[]
 
-/** The four that the verdicts compare; `virtual` runs have no time of their own. */
+/** The modes that the verdicts compare. `virtual` is excluded, because its time is simulated. */
 export const comparedParadigms = ['solo', 'parallel', 'distributed', 'hybrid'] as const
 export type ComparedParadigm = (typeof comparedParadigms)[number]
 
 /** Repeats of one configuration. */
 export interface Cell {
   readonly key: string
-  /** Position in the report, from 0: colours, toggles. */
+  /** Position in the report, from 0. It selects the colour and the toggle. */
   readonly index: number
-  /** `bsp · threads × 2`, with what else distinguishes it from the others of the case. */
+  /** `bsp · threads × 2`, plus any options that distinguish it from the other cells of the case. */
   readonly label: string
   readonly system: string
   readonly paradigm: Paradigm
@@ -29,9 +29,9 @@ export interface Cell {
   readonly processes: number
   readonly threadsPerProcess: number
   readonly runs: readonly RunRow[]
-  /** Runs that ended well and had no injected faults: only they are compared. */
+  /** The runs that finished without injected faults. Only these are compared. */
   readonly done: readonly RunRow[]
-  /** More ranks on a machine than it has cores: its time says nothing about the paradigm. */
+  /** Whether a machine had more workers than cores. If so, the time is not representative of the mode. */
   readonly oversubscribed: boolean
   readonly trainSeconds?: Spread
   readonly totalSeconds?: Spread
@@ -56,13 +56,13 @@ export interface Case {
   readonly metricTitle: string
   readonly better: 'higher' | 'lower'
   readonly cells: readonly Cell[]
-  /** Fastest solo cell: what speed-ups refer to. */
+  /** The fastest solo cell, to which speed-ups refer. */
   readonly baseline?: Cell
-  /** Runs that lost a rank. */
+  /** Runs that lost a worker. */
   readonly losses: readonly RunRow[]
 }
 
-/** Groups rows into cases, in order of appearance, sizes rising within a workload. */
+/** Groups rows into cases. Workloads are in order of appearance, and their sizes are ascending. */
 export function groupCases(rows: readonly RunRow[]): Case[] {
   const workloads = [...new Set(rows.map((row) => row.workload))]
   let index = 0
@@ -105,7 +105,7 @@ function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: numbe
   }
 }
 
-/** Everything that two repeats share. */
+/** A key that is equal for the repeats of one configuration. */
 function cellKey(row: RunRow): string {
   const options = Object.entries(row.systemOptions).sort(([a], [b]) => (a < b ? -1 : 1))
   const { system, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network, faulty } = row
@@ -162,7 +162,7 @@ function withBaseline(cell: Cell, baseline: Cell | undefined): Cell {
   }
 }
 
-/** Train seconds for one pass over the data; of the whole run where no passes were counted. */
+/** Train seconds per epoch, or for the whole run if it has no epochs. */
 export function secondsPerEpoch(run: RunRow): number {
   return run.epochs > 0 ? run.trainSeconds / run.epochs : run.trainSeconds
 }

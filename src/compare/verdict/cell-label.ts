@@ -1,6 +1,6 @@
 import type { RunRow } from '../../records/summary.ts'
 
-/** Shortest names that tell the configurations of a case apart: `solo`, `bsp · threads × 2`, `ssp · mpi × 4 · staleness 3`. */
+/** The shortest labels that distinguish the configurations of a case: `solo`, `bsp · threads × 2`, `ssp · mpi × 4 · staleness 3`. */
 export function cellLabels(rows: readonly RunRow[]): string[] {
   const varying = varyingFacts(rows)
   return rows.map((row) => {
@@ -16,7 +16,7 @@ function base(row: RunRow): string[] {
   return [row.system, `${row.fabric} × ${nested ? `${row.processes}×${row.threadsPerProcess}` : row.workers}`]
 }
 
-/** What may distinguish two rows beyond system, fabric and workers, in the words of the label. */
+/** The label parts that can distinguish rows with the same system, fabric and workers. */
 function factsOf(row: RunRow): Map<string, string> {
   const facts = new Map<string, string>()
   for (const [name, value] of Object.entries(row.systemOptions)) {

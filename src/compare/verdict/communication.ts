@@ -1,7 +1,7 @@
 /**
- * Communication: bytes that leave a process on the way to the end, and the share of the time spent on moving bytes and on waiting for
- * others. Bytes are counted and therefore exact; time is decided as cost is, so that a small difference between single runs is none.
- * Ahead in both, or in one while the other is not decided, wins; one each is a trade-off.
+ * The verdict on communication compares two quantities: the total bytes that leave a process, and the fraction of time spent sending and
+ * waiting. Bytes are exact counts. Times are compared as for cost, so a small difference between single runs does not count. A winner is
+ * better in both, or better in one while the other is undecided. If each contender is better in one, it is a trade-off.
  * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
@@ -20,30 +20,30 @@ import {
   rankByRatio,
 } from './verdict.ts'
 
-/** Shares that differ by no more than this are level, whatever their ratio. */
+/** Fractions that differ by at most this are a tie, regardless of their ratio. */
 const shareBand = 0.02
-/** Least share that enters a ratio: below it, clocks do not see it. */
+/** The lower limit for a fraction in a ratio. Clocks cannot measure smaller ones. */
 const leastShare = 1e-4
 
-/** The verdict on traffic and waiting among the ways of running that spread the work; solo sends nothing and is no contender. */
+/** The verdict on traffic and waiting. Solo sends nothing, so it is not a contender. */
 export function communicationVerdict(_of: Case, { chosen, among }: Contest): Verdict {
   const spread = Object.fromEntries(Object.entries(chosen).filter(([, cell]) => cell.workers > 1))
   const entries = (pick: (run: RunRow) => number) => contendersOf(spread, pick)
-  // Systems on one fabric are compared by all that they send: their ranks lie alike.
+  // Systems on the same fabric are compared by all bytes, because their workers are placed in the same way.
   const where = among === 'systems' ? '' : ' between processes'
   const bytes = entries((run) => (among === 'systems' ? run.bytesPerStep : run.bytesBetweenProcesses) * run.steps)
   const shares = entries((run) => Math.max(leastShare, lostShare(run)))
   const only = bytes[0]
-  if (!only) return notMeasured('communication', 'no finished run spread its work over several ranks')
+  if (!only) return notMeasured('communication', 'no finished run used more than one worker')
   const values = Object.fromEntries(bytes.map((entry) => [entry.name, figures(entry)]))
   const facts = bytes.map(fact).join('; ')
   if (bytes.length < 2) return noContest('communication', only.name, facts, values)
   const byBytes = rankByDifference(bytes, 'lower', 0.01 * Math.max(...bytes.map((entry) => entry.value)))
   const byTime = rankByRatio(shares, { better: 'lower', tieWithin: shareBand })
   const fewest = byBytes.outcome === 'wins' ? byBytes.leaders[0] : undefined
-  const calmest = byTime.outcome === 'wins' ? byTime.leaders[0] : undefined
-  const ahead = { ...(fewest ? { bytes: fewest } : {}), ...(calmest ? { time: calmest } : {}) }
-  const sentences = [mainSentence(fewest, calmest, byBytes, byTime, where), `${capital(facts)}.`]
+  const quickest = byTime.outcome === 'wins' ? byTime.leaders[0] : undefined
+  const ahead = { ...(fewest ? { bytes: fewest } : {}), ...(quickest ? { time: quickest } : {}) }
+  const sentences = [mainSentence(fewest, quickest, byBytes, byTime, where), `${capital(facts)}.`]
   return { dimension: 'communication', ...outcomeOf(byBytes, byTime), ahead, sentences, values }
 }
 
@@ -56,24 +56,24 @@ function outcomeOf(byBytes: Ranked, byTime: Ranked): Pick<Verdict, 'outcome' | '
   return { outcome: byTime.outcome === 'unclear' ? 'unclear' : 'tie', leaders: both }
 }
 
-function mainSentence(fewest: string | undefined, calmest: string | undefined, byBytes: Ranked, byTime: Ranked, where: string): string {
+function mainSentence(fewest: string | undefined, quickest: string | undefined, byBytes: Ranked, byTime: Ranked, where: string): string {
   const open = timeWords(byTime)
-  if (fewest && calmest) {
-    return fewest === calmest
-      ? `${capital(fewest)} sends least${where} and loses least time to it.`
-      : `A trade-off: ${fewest} sends fewer bytes${where}, ${calmest} spends a smaller share of its time on it.`
+  if (fewest && quickest) {
+    return fewest === quickest
+      ? `${capital(fewest)} sends the fewest bytes${where} and spends the least time on communication.`
+      : `A trade-off: ${fewest} sends fewer bytes${where}, but ${quickest} spends a smaller fraction of its time on communication.`
   }
-  if (fewest) return `${capital(fewest)} sends least${where}; in time ${open}.`
-  const bytes = `${capital(joinWords(byBytes.leaders))} send equally much${where}`
-  return calmest ? `${bytes}; ${calmest} loses least time to it.` : `${bytes}; in time ${open}.`
+  if (fewest) return `${capital(fewest)} sends the fewest bytes${where}; in communication time, ${open}.`
+  const bytes = `${capital(joinWords(byBytes.leaders))} send the same number of bytes${where}`
+  return quickest ? `${bytes}; ${quickest} spends the least time on communication.` : `${bytes}; in communication time, ${open}.`
 }
 
-/** What is said of the time where nobody is ahead in it. */
+/** Describes the communication time if it has no winner. */
 function timeWords({ outcome, leaders, order }: Ranked): string {
-  if (outcome === 'tie') return `${joinWords(leaders)} are level`
+  if (outcome === 'tie') return `${joinWords(leaders)} tie`
   const once = order.some((entry) => entry.samples.length === 1)
   const percent = Math.round((singleRunBand - 1) * 100)
-  const why = once ? `with one run each only a difference above ${percent}\u00a0% counts` : 'the repeats overlap'
+  const why = once ? `with one run each, only a difference above ${percent}\u00a0% counts` : 'the repeats overlap'
   return `${joinWords(leaders, 'or')} may be ahead (${why})`
 }
 
@@ -91,11 +91,11 @@ function fact(entry: Contender): string {
   const rounds = formatNumber(middle(entry, (run) => run.roundsPerWorkerStep))
   const sent =
     between > 0
-      ? `sends ${formatBytes(between)} a step between processes`
-      : `sends nothing between processes (${formatBytes(all)} a step through memory)`
+      ? `sends ${formatBytes(between)} per step between processes`
+      : `sends nothing between processes (${formatBytes(all)} per step through memory)`
   const share = formatShare(middle(entry, lostShare))
   const wait = formatShare(middle(entry, (run) => run.waitShare))
-  return `${entry.name} ${sent} in ${rounds} rounds per worker and spends ${share} of its time on it (${wait} waiting)`
+  return `${entry.name} ${sent} in ${rounds} rounds per worker and spends ${share} of its time on communication (${wait} waiting)`
 }
 
 function figures(entry: Contender): Record<string, number> {

@@ -1,22 +1,22 @@
 /**
- * Who stands against whom in a case. Where several ways of running were measured, they are compared, each by one configuration: its fastest one of the
- * system that most of them ran, so that the spreading is compared and not the system. Systems are compared on one way of running, each by its fastest
- * configuration there; where a case ran in one way only, that is its main question. Solo takes part in both.
+ * Chooses what is compared in a case. If several modes were measured, each is represented by its fastest configuration of the system that
+ * ran in the most modes. This compares the modes and not the systems. Systems are compared within one mode, each by its fastest
+ * configuration. If a case ran in only one mode, that is its main contest. Solo takes part in both kinds of contest.
  * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
 import { type Case, type Cell, comparedParadigms, fastest, paradigms } from './case.ts'
 
-/** Name → the configuration that stands for it, in the order of the report. */
+/** The configuration that represents each contender, in the order of the report. */
 export type Chosen = Readonly<Record<string, Cell>>
 
-/** One question to a case: which way of running, or which system? */
+/** One comparison within a case: between modes, or between systems. */
 export interface Contest {
   readonly among: 'ways of running' | 'systems'
-  /** Where systems are compared: `parallel`. */
+  /** The mode in which systems are compared, such as `parallel`. */
   readonly on?: Cell['paradigm']
   readonly chosen: Chosen
-  /** For whom a run speaks, if for anybody here. */
+  /** The contender that a run belongs to, if any. */
   nameOf(run: Pick<RunRow, 'paradigm' | 'system'>): string | undefined
 }
 
@@ -31,18 +31,18 @@ export function contestsOf(of: Case): readonly [Contest, ...Contest[]] {
   return first !== undefined && spread.length === 1 ? [first, ...others] : [ways, ...systems]
 }
 
-/** Whether a name is that of a way of running, not of a system. */
+/** Whether a name is a mode rather than a system. */
 export function isWay(name: string): boolean {
   return (comparedParadigms as readonly string[]).includes(name)
 }
 
-/** Names in the order of the report: ways of running as they always stand, then systems. */
+/** Sorts names for the report: modes in their fixed order, then systems. */
 export function inOrder(names: readonly string[]): string[] {
   const place = (name: string): number => (comparedParadigms as readonly string[]).indexOf(name) + 1 || comparedParadigms.length + 1
   return [...names].sort((a, b) => place(a) - place(b) || (a < b ? -1 : 1))
 }
 
-/** Ways of running against each other. */
+/** The contest between modes. */
 export function amongWays(of: Case): Contest {
   const system = commonSystem(of)
   const chosen = comparedParadigms.flatMap((paradigm) => {
@@ -68,14 +68,14 @@ function amongSystems(of: Case, on: Cell['paradigm']): Contest {
   return { among: 'systems', on, chosen: Object.fromEntries(chosen), nameOf }
 }
 
-/** Finished configurations; of these, those with a core for every rank, if there are any. */
+/** The finished configurations. If some have a core for every worker, only those are returned. */
 function poolOf(of: Case, belongs: (cell: Cell) => boolean): readonly Cell[] {
   const cells = of.cells.filter((cell) => belongs(cell) && cell.done.length > 0)
   const fitting = cells.filter((cell) => !cell.oversubscribed)
   return fitting.length > 0 ? fitting : cells
 }
 
-/** The spread system with finished runs in most paradigms; among equals the one whose fastest run is fastest. */
+/** The system with finished multi-worker runs in the most modes. In a tie, the one with the fastest run. */
 function commonSystem(of: Case): string | undefined {
   const spread = of.cells.filter((cell) => cell.done.length > 0 && cell.paradigm !== 'solo' && cell.paradigm !== 'virtual')
   const systems = [...new Set(spread.map((cell) => cell.system))].map((system) => {

@@ -1,6 +1,7 @@
 /**
- * Cost: seconds of the train clock to the same result, with the total clock beside them. Where all contenders end equally good, the time of the whole budget is compared; where they do
- * not, or the runs name a target, the time until the target is first reached (linear between snapshots).
+ * The verdict on cost compares the time on the train clock to reach the same result, and also reports the total time. If all contenders end
+ * with the same score, it compares whole runs. Otherwise, or if the runs have a target, it compares the time until the target is first
+ * reached, interpolated between evaluations.
  * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
@@ -11,18 +12,18 @@ import { capital, count, formatMetric, formatNumber, formatSeconds, joinWords } 
 import { rankingSentence } from './ranking-words.ts'
 import { type Contender, type Ranking, type Verdict, contender, rankByDifference, rankByRatio } from './verdict.ts'
 
-/** What the time is counted to. */
+/** The point up to which time is measured. */
 interface Basis {
   readonly target?: number
   /** `for 3 epochs`, `to accuracy 98.00 %`. */
   readonly words: string
   readonly why: string
-  /** True when the same budget is compared as a whole, so that other totals of the run compare too. */
+  /** Whether whole runs with the same budget are compared, so that their total times are comparable too. */
   readonly wholeRun: boolean
   readonly seconds: (run: RunRow) => number | undefined
 }
 
-/** The verdict on seconds of the train clock, with the total clock and CPU seconds beside. */
+/** The verdict on the train clock, with notes on the total time and the CPU time. */
 export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
   const present = Object.entries(chosen).map(([name, cell]) => ({ name, cell }))
   const fitting = present.filter(({ cell }) => !cell.oversubscribed)
@@ -43,7 +44,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
   })
   const sentences = [
     contested ? main + basis.why : uncontested(contenders[0], basis),
-    on === 'virtual' ? 'Times are those of the simulated clock.' : '',
+    on === 'virtual' ? 'The times are simulated.' : '',
     ...missed.map(({ name }) => `${capital(name)} never reached ${formatMetric(of.metricName, basis.target)}.`),
     ...(contested && basis.wholeRun ? [totalClock(fitting, contenders, ranking)] : []),
     outweighed(fitting),
@@ -93,7 +94,8 @@ function uncontested(only: Contender | undefined, basis: Basis): string {
 
 function basisOf(of: Case, cells: readonly Cell[]): Basis {
   const targets = cells.flatMap((cell) => cell.done.flatMap((run) => run.target ?? []))
-  if (targets.length > 0) return targetBasis(of, Math[of.better === 'higher' ? 'min' : 'max'](...targets), ' The runs name this target.')
+  if (targets.length > 0)
+    return targetBasis(of, Math[of.better === 'higher' ? 'min' : 'max'](...targets), ' This is the target of the runs.')
   const finals = cells.flatMap((cell) => (cell.finalMetric ? [cell.finalMetric.median] : []))
   const entries = cells.flatMap((cell) =>
     contender(
@@ -107,7 +109,7 @@ function basisOf(of: Case, cells: readonly Cell[]): Basis {
   if (apart && cells.some((cell) => cell.done.some((run) => run.curve.length > 1))) {
     const reached = cells.flatMap((cell) => samples(cell, (run) => run.finalMetric).map((sample) => sample.value))
     const worst = of.better === 'higher' ? Math.min(...reached) : Math.max(...reached)
-    return targetBasis(of, worst, ' They did not end equally good, so the time is taken to what all of them reached.')
+    return targetBasis(of, worst, ' Their final scores differ, so the time is measured up to the score that all of them reached.')
   }
   const epochs = cells.flatMap((cell) => cell.done.map((run) => run.epochs))
   const same = epochs.every((value) => Math.abs(value - (epochs[0] as number)) <= 0.01 * (epochs[0] as number))
@@ -131,7 +133,7 @@ function targetBasis(of: Case, target: number, why: string): Basis {
   return { target, words, why, wholeRun: false, seconds: (run) => timeToReach(run, target) }
 }
 
-/** Train seconds until the metric first reaches the target, linear between snapshots; undefined when it never does. */
+/** Train seconds until the metric first reaches the target, interpolated between evaluations. Undefined if it never does. */
 export function timeToReach(run: Pick<RunRow, 'curve' | 'better'>, target: number): number | undefined {
   const reached = (metric: number) => (run.better === 'higher' ? metric >= target : metric <= target)
   const index = run.curve.findIndex((point) => reached(point.metric))
@@ -150,11 +152,11 @@ function totalClock(fitting: Present, contenders: readonly Contender[], ranking:
   const order = [...known].sort((a, b) => a.seconds - b.seconds)
   const list = joinWords(order.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`))
   const first = order[0] as (typeof order)[number]
-  const change = ranking.leaders.includes(first.name) ? '' : `, so ${first.name} is first there`
-  return `In all, with start-up and evaluation: ${list}${change}.`
+  const change = ranking.leaders.includes(first.name) ? '' : `, so ${first.name} is fastest in total`
+  return `Total time, with start-up and evaluation: ${list}${change}.`
 }
 
-/** True where less than half of the whole time was training: then the train clock says little about what a user waits for. */
+/** Whether training took less than half of the total time. If so, the train clock says little about how long a user waits. */
 export function startUpOutweighs({ trainSeconds, totalSeconds }: Readonly<Record<string, number>>): boolean {
   return trainSeconds !== undefined && totalSeconds !== undefined && totalSeconds > 2 * trainSeconds
 }
@@ -162,23 +164,23 @@ export function startUpOutweighs({ trainSeconds, totalSeconds }: Readonly<Record
 function outweighed(fitting: Present): string {
   const found = fitting.flatMap(({ name, cell }) => {
     const [trainSeconds, totalSeconds] = [cell.trainSeconds?.median ?? 0, cell.totalSeconds?.median ?? 0]
-    const words = `${name} ${formatSeconds(trainSeconds)} of training, ${formatSeconds(totalSeconds)} in all`
+    const words = `${name} ${formatSeconds(trainSeconds)} of training, ${formatSeconds(totalSeconds)} in total`
     return startUpOutweighs({ trainSeconds, totalSeconds }) ? [words] : []
   })
-  return found.length === 0 ? '' : `Start-up outweighs the training: ${found.join('; ')}.`
+  return found.length === 0 ? '' : `Start-up takes longer than training: ${found.join('; ')}.`
 }
 
 function cpuCost(fitting: Present): string {
   const known = fitting.flatMap(({ name, cell }) => (cell.cpuSeconds ? [{ name, seconds: cell.cpuSeconds.median }] : []))
   if (known.length < 2) return ''
   const order = [...known].sort((a, b) => a.seconds - b.seconds)
-  return `Processor time spent: ${joinWords(order.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`))}.`
+  return `CPU time: ${joinWords(order.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`))}.`
 }
 
 function oversubscribed(name: string, cell: Cell): string {
   const run = cell.runs.reduce((worst, candidate) => (candidate.ranksPerHost > worst.ranksPerHost ? candidate : worst))
   const cores = count(run.cores, 'core')
-  return `${capital(name)} put ${count(run.ranksPerHost, 'rank')} on ${cores}, so its time is shown but not judged.`
+  return `${capital(name)} ran ${count(run.ranksPerHost, 'worker')} on ${cores}, so its time is shown but not judged.`
 }
 
 function partlyFailed(present: Present): string[] {

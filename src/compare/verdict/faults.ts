@@ -1,6 +1,6 @@
 /**
- * What happens when one worker is lost, from runs that lost one: they went on (3), a checkpoint resumes them by one command (2), they
- * ended with an error that says why (1). The worst outcome of a paradigm counts.
+ * The verdict on runs that lost a worker. A run continued (level 3), can be resumed from a checkpoint with one command (2), or ended with
+ * an error that gives the reason (1). The worst outcome of each contender counts.
  * @packageDocumentation
  */
 import type { RankLoss } from '../../records/run-outcome.ts'
@@ -38,18 +38,18 @@ function worstLoss(of: Case, name: string, nameOf: Contest['nameOf']): Loss[] {
 }
 
 function sentence({ name, run, loss }: Loss): string {
-  const who = loss.ranks.length === 0 ? 'a rank' : `${loss.ranks.length === 1 ? 'rank' : 'ranks'} ${joinWords(loss.ranks.map(String))}`
+  const who = loss.ranks.length === 0 ? 'a worker' : `${loss.ranks.length === 1 ? 'rank' : 'ranks'} ${joinWords(loss.ranks.map(String))}`
   const at = loss.plannedSteps > 0 ? `step ${loss.step} of ${loss.plannedSteps}` : `step ${loss.step}`
   const head = `${capital(name)}${name === run.system ? '' : ` (${run.system})`} lost ${who}${loss.injected ? ' on purpose' : ''}`
-  if (loss.level === 3) return `${head} and went on to its end, ${loss.step} steps.`
+  if (loss.level === 3) return `${head} and continued to the end, ${loss.step} steps.`
   const said = loss.message ? `: “${oneLine(loss.message)}”` : ''
-  if (loss.level === 2) return `${head} and ended at ${at}${said}; its checkpoint ${loss.checkpoint} resumes it.`
-  if (loss.level === 1) return `${head} and ended at ${at}${said}, without a checkpoint.`
+  if (loss.level === 2) return `${head} and stopped at ${at}${said}; it can be resumed from ${loss.checkpoint}.`
+  if (loss.level === 1) return `${head} and stopped at ${at}${said}, without a checkpoint.`
   return `${head}; how it ended is not recorded.`
 }
 
 function oneLine(message: string): string {
-  // The hint in brackets is what the sentence says next.
+  // The hint in brackets is removed, because the sentence gives the same advice.
   const line = (message.split('\n', 1)[0] ?? '')
     .trim()
     .replace(/\.$/, '')

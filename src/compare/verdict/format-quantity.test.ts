@@ -15,7 +15,7 @@ import {
 
 const plain = (text: string) => text.replaceAll('\u00a0', ' ')
 
-describe('quantities as people read them', () => {
+describe('formatting of quantities', () => {
   it('gives durations three digits and a fitting unit', () => {
     const texts = [0, 4.2e-8, 9.65e-4, 0.00166, 0.738, 1, 26.04, 119.6, 245, 7384].map((seconds) => plain(formatSeconds(seconds)))
     expect(texts).toEqual(['0 s', '42.0 ns', '965 µs', '1.66 ms', '738 ms', '1.00 s', '26.0 s', '120 s', '4 min 5 s', '2 h 3 min'])
@@ -39,7 +39,7 @@ describe('quantities as people read them', () => {
     expect([0, 0.0996, 0.183, -0.012].map((share) => plain(formatShare(share)))).toEqual(['0 %', '10 %', '18 %', '−1.2 %'])
   })
 
-  it('reads accuracies as per cent and errors by their power of ten', () => {
+  it('formats accuracies as percentages, and errors in scientific notation', () => {
     expect(plain(formatMetric('accuracy', 0.98712))).toBe('98.71 %')
     expect(plain(formatMetric('relativeError', 3.1e-7))).toBe('3.10 × 10⁻⁷')
     expect(plain(formatMetric('inertia', 2.3501e9))).toBe('2.350 × 10⁹')
@@ -47,7 +47,7 @@ describe('quantities as people read them', () => {
     expect(metricTitle('relativeError')).toBe('relative error')
   })
 
-  it('says so where nothing was measured', () => {
+  it('shows a dash for missing values', () => {
     expect([
       formatSeconds(undefined),
       formatBytes(Number.NaN),

@@ -1,6 +1,6 @@
 /**
- * Numbers as people read them: three significant digits, units that fit, no false precision. The same words in the sentences of the
- * verdicts, the tables and the tooltips of the charts. Numbers and units are joined by a no-break space.
+ * Formats numbers with three significant digits and suitable units, for verdicts, tables and tooltips. A no-break space joins each number
+ * to its unit.
  * @packageDocumentation
  */
 
@@ -17,7 +17,7 @@ export function formatNumber(value: number | undefined, digits = 3): string {
   return Number(value.toPrecision(digits)).toLocaleString('en-US', { maximumSignificantDigits: digits })
 }
 
-/** The same with trailing zeros, for measured quantities: `1.00`, `26.0`, `252`. */
+/** Like {@link formatNumber}, but keeps trailing zeros: `1.00`, `26.0`, `252`. */
 function measured(value: number, digits: number): string {
   const magnitude = Math.abs(value)
   if (magnitude === 0 || magnitude >= 10 ** digits || magnitude < 1e-3) return formatNumber(value, digits)
@@ -73,7 +73,7 @@ export function roundTo(value: number, digits: number): number {
   return Number(value.toPrecision(digits))
 }
 
-/** Share of a whole as per cent: `0.183` → `18 %`; one decimal below 10 %. */
+/** A fraction as a percentage, with one decimal below 10 %: `0.183` → `18 %`. */
 export function formatShare(share: number | undefined): string {
   if (share === undefined || !Number.isFinite(share)) return missing
   const percent = share * 100
@@ -89,7 +89,7 @@ export function formatFactor(factor: number | undefined): string {
 
 const shares = new Set(['accuracy', 'precision', 'recall', 'f1', 'auc', 'miou', 'dice', 'explained'])
 
-/** True for metrics in [0, 1] that are read as per cent. */
+/** Whether a metric is a fraction from 0 to 1 that is shown as a percentage. */
 export function isShareMetric(name: string): boolean {
   return shares.has(name.toLowerCase().replace(/^(test|validation|train)/, ''))
 }
@@ -125,7 +125,7 @@ export function count(n: number, noun: string): string {
   return `${n.toLocaleString('en-US')}${nbsp}${noun}${n === 1 ? '' : 's'}`
 }
 
-/** First letter in upper case: sentences that start with a paradigm. */
+/** Capitalises the first letter, for sentences that start with a mode. */
 export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1)
 }

@@ -34,24 +34,24 @@ describe('cost', () => {
     expect(cost).toMatchObject({ outcome: 'wins', leaders: ['solo'] })
   })
 
-  it('leaves single runs undecided that are close, and repeats that agree as a tie', () => {
+  it('calls close single runs unclear, and close repeats a tie', () => {
     const near = { paradigm: 'distributed', communicateSeconds: 0.0002 } as const
     const single = verdict('cost', {}, { paradigm: 'parallel' }, near)
     expect(single).toMatchObject({ outcome: 'unclear', leaders: ['parallel', 'distributed'] })
-    expect(single.text).toContain('with one run each the spread is not known, and only a difference above 20 % counts')
+    expect(single.text).toContain('with one run each, the variation is unknown, and only a difference above 20 % counts')
     expect(single.text).toContain('Solo (26.9 s) is slower.')
     const repeated = verdict('cost', ...thrice({}), ...thrice({ paradigm: 'parallel' }), ...thrice(near))
     expect(repeated).toMatchObject({ outcome: 'tie', leaders: ['parallel', 'distributed'] })
   })
 
-  it('compares the time to what all reached when they end unequally good', () => {
+  it('compares the time to the common score if the final scores differ', () => {
     const cost = verdict('cost', { finalMetric: 0.985, evaluations: 10 }, { paradigm: 'parallel', finalMetric: 0.95, evaluations: 10 })
     expect(cost.text).toContain('to accuracy 94.9')
-    expect(cost.text).toContain('They did not end equally good')
+    expect(cost.text).toContain('Their final scores differ')
     expect(cost.leaders).toEqual(['solo'])
   })
 
-  it('goes by a target that the runs name, and says who missed it', () => {
+  it('uses the target of the runs, and names those that missed it', () => {
     const options = { until: { accuracy: 0.97 } }
     const cost = verdict(
       'cost',
@@ -64,15 +64,15 @@ describe('cost', () => {
     expect(cost.leaders).toEqual(['parallel'])
   })
 
-  it('shows but does not judge ranks that share cores, and counts the runs that failed', () => {
+  it('shows but does not judge workers that share cores, and counts failed runs', () => {
     const shared = verdict('cost', {}, { paradigm: 'parallel' }, { paradigm: 'hybrid', stepSeconds: 0.001 })
     expect(shared.leaders).not.toContain('hybrid')
-    expect(shared.text).toContain('Hybrid put 4 ranks on 2 cores, so its time is shown but not judged.')
+    expect(shared.text).toContain('Hybrid ran 4 workers on 2 cores, so its time is shown but not judged.')
     const partly = verdict('cost', {}, { paradigm: 'parallel' }, { paradigm: 'parallel', seed: 2, status: 'failed' })
     expect(partly.text).toContain('Parallel: 1 of 2 runs finished; the others are left out.')
   })
 
-  it('says when the total clock has another winner', () => {
+  it('reports a different winner by total time', () => {
     const cost = verdict(
       'cost',
       { stepSeconds: 0.003 },
@@ -83,14 +83,14 @@ describe('cost', () => {
     expect(cost.ahead).toEqual({ train: 'distributed', total: 'solo' })
   })
 
-  it('says where start-up outweighs the training', () => {
+  it('reports that start-up takes longer than training', () => {
     const small = { rows: 1280, epochs: 1, stepSeconds: 0.004 } as const
     const cost = verdict('cost', small, { ...small, paradigm: 'parallel', startupSeconds: 7 })
-    expect(cost.text).toMatch(/Start-up outweighs the training: solo .*; parallel [\d.]+ ms of training, 7\.8\d s in all\./)
+    expect(cost.text).toMatch(/Start-up takes longer than training: solo .*; parallel [\d.]+ ms of training, 7\.8\d s in total\./)
     expect(verdict('cost', {}, { paradigm: 'parallel' }).text).not.toContain('Start-up')
   })
 
-  it('does not compare where there is nothing to compare', () => {
+  it('has no winner with fewer than two contenders', () => {
     expect(verdict('cost', {})).toMatchObject({ outcome: 'no contest', leaders: ['solo'] })
     expect(verdict('cost', { status: 'failed' })).toMatchObject({ outcome: 'not measured', leaders: [] })
   })
@@ -112,7 +112,7 @@ describe('scalability', () => {
     ...(paradigm === 'parallel' ? { threadsPerProcess: workers } : { processes: workers }),
   })
 
-  it('prefers the larger count that keeps half of every worker', () => {
+  it('prefers the larger worker count with an efficiency of at least 50 %', () => {
     const scale = verdict(
       'scalability',
       { cores: 8 },
@@ -126,13 +126,13 @@ describe('scalability', () => {
     expect(scale.values).toMatchObject({ parallel: { usefulWorkers: 8 }, distributed: { usefulWorkers: 2 } })
   })
 
-  it('goes by throughput at equal counts', () => {
+  it('uses the throughput for equal worker counts', () => {
     const scale = verdict('scalability', { cores: 8 }, at('parallel', 4, 0.0001), at('distributed', 4, 0.002))
     expect(scale).toMatchObject({ outcome: 'wins', leaders: ['parallel'] })
-    expect(scale.text).toContain('makes most of 4 workers')
+    expect(scale.text).toContain('has the highest throughput with 4 workers')
   })
 
-  it('advises one worker where no count pays, and knows what it does not know', () => {
+  it('recommends one worker if no count is efficient, and reports missing measurements', () => {
     expect(verdict('scalability', { cores: 8 }, at('parallel', 4, 0.05))).toMatchObject({ outcome: 'wins', leaders: ['solo'] })
     expect(verdict('scalability', {})).toMatchObject({
       outcome: 'not measured',
@@ -162,7 +162,7 @@ describe('accuracy', () => {
     expect(found.text).toContain('the range of the repeats')
   })
 
-  it('takes lower as better where the metric says so, and exact errors as equal', () => {
+  it('supports metrics for which lower is better, and treats exact errors as equal', () => {
     const inertia = { metric: { name: 'inertia', better: 'lower' } } as const
     expect(verdict('accuracy', { ...inertia, finalMetric: 100 }, { ...inertia, paradigm: 'parallel', finalMetric: 90 }).leaders).toEqual([
       'parallel',
@@ -176,18 +176,18 @@ describe('accuracy', () => {
 })
 
 describe('communication', () => {
-  it('gives the win to who sends less between processes and loses less time', () => {
+  it('the winner sends less between processes and spends less time on it', () => {
     const found = verdict('communication', {}, { paradigm: 'parallel' }, { paradigm: 'distributed', communicateSeconds: 0.002 })
     expect(found).toMatchObject({ outcome: 'wins', leaders: ['parallel'] })
-    expect(found.text).toContain('distributed sends 482 KiB a step between processes in 2 rounds per worker')
+    expect(found.text).toContain('distributed sends 482 KiB per step between processes in 2 rounds per worker')
     expect(found.values.parallel?.bytesBetweenProcesses).toBe(0)
   })
 
-  it('goes by bytes alone where single runs do not separate the times, and by neither where nothing does', () => {
+  it('decides by bytes alone if single runs do not separate the times, and has no winner if neither does', () => {
     const near = verdict('communication', {}, { paradigm: 'parallel' }, { paradigm: 'distributed', communicateSeconds: 0.0002 })
     expect(near).toMatchObject({ outcome: 'wins', leaders: ['parallel'], ahead: { bytes: 'parallel' } })
     expect(near.ahead).not.toHaveProperty('time')
-    expect(near.text).toMatch(/^Parallel sends least between processes; in time parallel and distributed are level\./)
+    expect(near.text).toMatch(/^Parallel sends the fewest bytes between processes; in communication time, parallel and distributed tie\./)
     const closer = verdict(
       'communication',
       { cores: 4 },
@@ -230,7 +230,7 @@ describe('a lost worker', () => {
   })
   const error = { code: 'PEER_LOST', message: 'mpi: rank 1 was lost', details: { ranks: [1] } } as const
 
-  it('prefers who goes on over who must be resumed', () => {
+  it('prefers continuing over resuming', () => {
     const found = verdict(
       'faults',
       {},
@@ -239,13 +239,13 @@ describe('a lost worker', () => {
     )
     expect(found).toMatchObject({ outcome: 'wins', leaders: ['distributed'] })
     expect(found.text).toContain(
-      'Parallel (bsp) lost rank 1 on purpose and ended at step 562 of 1404: “mpi: rank 1 was lost”; its checkpoint runs/x/checkpoint resumes it.',
+      'Parallel (bsp) lost rank 1 on purpose and ended at step 562 of 1404: “mpi: rank 1 was lost”; it can be resumed from runs/x/checkpoint.',
     )
     expect(found.text).toContain('Distributed (bsp) lost rank 1 on purpose and went on to its end')
     expect(found.text).toContain('Not measured for solo')
   })
 
-  it('counts the worst of several, and is silent without a record', () => {
+  it('uses the worst of several runs, and is not measured without a lost worker', () => {
     const found = verdict('faults', lost('parallel', {}), lost('parallel', { seed: 2, status: 'failed', error }))
     expect(found.values.parallel?.level).toBe(1)
     expect(verdict('faults', {}, { paradigm: 'parallel' })).toMatchObject({
@@ -259,7 +259,7 @@ describe('systems', () => {
   const quick = { paradigm: 'parallel', system: 'easgd', communicateSeconds: 0 } as const
   const slow = { paradigm: 'parallel', system: 'bsp', communicateSeconds: 0.01 } as const
 
-  it('are compared where a case ran in one way only, beside solo', () => {
+  it('are compared with each other and solo if a case ran in only one mode', () => {
     const of = judge(caseOf(...thrice({}), ...thrice(quick), ...thrice(slow)))
     const [cost] = of.verdicts
     expect(of).toMatchObject({ among: 'systems', on: 'parallel', others: [] })
@@ -268,13 +268,13 @@ describe('systems', () => {
     expect(cost?.sentences[0]).toMatch(/^easgd was fastest on the train clock/)
   })
 
-  it('on virtual ranks are judged by the simulated clock, not by memory', () => {
+  it('on the virtual fabric are judged by the simulated clock, and not by memory', () => {
     const of = judge(caseOf({ ...quick, paradigm: 'virtual' }, { ...slow, paradigm: 'virtual' }))
-    expect(of.verdicts[0]?.sentences).toContain('Times are those of the simulated clock.')
+    expect(of.verdicts[0]?.sentences).toContain('The times are simulated.')
     expect(of.verdicts[4]).toMatchObject({ dimension: 'memory', outcome: 'not measured' })
   })
 
-  it('are a question of their own where several ways of running were measured', () => {
+  it('get a separate contest if several modes were measured', () => {
     const of = judge(caseOf({}, quick, slow, { ...slow, paradigm: 'distributed' }))
     expect(of.among).toBe('ways of running')
     expect(of.others).toMatchObject([{ among: 'systems', on: 'parallel' }])

@@ -14,10 +14,10 @@ export interface JudgedContest extends Contest {
   readonly verdicts: readonly Verdict[]
 }
 
-/** A case with the verdicts on its main question, and on the others. */
+/** A case with the verdicts of its main contest and of the others. */
 export interface JudgedCase extends JudgedContest {
   readonly case: Case
-  /** Systems against each other on one way of running, where the main question is another. */
+  /** The contests between systems within one mode, other than the main contest. */
   readonly others: readonly JudgedContest[]
 }
 
@@ -34,7 +34,7 @@ function judgeContest(of: Case, contest: Contest): JudgedContest {
   return { ...contest, verdicts }
 }
 
-/** Ids of systems stand as they are typed, also where a sentence begins. */
+/** Undoes the capitalisation of a system id at the start of a sentence. */
 function asTyped(verdict: Verdict, { among, chosen }: Contest): Verdict {
   if (among !== 'systems') return verdict
   const ids = Object.keys(chosen).filter((id) => id !== 'solo')

@@ -1,5 +1,5 @@
 /**
- * Memory: peak resident bytes of all processes on the busiest host, and how many of them there are. Differences above 5 % count.
+ * The verdict on the peak resident memory of all processes on the busiest host. Differences above 5 % count.
  * @packageDocumentation
  */
 import type { Case } from './case.ts'
@@ -9,9 +9,9 @@ import { rankingSentence } from './ranking-words.ts'
 import { equalBand, median } from '../../statistics.ts'
 import { type Contender, type Verdict, contendersOf, noContest, notMeasured, rankByRatio, valuesOf } from './verdict.ts'
 
-/** The verdict on peak memory. Memory hardly varies between repeats, so a single run decides beyond 5 %. */
+/** Memory hardly varies between repeats, so a single run is enough to show a difference above 5 %. */
 export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
-  if (on === 'virtual') return notMeasured('memory', 'virtual ranks share one process')
+  if (on === 'virtual') return notMeasured('memory', 'virtual workers share one process')
   const contenders = contendersOf(chosen, (run) => run.peakBytesPerHost || undefined)
   const values = valuesOf('peakBytesPerHost', contenders)
   const only = contenders[0]
@@ -19,10 +19,10 @@ export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
   if (contenders.length < 2) return noContest('memory', only.name, `it needed ${formatBytes(only.value)} at its peak`, values)
   const ranking = rankByRatio(contenders, { better: 'lower', singleBand: equalBand })
   const main = rankingSentence(ranking, {
-    wins: (bytes) => `needed least, ${bytes} at its peak on one host`,
+    wins: (bytes) => `needed the least memory, ${bytes} at its peak on one host`,
     gap: (factor, other, bytes) => `${other} needed ${factor} as much (${bytes})`,
-    question: 'needs less',
-    behind: 'heavier',
+    question: 'needs less memory',
+    behind: 'larger',
     format: (bytes) => formatBytes(bytes),
     singleBand: equalBand,
   })

@@ -3,19 +3,19 @@ import type { Paradigm } from '../../records/summary.ts'
 import type { Case, ComparedParadigm } from './case.ts'
 import { capital, count } from './format-quantity.ts'
 
-/** Why a comparison left something out, as its planner knows it. */
+/** A mode that a comparison skipped, and the reason. */
 export interface Skipped {
   readonly paradigm: Paradigm
-  /** Only for this workload; for all when absent. */
+  /** The workload that it applies to (default: all). */
   readonly workload?: string
-  /** `MPI was not found`: no full stop. */
+  /** A phrase without a full stop, such as `MPI was not found`. */
   readonly reason: string
 }
 
-/** Fewest cores on which a paradigm has a core for every rank. */
+/** The minimum number of cores for each mode to have a core per worker. */
 const coresNeeded = { solo: 1, parallel: 2, distributed: 2, hybrid: 4 } as const satisfies Record<ComparedParadigm, number>
 
-/** One sentence on why a case has no column for a paradigm; undefined when it has finished runs. */
+/** Explains in one sentence why a case has no column for a mode. Undefined if the mode has finished runs. */
 export function whyMissing(
   paradigm: ComparedParadigm,
   of: Case,
@@ -30,15 +30,15 @@ export function whyMissing(
   const runs = cells.flatMap((cell) => cell.runs)
   if (runs.length > 0) {
     const failed = runs.filter((run) => run.status === 'failed').length
-    const how = failed === 0 ? 'none ended' : runs.length === 1 ? 'the only one failed' : `${failed} of ${runs.length} failed`
+    const how = failed === 0 ? 'none finished' : runs.length === 1 ? 'the only one failed' : `${failed} of ${runs.length} failed`
     return runs.every((run) => run.faulty) ? `${name} ran only with faults injected.` : `${name} has no finished run: ${how}.`
   }
   const needsMpi = paradigm === 'distributed' || paradigm === 'hybrid'
   const ranOnMpi = of.cells.some((cell) => cell.fabric === 'mpi' || cell.fabric === 'hybrid')
   const hasMpi = ranOnMpi || Object.keys(machine.versions).some((key) => /mpi/i.test(key))
-  if (needsMpi && !hasMpi) return `${name} is missing: the records name no MPI on this machine.`
+  if (needsMpi && !hasMpi) return `${name} is missing: the records show no MPI on this machine.`
   if (coresNeeded[paradigm] > machine.cores) {
-    return `${name} is missing: it needs a core for each of ${count(coresNeeded[paradigm], 'rank')}, and the machine has ${machine.cores}.`
+    return `${name} is missing: it needs a core for each of ${count(coresNeeded[paradigm], 'worker')}, and the machine has ${machine.cores}.`
   }
   return `${name} is missing: no such run is in the records.`
 }

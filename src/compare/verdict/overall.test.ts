@@ -39,7 +39,7 @@ describe('overallVerdicts', () => {
     })
   })
 
-  it('speaks of rows only where the same workloads ran at several sizes', () => {
+  it('mentions rows only if the same workloads ran at several sizes', () => {
     const byRows = cost(
       judged('a', 1000, 'wins', 'solo'),
       judged('b', 1000, 'wins', 'solo'),
@@ -61,19 +61,19 @@ describe('overallVerdicts', () => {
     expect(once.sentence).not.toContain('depends')
   })
 
-  it('says in plain words what is open', () => {
+  it('describes undecided cases', () => {
     const open = cost(judged('a', 1, 'tie', 'parallel', 'distributed'), judged('b', 1, 'tie', 'solo', 'parallel'))
     expect(open).toMatchObject({
       outcome: 'undecided',
-      sentence: 'Two or more are level in all 2 cases.',
+      sentence: 'Two or more tie in all 2 cases.',
     })
   })
 
-  it('says so when no record speaks', () => {
+  it('reports a dimension that was not measured', () => {
     const found = overallVerdicts(groupCases([summarizeRun(syntheticRecord())]).map(judge))
     expect(found.find((entry) => entry.dimension === 'faults')).toMatchObject({
       outcome: 'not measured',
-      sentence: 'No record speaks about it.',
+      sentence: 'No run measured this.',
     })
   })
 })
@@ -85,7 +85,7 @@ describe('whyMissing', () => {
   it('names the reason that the records give', () => {
     const why = (...args: Parameters<typeof whyMissing>) => whyMissing(...args)?.replaceAll('\u00a0', ' ')
     expect(why('parallel', of, machine)).toBeUndefined()
-    expect(why('hybrid', of, machine)).toBe('Hybrid is missing: it needs a core for each of 4 ranks, and the machine has 2.')
+    expect(why('hybrid', of, machine)).toBe('Hybrid is missing: it needs a core for each of 4 workers, and the machine has 2.')
     expect(why('hybrid', of, { ...machine, cores: 8 })).toBe('Hybrid is missing: no such run is in the records.')
     const alone = groupCases([summarizeRun(syntheticRecord())])[0] as Case
     expect(why('hybrid', alone, { ...machine, versions: { node: '20' } })).toBe(
@@ -96,7 +96,7 @@ describe('whyMissing', () => {
     )
   })
 
-  it('tells failed runs from absent ones', () => {
+  it('distinguishes failed runs from absent ones', () => {
     const failed = groupCases([summarizeRun(syntheticRecord({ paradigm: 'distributed', status: 'failed' }))])[0] as Case
     expect(whyMissing('distributed', failed, machine)?.replaceAll('\u00a0', ' ')).toBe(
       'Distributed has no finished run: the only one failed.',

@@ -1,6 +1,6 @@
 /**
- * One line per dimension over all cases: who is ahead in which, and what became of the others. What a size changes is said only where
- * the same workload ran at several sizes, and more than one case on each side of the size agree.
+ * Summarises each dimension over all cases in one line. It mentions the effect of the dataset size only if the same workload ran at several
+ * sizes, and at least two cases on each side of the threshold agree.
  * @packageDocumentation
  */
 import type { Case } from './case.ts'
@@ -10,7 +10,7 @@ import { capital, formatRows, joinWords } from './format-quantity.ts'
 import type { JudgedCase } from './judge.ts'
 import { type Dimension, type Verdict, type VerdictOutcome, dimensions } from './verdict.ts'
 
-/** What holds over all cases in one dimension. A winner needs two thirds of the decided cases. */
+/** The summary of one dimension over all cases. A winner needs two thirds of the decided cases. */
 export interface OverallVerdict {
   readonly dimension: Dimension
   readonly outcome: 'wins' | 'depends' | 'undecided' | 'not measured'
@@ -20,7 +20,7 @@ export interface OverallVerdict {
   readonly sentence: string
 }
 
-/** What of a judged case is summed up. */
+/** The fields of a judged case that the summary needs. */
 type Judged = Pick<JudgedCase, 'case' | 'verdicts'>
 
 interface Entry {
@@ -42,7 +42,7 @@ function overall(dimension: Dimension, judged: readonly Judged[]): OverallVerdic
   const decided = groups.reduce((sum, group) => sum + group.entries.length, 0)
   const base = { dimension, decided, cases: found.length }
   if (found.every(({ verdict }) => verdict.outcome === 'not measured')) {
-    return { ...base, outcome: 'not measured', sentence: 'No record speaks about it.' }
+    return { ...base, outcome: 'not measured', sentence: 'No run measured this.' }
   }
   const clauses =
     dimension === 'faults'
@@ -59,7 +59,7 @@ function overall(dimension: Dimension, judged: readonly Judged[]): OverallVerdic
   return { ...base, outcome: 'wins', leader: first.winner, sentence }
 }
 
-/** Ids of systems stand as they are typed, also where a sentence begins. */
+/** Capitalises the start of a sentence, unless it is a system id. */
 function beginning(text: string, found: readonly Entry[]): string {
   const names = new Set(found.flatMap(({ verdict }) => Object.keys(verdict.values)))
   const first = text.split(/[\s,;]/, 1)[0] as string
@@ -85,39 +85,39 @@ function winnerOf({ verdict }: Entry): string | undefined {
   return verdict.outcome === 'wins' ? verdict.leaders[0] : undefined
 }
 
-/** A lost worker is no race: what happens is said instead. */
+/** The dimensions with a winner. For a lost worker, the summary describes the outcomes instead. */
 type Contested = Exclude<Dimension, 'faults'>
 
-/** What a winner of the dimension does, and what is asked where none is found. */
+/** For each dimension, the phrase for a winner and the phrase for an unclear result. */
 const ahead = {
   cost: ['is fastest on the train clock', 'fastest'],
-  scalability: ['makes most of more workers', 'best with more workers'],
-  accuracy: ['ends best', 'best'],
-  communication: ['is ahead', 'ahead'],
-  memory: ['needs least memory', 'smallest'],
+  scalability: ['scales best', 'best with more workers'],
+  accuracy: ['has the best score', 'best'],
+  communication: ['communicates least', 'ahead'],
+  memory: ['needs the least memory', 'smallest'],
 } as const satisfies Record<Contested, readonly [wins: string, open: string]>
 
 /** `distributed is fastest in a, solo in b`. */
 function winClauses(dimension: Contested, groups: readonly Group[], total: number): string {
-  // One worker “wins” in scalability where no larger number is worth its cores.
+  // Solo wins in scalability if no larger worker count is efficient enough.
   const alone = groups.filter(({ winner }) => dimension === 'scalability' && winner === 'solo')
   const [first, ...others] = groups.filter((group) => !alone.includes(group))
   const clauses = [
     ...(first ? [`${first.winner} ${ahead[dimension][0]} ${placeOf(first.entries, total)}`] : []),
     ...others.map(({ winner, entries }) => `${winner} ${placeOf(entries, total)}`),
-    ...alone.map(({ entries }) => `more workers cost more than they bring ${placeOf(entries, total)}`),
+    ...alone.map(({ entries }) => `more workers are not efficient ${placeOf(entries, total)}`),
   ]
   return clauses.join(', ')
 }
 
 const lossWords = [
   'end in a way that is not recorded',
-  'end without a checkpoint when a worker is lost',
-  'end with a checkpoint to resume from when a worker is lost',
-  'go on when a worker is lost',
+  'stop without a checkpoint when a worker is lost',
+  'stop with a checkpoint to resume from when a worker is lost',
+  'continue when a worker is lost',
 ] as const
 
-/** What a lost worker does to each way of running: the worst of its cases. */
+/** Describes the effect of a lost worker on each contender, by its worst case. */
 function lossClauses(found: readonly Entry[]): string[] {
   const tried = found.filter(({ verdict }) => verdict.outcome !== 'not measured')
   const tested = inOrder([...new Set(tried.flatMap(({ verdict }) => Object.keys(verdict.values)))])
@@ -125,11 +125,11 @@ function lossClauses(found: readonly Entry[]): string[] {
     Math.min(...tried.map(({ verdict }) => verdict.values[name]?.['level'] ?? Number.POSITIVE_INFINITY))
   return [3, 2, 1, 0].flatMap((level) => {
     const names = tested.filter((name) => levelOf(name) === level)
-    return names.length === 0 ? [] : [`${joinWords(names)} ${lossWords[level]} (tried ${placeOf(tried, found.length)})`]
+    return names.length === 0 ? [] : [`${joinWords(names)} ${lossWords[level]} (tested ${placeOf(tried, found.length)})`]
   })
 }
 
-/** Stands for the leaders where they are not the same in all cases. */
+/** Replaces the names of the leaders if they differ between cases. */
 const several = 'two or more'
 
 function openClauses(dimension: Contested, found: readonly Entry[]): string[] {
@@ -140,10 +140,10 @@ function openClauses(dimension: Contested, found: readonly Entry[]): string[] {
     return [words(leaders.length === 1 ? (leaders[0] as string) : several, placeOf(entries, found.length))]
   }
   return [
-    ...clause('tie', (who, where) => `${who} are level ${where}`),
-    ...clause('unclear', (_, where) => `the runs do not tell who is ${ahead[dimension][1]} ${where}`),
+    ...clause('tie', (who, where) => `${who} tie ${where}`),
+    ...clause('unclear', (_, where) => `the runs do not show which is ${ahead[dimension][1]} ${where}`),
     ...clause('trade-off', (_, where) => `each is better in one respect ${where}`),
-    ...clause('no contest', (who, where) => `only ${who === several ? 'one way of running' : who} was measured ${where}`),
+    ...clause('no contest', (who, where) => `only ${who === several ? 'one mode' : who} was measured ${where}`),
     ...clause('not measured', (_, where) => `not measured ${where}`),
   ]
 }
@@ -154,7 +154,9 @@ function placeOf(entries: readonly Entry[], total: number): string {
   return entries.length <= 2 ? `in ${joinWords(entries.map(({ of }) => of.title))}` : `in ${entries.length} of ${total}\u00a0cases`
 }
 
-/** The size at which the winner changes, if one size parts all decided cases of the workloads that ran at several. */
+/**
+ * Names the dataset size at which the winner changes, if one size separates all decided cases of the workloads that ran at several sizes.
+ */
 function sizeSentence(found: readonly Entry[]): string[] {
   const points = found.flatMap((entry) => {
     const winner = winnerOf(entry)
@@ -169,7 +171,7 @@ function sizeSentence(found: readonly Entry[]): string[] {
     if (!agreed || below.length < 2 || above.length < 2) continue
     const where = [...new Set(sized.map((point) => point.workload))]
     return [
-      `For ${joinWords(where)} it depends on the rows: ${winners[0]?.[0]} below ${formatRows(size)}, ${winners[1]?.[0]} from there on.`,
+      `For ${joinWords(where)}, the winner depends on the number of rows: ${winners[0]?.[0]} below ${formatRows(size)}, otherwise ${winners[1]?.[0]}.`,
     ]
   }
   return []
@@ -179,6 +181,6 @@ function startUpSentence(found: readonly Entry[]): string[] {
   const small = found.filter(({ verdict }) => Object.values(verdict.values).some(startUpOutweighs))
   if (small.length === 0) return []
   return [
-    `${capital(placeOf(small, found.length))} start-up takes longer than the training itself in at least one way of running: there, look at the totals.`,
+    `${capital(placeOf(small, found.length))}, start-up takes longer than training in at least one mode, so compare the total times there.`,
   ]
 }

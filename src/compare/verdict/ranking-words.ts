@@ -2,22 +2,22 @@ import { capital, formatFactor, joinWords } from './format-quantity.ts'
 import { type RatioTest, singleRunBand } from '../../statistics.ts'
 import type { Contender, Ranking } from './verdict.ts'
 
-/** How a ranked quantity is spoken of. */
+/** The phrases for the sentence about a ranking. */
 export interface RankingWords {
-  /** Follows the winner: `was fastest, 14.2 s for 3 epochs`. */
+  /** The phrase after the winner's name: `was fastest, 14.2 s for 3 epochs`. */
   readonly wins: (value: string) => string
-  /** One of the others against the winner: `1.84 × as fast as solo (26.1 s)`; `value` may carry an interval. */
+  /** Compares the winner with another contender: `1.84 × as fast as solo (26.1 s)`. `value` may include an interval. */
   readonly gap: (factor: string, other: string, value: string) => string
-  /** Ends `whether a or b …`: `is faster`. */
+  /** The phrase after `Whether a or b`: `is faster`. */
   readonly question: string
-  /** Follows those that are clearly behind an undecided lead: `slower`. */
+  /** The adjective for contenders that are clearly behind several leaders: `slower`. */
   readonly behind: string
   readonly format: (value: number) => string
-  /** Difference that a single run can show, as a factor. */
+  /** The smallest ratio that counts as a difference between single runs. */
   readonly singleBand?: number
 }
 
-/** One sentence for a ranking of two or more contenders: who leads, by how much, and what cannot be told apart. */
+/** Describes a ranking of two or more contenders: which leads, by how much, and which cannot be separated. */
 export function rankingSentence(ranking: Ranking, words: RankingWords): string {
   const [leader, ...others] = ranking.order
   if (!leader || others.length === 0) return ''
@@ -37,7 +37,7 @@ export function rankingSentence(ranking: Ranking, words: RankingWords): string {
   if (ranking.outcome === 'tie') {
     const test = testOf(level.at(-1) as Contender)
     const interval =
-      test.runs < 2 ? '' : `: their ratio lies in ${rangeOf(test.low, test.high)} (95${nbsp}% interval, ${test.runs}${nbsp}runs)`
+      test.runs < 2 ? '' : `: their ratio is in the range ${rangeOf(test.low, test.high)} (95${nbsp}% interval, ${test.runs}${nbsp}runs)`
     return `${capital(joinWords(level.map(name)))} tie${interval}.${rest}`
   }
   const open = level.slice(1).filter((entry) => testOf(entry).outcome !== 'tie')
@@ -60,8 +60,8 @@ function rangeOf(low: number, high: number): string {
 function unclearReason(test: RatioTest, entry: Contender, leader: Contender, singleBand: number): string {
   if (test.runs < 2) {
     const percent = Math.round((singleBand - 1) * 100)
-    return `with one run each the spread is not known, and only a difference above ${percent}${nbsp}% counts`
+    return `with one run each, the variation is unknown, and only a difference above ${percent}${nbsp}% counts`
   }
   const interval = `${rangeOf(test.low, test.high)} (95${nbsp}% interval, ${test.runs}${nbsp}runs)`
-  return `the ratio of ${entry.name} to ${leader.name} lies in ${interval}, which allows both`
+  return `the ratio of ${entry.name} to ${leader.name} is in the range ${interval}, so either could be better`
 }

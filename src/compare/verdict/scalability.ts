@@ -1,6 +1,6 @@
 /**
- * Scalability: E(p) = samples/s with p workers ÷ (p × samples/s of one). The larger p that keeps E ≥ 0.5 wins; at the same p, the
- * higher throughput. Ranks that share cores are shown but not judged.
+ * The verdict on scalability uses the efficiency E(p) = samples/s with p workers ÷ (p × samples/s with one). The largest p with E ≥ 0.5
+ * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
  * @packageDocumentation
  */
 import { type Case, type Cell, samples } from './case.ts'
@@ -9,7 +9,7 @@ import { capital, count, formatFactor, formatRate, formatShare, joinWords } from
 import { rankingSentence } from './ranking-words.ts'
 import { type Verdict, contender, noContest, notMeasured, rankByRatio } from './verdict.ts'
 
-/** Efficiency from which a worker counts as used. */
+/** The minimum efficiency at which a worker count is worth using. */
 export const usefulEfficiency = 0.5
 
 /** Efficiency of one cell against solo, or against one worker of the same system and fabric where no solo run exists. */
@@ -22,14 +22,14 @@ export function efficiencyOf(cell: Cell, of: Case): number | undefined {
 
 interface Reach {
   readonly name: string
-  /** Largest worker count with enough efficiency, its efficiency and cell; the best of the rest when none has. */
+  /** The cell with the most workers that is efficient enough. If there is none, it is the most efficient cell, and `workers` is 0. */
   readonly cell: Cell
   readonly workers: number
   readonly efficiency: number
   readonly most: number
 }
 
-/** The verdict on worker counts, over all counts that the representative's system ran. */
+/** The verdict on scalability, over all worker counts of each contender's system. */
 export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
   const reaches = Object.entries(chosen).flatMap(([name, cell]) => reachOf(of, name, cell))
   const only = reaches[0]
@@ -39,11 +39,11 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
   )
   const facts = reaches.map(
     ({ name, cell, efficiency }) =>
-      `${name} ${formatShare(efficiency)} at ${count(cell.workers, 'worker')} (${formatFactor(efficiency * cell.workers)} one)`,
+      `${name} ${formatShare(efficiency)} at ${count(cell.workers, 'worker')} (${formatFactor(efficiency * cell.workers)} one worker)`,
   )
   if (reaches.every((reach) => reach.workers === 0)) {
     const leaders = of.baseline ? ['solo'] : []
-    const main = 'No number of workers that was tried keeps half of its worth, so one worker is the better use of the cores.'
+    const main = 'No tested number of workers reaches an efficiency of 50\u00a0%, so one worker makes better use of the cores.'
     return {
       dimension: 'scalability',
       outcome: of.baseline ? 'wins' : 'tie',
@@ -59,7 +59,7 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
   const detail = `Efficiency: ${joinWords(facts)}; ${tried(reaches)}.`
   if (top.length === 1) {
     const winner = top[0] as Reach
-    const main = `${capital(winner.name)} scales furthest: ${count(best, 'worker')} at half their worth or more.`
+    const main = `${capital(winner.name)} scales furthest: ${count(best, 'worker')} with an efficiency of at least 50\u00a0%.`
     return { dimension: 'scalability', outcome: 'wins', leaders: [winner.name], sentences: [main, detail], values }
   }
   const ranking = rankByRatio(
@@ -73,10 +73,10 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     { better: 'higher' },
   )
   const main = rankingSentence(ranking, {
-    wins: (rate) => `makes most of ${count(best, 'worker')}, ${rate}`,
+    wins: (rate) => `has the highest throughput with ${count(best, 'worker')}, ${rate}`,
     gap: (factor, other, rate) => `${factor} as much as ${other} (${rate})`,
     behind: 'behind',
-    question: `makes more of ${count(best, 'worker')}`,
+    question: `has the higher throughput with ${count(best, 'worker')}`,
     format: formatRate,
   })
   return { dimension: 'scalability', outcome: ranking.outcome, leaders: ranking.leaders, sentences: [main, detail], values }
@@ -119,13 +119,13 @@ function reachOf(of: Case, name: string, chosen: Cell): Reach[] {
 
 function tried(reaches: readonly Reach[]): string {
   const counts = new Set(reaches.map((reach) => reach.most))
-  if (counts.size === 1) return `more than ${count(Math.max(...counts), 'worker')} were not tried on a core each`
-  return `most workers tried on a core each: ${joinWords(reaches.map((reach) => `${reach.name} ${reach.most}`))}`
+  if (counts.size === 1) return `no run had more than ${count(Math.max(...counts), 'worker')} with a core each`
+  return `the most workers with a core each: ${joinWords(reaches.map((reach) => `${reach.name} ${reach.most}`))}`
 }
 
 function scalabilityMissing(of: Case): string {
   const spread = of.cells.filter((cell) => cell.workers > 1 && cell.done.length > 0 && cell.paradigm !== 'virtual')
   if (spread.length === 0) return 'no finished run used more than one worker'
-  if (spread.every((cell) => cell.oversubscribed)) return 'every run with more than one worker had more ranks than cores'
-  return 'no run with one worker says what one worker is worth'
+  if (spread.every((cell) => cell.oversubscribed)) return 'every run with more than one worker had more workers than cores'
+  return 'there is no run with one worker to compare with'
 }

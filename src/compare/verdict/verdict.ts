@@ -1,6 +1,6 @@
 /**
- * What a verdict is, and the one rule by which contenders are ranked on a measured quantity: the best median leads; who cannot be
- * told apart from it ties with it or leaves it unclear.
+ * Defines verdicts, and the rule that ranks contenders by a measured quantity. The best median leads. A contender that cannot be separated
+ * from the leader makes the result a tie or unclear.
  * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
@@ -8,7 +8,7 @@ import { type Cell, samples } from './case.ts'
 import type { Chosen } from './contest.ts'
 import { type RatioTest, type Sample, compareRatio, median } from '../../statistics.ts'
 
-/** What is judged, in the order of the report. */
+/** The dimensions that are judged, in the order of the report. */
 export const dimensions = ['cost', 'scalability', 'accuracy', 'communication', 'memory', 'faults'] as const
 export type Dimension = (typeof dimensions)[number]
 
@@ -22,26 +22,25 @@ export const dimensionTitles = {
 } as const satisfies Record<Dimension, string>
 
 /**
- * `trade-off`: each is better in one of two quantities. `no contest`: only one way of running was measured. `not measured`: no record
- * speaks.
+ * `trade-off`: each contender is better in one of two quantities. `no contest`: there is only one contender. `not measured`: there is none.
  */
 export type VerdictOutcome = 'wins' | 'tie' | 'unclear' | 'trade-off' | 'no contest' | 'not measured'
 
-/** A verdict on one dimension of one case. Who stands in it is named: a way of running (`parallel`), or a system (`bsp`). */
+/** A verdict on one dimension of one case. Its contenders are modes, such as `parallel`, or systems, such as `bsp`. */
 export interface Verdict {
   readonly dimension: Dimension
   readonly outcome: VerdictOutcome
-  /** The winner; those that tie, are unclear or trade off; empty when nothing was measured. */
+  /** The winner, or the contenders in a tie, an unclear result or a trade-off. Empty if nothing was measured. */
   readonly leaders: readonly string[]
-  /** Who is ahead in each quantity, where the dimension has several (`bytes`, `time`); absent where nobody is. */
+  /** The winner of each quantity, if the dimension has several (`bytes`, `time`). Quantities without a winner are absent. */
   readonly ahead?: Readonly<Record<string, string>>
   /** Plain sentences, computed from the records. */
   readonly sentences: readonly string[]
-  /** The quantities behind them, by name; times in seconds, sizes in bytes, shares of 1. */
+  /** The numbers behind the sentences, by contender. Times are in seconds, sizes in bytes, and shares are fractions of 1. */
   readonly values: Readonly<Record<string, Readonly<Record<string, number>>>>
 }
 
-/** Who stands in a contest, with the repeats of one quantity. */
+/** A mode or system in a contest, with its repeated measurements of one quantity. */
 export interface Contender {
   readonly name: string
   readonly cell: Cell
@@ -49,12 +48,12 @@ export interface Contender {
   readonly value: number
 }
 
-/** Everybody's repeats of one quantity; who has none is left out. */
+/** The contenders for one quantity. Those without a measurement are left out. */
 export function contendersOf(chosen: Chosen, pick: (run: RunRow) => number | undefined): Contender[] {
   return Object.entries(chosen).flatMap(([name, cell]) => contender(name, cell, samples(cell, pick)))
 }
 
-/** Contenders from best to worst, and how the leader stands against each of the others. */
+/** The contenders from best to worst, and the test of the leader against each of the others. */
 export interface Ranking {
   readonly outcome: 'wins' | 'tie' | 'unclear' | 'no contest' | 'not measured'
   readonly leaders: readonly string[]
@@ -62,7 +61,7 @@ export interface Ranking {
   readonly tests: readonly RatioTest[]
 }
 
-/** A contender, or none when there is no sample. */
+/** A list with one contender, or an empty list if there are no samples. */
 export function contender(name: string, cell: Cell, samples: readonly Sample[]): Contender[] {
   return samples.length === 0 ? [] : [{ name, cell, samples, value: median(samples.map((sample) => sample.value)) }]
 }
@@ -70,9 +69,9 @@ export function contender(name: string, cell: Cell, samples: readonly Sample[]):
 /** Options of {@link rankByRatio}. */
 export interface RankOptions {
   readonly better: 'higher' | 'lower'
-  /** What the ratio must exceed when a contender ran once. */
+  /** The smallest ratio that counts as a difference if a contender ran only once. */
   readonly singleBand?: number
-  /** Absolute difference from the leader up to which it is a tie, whatever the ratio. */
+  /** An absolute difference up to this is a tie, regardless of the ratio. */
   readonly tieWithin?: number
 }
 
@@ -97,7 +96,7 @@ export function rankByRatio(contenders: readonly Contender[], options: RankOptio
   }
 }
 
-/** Ranks by absolute difference: within `band`, or within the larger range of the repeats of either, is a tie. */
+/** Ranks by absolute difference. A difference within `band`, or within the range of either contender's repeats, is a tie. */
 export function rankByDifference(contenders: readonly Contender[], better: 'higher' | 'lower', band: number): Omit<Ranking, 'tests'> {
   const sign = better === 'lower' ? 1 : -1
   const order = [...contenders].sort((a, b) => sign * (a.value - b.value))
@@ -131,12 +130,12 @@ export function valuesOf(name: string, order: readonly Contender[]): Verdict['va
   return Object.fromEntries(order.map((entry) => [entry.name, { [name]: entry.value }]))
 }
 
-/** The verdict where no record speaks. */
+/** The verdict if there are no measurements. */
 export function notMeasured(dimension: Dimension, why: string, values: Verdict['values'] = {}): Verdict {
   return { dimension, outcome: 'not measured', leaders: [], sentences: [`Not measured: ${why}.`], values }
 }
 
-/** The verdict where only one way of running was measured: its figure, and that nothing stands against it. */
+/** The verdict if there is only one contender. It reports that contender's result. */
 export function noContest(dimension: Dimension, only: string, fact: string, values: Verdict['values']): Verdict {
   const sentences = [`Only ${only} was measured, so there is nothing to compare: ${fact}.`]
   return { dimension, outcome: 'no contest', leaders: [only], sentences, values }

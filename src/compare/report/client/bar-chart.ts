@@ -3,14 +3,14 @@ import type { CellView } from '../view.ts'
 import { draw, empty, quiet, tag, tipLook } from './draw.ts'
 import { shorten } from './look.ts'
 
-/** A piece of a bar. */
+/** A section of a stacked bar. */
 export interface Piece {
   readonly value: number
   readonly color: string
   readonly tip: string
 }
 
-/** One bar of a configuration: stacked pieces, text at its end, a mark across it, a whisker. */
+/** One bar: its stacked sections, and optionally a text at its end, a tick mark and a whisker. */
 export interface Bar {
   readonly name?: string
   readonly pieces: readonly Piece[]
@@ -39,7 +39,7 @@ const header = 19
 const gap = 9
 
 /**
- * Horizontal bars with the configuration's name above them, so that long names take no width from the bars and 400 pixels are enough.
+ * Draws horizontal bars with the configuration's name above them. Long names thus take no width from the bars, and 400 pixels are enough.
  */
 export function barChart(groups: readonly BarGroup[], width: number, options: BarOptions): Element {
   const max = Math.max(

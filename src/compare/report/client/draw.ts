@@ -1,6 +1,6 @@
 import * as Plot from '@observablehq/plot'
 
-/** Options that every chart shares. */
+/** Draws a plot with the style that all charts share. */
 export function draw(options: Plot.PlotOptions): SVGSVGElement | HTMLElement {
   return Plot.plot({
     ...options,
@@ -9,8 +9,8 @@ export function draw(options: Plot.PlotOptions): SVGSVGElement | HTMLElement {
 }
 
 /**
- * Marks drawn elements with the configuration that they stand for, so that the legend can bring one forward: Plot binds every path and
- * dot to the index (or, for lines, the indices) of its datum.
+ * Tags SVG elements with their configuration, so that the legend can highlight it. Plot binds every dot to the index of its datum, and
+ * every line to a list of indices.
  */
 export function tag<T>(
   root: Element,
@@ -28,7 +28,7 @@ export function tag<T>(
   }
 }
 
-/** A sentence where there is nothing to draw. */
+/** A note for a chart without data. */
 export function empty(text: string): HTMLElement {
   const element = document.createElement('p')
   element.className = 'empty'
@@ -36,7 +36,7 @@ export function empty(text: string): HTMLElement {
   return element
 }
 
-/** Key of the colours inside a chart. */
+/** The colour legend inside a chart. */
 export function keys(entries: readonly { readonly name: string; readonly color: string }[]): HTMLElement {
   const list = document.createElement('div')
   list.className = 'keys'
@@ -50,15 +50,15 @@ export function keys(entries: readonly { readonly name: string; readonly color: 
   return list
 }
 
-/** Elements one below the other. */
+/** Stacks elements vertically. */
 export function stack(...parts: (Element | undefined)[]): HTMLElement {
   const box = document.createElement('div')
   for (const part of parts) if (part) box.append(part)
   return box
 }
 
-/** Grid lines and axis text of a quantitative axis, thin and quiet. */
+/** The style of grid lines. */
 export const quiet = { stroke: 'var(--line)', strokeOpacity: 1 } as const
 
-/** Look of every tooltip. */
+/** The style of tooltips. */
 export const tipLook = { lineHeight: 1.35, textPadding: 8, stroke: 'var(--faint)', fontSize: 12, lineWidth: 40 } as const

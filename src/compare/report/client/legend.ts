@@ -3,7 +3,7 @@ import type { CellView } from '../view.ts'
 import { color, dashOf } from './look.ts'
 import type { PanelState } from './panel-state.ts'
 
-/** Fills a panel's legend: a switch for every configuration and every way of running; pointing at one brings it forward. */
+/** Fills the legend of a panel with a toggle for every configuration and every mode. Hovering over a toggle highlights its runs. */
 export function legend(root: HTMLElement, panel: HTMLElement, state: PanelState): void {
   const scroller = document.createElement('div')
   scroller.className = 'scroller'
@@ -40,7 +40,7 @@ export function legend(root: HTMLElement, panel: HTMLElement, state: PanelState)
   if (everything.length > 2) root.append(last)
 }
 
-/** With more configurations of a way of running than this, they are listed by series with one small switch per worker count. */
+/** If a mode has more configurations than this, they are grouped by series, with one small toggle per worker count. */
 const manyCells = 6
 
 function seriesGroup(cells: readonly CellView[], state: PanelState, panel: HTMLElement): HTMLElement {

@@ -1,6 +1,6 @@
 /**
- * Draws the charts of the report from the data in the page. Every chart is a function of (case, width); switching runs on and off and
- * resizing draw it anew, the theme is a matter of style alone.
+ * Draws the charts of the report from the data in the page. A chart depends only on its case and its width. Toggling runs or resizing the
+ * window redraws it, while the theme changes only CSS.
  * @packageDocumentation
  */
 import type { ReportView } from '../view.ts'
@@ -13,7 +13,6 @@ import { timelineChart } from './timeline-chart.ts'
 import { trafficChart } from './traffic-chart.ts'
 import { legend } from './legend.ts'
 import { PanelState } from './panel-state.ts'
-import { scrollCues } from './scroll-cues.ts'
 import { tabs } from './tabs.ts'
 import { theme } from './theme.ts'
 
@@ -33,7 +32,7 @@ const charts: Readonly<Record<string, (panel: PanelState, width: number) => Elem
 const view = JSON.parse(document.querySelector('#view')?.textContent ?? '{"cases":[]}') as ReportView
 const columnGap = 40
 
-/** Panels that are not open have no width of their own, so widths follow from the page's grid. */
+/** Hidden panels have no width, so the width of a chart is computed from the page's grid. */
 function chartWidth(figure: Element): number {
   const whole = document.querySelector('main')?.clientWidth ?? 800
   const columns = window.matchMedia('(min-width: 860px)').matches && !figure.classList.contains('wide') ? 2 : 1
@@ -49,6 +48,24 @@ function place(figure: Element, make: (width: number) => Element, width: number)
   slot.replaceChildren(make(width - gutter))
   slot.scrollTop = top
   figure.setAttribute('data-drawn', 'true')
+}
+
+/** Marks the sides on which a scrollable table has hidden content, so that the style sheet can draw a shadow there. */
+function scrollCues(): () => void {
+  const frames = [...document.querySelectorAll<HTMLElement>('.frame')]
+  const update = (frame: HTMLElement) => {
+    const box = frame.querySelector('.scroll')
+    if (!box) return
+    const more = [
+      ...(box.scrollWidth - box.clientWidth - box.scrollLeft > 2 ? ['right'] : []),
+      ...(box.scrollHeight - box.clientHeight - box.scrollTop > 2 ? ['below'] : []),
+    ]
+    frame.dataset['more'] = more.join(' ')
+  }
+  for (const frame of frames) frame.querySelector('.scroll')?.addEventListener('scroll', () => update(frame), { passive: true })
+  return () => {
+    for (const frame of frames) update(frame)
+  }
 }
 
 const redraws: (() => void)[] = []

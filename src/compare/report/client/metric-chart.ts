@@ -16,7 +16,7 @@ interface Point {
   readonly progress: number
 }
 
-/** Metric of every run against train time, or against its epochs or steps. */
+/** Plots the metric of every run against train time, or against epochs or steps. */
 export function metricChart(panel: PanelState, width: number, against: 'time' | 'epoch'): Element {
   const { metric, curves, progress: counted } = panel.view
   const cells = new Map(panel.cells.filter((cell) => against === 'epoch' || cell.paradigm !== 'virtual').map((cell) => [cell.index, cell]))
@@ -42,7 +42,7 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
       }),
     ),
   )
-  if (points.length === 0) return empty(panel.cells.length === 0 ? 'All runs are switched off.' : `No run recorded its ${metric.title}.`)
+  if (points.length === 0) return empty(panel.cells.length === 0 ? 'All runs are hidden.' : `No run recorded its ${metric.title}.`)
   const { low, high, logarithmic } = metricDomain(
     points.map((point) => point.metric),
     metric.share,
@@ -112,7 +112,10 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
   return svg
 }
 
-/** Range of the metric, never so narrow that noise in the last digits looks like a difference: a point for shares, 4 % otherwise. */
+/**
+ * The range of the y axis. It spans at least one percentage point for fractions and 4 % otherwise, so that noise does not look like a
+ * difference.
+ */
 function metricDomain(values: readonly number[], share: boolean): { low: number; high: number; logarithmic: boolean } {
   const [low, high] = [Math.min(...values), Math.max(...values)]
   if (low > 0 && high / low > 50) return { low, high, logarithmic: true }

@@ -1,6 +1,6 @@
 import type { CaseView, CellView } from '../view.ts'
 
-/** What charts of one case share: its data and which configurations are switched off. */
+/** The state that the charts of one case share: the data, and which configurations are hidden. */
 export class PanelState {
   readonly view: CaseView
   readonly #hidden = new Set<number>()
@@ -10,17 +10,17 @@ export class PanelState {
     this.view = view
   }
 
-  /** Configurations that are switched on. */
+  /** The visible configurations. */
   get cells(): CellView[] {
     return this.view.cells.filter((cell) => !this.#hidden.has(cell.index))
   }
 
-  /** Those of them with a finished run: means over a run that broke off say nothing. */
+  /** The visible configurations with a finished run. The means of an aborted run would be misleading. */
   get finished(): CellView[] {
     return this.cells.filter((cell) => cell.done > 0)
   }
 
-  /** Those of them whose time is real: virtual ranks have a clock of their own. */
+  /** The finished configurations with real times. Virtual runs have a simulated clock. */
   get timed(): CellView[] {
     return this.finished.filter((cell) => cell.paradigm !== 'virtual')
   }
@@ -29,7 +29,7 @@ export class PanelState {
     return !this.#hidden.has(index)
   }
 
-  /** Switches configurations on or off and tells who listens. */
+  /** Shows or hides configurations, and notifies the listeners. */
   set(indices: readonly number[], on: boolean): void {
     for (const index of indices) {
       if (on) this.#hidden.delete(index)

@@ -1,9 +1,9 @@
 import { formatNumber } from '../../verdict/format-quantity.ts'
 
-/** Unit for an axis of seconds, bytes or counts whose largest value is known: one unit per axis, named in its label. */
+/** The unit of an axis, chosen from its largest value and shown in its label. */
 export interface AxisUnit {
   readonly name: string
-  /** Multiplies a value to the unit. */
+  /** The factor that converts a value to this unit. */
   readonly factor: number
 }
 
@@ -22,7 +22,7 @@ export function byteUnit(max: number): AxisUnit {
   return { name: units[power] as string, factor: 1024 ** -power }
 }
 
-/** Axis text of a number: `12,000`, `0.5`, `2.4G`, `3.10×10⁻⁷`. */
+/** Formats a tick label: `12,000`, `0.5`, `2.4G`, `3.10×10⁻⁷`. */
 export function axisNumber(value: number): string {
   const magnitude = Math.abs(value)
   if (magnitude >= 1e9) return `${trim(value / 1e9)}G`

@@ -13,12 +13,12 @@ interface Point {
   readonly value: number
 }
 
-/** Throughput or efficiency against workers, a line for every system and fabric, all starting at solo's one worker. */
+/** Plots throughput or efficiency against workers, with one line per system and fabric. All lines start at the solo run. */
 export function scalingChart(panel: PanelState, width: number, what: 'rate' | 'efficiency'): Element {
   const figureOf = (cell: CellView) => (what === 'rate' ? cell.rate?.median : cell.efficiency)
   const timed = panel.timed.filter((cell) => figureOf(cell) !== undefined)
   const dots = timed.map((cell): Point => ({ series: cell.series, cell, workers: cell.workers, value: figureOf(cell) as number }))
-  if (dots.length === 0) return empty(panel.cells.length === 0 ? 'All runs are switched off.' : 'No finished run has a throughput to show.')
+  if (dots.length === 0) return empty(panel.cells.length === 0 ? 'All runs are hidden.' : 'No finished run has a throughput to show.')
   const lines = seriesLines(dots)
   const counts = [...new Set(dots.map((dot) => dot.workers))].sort((a, b) => a - b)
   const most = Math.max(...counts)
@@ -84,11 +84,11 @@ export function scalingChart(panel: PanelState, width: number, what: 'rate' | 'e
 function tipText({ cell }: Point): string {
   const parts = [cell.label, formatRate(cell.rate?.median), `efficiency ${formatShare(cell.efficiency)}`]
   if (cell.speedup !== undefined) parts.push(`${formatFactor(cell.speedup)} solo`)
-  if (cell.oversubscribed) parts.push('ranks share cores')
+  if (cell.oversubscribed) parts.push('workers share cores')
   return parts.join('\n')
 }
 
-/** Points by series, each begun with the fastest solo point where the series has no one-worker point of its own. */
+/** Groups points by series. A series without a one-worker point starts with the fastest solo point. */
 function seriesLines(dots: readonly Point[]): Point[] {
   const solo = dots.filter((dot) => dot.cell.paradigm === 'solo').sort((a, b) => b.value - a.value)[0]
   const names = [...new Set(dots.filter((dot) => dot.cell.paradigm !== 'solo').map((dot) => dot.series))]

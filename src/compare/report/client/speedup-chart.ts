@@ -15,7 +15,7 @@ interface Dot {
   readonly tip: string
 }
 
-/** Speed-up against solo of every configuration, a line per case, on a logarithmic scale around 1. */
+/** Plots the speed-up of every configuration over solo, with one row per case, on a logarithmic scale around 1. */
 export function speedupChart(cases: readonly CaseView[], width: number): Element {
   const known = cases.filter((of) => of.cells.some((cell) => cell.paradigm !== 'solo' && cell.speedup !== undefined))
   if (known.length === 0) return empty('No case has both a solo run and another one to compare it with.')
@@ -67,7 +67,7 @@ export function speedupChart(cases: readonly CaseView[], width: number): Element
   })
 }
 
-/** Ways of running lie a little apart, so that equal speed-ups do not hide each other. */
+/** Each mode has a small vertical offset, so that equal speed-ups do not hide each other. */
 function lane(cell: CellView): number {
   return { solo: 0, parallel: -9, distributed: 0, hybrid: 9, virtual: 0 }[cell.paradigm] ?? 0
 }

@@ -6,7 +6,7 @@ import { barChart } from './bar-chart.ts'
 
 const activities = ['compute', 'communicate', 'wait'] as const
 
-/** Where each rank's time in a step goes; the line across is T_step. */
+/** Shows how each worker spends the time of a step. The vertical line is T_step. */
 export function stepChart(panel: PanelState, width: number): Element {
   const cells = panel.timed.filter((cell) => cell.stepSeconds !== undefined && cell.ranks.length > 0)
   const unit = timeUnit(Math.max(0, ...cells.map((cell) => cell.stepSeconds ?? 0)))
@@ -28,8 +28,8 @@ export function stepChart(panel: PanelState, width: number): Element {
     }
   })
   const chart = barChart(groups, width, {
-    label: `${unit.name} a step →`,
-    nothing: 'No run that is switched on recorded its ranks.',
+    label: `${unit.name} per step →`,
+    nothing: 'No visible run recorded the times of its workers.',
     tickFormat: axisNumber,
     names: true,
   })

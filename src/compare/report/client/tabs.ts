@@ -1,6 +1,6 @@
 /**
- * One case at a time on the screen (print shows all). Tabs follow the arrow keys, links into a case open it, the address remembers it.
- * @param onOpen - Called when another case is seen.
+ * Shows one case at a time on screen, and all of them in print. Tabs support the arrow keys, and a link or URL fragment opens its case.
+ * @param onOpen - Called when a case is opened
  */
 export function tabs(onOpen: () => void): void {
   const buttons = [...document.querySelectorAll<HTMLButtonElement>('[data-tab]')]

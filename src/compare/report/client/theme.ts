@@ -1,6 +1,6 @@
 const themes = ['system', 'light', 'dark'] as const
 
-/** The switch between the system's theme, light and dark; remembered where the browser allows it for files. */
+/** The toggle between the system, light and dark themes. The choice is stored if the browser allows that for local files. */
 export function theme(): void {
   const button = document.querySelector<HTMLButtonElement>('[data-theme-toggle]')
   if (!button) return

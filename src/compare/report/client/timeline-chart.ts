@@ -10,10 +10,10 @@ const categories = ['compute', 'communicate', 'wait', 'other'] as const
 const header = 20
 const pitch = 18
 
-/** Gantt of a few steps: one row per rank, all configurations on one scale. */
+/** A Gantt chart of a few steps, with one row per worker and the same scale for all configurations. */
 export function timelineChart(panel: PanelState, width: number): Element {
   const shown = panel.finished.flatMap((cell) => (cell.timeline ? [{ cell, timeline: cell.timeline }] : []))
-  if (shown.length === 0) return empty('No run that is switched on has a trace.')
+  if (shown.length === 0) return empty('No visible run has a trace.')
   const unit = timeUnit(panel.view.windowSeconds)
   const labels: { cell: CellView; y: number; text: string }[] = []
   const names: { cell: CellView; y: number; text: string }[] = []

@@ -32,13 +32,13 @@ export function trafficChart(panel: PanelState, width: number, what: Quantity): 
   }))
   const chart = barChart(groups, width, {
     label: what === 'bytes' ? `${unit.name} per worker and step →` : 'rounds per worker and step →',
-    nothing: 'No run that is switched on sent anything.',
+    nothing: 'No visible run sent any data.',
     tickFormat: axisNumber,
   })
   return groups.length === 0 ? chart : stack(keys(names.map((name) => ({ name, color: colorOf(name) }))), chart)
 }
 
-/** Phases that make 1 % of some configuration's traffic, the largest first, at most five; the rest is one more. */
+/** The five largest phases that have at least 1 % of some configuration's traffic. Any remaining phases are combined into one entry. */
 function mainPhases(cells: readonly CellView[], what: Quantity): string[] {
   const weight = new Map<string, number>()
   for (const cell of cells) {
