@@ -12,8 +12,8 @@ export interface FoundEnvironment {
 }
 
 /**
- * @param name - Id of an environment of this package, or a file that exports one of your own: `./my-environment.ts`
- * @throws {ConfigError} when there is none
+ * @param name - The id of a built-in environment, or a file that exports a custom one, such as `./my-environment.ts`
+ * @throws {ConfigError} if there is no such environment
  */
 export async function environmentNamed(name: string): Promise<FoundEnvironment> {
   const own = environments[name]

@@ -7,15 +7,16 @@ import { isRunningScript, rememberedFile } from './system-reference.ts'
 import { prepareUserModule } from './user-module.ts'
 
 /**
- * How workers find the learner of a classical system: by id where it is one of the package, else by file, hash and export. Code is never sent.
- * @throws {ConfigError} when nobody says which file it is, or when that file does not export the system.
+ * Tells workers where to find the code of a classical system: by id if it is built in, and otherwise by file, hash and export. Code is
+ * never sent.
+ * @throws {ConfigError} if the system's file is unknown, or does not export the system
  */
 export async function learnerReference(system: ClassicalSystem): Promise<CodeReference> {
   if (isOwnSystem(system)) return { id: system.id, file: ownFile(system) }
   const file = rememberedFile(system) ?? fileOf(system)
   if (isRunningScript(file)) {
     throw new ConfigError(
-      `${system.id}: is defined in the script that runs — expected a file that only defines it, for workers load that file, got ${file} (move the system into a file of its own and import it)`,
+      `${system.id}: is defined in the script that runs — expected a file that only defines it, because workers load that file, got ${file} (move the system into its own file and import it)`,
       { file },
     )
   }
@@ -30,7 +31,7 @@ export async function learnerReference(system: ClassicalSystem): Promise<CodeRef
   )
 }
 
-/** Below `systems/`. A file that does not say where it is costs every worker all of them. */
+/** The file of a built-in system, relative to `systems/`. Without `module`, every worker has to load all systems. */
 function ownFile({ module }: ClassicalSystem): string {
   const folder = new URL('../systems/', import.meta.url).href
   return module?.startsWith(folder) === true ? module.slice(folder.length) : 'index.js'
@@ -49,6 +50,6 @@ function fileOf({ id, module }: ClassicalSystem): string {
   try {
     return fileURLToPath(module)
   } catch {
-    throw new ConfigError(`${id}: module — expected import.meta.url, a file: address, got ${module}`)
+    throw new ConfigError(`${id}: module — expected import.meta.url, a file: URL, got ${module}`)
   }
 }

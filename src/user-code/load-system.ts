@@ -5,9 +5,9 @@ import { rememberFile } from './system-reference.ts'
 import { importUserModule } from './user-module.ts'
 
 /**
- * The system that a file of yours exports: its default export, or the only export that is a system. What `--system ./my-system.ts` loads.
- * @param file - TypeScript or JavaScript; relative to the working directory, or absolute
- * @throws {ConfigError} when the file cannot be loaded, or exports no system or several.
+ * Loads a system from your own file, as `--system ./my-system.ts` does. It takes the default export, or the only export that is a system.
+ * @param file - A TypeScript or JavaScript file; absolute, or relative to the working directory
+ * @throws {ConfigError} if the file cannot be loaded, or exports no system or several
  */
 export async function loadSystem(file: string): Promise<AnySystem> {
   const system = systemIn(await importOrExplain(file), file)

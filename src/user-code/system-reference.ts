@@ -5,10 +5,10 @@ import { type AnySystem, isSystem } from '../systems/define.ts'
 import { findSystem, isOwnSystem } from '../systems/index.ts'
 import { importUserModule } from './user-module.ts'
 
-/** How another process finds a system: by id where it is one of the package, else by the file that exports it. Code is never sent. */
+/** How another process finds a system: by id if it is built in, and otherwise by the file that exports it. Code is never sent. */
 export interface SystemReference {
   readonly id: string
-  /** Absolute; absent for a system of the package. */
+  /** An absolute path. It is absent for a built-in system. */
   readonly file?: string
 }
 
@@ -25,14 +25,17 @@ export function rememberedFile(system: AnySystem): string | undefined {
   return files.get(system)
 }
 
-/** Where another process finds a system; undefined for one that only this process has: a value, or defined in the script that runs. */
+/**
+ * A reference for other processes. It is undefined if only this process has the system, because it has no file or is defined in the running
+ * script.
+ */
 export function referenceToSystem(system: AnySystem): SystemReference | undefined {
   if (isOwnSystem(system)) return { id: system.id }
   const file = rememberedFile(system) ?? declaredFile(system)
   return file === undefined || isRunningScript(file) ? undefined : { id: system.id, file }
 }
 
-/** The system behind a reference. @throws {ConfigError} when its file does not export it here. */
+/** Loads the system of a reference. @throws {ConfigError} if its file does not export it on this host */
 export async function referencedSystem({ id, file }: SystemReference): Promise<AnySystem> {
   if (file === undefined) return findSystem(id)
   const exported = Object.values(await importUserModule(file)).filter(isSystem)
@@ -42,7 +45,7 @@ export async function referencedSystem({ id, file }: SystemReference): Promise<A
     return system
   }
   const got = exported.map((one) => one.id).join(', ') || 'none'
-  throw new ConfigError(`${id}: is not found in ${file} — expected an export of a system with this id, got ${got}`, { file })
+  throw new ConfigError(`${id}: not found in ${file} — expected an export of a system with this id, got ${got}`, { file })
 }
 
 function declaredFile(system: AnySystem): string | undefined {

@@ -39,7 +39,7 @@ describe('a user module', () => {
     expect(existsSync(prepared.path)).toBe(true)
   })
 
-  it('has another bundle and another hash once a file of it changed', async () => {
+  it('gets a new bundle and hash when one of its files changes', async () => {
     await mkdir(join(home, 'node_modules'))
     const file = await write('system.ts', 'export const value: number = 1')
     const before = await prepareUserModule(file)
@@ -50,19 +50,19 @@ describe('a user module', () => {
     expect((await importUserModule(file))['value']).toBe(2)
   })
 
-  it('keeps its own place in import.meta', async () => {
+  it('keeps its own path in import.meta', async () => {
     await mkdir(join(home, 'node_modules'))
     const file = await write('where.ts', 'export const url: string = import.meta.url')
     expect((await importUserModule(file))['url']).toBe(pathToFileURL(file).href)
   })
 
-  it('takes JavaScript as it is', async () => {
+  it('imports JavaScript without bundling', async () => {
     const file = await write('plain.mjs', 'export const value = 3')
     expect((await prepareUserModule(file)).path).toBe(file)
     expect((await importUserModule(file))['value']).toBe(3)
   })
 
-  it('names the place of a syntax error, a missing file and a foreign ending in one line', async () => {
+  it('gives one-line errors for a syntax error, a missing file and an unknown extension', async () => {
     const file = await write('broken.ts', 'export const value =\nconst other = 1\n')
     const failure = await prepareUserModule(file).catch((error: unknown) => error)
     expect(failure).toBeInstanceOf(ConfigError)

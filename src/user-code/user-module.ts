@@ -1,9 +1,9 @@
 /**
- * A user's own file as a module of this process: a system (`--system ./my-system.ts`), a script (`tutti exec`), a configuration, a
- * benchmark. Node 20 does not import `.ts`, so TypeScript is bundled to one hashed `.mjs`; JavaScript is imported as it is.
+ * Imports a user's file: a system (`--system ./my-system.ts`), a script (`tutti exec`), a configuration or a benchmark. Node 20 cannot
+ * import `.ts`, so TypeScript is bundled into one `.mjs` file with a hash in its name. JavaScript is imported directly.
  *
- * Where the bundle lies decides what its `import`s of packages find: the nearest `node_modules` above the user's file, as for the file
- * itself. `tutti` is the exception: it always means the running package, so that a class or a table exists once.
+ * The bundle is stored in the nearest `node_modules` above the user's file, so it finds the same packages as that file. The exception is
+ * `tutti`, which always means the running package, so that its classes and tables exist only once.
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -18,9 +18,9 @@ import { loadEsbuild } from '../memory/optional-packages.ts'
 
 /** A user's file, ready to be imported by this process or, by path and hash, by workers. */
 export interface UserModule {
-  /** What the user named, absolute. */
+  /** The absolute path of the user's file. */
   readonly source: string
-  /** What is imported: the bundle, or the file itself when it is JavaScript. */
+  /** The file to import: the bundle, or the source itself if it is JavaScript. */
   readonly path: string
   /** SHA-256 (hex) of the bytes at `path`: workers compare it before they load anything. */
   readonly sha256: string
@@ -30,9 +30,9 @@ const typescriptEndings = new Set(['.ts', '.mts', '.tsx'])
 const javascriptEndings = new Set(['.js', '.mjs', '.cjs'])
 
 /**
- * Bundles a TypeScript file, unless that very bundle exists already; takes JavaScript as it is. Imports of packages stay imports.
- * @param file - relative to the working directory, or absolute
- * @throws {ConfigError} CONFIG when the file does not exist, is neither TypeScript nor JavaScript, or does not compile.
+ * Bundles a TypeScript file, unless the same bundle exists already. JavaScript needs no bundle. Imports of packages stay imports.
+ * @param file - Absolute, or relative to the working directory
+ * @throws {ConfigError} if the file does not exist, is neither TypeScript nor JavaScript, or does not compile
  */
 export async function prepareUserModule(file: string): Promise<UserModule> {
   const source = resolve(file)
@@ -50,7 +50,7 @@ export async function prepareUserModule(file: string): Promise<UserModule> {
   return { source, path, sha256: hash }
 }
 
-/** Imports a user's file. What its top level throws is thrown here, unchanged. */
+/** Imports a user's file. Errors from its top level are passed on unchanged. */
 export async function importUserModule(file: string): Promise<Readonly<Record<string, unknown>>> {
   const { path } = await prepareUserModule(file)
   return (await import(pathToFileURL(path).href)) as Record<string, unknown>
@@ -94,7 +94,7 @@ const ownPackage: Plugin = {
   },
 }
 
-/** Marks what asks esbuild itself where a path leads. */
+/** Marks the plugin's own calls of esbuild's resolver, to avoid recursion. */
 const resolving = {}
 
 /** `import.meta.url`, `.dirname` and `.filename` keep meaning the user's file and not the bundle. */
@@ -118,7 +118,7 @@ function placeOfFile(transform: typeof import('esbuild').transform): Plugin {
   }
 }
 
-/** Writes the bundle where the file's own imports of packages are found, else to the user's cache. Two processes may do so at once. */
+/** Writes the bundle where it finds the same packages as its source, or else to the user's cache. Two processes may do this at once. */
 async function store(source: string, code: Uint8Array, name: string): Promise<string> {
   const modules = nearestNodeModules(dirname(source))
   const places =

@@ -1,5 +1,5 @@
 /**
- * What deep systems compose: each part is a list of instructions, a system's `build` puts parts in order.
+ * The building blocks of systems for networks. Each part is a list of instructions, and the `build` of a system puts parts in order.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -20,42 +20,42 @@ import {
   type StoreSpec,
 } from './program.ts'
 
-/** What a build may know of the job; nothing of the fabric. */
+/** The facts about a run that `build` gets. They do not include the fabric. */
 export interface BuildContext {
   readonly worldSize: number
-  /** Rows of one step, of all ranks. */
+  /** The rows that all workers process in one step. */
   readonly globalBatchSize?: number
-  /** Steps of the whole run, and between two evaluations. */
+  /** The steps of the whole run, and the steps between evaluations. */
   readonly steps: number
   readonly evaluateEvery: number
-  /** Steps that a run which goes on has behind it (default 0). */
+  /** The steps that a resumed run has already taken (default: 0). */
   readonly firstStep?: number
-  /** Parameter names in the order in which backward finishes them, with their sizes in elements. */
+  /** Parameter names in the order in which the backward pass finishes them, and their sizes in elements. */
   readonly backwardOrder: readonly string[]
   readonly parameterSizes: ReadonlyMap<string, number>
-  /** Same bits on every rank, for the same ranks, seed and plan: excludes `native`. */
+  /** Whether the same workers, seed and backend choice must give bit-identical results. This excludes the all-reduce `native`. */
   readonly reproducible: boolean
-  /** Loss and gradients of the model, for systems that cut it; and its layers in order, with their work for one sample. */
+  /** The graph of the loss and the gradients, for systems that split the model. */
   readonly graph?: Graph
   readonly model?: Model
-  /** Parameters that are read by rows only. */
+  /** The embedding tables: parameters of which a batch reads only some rows. */
   readonly tables?: readonly string[]
   readonly loss?: LossName
   readonly optimizer?: OptimizerSpec
   readonly layers?: readonly { readonly name: string; readonly flops: number }[]
 }
 
-/** Gathers a batch, then forward and backward on it. */
+/** Loads a batch, and runs the forward and backward pass. */
 export function computeGradients(): Instruction[] {
   return [{ do: 'batch' }, { do: 'gradients' }]
 }
 
-/** The transport's own all-reduce, or `ring` where the run must be reproducible and the transport does not promise it. */
+/** The fabric's own all-reduce, or `ring` if the run must be reproducible. */
 export function ownAllReduce(reproducible: boolean): AllReduceAlgorithm {
   return reproducible ? 'ring' : 'native'
 }
 
-/** Sums the gradients over the ranks, in place; their tail says whether to stop or to save. */
+/** Sums the gradients over all workers, in place. The same all-reduce decides whether to stop or to save. */
 export function sumGradients(algorithm: AllReduceAlgorithm, bucket?: number): Instruction[] {
   return [
     { do: 'allReduce', buffer: 'gradients', ...(bucket === undefined ? {} : { bucket }), algorithm },
@@ -63,7 +63,7 @@ export function sumGradients(algorithm: AllReduceAlgorithm, bucket?: number): In
   ]
 }
 
-/** Sums what the gradients are coded as, the same on every rank; their tail says whether to stop or to save. */
+/** Sums compressed gradients, with the same result on every worker. The same exchange decides whether to stop or to save. */
 export function sumCodes(codec: CodecSpec, algorithm: AllReduceAlgorithm = 'native'): Instruction[] {
   return [
     { do: 'allReduce', buffer: 'gradients', algorithm, codec },
@@ -71,12 +71,12 @@ export function sumCodes(codec: CodecSpec, algorithm: AllReduceAlgorithm = 'nati
   ]
 }
 
-/** Applies the optimiser to this rank's replica. */
+/** Applies the optimiser to this worker's replica. */
 export function applyUpdate(): Instruction[] {
   return [{ do: 'update' }]
 }
 
-/** w ← Σ (b_i/B)·w_i: the mean of the replicas, weighted by the rows of each. */
+/** w ← Σ (b_i/B)·w_i: the mean of the replicas, weighted by their batch sizes. */
 export function averageParameters(algorithm: AllReduceAlgorithm): Instruction[] {
   return [
     { do: 'weigh', buffer: 'parameters' },
@@ -85,50 +85,51 @@ export function averageParameters(algorithm: AllReduceAlgorithm): Instruction[] 
   ]
 }
 
-/** into ← Σ factor·array: the vector algebra between exchanges. */
+/** into ← Σ factor·array, on this worker. */
 export function combine(into: string, ...terms: readonly (readonly [Factor, string])[]): InstructionOf<'combine'> {
   return { do: 'combine', into, terms }
 }
 
-/** Gradient to the store, parameters back (Li et al. 2014). */
+/** Pushes the gradient to the parameter server, and pulls the parameters (Li et al. 2014). */
 export function pushAndPull(): Instruction[] {
   return [{ do: 'push' }, { do: 'pull' }]
 }
 
-/** How a step is made into a whole Program. */
+/** The options that turn a step into a whole Program. */
 export interface TrainingOptions extends Pick<Program, 'pieces' | 'arrays' | 'ownParameters' | 'groups' | 'splits' | 'learns'> {
-  /** What of the model is scored; or a declared array. */
+  /** Which parameters are evaluated. Any other value names a declared array. */
   readonly evaluates: 'replica' | 'average' | 'snapshot' | (string & {})
-  /** Replicas differ between exchanges (default false). */
+  /** Whether replicas differ between exchanges (default: false). */
   readonly replicasDiffer?: boolean
-  /** Default `global`. */
+  /** See {@link Program.divisor} (default: `global`). */
   readonly divisor?: 'global' | 'local'
   readonly store?: StoreSpec
   readonly buckets?: readonly (readonly string[])[]
   readonly setup?: readonly Instruction[]
-  /** After the last step, before the last evaluation; left out when the run was interrupted. */
+  /** Runs after the last step and before the last evaluation, unless the run was interrupted. */
   readonly finish?: readonly Instruction[]
 }
 
-/** One stretch of a run in which every step is alike. */
+/** A part of a run in which all steps are the same. */
 export interface Phase {
-  /** Share of the run's steps after which it ends, above that of the phase before; 1 for the last. */
+  /** The fraction of the run's steps after which the phase ends. It must increase from phase to phase, and be 1 for the last. */
   readonly until: number
   readonly step: readonly Instruction[]
 }
 
-/** Wraps the body of one step into a whole Program: reports, evaluations, checkpoints and the drain. */
+/** Turns one step into a whole Program, by adding reports, evaluations, checkpoints and the end of the run. */
 export function trainingProgram(context: BuildContext, options: TrainingOptions, ...step: Instruction[]): Program {
   return phasedProgram(context, options, { until: 1, step })
 }
 
 /**
- * A whole Program whose step changes as the run goes on: first the phase that ends first, then the next, the last until the end.
+ * Builds a Program whose step changes during the run. The phases run in the given order.
  * @example
  * ```ts
- * phasedProgram(context, { evaluates: 'replica' }, { until: 0.1, step: warmUp }, { until: 1, step: [...computeGradients(),
- * ...applyUpdate()] }) ```
- * @throws {ConfigError} when the phases do not end one after another, the last at 1
+ * const step = [...computeGradients(), ...applyUpdate()]
+ * phasedProgram(context, { evaluates: 'replica' }, { until: 0.1, step: warmUp }, { until: 1, step })
+ * ```
+ * @throws {ConfigError} unless `until` increases from phase to phase and ends with 1
  */
 export function phasedProgram(context: BuildContext, options: TrainingOptions, ...phases: readonly Phase[]): Program {
   const ends = phases.map(({ until }) => until)
@@ -144,10 +145,9 @@ export function phasedProgram(context: BuildContext, options: TrainingOptions, .
 }
 
 /**
- * A whole Program of a system that has several batches under way at once. It streams from one evaluation to the next and is empty in
- * between, so scores, checkpoints and stops find every rank at the same step, and one model as a single process has it: any serial system
- * goes on from there.
- * @param stream - What ranks do for `steps` steps, from empty to empty; each rank reports its own steps
+ * Builds the Program of a pipeline, which has several batches in flight. The pipeline drains before each evaluation. So evaluations,
+ * checkpoints and stops find all workers at the same step with one consistent model, and any `serial` system can resume from there.
+ * @param stream - The instructions for `steps` steps, from an empty pipeline to an empty one. Each worker reports its own steps.
  */
 export function streamingProgram(
   context: BuildContext,
@@ -156,7 +156,7 @@ export function streamingProgram(
 ): Program {
   const { steps, evaluateEvery, firstStep = 0 } = context
   const rest = steps % evaluateEvery
-  // Who goes on between two evaluations comes to the next one first.
+  // A run that resumes between two evaluations first continues to the next one.
   const next = Math.min(steps, Math.ceil(firstStep / evaluateEvery) * evaluateEvery)
   const round = (by: number, times: number): Instruction[] => {
     const body: Instruction[] = [
@@ -180,11 +180,11 @@ function wholeProgram(options: TrainingOptions, body: readonly Instruction[]): P
     setup: options.setup ?? [],
     body,
     drain: [
-      // Who stops alone does not know whether the others were interrupted.
+      // A rank that stops alone does not know whether the others were interrupted.
       ...(isAsynchronous(options) ? [{ do: 'agree', by: 'exchange' } as const] : []),
       ...(options.finish ? [{ loop: 'unlessInterrupted', body: options.finish } as const] : []),
       { do: 'barrier' },
-      // Who stops a run waits for its checkpoint, not for a score.
+      // The user who interrupts a run waits for the checkpoint, so this evaluation is skipped.
       { loop: 'unlessInterrupted', body: [evaluate] },
       ...(options.evaluates === 'snapshot' ? [{ do: 'evaluate', of: 'snapshots' } as const] : []),
       { do: 'checkpoint', always: true },

@@ -1,17 +1,17 @@
 /**
- * A Program is what every rank executes: plain data with structure, `{ setup, body, drain }`, where a body is a list of instructions
- * and loops. Stop, evaluation, checkpoints and reports are instructions, so all ranks agree on the step at which they happen.
- * The executor runs it, the deadlock checker runs it with ranks that compute nothing, its hash is what ranks compare before the first step.
+ * A Program is the plain data that every rank executes: `{ setup, body, drain }`, each a list of instructions and loops. Stopping,
+ * evaluating, saving and reporting are instructions, too, so all ranks agree on the step at which they happen. The ranks compare the
+ * Program's hash before the first step. Read executor.ts and instructions/table.ts next.
  *
- * Arrays are named, not addressed:
- *   `gradients`   this rank's flat gradient (partial sum of its rows), followed by the tail: loss, stop, checkpoint
+ * Instructions refer to arrays by name:
+ *   `gradients`   this rank's flat gradient (the sum over its rows), followed by the tail: loss, stop, save
  *   `parameters`  this rank's replica of the parameters
- *   `center`, …   what the Program declares in `arrays`, laid out as the parameters are
- *   `edge:#12`    a value that one piece of a graph hands to others; one in each frame
- *   `statistic`   the mergeable statistic of a classical learner, float64
+ *   `center`, …   an array that the Program declares in `arrays`, with the layout of the parameters
+ *   `edge:#12`    a value that one subgraph passes to others; each frame has its own
+ *   `statistic`   the float64 array that a statistic system sums
  *
- * A *frame* is what one batch (or micro-batch) in flight needs: its rows, what pieces computed on it, its stashes. `batch` begins the next
- * one; `ago: 2` names that of the second `batch` before the last.
+ * A *frame* holds the buffers of one batch or micro-batch in flight: its rows and its intermediate values. `batch` begins the next frame,
+ * and `ago: 2` refers to the frame two batches before the current one.
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -24,114 +24,116 @@ import type { BasicInstruction } from './instructions/table.ts'
 export type { Factor } from './instructions/algebra.ts'
 export type { BasicInstruction, InstructionKind, InstructionOf } from './instructions/table.ts'
 
-/** One thing that a rank does, or a loop around some. */
+/** A single instruction, or a loop around instructions. */
 export type Instruction = BasicInstruction | Loop
 
 /**
- * Control flow: `repeat` is left when ranks agreed to stop, `every` runs on each `period`-th pass, `unlessInterrupted` not after Ctrl-C.
+ * Control flow. `repeat` ends early if the ranks agree to stop, `every` runs on each `period`-th pass, and `unlessInterrupted` is skipped
+ * after Ctrl-C.
  */
 export type Loop =
-  /** `by`: steps that one pass makes (default 1); in `body` a `repeat` counts the steps of the whole run. */
+  /** `by` is the number of steps per pass (default: 1). A `repeat` directly in `body` counts the steps of the whole run. */
   | { readonly loop: 'repeat'; readonly times: number; readonly by?: number; readonly body: readonly Instruction[] }
-  /** What only these ranks do: the Program stays one tree for all. */
+  /** Runs only on these ranks, so that all ranks can share one Program. */
   | { readonly loop: 'on'; readonly ranks: readonly number[]; readonly body: readonly Instruction[] }
-  /** What a rank does while this portion of each global batch is its own: see `deal`. Nothing but computing inside. */
+  /** Runs only on the rank that currently owns this portion of the global batch (see `deal`). The body must not communicate. */
   | { readonly loop: 'taken'; readonly portion: number; readonly body: readonly Instruction[] }
   | { readonly loop: 'every'; readonly period: number; readonly body: readonly Instruction[] }
   | { readonly loop: 'unlessInterrupted'; readonly body: readonly Instruction[] }
 
-/** The declared store of a parameter server (Li et al., OSDI 2014): keys are contiguous shards of the flat parameter buffer. */
+/** A parameter server (Li et al., OSDI 2014). Its keys are contiguous shards of the flat parameters. */
 export interface StoreSpec {
-  /** Shards; shard s lives with rank s where ranks do not share memory. */
+  /** The number of shards. If the ranks do not share memory, rank s holds shard s. */
   readonly shards: number
   /**
-   * When a pull is answered. `bsp`: after every rank pushed the same clock, applied in rank order.
-   * `backup`: after all but `spare` ranks did; what comes later is dropped, and who sent it goes on with the others. One shard decides who
-   * was first. `ssp`: this rank's clock is at most `staleness` ahead of the slowest. `asp`: at once.
+   * When a pull completes. `bsp`: after all ranks have pushed for this step; the pushes are summed in rank order. `backup`: after all but
+   * `spare` ranks have pushed; later pushes are dropped, and their ranks skip ahead. It needs a single shard. `ssp`: when this rank is at
+   * most `staleness` steps ahead of the slowest. `asp`: immediately.
    */
   readonly admission:
     | { readonly kind: 'bsp' }
     | { readonly kind: 'backup'; readonly spare: number }
     | { readonly kind: 'ssp'; readonly staleness: number }
     | { readonly kind: 'asp' }
-  /** What the store does with what is pushed (default: the optimiser of the run). */
+  /** How the server applies a push (default: the optimiser of the run). */
   readonly rule?: StoreRule
 }
 
-/** An update rule of its own, with the rate in it; or a spring: d = rate·(pushed − store), store += d, pushed −= d, in one piece. */
+/** An optimiser with its own learning rate, or the atomic elastic update d = rate·(pushed − store), store += d, pushed −= d. */
 export type StoreRule = OptimizerSpec | { readonly kind: 'elastic'; readonly rate: number }
 
-/** A flat array beside parameters and gradients. */
+/** An additional flat array, with the layout of the parameters. */
 export interface ArraySpec {
-  /** What it holds at the start (default zeros). */
+  /** Its initial content (default: zeros). */
   readonly starts?: 'parameters'
-  /** Every frame has one of its own, which lives as long as the frame. */
+  /** Each frame has its own copy. */
   readonly inFrames?: boolean
 }
 
-/** What a system builds: one tree for all ranks; what differs follows from the rank, or stands in `on`. */
+/** The instructions that a system builds. All ranks get the same Program, and `on` selects the parts for some of them. */
 export interface Program {
-  /** Graphs that `run` names; absent: the training graph, which `gradients` runs. A rank holds the parameters that its pieces read. */
+  /**
+   * The subgraphs that `run` refers to (default: the training graph, for `gradients`). A rank holds the parameters that its subgraphs read.
+   */
   readonly pieces?: Readonly<Record<string, Graph>>
   readonly arrays?: Readonly<Record<string, ArraySpec>>
   /**
-   * Parameters that pieces read beside those of the model: drawn, learned and saved with them, but no part of what is scored and handed
-   * over.
+   * Parameters that subgraphs read in addition to the model's. They are initialised, trained and saved with the model, but are not
+   * evaluated or returned.
    */
   readonly ownParameters?: readonly ParameterSpec[]
-  /** Groupings of the ranks, for exchanges `over` one. */
+  /** Groupings of the ranks. An instruction selects one with `over`. */
   readonly groups?: Readonly<Record<string, readonly (readonly number[])[]>>
   /**
-   * Parameters, and masks of dropouts (`mask:…`), of which each rank of a group holds an equal part, cut along a dim; or keeps it on
-   * `disk`.
+   * Parameters and dropout masks (`mask:…`) that are sharded equally along `dim` over the ranks of a group. With `disk`, a shard is stored
+   * on disk.
    */
   readonly splits?: Readonly<Record<string, { readonly dim: number; readonly over: string; readonly disk?: DiskSpec }>>
   readonly setup: readonly Instruction[]
   readonly body: readonly Instruction[]
   readonly drain: readonly Instruction[]
-  /** Parameter names by bucket, in the order in which backward finishes them; one bucket when absent. */
+  /** The parameter names of each bucket, in the order in which the backward pass finishes them (default: one bucket). */
   readonly buckets?: readonly (readonly string[])[]
   readonly store?: StoreSpec
-  /** Replicas may differ between exchanges: checkpoints hold every rank's. */
+  /** Whether replicas may differ between exchanges. Checkpoints then hold the replica of every rank. */
   readonly replicasDiffer: boolean
   /**
-   * `serial`: learns what one process learns from the same batches, however it is spread, so that any such system goes on from its
-   * checkpoints. Absent: what the body says.
+   * `serial` declares that the Program learns the same as one worker would from the same batches. All such systems can resume from each
+   * other's checkpoints.
    */
   readonly learns?: 'serial'
   /**
-   * What the loss of one rank's batch is divided by: the weight of the global batch (gradients are partial sums) or of its own (local
-   * steps).
+   * The divisor of a rank's loss: the weight of the global batch, so that gradients are partial sums, or of its own batch, for local steps.
    */
   readonly divisor: 'global' | 'local'
 }
 
-/** Whether ranks have something to save that others do not know: their own replicas, or what their codecs have lost so far. */
+/** Whether a checkpoint needs state from every rank: its own replica, or its compression error. */
 export function savesEveryRank(program: Program): boolean {
   return program.replicasDiffer || [...instructionsOf(program)].some((each) => each.do === 'allReduce' && each.codec?.error !== undefined)
 }
 
-/** Fingerprint that ranks compare: SHA-256 of the canonical JSON. */
+/** The SHA-256 of a Program's JSON. Workers compare it before they start. */
 export function programHash(program: Program): string {
   return createHash('sha256').update(JSON.stringify(program)).digest('hex')
 }
 
-/** Body that runs every `period`-th pass of the enclosing `repeat` (counted from 1). */
+/** Runs `body` on every `period`-th pass of the enclosing `repeat`, counted from 1. */
 export function every(period: number, ...body: Instruction[]): Instruction {
   return { loop: 'every', period, body }
 }
 
-/** Body that runs `times` times, or until ranks agreed to stop. */
+/** Runs `body` `times` times, or until the workers agree to stop. */
 export function repeat(times: number, ...body: Instruction[]): Instruction {
   return { loop: 'repeat', times, body }
 }
 
-/** What only these ranks do. */
+/** Runs `body` only on these ranks. */
 export function on(ranks: number | readonly number[], ...body: Instruction[]): Instruction {
   return { loop: 'on', ranks: typeof ranks === 'number' ? [ranks] : ranks, body }
 }
 
-/** Every instruction of a Program in textual order, loops entered once; of one rank where it is given. */
+/** Yields all instructions in textual order, and enters each loop once. With `rank`, it yields only those of that rank. */
 export function* walk(instructions: readonly Instruction[], rank?: number): Generator<BasicInstruction> {
   for (const instruction of instructions) {
     if (!('loop' in instruction)) yield instruction
@@ -139,12 +141,12 @@ export function* walk(instructions: readonly Instruction[], rank?: number): Gene
   }
 }
 
-/** Whether each rank takes its steps at its own pace, and comes to what all do together when it has done them. */
+/** Whether each rank takes its steps at its own pace, and synchronises with the others only at the end. */
 export function isAsynchronous({ store }: Pick<Program, 'store'>): boolean {
   return store !== undefined && (store.admission.kind === 'ssp' || store.admission.kind === 'asp')
 }
 
-/** All that a rank does in a run. */
+/** All instructions of a Program, or those of one rank. */
 export function instructionsOf({ setup, body, drain }: Program, rank?: number): Generator<BasicInstruction> {
   return walk([...setup, ...body, ...drain], rank)
 }

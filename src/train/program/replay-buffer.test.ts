@@ -10,7 +10,7 @@ const write = (buffer: ReplayBuffer, batch: number) => {
   buffer.add({ tag: valueTag, bytes: Uint8Array.of(batch) })
 }
 
-test('the entry that was used least comes next, the newest of those, and the oldest makes room', () => {
+test('next returns the newest of the least used entries, and a new entry replaces the oldest', () => {
   const buffer = new ReplayBuffer(new Uint8Array(3), 3, 4)
   const next = () => buffer.next()?.batch
   write(buffer, 0)
@@ -24,7 +24,7 @@ test('the entry that was used least comes next, the newest of those, and the old
   expect(Array.from({ length: 6 }, next), 'four times each').toEqual([2, 1, 3, 2, 1, undefined])
 })
 
-test('an entry is there when all of its values are', () => {
+test('an entry is available only when all its values have arrived', () => {
   const buffer = new ReplayBuffer(new Uint8Array(4), 2, 9)
   begin(buffer, 5, 7)
   buffer.add({ tag: valueTag, bytes: Uint8Array.of(1) })

@@ -4,26 +4,26 @@ import type { Allocate } from '../../memory/allocate.ts'
 import { valueSizes } from './frames.ts'
 import { instructionsOf, type Program } from './program.ts'
 
-/** What another rank has computed on a batch. */
+/** The values that another rank has computed for one batch. */
 export interface Entry {
   /** Number of the batch, from 0. */
   readonly batch: number
-  /** One after the other, as they were written. */
+  /** The values, concatenated in the order in which they were written. */
   readonly values: Uint8Array
   uses: number
 }
 
-/** A letter that begins an entry: the step of the writer and the number of the batch. Its values follow, in letters of their own. */
+/** The tag of the message that begins an entry, with the writer's step and the batch number. Each value follows in its own message. */
 export const entryTag = 0
 export const valueTag = 1
 
-/** An entry of which values are still to come. */
+/** An entry whose values have not all arrived. */
 interface Coming extends Entry {
   readonly step: number
   filled: number
 }
 
-/** The last batches that another rank has written. Whoever learns from them hardly ever waits (Belilovsky et al. 2020, Algorithm 2). */
+/** The last batches that another rank has written. The reader can reuse them, so it rarely waits (Belilovsky et al. 2020, Algorithm 2). */
 export class ReplayBuffer {
   readonly #memory: Uint8Array
   readonly #room: number
@@ -31,17 +31,20 @@ export class ReplayBuffer {
   #entries: Entry[] = []
   #coming: Coming | undefined
   #begun = 0
-  /** Steps that the writer had made before its last entry. */
+  /** The writer's step at its last entry. */
   step = 0
 
-  /** @param memory - For so many entries; the next one takes the place of the oldest. @param mostUses - How often one is learned from */
+  /**
+   * @param memory - Holds `room` entries; a new one replaces the oldest
+   * @param mostUses - How often an entry may be used
+   */
   constructor(memory: Uint8Array, room: number, mostUses: number) {
     this.#memory = memory
     this.#room = room
     this.#mostUses = mostUses
   }
 
-  /** Letters come in the order in which they were written. */
+  /** Adds a message. Messages arrive in the order in which they were sent. */
   add({ tag, bytes }: Pick<Letter, 'tag' | 'bytes'>): void {
     if (tag === entryTag) {
       const [step, batch] = new Int32Array(bytes.slice().buffer) as unknown as [number, number]
@@ -59,7 +62,7 @@ export class ReplayBuffer {
     this.step = coming.step
   }
 
-  /** The entry that was used least, the newest of those; undefined where all have been used as often as they may be. */
+  /** The newest of the least used entries, or undefined if all have reached the limit. */
   next(): Entry | undefined {
     const chosen = this.#entries.reduce<Entry | undefined>((best, each) => (best && each.uses > best.uses ? best : each), undefined)
     if (chosen === undefined || chosen.uses >= this.#mostUses) return undefined
@@ -68,18 +71,18 @@ export class ReplayBuffer {
   }
 }
 
-/** What a rank writes and reads: see `instructions/replays.ts`. */
+/** The buffers for writing and reading entries; see `instructions/replays.ts`. */
 export interface LetterMemory {
-  /** Where letters lie until they are read. */
+  /** Holds sent messages until they are read. */
   readonly outbox: U8
-  /** The entries that it has of another rank. */
+  /** Holds the entries that were received. */
   readonly room: U8
 }
 
-/** Entries that may lie unread, as long as they are small: who writes must not wait for who reads now and then. */
+/** Limits for the outbox. It holds many entries if they are small, so that the writer does not wait for a slow reader. */
 const unread = { entries: 64, bytes: 2 ** 26, least: 4 } as const
 
-/** For every rank of a Program in which some write. */
+/** Allocates the buffers of a rank, if any rank of the Program writes entries. */
 export function letterMemory(program: Program, rank: number, rows: number, allocate: Allocate): LetterMemory | undefined {
   if (![...instructionsOf(program)].some((each) => each.do === 'write')) return undefined
   const sizes = valueSizes(program, rank, rows)

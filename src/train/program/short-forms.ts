@@ -1,6 +1,6 @@
 /**
- * Puts what short forms stand for in their place, before ranks start: `gradients` is the training graph in pieces, one for each bucket of the Program, run for
- * one micro-batch after another. So ranks know no transform of graphs: they run pieces by name.
+ * Expands short forms before the ranks start. For example, `gradients` becomes one `run` per bucket and micro-batch. So ranks never
+ * transform graphs, and only run subgraphs by name.
  * @packageDocumentation
  */
 import type { Graph } from '../../graph/graph.ts'
@@ -8,11 +8,11 @@ import { bucket } from '../../graph/transforms/bucket.ts'
 import { ruleOf } from './instructions/table.ts'
 import { type Instruction, instructionsOf, type Program } from './program.ts'
 
-/** What short forms are told. */
+/** The facts that a short form needs to expand itself. */
 export interface Spelling {
-  /** Pieces of the training graph, in their order. */
+  /** The names of the training graph's subgraphs, in order. */
   readonly segments: readonly string[]
-  /** Parts of each rank's batch, added up in order. */
+  /** The number of micro-batches per rank. */
   readonly microBatches: number
 }
 

@@ -1,15 +1,15 @@
 import type { TraceEvent } from '../../records/record.ts'
 
-/** `exchange` is split into communicate and wait when the ranks' records are put together: the rank that came last did not wait. */
+/** The kinds of time. The driver later splits `exchange` into communicating and waiting. */
 export type Activity = 'compute' | 'exchange' | 'other'
 
-/** Most steps that keep their own row of times; longer runs keep every k-th. */
+/** The maximum number of steps whose times are recorded. Longer runs record every k-th step. */
 const maxSampledSteps = 2000
 
-/** Most events of a trace: a step of roles may wait for any number of letters. */
+/** The maximum number of trace events. A limit is needed, because a role may wait for any number of messages per step. */
 const maxTraced = 10_000
 
-/** Where a rank's time goes. The train clock runs on compute and exchange; evaluation, checkpoints and reports are off it. */
+/** Accounts for a rank's time. The train clock counts computing and exchanges, but not evaluations, checkpoints and reports. */
 export class StepClock {
   readonly #now: () => number
   readonly #rank: number
@@ -20,12 +20,12 @@ export class StepClock {
   readonly #sinceReport = { compute: 0, exchange: 0, other: 0 }
   readonly samples: [number, number, number][] = []
   readonly trace: TraceEvent[] = []
-  /** Runs of pieces since they were last asked for, and what they took. */
+  /** The number and the time of subgraph runs since the last {@link takeSpeed}. */
   #runs = { count: 0, seconds: 0 }
   #start = 0
   #step = 0
 
-  /** @param steps - how many steps the run plans: decides which of them are sampled; five around a tenth of the way are traced. */
+  /** @param steps - The planned number of steps. It determines which are sampled, and five steps near a tenth of the run are traced. */
   constructor(now: () => number, rank: number, steps: number) {
     this.#now = now
     this.#rank = rank
@@ -34,7 +34,7 @@ export class StepClock {
     this.#traceTo = this.#traceFrom + 5
   }
 
-  /** Starts the train clock; what was booked before (finding a start) is not on it. */
+  /** Starts the train clock. Earlier times, such as those of the setup, do not count. */
   start(): void {
     this.#start = this.#now()
     for (const times of [this.#total, this.#sinceReport]) times.compute = times.exchange = times.other = 0
@@ -44,7 +44,7 @@ export class StepClock {
     return this.#now()
   }
 
-  /** Books the time since `from`. @param batch - Which of several batches under way it was for, counted from the first of the rank */
+  /** Books the time since `from`. @param batch - The number of the rank's batch that the time belongs to */
   book(activity: Activity, name: string, from: number, batch?: number): void {
     const to = this.#now()
     const seconds = to - from
@@ -66,7 +66,7 @@ export class StepClock {
     }
   }
 
-  /** An instruction that counts as computing has waited since `from`. */
+  /** Rebooks the time since `from` from computing to exchange, because a computing instruction had to wait. */
   bookWait(from: number): void {
     const seconds = this.#now() - from
     for (const times of [this.#total, this.#sinceReport]) {
@@ -75,14 +75,14 @@ export class StepClock {
     }
   }
 
-  /** Pieces that ran in a second of computing them, since this was last asked. */
+  /** The subgraph runs per second of computing since the last call. */
   takeSpeed(): number {
     const { count, seconds } = this.#runs
     this.#runs = { count: 0, seconds: 0 }
     return count / Math.max(seconds, 1e-9)
   }
 
-  /** Ends a step. One that is made again is part of the next. */
+  /** Ends a step. The time of a repeated step counts towards the next one. */
   endStep(step: number): void {
     if (step <= this.#step) return
     this.#step = step

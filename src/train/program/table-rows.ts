@@ -1,11 +1,10 @@
 /**
- * Rows of tables that are dealt out over ranks: everybody asks the owners for the rows of its batch, each once, and sends them the sum of
- * the gradients of each. Owners add in rank order. Rank r has the r-th part of the rows, so what is sorted is sorted by owner, too:
+ * Embedding tables that are sharded by rows. Each rank asks the owners for the distinct rows of its batch, and sends back the summed
+ * gradient of each. Owners add these in rank order. Rank r owns the r-th block of rows, so sorting by row also sorts by owner:
  *
  *   uses     7 2 9 2        the rows that a batch reads
- *   wanted   2 | 7 9        each once, cut by owner
- *   place    1 0 2 0        of each use among them
- *
+ *   wanted   2 | 7 9        the distinct rows, split by owner
+ *   place    1 0 2 0        the index of each use in `wanted`
  * @packageDocumentation
  */
 import type { Communicator } from '../../fabric/communicator.ts'
@@ -15,28 +14,28 @@ import type { DiskTable } from '../disk/disk-table.ts'
 import type { ParameterRange } from '../parameters/layout.ts'
 import { distinct, firstNotBelow, roomFor } from '../disk/sorted-numbers.ts'
 
-/** The rank's part of one table. */
+/** One rank's shard of a table. */
 export class TableRows {
   readonly #comm: Communicator
   readonly #range: ParameterRange
   readonly #width: number
   readonly #disk: DiskTable | undefined
-  /** Rows of every part but the last, which may have fewer. */
+  /** The rows per shard. The last shard may have fewer. */
   #rowsEach = 0
   #wanted: I32 = new Int32Array(0)
   #place: I32 = new Int32Array(0)
-  /** What others asked of this rank, in rank order. */
+  /** The rows that ranks asked this one for, in rank order. */
   #given: I32 = new Int32Array(0)
-  /** Values of wanted rows, and of given ones. */
+  /** The values of the wanted rows and of the given rows. */
   #own: F32 = new Float32Array(0)
   #others: F32 = new Float32Array(0)
-  /** Where the part of each rank begins in what is wanted and in what is given; then the end. */
+  /** The start of each rank's part in `#wanted` and in `#given`, followed by the end. */
   readonly #wantedAt: I32
   readonly #givenAt: I32
 
   /**
-   * @param range - Of this rank's rows in its flat arrays
-   * @param disk - Where they lie otherwise, if only those of one step are there
+   * @param range - The position of this rank's rows in its flat arrays
+   * @param disk - The table on disk, if the flat arrays hold only the rows of one step
    */
   constructor(comm: Communicator, range: ParameterRange, disk?: DiskTable) {
     this.#comm = comm
@@ -57,7 +56,7 @@ export class TableRows {
     copyRows(this.#own, this.#place, rows.length, width, into)
   }
 
-  /** Adds errors[i, :] to the gradient of the row that use i was, at its owner. */
+  /** Adds errors[i, :] to the gradient of the row of use i, at its owner. */
   *giveBack(errors: F32, gradients: F32): RankTask {
     const width = this.#width
     this.#own.fill(0)
@@ -68,18 +67,18 @@ export class TableRows {
     addRows(this.#others, this.#given, this.#givenAt.at(-1) as number, width, own)
   }
 
-  /** Tells owners which rows a batch reads, where they are to find places on disk. */
+  /** Tells the owners which rows a batch reads, so that they can arrange their files. */
   *note(rows: Int32Array): RankTask {
     yield* this.#ask(rows)
     this.#disk?.note(this.#askedRows)
   }
 
-  /** Of this rank's part, by those who asked. */
+  /** The rows of this shard that ranks asked for. */
   get #askedRows(): I32 {
     return this.#given.subarray(0, this.#givenAt.at(-1))
   }
 
-  /** Finds out which rows to want, tells their owners, and hears what others want. */
+  /** Finds the distinct rows, sends them to their owners, and receives the requests of the other ranks. */
   *#ask(rows: Int32Array): RankTask {
     const { size, rank } = this.#comm
     if (this.#rowsEach === 0) {
@@ -107,7 +106,7 @@ export class TableRows {
     for (let n = 0; n < (this.#givenAt[size] as number); n++) this.#given[n] = (this.#given[n] as number) - first
   }
 
-  /** Part r of `out` goes to rank r, what comes from it fills part r of `into`; parts are in rows of `width`. */
+  /** An all-to-all: sends part r of `out` to rank r, and receives part r of `into` from it. Offsets count rows of `width` elements. */
   *#swap<T extends F32 | I32>(out: T, outAt: I32, into: T, intoAt: I32, width: number): RankTask {
     const part = (array: T, at: I32, r: number) => array.subarray(width * (at[r] as number), width * (at[r + 1] as number)) as T
     const { rank, size } = this.#comm

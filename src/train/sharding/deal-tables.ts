@@ -6,20 +6,20 @@ import type { Instruction } from '../program/program.ts'
 import type { SharedStep } from './tensor-parallel.ts'
 import { upTo } from '../../up-to.ts'
 
-/** What is no table: perhaps nothing but the loss. */
+/** The bucket of all other parameters. It may hold only the loss. */
 export const denseBucket = 1
 
 /**
- * Deals the tables of which a batch reads some rows out over all ranks: rows come for each batch, and their gradients go back. What is left is dense, also a
- * table that is read in two places, and must be summed: bucket {@link denseBucket}.
- * @throws {ConfigError} for a model whose embeddings are all dense
+ * Shards the embedding tables over all ranks. Each batch fetches its rows and sends their gradients back. The other parameters, including
+ * tables that are read in two places, are in bucket {@link denseBucket} and need an all-reduce.
+ * @throws {ConfigError} if the model has embeddings but none can be sharded
  */
 export function dealTables({ graph: given, tables: read = [], backwardOrder, worldSize }: BuildContext): SharedStep {
   const graph = given as Graph
   const tables = read.filter((name) => read.indexOf(name) === read.lastIndexOf(name))
   if (tables.length === 0 && graph.nodes.some(({ op }) => op === 'embedding'))
     throw new ConfigError(
-      'tables: no embedding of this model can be dealt out — expected one that is read in one place, a few of its rows in a batch (bsp sums whole tables)',
+      'tables: no embedding of this model can be sharded — expected one that is read in one place, and only a few rows per batch (use bsp, which sums whole tables)',
     )
   const { graphs, uses } = apartFromTables(graph, tables)
   return {

@@ -15,7 +15,7 @@ const stagesOf = (model: Model, count: number, hiddenUnits = 32, loss: LossName 
   return greedyStagesOf(buildContext(model, loss, 16, run), count, hiddenUnits)
 }
 
-describe('every parameter learns by the loss of its own stage', () => {
+describe('every parameter is trained by the loss of its own stage', () => {
   it.each([
     ['a perceptron', mlp([21, 16, 12, 3])],
     ['LeNet-5', lenet5()],
@@ -42,7 +42,7 @@ it('an auxiliary classifier reads the quarters of an image, or every position of
   expect(shapes(lenet5(), 32)).toMatchObject({ 'hidden.weight': [32, 4 * maps], 'out.weight': [10, 32] })
 })
 
-it('refuses stages that share a parameter', () => {
+it('rejects stages that share a parameter', () => {
   const model = albert({ vocabulary: 20, steps: 8, embedding: 8, width: 16, layers: 3, heads: 2, segments: 0, classes: 3 })
   expect(() => stagesOf(model, 2)).toThrow(/^stages: \S+ would learn by two losses — expected stages that share no parameter/)
 })

@@ -10,17 +10,17 @@ import { trainingGraph } from '../../nn/training-graph.ts'
 import type { BuildContext } from '../program/parts.ts'
 import { passingOn, type Stages } from './stages.ts'
 
-/** Stages that learn by themselves: `forward` also finds the gradients of the stage, and `backward` is empty. */
+/** Stages that train independently. `forward` also computes the stage's gradients, and `backward` is empty. */
 export interface GreedyStages extends Stages {
-  /** Those of the auxiliary classifiers. */
+  /** The parameters of the auxiliary classifiers. */
   readonly ownParameters: readonly ParameterSpec[]
 }
 
 /**
- * Cuts the model of a build as `stagesOf` does and gives every stage a loss of its own: the last has that of the model, each other that of an auxiliary
- * classifier at its end.
- * @param hiddenUnits - Of the hidden layer of each auxiliary classifier; 0 for none
- * @throws {ConfigError} when the model has fewer layers than stages, or two of them read the same parameter
+ * Splits a model like `stagesOf`, and gives every stage its own loss. The last stage has the model's loss, and each other stage ends in an
+ * auxiliary classifier.
+ * @param hiddenUnits - The size of each auxiliary classifier's hidden layer, or 0 for none
+ * @throws {ConfigError} if the model has fewer layers than stages, or two stages read the same parameter
  */
 export function greedyStagesOf(context: BuildContext, count: number, hiddenUnits: number): GreedyStages {
   const { model, graph, loss } = context as Required<BuildContext>
@@ -45,7 +45,7 @@ export function greedyStagesOf(context: BuildContext, count: number, hiddenUnits
   }
 }
 
-/** The gradients alone: the loss that ranks report is the model's. */
+/** Removes the auxiliary loss from the outputs, because ranks report only the model's loss. */
 function withoutLoss(graph: Graph): Graph {
   return prune({ ...graph, outputs: graph.outputs.filter(({ name }) => name !== 'loss') })
 }

@@ -7,7 +7,7 @@ import { systems } from '../../systems/index.ts'
 import { learnsInStep } from './one-replica.ts'
 import { spellOut } from '../program/short-forms.ts'
 
-test('threads share a replica where updates follow a sum of all gradients, and nothing else writes it', () => {
+test('threads share a replica if only updates after an all-reduce write to it', () => {
   const deep = Object.values(systems).filter((system) => system.kind === 'deep')
   const inStep = (optimizer: OptimizerSpec) =>
     deep.filter((system) => learnsInStep(spellOut(buildFor(system), context.graph as Graph, 1), optimizer, 3)).map(({ id }) => id)

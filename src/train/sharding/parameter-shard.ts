@@ -1,7 +1,7 @@
 /**
- * Who holds what of a model that is spread over ranks: the parameters that the pieces of a rank read, whole or a part of them. Every rank
- * has a layout of its own parameters. Scores and checkpoints are of the whole model, of which some parameters at a time are put together:
- * all ranks put their parts into one place and sum it. The result is put together where the run was started.
+ * The parameters that each rank holds of a sharded model: those that its subgraphs read, whole or in part. Every rank has its own layout
+ * for them. Evaluations and checkpoints need the whole model, so they assemble a few parameters at a time: every rank writes its parts into
+ * a zeroed buffer, and an all-reduce sums it. The driver assembles the final model.
  * @packageDocumentation
  */
 import type { Communicator } from '../../fabric/communicator.ts'
@@ -16,7 +16,7 @@ import { tailLength, wholeLines } from '../parameters/layout.ts'
 import { instructionsOf, type Program } from '../program/program.ts'
 import { upTo } from '../../up-to.ts'
 
-/** Of a model that is put together: 4 MiB. */
+/** The size of one all-reduce during assembly: 4 MiB. */
 const wordsAtOnce = 2 ** 20
 
 /** One parameter, or a part of it, on one rank. */
@@ -25,11 +25,11 @@ interface Held {
   readonly dim: number
   readonly part: number
   readonly of: number
-  /** Only rows of one step lie in flat arrays. */
+  /** The table is on disk, and the flat arrays hold only the rows of one step. */
   readonly disk?: DiskSpec | undefined
 }
 
-/** Parameters that the pieces of a rank read; of all ranks when it is left out. */
+/** The parameters that the subgraphs of `rank` read (default: of all ranks). */
 function readBy(program: Program, rank?: number): Set<string> {
   const names = new Set<string>()
   for (const instruction of instructionsOf(program, rank)) {
@@ -42,19 +42,19 @@ function readBy(program: Program, rank?: number): Set<string> {
   return names
 }
 
-/** Whether ranks have parts of parameters, not of masks alone. */
+/** Whether any parameter is split. Dropout masks do not count. */
 export function splitsParameters({ splits = {} }: Pick<Program, 'splits'>): boolean {
   return Object.keys(splits).some((name) => !name.startsWith(maskPrefix))
 }
 
-/** Whether ranks hold parts of the model: some do not read what others do, or parameters are split. */
+/** Whether the model is sharded, because ranks read different parameters or parameters are split. */
 export function isSpread(program: Program, worldSize: number): boolean {
   if (splitsParameters(program)) return true
   const all = readBy(program).size
   return upTo(worldSize).some((rank) => readBy(program, rank).size < all)
 }
 
-/** Which part of a parameter or a mask a rank has, where it is split. */
+/** A rank's part of a parameter or a mask, if it is split. */
 export function partOf(
   { splits = {}, groups = {} }: Pick<Program, 'splits' | 'groups'>,
   name: string,
@@ -65,14 +65,14 @@ export function partOf(
   return group && { dim: split.dim, part: group.indexOf(rank), of: group.length, disk: split.disk }
 }
 
-/** What a rank holds of a model that is spread. @param unread - Parameters that no piece reads: every rank has them */
+/** The parts that a rank holds of a sharded model. @param unread - Parameters that no subgraph reads; every rank holds them */
 function heldBy(program: Program, rank: number, unread: readonly string[]): readonly Held[] {
   return [...readBy(program, rank), ...unread].map((name) => ({ ...wholly(name), ...partOf(program, name, rank) }))
 }
 
 const wholly = (name: string): Held => ({ name, dim: 0, part: 0, of: 1 })
 
-/** The whole of a model that ranks hold in parts, or rank 0 alone. @param parts - Flat parameters, by rank */
+/** Assembles the whole model from the results of the ranks. @param parts - The flat parameters of each rank */
 export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (F32 | undefined)[]): F32 {
   if (!isSpread(program, parts.length)) return parts[0] as F32
   const whole = new Float32Array(layout.wholeLength)
@@ -80,21 +80,20 @@ export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'lay
   return whole
 }
 
-/** The same with nothing on disk. */
+/** The same Program with all tables in memory. */
 function inMemory(program: Program): Program {
   const splits = Object.entries(program.splits ?? {}).map(([name, { dim, over }]) => [name, { dim, over }] as const)
   return { ...program, splits: Object.fromEntries(splits) }
 }
 
-/** The parameters of one rank of a spread model. */
+/** The parameters that one rank holds. `isWhole` is true if the model is not sharded. */
 export class ParameterShard {
   readonly whole: ParameterLayout
-  /** Of this rank's flat arrays. */
+  /** The layout of this rank's flat arrays. */
   readonly layout: ParameterLayout
   readonly isWhole: boolean
-  /** Tables that lie on disk, by name, once they have been opened. */
+  /** The open tables on disk, by name. */
   readonly tables = new Map<string, DiskTable>()
-  /** By name. */
   readonly #held: ReadonlyMap<string, Held & { readonly from: ParameterRange; readonly to: ParameterRange; readonly isFirst: boolean }>
 
   constructor(program: Program, whole: ParameterLayout, rank: number, worldSize: number) {
@@ -113,14 +112,14 @@ export class ParameterShard {
           ...each,
           from: from?.get(each.name) as ParameterRange,
           to: to?.get(each.name) as ParameterRange,
-          // What several ranks hold, the first of them contributes.
+          // If several ranks hold the same part, only the first contributes it.
           isFirst: !before.some((others) => others.some(({ name, part }) => name === each.name && part === each.part)),
         },
       ]),
     )
   }
 
-  /** Of this rank's flat arrays, without what another rank speaks for. */
+  /** The ranges in this rank's flat arrays that it contributes to the whole model. */
   get ownRanges(): readonly ParameterRange[] {
     return [...this.#held.values()].flatMap(({ to, isFirst }) => (isFirst ? [to] : []))
   }
@@ -131,12 +130,12 @@ export class ParameterShard {
     return extentOf(from.shape[0] as number, { part, of })
   }
 
-  /** Elements of a parameter that this rank holds some of. */
+  /** The full length of a parameter of which this rank holds a part. */
   wholeLengthOf(name: string): number {
     return this.#held.get(name)?.from.length ?? 0
   }
 
-  /** Takes this rank's part out of one whole parameter. */
+  /** Copies this rank's part of a whole parameter into `own`. */
   take(name: string, values: F32, own: F32): void {
     const each = this.#held.get(name)
     if (each === undefined) return
@@ -148,7 +147,7 @@ export class ParameterShard {
     })
   }
 
-  /** Puts what this rank speaks for where it belongs. @param places - Where parameters lie in `whole` */
+  /** Copies the parts that this rank contributes into `whole`. @param places - The positions of the parameters in `whole` */
   give(own: F32, whole: F32, places: readonly ParameterRange[] = this.whole.ranges): void {
     for (const from of places) {
       const each = this.#held.get(from.name)
@@ -157,14 +156,14 @@ export class ParameterShard {
     }
   }
 
-  /** into ← a stretch of one parameter, or all that lies on disk of it */
+  /** Copies a block of one parameter, or its whole shard from disk, to `into`. */
   #read(name: string, own: F32, from: number, into: F32): void {
     const table = this.tables.get(name)
     if (table) table.read(own, into)
     else into.set(own.subarray(from, from + into.length))
   }
 
-  /** Copies a flat array into another, with what lies on disk. @param room - For any one parameter */
+  /** Copies a flat array to another, including its tables on disk. @param room - Scratch that can hold any one parameter */
   copy(own: F32, into: F32, room: F32): void {
     into.set(own)
     for (const table of this.tables.values()) {
@@ -173,7 +172,7 @@ export class ParameterShard {
     }
   }
 
-  /** This rank's part with what lies on disk, as {@link putTogether} takes it. */
+  /** This rank's parameters including its tables on disk, in the form that {@link putTogether} expects. */
   handOver(own: F32): F32 {
     if (this.tables.size === 0) return own
     const layout = layoutOf(
@@ -186,13 +185,13 @@ export class ParameterShard {
     return flat
   }
 
-  /** whole ← these parameters, from the parts of all ranks. @param places - Where they lie there */
+  /** Assembles some parameters in `whole` from the parts of all ranks. @param places - Their positions in `whole` */
   *assemble(places: readonly ParameterRange[], own: F32, whole: F32, comm: Communicator): RankTask {
     const end = Math.max(0, ...places.map(({ offset, length }) => offset + length))
-    // Sums of words: those of numbers would make 0 of −0.
+    // Floating-point addition turns −0 into 0, so this code sums the bit patterns as int32.
     const words = new Int32Array(whole.buffer, whole.byteOffset, end).fill(0)
     this.give(own, whole, places)
-    // Piece by piece: transports may need as much memory as they sum at once.
+    // An all-reduce may need scratch memory of the same size, so this sums in chunks.
     for (let at = 0; at < words.length; at += wordsAtOnce) {
       const data = words.subarray(at, Math.min(words.length, at + wordsAtOnce))
       yield* wait(comm.start({ kind: 'allReduce', data, op: 'sum' }, { waitsAtOnce: true, phase: 'assemble' }))
@@ -224,20 +223,20 @@ function layoutOf(held: readonly Held[], whole: ParameterLayout): ParameterLayou
   return { ranges: [...ranges, ...frozen], length, wholeLength: offset, buckets }
 }
 
-/** How much of a dim a part has: the first ones as much as fits all, the last what is left. */
+/** The size of a part along the split dimension. All parts have the rounded-up size, except the last ones. */
 export function extentOf(extent: number, { part, of }: Pick<Held, 'part' | 'of'>): number {
   const most = Math.ceil(extent / of)
   return Math.max(0, Math.min(most, extent - part * most))
 }
 
-/** Visits the stretches of a part that are contiguous in the whole. */
+/** Visits the blocks of a part that are contiguous in the whole parameter. */
 function eachBlock(
   { from, to, dim, part, of }: { from: ParameterRange; to: ParameterRange; dim: number; part: number; of: number },
   visit: (whole: number, own: number, length: number) => void,
 ): void {
   const extent = from.shape[dim] ?? 1
   const own = extentOf(extent, { part, of })
-  // The last parts of a dim that does not go round begin behind its end.
+  // If the dimension does not divide evenly, the last parts may be empty.
   if (own === 0) return
   const outer = from.shape.slice(0, dim).reduce((product, extent) => product * extent, 1)
   const stride = from.length / outer

@@ -10,7 +10,7 @@ const model = mlp([21, 1024, 1024, 1024, 3])
 const layout = layoutParameters(model.parameters, [model.parameters.map(({ name }) => name)])
 const units = scoringUnits(evaluationGraph(model, 'cross-entropy'), layout)
 
-it('large layers are units, whose parameters lie in one place side by side', () => {
+it('each large layer is a unit, and all units share one parameter buffer', () => {
   expect(units.map(({ places }) => places.map(({ name }) => name).sort())).toEqual([1, 2, 3, 4].map((n) => [`d${n}.bias`, `d${n}.weight`]))
   expect(placeLength(units, layout)).toBe(1024 * 1024 + 1024)
   for (const { graph, places } of units) {
@@ -26,7 +26,7 @@ it('small models are one unit', () => {
   expect(scoringUnits(evaluationGraph(small, 'cross-entropy'), own)).toHaveLength(1)
 })
 
-it('what units hand on takes the place of what no unit reads any more, for as many batches as fit 64 MiB', () => {
+it('values between units reuse buffers, for as many batches as fit into 64 MiB', () => {
   const rows = 500
   const values = handedOn(units, rows, 3, () => new Float32Array(1) as never)
   expect(values).toHaveLength(3)

@@ -1,9 +1,8 @@
 /**
- * How a model is scored that no rank holds: the evaluation graph in units of neighbouring layers, whose parameters are put together one unit at a time, all in one
- * place. A unit runs on as many batches as there is room for what units hand on, and is put together once for all of them.
+ * Evaluates a model that no single rank holds. The evaluation graph is cut into units of neighbouring layers. The parameters of one unit at
+ * a time are assembled in one shared buffer. A unit then runs on as many batches as its outputs have room for.
  *
- *   unit u:   w ← all parts;   forward of batch 0, 1, …        then unit u + 1, over the same w
- *
+ *   unit u:   w ← all parts;   forward of batch 0, 1, …        then unit u + 1, in the same w
  * @packageDocumentation
  */
 import { bindShape, edgePrefix, elementCount, type Graph, parameterPrefix } from '../../graph/graph.ts'
@@ -14,16 +13,16 @@ import type { Allocate } from '../../memory/allocate.ts'
 import { type ParameterLayout, type ParameterRange, wholeLines } from '../parameters/layout.ts'
 import { unitStarts } from './unit-starts.ts'
 
-/** Layers with fewer elements in all are one unit: 4 MiB. */
+/** Layers with fewer parameters in total (4 MiB) form one unit. */
 const leastElements = 2 ** 20
 
-/** What units may hand on at once: more batches take turns. */
+/** The memory limit for the values between units. Further batches are evaluated in another round. */
 const mostBytes = 2 ** 26
 
 /** Neighbouring layers that are scored together. */
 export interface ScoringUnit {
   readonly graph: Graph
-  /** Where its parameters lie while it runs. */
+  /** The positions of its parameters in the shared buffer. */
   readonly places: readonly ParameterRange[]
 }
 
@@ -45,7 +44,7 @@ export function scoringUnits(graph: Graph, layout: ParameterLayout): readonly Sc
   })
 }
 
-/** Elements of the one place: room for every unit, and for every parameter by itself. */
+/** The length of the shared buffer. It must hold any unit, and any single parameter. */
 export function placeLength(units: readonly ScoringUnit[], { ranges }: ParameterLayout): number {
   return Math.max(
     ...ranges.map(({ length }) => length),
@@ -54,9 +53,9 @@ export function placeLength(units: readonly ScoringUnit[], { ranges }: Parameter
 }
 
 /**
- * What units hand on, by name, for each batch that is under way. Values that are never needed at the same time share a place.
- * @param rows - of a batch
- * @param batches - that a rank scores
+ * Allocates the values between units, by name, for each batch in flight. Values that are never needed at the same time share a buffer.
+ * @param rows - Rows per batch
+ * @param batches - The number of batches that a rank evaluates
  */
 export function handedOn(
   units: readonly ScoringUnit[],

@@ -7,16 +7,16 @@ import type { SharedStep } from './tensor-parallel.ts'
 import { unitStarts } from './unit-starts.ts'
 import { upTo } from '../../up-to.ts'
 
-/** Parameters with fewer elements stay whole on every rank: their parts would cost more than they spare. */
+/** Smaller parameters stay whole on every rank, because sharding them would cost more than it saves. */
 const leastElements = 256
 
-/** Who has parts: all ranks. */
+/** The name of the grouping that contains all ranks. */
 const owners = 'owners'
 
-/** What is not dealt out, and the loss. */
+/** The bucket of the parameters that are not sharded, and of the loss. */
 export const wholeBucket = 1
 
-/** A parameter that is dealt out: ranks have equal parts of its first dim, the last what is left. */
+/** A parameter that is sharded along its first dimension. The last rank's part may be smaller. */
 interface Sharded {
   readonly name: string
   readonly size: number
@@ -24,8 +24,9 @@ interface Sharded {
 }
 
 /**
- * Deals every large parameter out over all ranks, with its gradient and its state of the optimiser. The step is cut into units of neighbouring layers; the parameters of a
- * unit are gathered for its way forward and again for its way back, all into the same places, so that a rank never has more than one unit whole.
+ * Shards every large parameter over all ranks, with its gradient and its optimiser state. The step is cut into units of neighbouring
+ * layers. A unit's parameters are gathered for its forward pass and again for its backward pass. All units share the same buffers, so a
+ * rank never holds more than one whole unit.
  *
  *   unit u:   w ← gather wᵣ;   forward
  *             w ← gather wᵣ;   backward;   gᵣ ← Σ g over the ranks
@@ -48,7 +49,7 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
     groups: { [owners]: [upTo(worldSize)] },
     splits: Object.fromEntries([...sharded.keys()].map((name) => [name, { dim: 0, over: owners }])),
     step: units.flatMap(({ read, learned }, n): Instruction[] => [
-      // The last unit goes back at once: what it read is still there.
+      // The backward pass of the last unit directly follows its forward pass, so its parameters are still there.
       ...(isSame(read, units[n - 1]?.read) ? [] : read).map(
         ({ name: parameter, lengths }, i) =>
           ({ do: 'allGather', from: 'parameters', parameter, into: weightAt(i), lengths, over: owners }) as const,
@@ -65,11 +66,14 @@ export function shardParameters({ graph: given, model, worldSize, backwardOrder 
 const isSame = (read: readonly Sharded[], before: readonly Sharded[] = []): boolean =>
   read.length === before.length && read.every((each, i) => each === before[i])
 
-/** Places that units share, each as large as the largest parameter that comes there. */
+/** The buffers that units share. Each is as large as the largest parameter that uses it. */
 const weightAt = (i: number): string => `${edgePrefix}weight ${i}`
 const errorAt = (i: number): string => `${edgePrefix}gradient ${i}`
 
-/** A piece that reads dealt parameters, and writes their gradients, in the places that units share: the largest first. */
+/**
+ * Rewrites a subgraph to read sharded parameters from the shared buffers, and to write their gradients there. The largest parameter gets
+ * the first buffer.
+ */
 function withWholeParameters(graph: Graph, sharded: ReadonlyMap<string, Sharded>) {
   const among = (prefix: string, values: readonly { readonly name: string }[]): Sharded[] =>
     values

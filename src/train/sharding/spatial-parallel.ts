@@ -1,5 +1,6 @@
 /**
- * Images that ranks share in slabs: the step of a model in pieces, between which neighbours hand each other the edges of what they have.
+ * Spatial parallelism: each rank holds a slab of every image. The step is cut into subgraphs, between which neighbours exchange the borders
+ * of their slabs.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -16,9 +17,9 @@ import { type Instruction, on } from '../program/program.ts'
 import { amongRanks, neighbours, type SharedStep } from './tensor-parallel.ts'
 
 /**
- * The step of ranks that share the images of their rows: groups of so many, one after the other. What each finds of the loss and of every
- * gradient is its part of a sum over all ranks.
- * @throws {ConfigError} when the model has nothing that can be shared so
+ * The step for groups of `ranks` consecutive ranks that share their images. Each rank's loss and gradients are its part of a sum over all
+ * ranks.
+ * @throws {ConfigError} if the model has no convolution that can be split in this way
  */
 export function splitImages({ model, loss = 'cross-entropy', worldSize, reproducible }: BuildContext, ranks: number): SharedStep {
   const { name, graph, parameters, inputs } = model as Model
@@ -27,7 +28,7 @@ export function splitImages({ model, loss = 'cross-entropy', worldSize, reproduc
   const slabs = extent > 0 && extent % ranks === 0 ? onSlabs(graph, image.name, ranks) : undefined
   if (!slabs?.convolutions)
     throw new ConfigError(
-      `slabs: ${name} has no convolution that ${ranks} ranks can share in space — expected images with a multiple of ${ranks} rows (planes, in 3-D), and padding that keeps them or leaves as many as the stride says`,
+      `slabs: ${name} has no convolution that ${ranks} ranks can share in space — expected images with a multiple of ${ranks} rows (planes, in 3-D), and padding that keeps this size or divides it by the stride`,
     )
   const training = trainingGraph({ name, graph: slabs.graph, parameters }, loss)
   const { graphs, exchanges } = atExchanges(withSlabStatistics(sharedLoss(training, ranks), slabs.parts, ranks))
@@ -63,7 +64,7 @@ function slabOf({ name, shape, dtype }: GraphInput, part: number, ranks: number)
   return builder.build()
 }
 
-/** All ranks that share images compute the same loss: each counts its share of it, and so of every gradient that comes of it. */
+/** All ranks that share an image compute the same loss. So each divides it, and thereby its gradients, by their number. */
 function sharedLoss(graph: Graph, ranks: number): Graph {
   const id = `#${1 + Math.max(...graph.nodes.map((node) => Number(node.id.slice(1))))}`
   const divisor = { id, op: 'scale', inputs: ['divisor'], attrs: { factor: ranks }, shape: [], dtype: 'float32' } as const

@@ -13,7 +13,7 @@ const shared = (model: Model, stages: number) => {
   return stagesOf(context, stages, { firstRanks: 2 })
 }
 
-it('ranks of the first stage hand on their rows, the next takes them side by side', () => {
+it('the ranks of a shared first stage send their rows, and the next stage concatenates them', () => {
   const { forward } = shared(mlp([4, 5, 3]), 2)
   const parts = (stage: number, replica = 0) =>
     forward(stage, { replica }).flatMap((each) => ('part' in each && each.do !== 'run' ? [each.part] : []))
@@ -27,13 +27,13 @@ it('ranks of the first stage hand on their rows, the next takes them side by sid
   ])
 })
 
-it('what is not cut by rows keeps ranks from sharing a stage', () => {
+it('rejects a shared first stage whose outputs cannot be split by rows', () => {
   expect(() => shared(lstmLm({ vocabulary: 20, width: 8, steps: 4 }), 3)).toThrow(/cannot share the first stage .* more than rows/)
   const same = albert({ vocabulary: 20, steps: 8, embedding: 8, width: 16, layers: 3, heads: 2, segments: 0, classes: 3 })
   expect(() => shared(same, 2)).toThrow(/more than rows/)
 })
 
-it('stages of one rank pass nothing on, and a value comes to a rank once', () => {
+it('stages on the same rank send nothing, and a rank receives each value once', () => {
   const context = buildContext(mlp([4, 5, 5, 3]), 'cross-entropy', 7, { worldSize: 2, steps: 8, evaluateEvery: 4, reproducible: true })
   const whole = cut(context.graph as Graph, ['d2', 'd3'])
   const messages = (rankOf: (stage: number) => number) => {

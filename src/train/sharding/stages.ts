@@ -1,5 +1,6 @@
 /**
- * A model that is cut by layers: its pieces, and what one stage does for one batch. Who is where, and in which order, is up to the system.
+ * Cuts a model into pipeline stages, and gives the instructions of one stage for one batch. The system decides the schedule and which rank
+ * runs which stage.
  * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
@@ -14,9 +15,9 @@ import { upTo } from '../../up-to.ts'
 
 type Instruction = Exclude<Any, Loop>
 
-/** How a stage runs: on which frame, with which weights, and whether it adds to what other batches left. */
+/** How a stage runs: on which frame, with which weights, and whether it accumulates gradients. */
 export interface How {
-  /** Which of the ranks that share the stage (default the first). */
+  /** The index among the workers that share the stage (default: 0). */
   readonly replica?: number
   readonly ago?: number
   readonly weights?: string
@@ -26,26 +27,26 @@ export interface How {
 /** The stages of a model. */
 export interface Stages {
   readonly pieces: Readonly<Record<string, Graph>>
-  /** Receives what stage `k` reads, runs it forward, hands on what others read. */
+  /** Receives the inputs of stage `k`, runs its forward pass, and sends its outputs. */
   forward(k: number, how?: How): Instruction[]
   backward(k: number, how?: How): Instruction[]
 }
 
 /** How a model is cut. */
 export interface StagesOptions {
-  /** Stages that compute their activations again going backward (default `never`). */
+  /** Which stages recompute their activations in the backward pass (default: `never`). */
   readonly recompute?: RematPolicy | 'never'
-  /** Who runs a stage (default: ranks in the order of their stages). */
+  /** The rank that runs a stage (default: ranks in the order of their stages). */
   rankOf?(stage: number): number
-  /** Ranks that share the rows of the first stage, from `rankOf(0)` on (default 1). */
+  /** The number of workers that share the rows of the first stage, beginning at `rankOf(0)` (default: 1). */
   readonly firstRanks?: number
-  /** How much is computed while one byte travels: see `balance`. */
+  /** The floating-point operations that take as long as sending one byte; see `balance`. */
   readonly operationsPerByte?: number
 }
 
 /**
- * Cuts the model of a build into stages that take about the same time, where little travels.
- * @throws {ConfigError} when the model has fewer layers than stages
+ * Cuts a model into stages that take about the same time and exchange little data.
+ * @throws {ConfigError} if the model has fewer layers than stages
  */
 export function stagesOf(context: BuildContext, count: number, options: StagesOptions = {}): Stages {
   const { recompute = 'never', operationsPerByte, firstRanks = 1 } = options
@@ -62,7 +63,7 @@ export function stagesOf(context: BuildContext, count: number, options: StagesOp
   return passingOn(rowByRow(cutModel), rankOf, rows)
 }
 
-/** @throws {ConfigError} where a rank of several would not have its rows in one piece: steps of time come first, or parameters travel */
+/** @throws {ConfigError} if a value that enters or leaves the first stage does not have the batch as its first dimension */
 function requireRowsFirst({ segments, edges }: Cut, model: string): void {
   const passed = new Set(edges.filter((edge) => edge.kind !== 'stash' && passesFirst(edge)).map(({ name }) => name))
   const values = segments.flatMap(({ graph }) => graph.outputs).filter(({ name }) => passed.has(name))
@@ -74,7 +75,7 @@ function requireRowsFirst({ segments, edges }: Cut, model: string): void {
 
 const passesFirst = ({ source, destinations }: Boundary): boolean => source === 0 || destinations.includes(0)
 
-/** What the first stage hands on or gets, stored row after row, so that ranks can have some of the rows. */
+/** Stores the values that enter or leave the first stage in row-major order, so that they can be split by rows. */
 function rowByRow({ segments, edges }: Cut): Cut {
   const names = new Set(edges.filter(passesFirst).map(({ name }) => name))
   const plain = ({ layouts = {}, ...graph }: Graph): Graph => ({
@@ -98,18 +99,18 @@ interface Passed {
 }
 
 /**
- * The stages of a model that has been cut: each receives what it reads and hands on what others read.
- * @param shares - Rows of each rank of the first stage, where several share it
+ * Builds the instructions for the stages of a cut model, including their sends and receives.
+ * @param shares - The rows of each rank of the first stage, if several share it
  */
 export function passingOn({ segments, edges }: Cut, rankOf = (stage: number): number => stage, shares: readonly Rows[] = []): Stages {
   const nameOf = (direction: string, stage: number) => `${direction} ${stage}`
-  // Where everything is frozen there is nothing to do going backward.
+  // A stage whose parameters are all frozen has no backward pass.
   const pieces = Object.fromEntries(
     segments.flatMap(({ graph: piece, stage, direction }) => (piece.outputs.length > 0 ? [[nameOf(direction, stage), piece]] : [])),
   )
   const others = [...new Set(segments.map(({ stage }) => stage))]
   const isShared = (stage: number): boolean => stage === 0 && shares.length > 1
-  /** Whether a value is sent to a stage: not where an earlier one of its rank has it already. */
+  /** Whether a value must be sent to a stage. It need not if an earlier stage on the same rank has it. */
   const travels = ({ kind, source, destinations }: Boundary, to: number): boolean => {
     if (!destinations.includes(to)) return false
     const there = [source, ...destinations.filter((stage) => (kind === 'error' ? stage > to : stage < to))]
@@ -118,14 +119,14 @@ export function passingOn({ segments, edges }: Cut, rankOf = (stage: number): nu
   const pass = (direction: Direction, kind: Boundary['kind'], stage: number, { replica = 0, ...how }: How): Instruction[] => {
     const ago = how.ago ? { ago: how.ago } : {}
     const own = isShared(stage) ? { part: replica, of: shares.length } : {}
-    /** What goes from one stage to another, with the rank at the other end: row by row where either has some of them only. */
+    /** The values that pass between two stages, and the rank at the other end. They are split by rows if either stage is shared. */
     const between = (from: number, to: number, other: number): Passed[] => {
       const passed = edges.filter((edge) => edge.kind === kind && edge.source === from && travels(edge, to))
       if (!isShared(stage) && !isShared(other))
         return passed.length > 0 ? [{ values: passed.map(({ name }) => name), rank: rankOf(other) }] : []
       return passed.flatMap(({ name, elementsPerSample: width }) => {
         const part = ({ start, end }: Rows, first = 0): readonly [number, number] => [width * (start - first), width * (end - first)]
-        // A rank of several has its rows at the beginning.
+        // A rank that shares a stage keeps its rows at the start of its buffer.
         if (isShared(stage)) return { values: [name], rank: rankOf(other), part: part(shares[replica]!, shares[replica]!.start) }
         return shares.map((rows, i): Passed => ({ values: [name], rank: rankOf(other) + i, part: part(rows) }))
       })

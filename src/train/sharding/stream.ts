@@ -9,9 +9,9 @@ import type { Stages } from './stages.ts'
 export const stageGroup = 'stage'
 
 /**
- * Hardly anybody waits: what the ranks of `count` stages do for `steps` batches where each but the first learns from the last `entries` that the one before has
- * written. Nothing comes back.
- * @throws {ConfigError} when a stage reads more than the one before hands on
+ * The instructions of `count` stages for `steps` batches, without a backward pass between stages. Each later stage trains on the last
+ * `entries` outputs of the stage before it, so stages rarely wait.
+ * @throws {ConfigError} if a stage reads from any stage but its predecessor
  */
 export function withReplays(
   { forward }: Stages,
@@ -24,7 +24,7 @@ export function withReplays(
     const received = pass.flatMap((each) => (each.do === 'recv' ? [each] : []))
     if (received.some(({ from }) => from !== k - 1))
       throw new ConfigError(
-        `stages: stage ${k + 1} reads what several others compute — expected one that reads the one before (choose fewer workers)`,
+        `stages: stage ${k + 1} reads from several stages — expected it to read only from the previous one (choose fewer workers)`,
       )
     const replays = k === 0 ? {} : { replays: { values: received.flatMap(({ values }) => values), from: k - 1, entries, uses } }
     return on(
@@ -45,11 +45,11 @@ export function withReplays(
 
 /** How whole batches stream through stages. */
 export interface Flow {
-  /** Batches that stage `k` has begun when the first one comes back. */
+  /** The number of batches that stage `k` starts before its first backward pass. */
   inFlight(k: number): number
-  /** What comes before a forward or backward pass, and which weights it reads (default: the latest). */
+  /** The array of weights that the passes read (default: the current parameters). */
   readonly weights?: string
-  /** Ranks that share the rows of the first stage and sum its gradients, before those of the others (default 1). */
+  /** The number of ranks that share the rows of the first stage and sum its gradients. They are the first ranks (default: 1). */
   readonly firstRanks?: number
   readonly algorithm?: AllReduceAlgorithm
   beforeForward?(k: number): readonly Instruction[]
@@ -57,8 +57,7 @@ export interface Flow {
 }
 
 /**
- * One forward, one backward: what the ranks of `count` stages do for `steps` batches, from empty to empty, with an update after every
- * backward pass.
+ * The 1F1B schedule of `count` stages for `steps` batches, from an empty pipeline to an empty one. An update follows every backward pass.
  */
 export function oneForwardOneBackward({ forward, backward }: Stages, count: number, steps: number, flow: Flow): Instruction[] {
   const { firstRanks = 1 } = flow

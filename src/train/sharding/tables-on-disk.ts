@@ -9,20 +9,20 @@ import type { SharedStep } from './tensor-parallel.ts'
 import { passesOverZeros } from '../parameters/update-rule.ts'
 import type { DiskSpec } from '../disk/disk-table.ts'
 
-/** How tables lie on disk. */
+/** The options for tables on disk. */
 export interface DiskOptions {
-  /** Share of its blocks that a rank keeps in memory. */
+  /** The fraction of its blocks that a rank caches in memory. */
   readonly cache: number
   readonly blockBytes: number
-  /** Rows that batches read together in the same blocks, or any. */
+  /** `together` puts rows that batches read together into the same blocks; `hash` places them randomly. */
   readonly layout: 'together' | 'hash'
-  /** Batches that the layout looks at before the first step. */
+  /** The number of batches that are inspected before the first step to choose the layout. */
   readonly batches: number
 }
 
 /**
- * Has ranks keep the tables on disk that are dealt out over them.
- * @throws {ConfigError} for an optimiser that changes rows which no batch reads in a way that they cannot make up for
+ * Stores the sharded tables on disk.
+ * @throws {ConfigError} if the optimiser changes unused rows in a way that cannot be applied later
  */
 export function onDisk(context: BuildContext, dealt: SharedStep, options: DiskOptions): Pick<Program, 'setup' | 'splits'> {
   const { model, optimizer, globalBatchSize = 1 } = context
@@ -39,8 +39,8 @@ export function onDisk(context: BuildContext, dealt: SharedStep, options: DiskOp
 }
 
 /**
- * Rows that no batch reads must be able to stay where they are: nothing happens to them, or they shrink by a factor that is known later,
- * too.
+ * Checks that unused rows can stay on disk. The optimiser must leave them unchanged, or only scale them by a factor that can be applied
+ * later.
  */
 function requireRest(optimizer: OptimizerSpec, { name, decay }: ParameterSpec): void {
   const onlyShrinks = optimizer.kind === 'sgd' && optimizer.momentum === 0
@@ -50,7 +50,7 @@ function requireRest(optimizer: OptimizerSpec, { name, decay }: ParameterSpec): 
   )
 }
 
-/** @param read - Rows that one step reads, those that it reads twice counted twice */
+/** @param read - The number of rows that one step reads, including repeats */
 function diskSpec({ shape }: ParameterSpec, read: number, { optimizer, worldSize }: BuildContext, options: DiskOptions): DiskSpec {
   const [all, width] = shape as readonly [number, number]
   const rows = Math.ceil(all / worldSize)
@@ -60,7 +60,7 @@ function diskSpec({ shape }: ParameterSpec, read: number, { optimizer, worldSize
   return { rowsAtOnce: Math.min(rows, read), rowsPerBlock, blocksKept }
 }
 
-/** Finds out which rows the next batches read, and gives all rows their places. */
+/** The setup that finds out which rows the next batches read, and arranges the files accordingly. */
 function placeRows(step: readonly Instruction[], { layout, batches }: DiskOptions): Instruction[] {
   const runs = step.filter((each) => 'do' in each && each.do === 'run')
   // Rows that depend on those of another table are not known ahead.

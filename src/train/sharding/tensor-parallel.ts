@@ -1,5 +1,6 @@
 /**
- * A model whose layers are dealt out over ranks: its step in pieces, between which ranks sum what they have.
+ * Tensor parallelism: the layers of a model are split over ranks. The step is cut into subgraphs, between which the ranks sum or gather
+ * their results.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -15,26 +16,28 @@ import { applyUpdate, type BuildContext, ownAllReduce, trainingProgram } from '.
 import { type Instruction, on, type Program } from '../program/program.ts'
 import { upTo } from '../../up-to.ts'
 
-/** A step of a model that ranks compute together, with what its Program declares. */
+/** A step that several ranks compute together, and the declarations that its Program needs. */
 export interface SharedStep extends Pick<Program, 'pieces' | 'splits' | 'groups' | 'buckets'> {
   readonly step: readonly Instruction[]
-  /** The bucket of parameters whose gradients are of a rank's own rows, parts of a sum (absent: none are). */
+  /** The bucket whose gradients cover only a rank's own rows and still need an all-reduce, if there is one. */
   readonly ownRowsBucket?: number
 }
 
-/** How a model is shared. */
+/** How a model is split. */
 export interface SplitOptions {
-  /** Ranks that share one: groups of so many, one after the other (default: all ranks). */
+  /** The number of consecutive ranks that share one replica (default: all ranks). */
   readonly ranks?: number
-  /** `by channels`: convolutions are shared as dense layers are. `by rows`: only dense layers are, and what comes before them sees a rank's own rows. */
+  /**
+   * `by channels` splits convolutions like dense layers. `by rows` splits only dense layers, and the layers before them are data-parallel.
+   */
   readonly convolutions?: 'by channels' | 'by rows'
-  /** `by columns`: ranks share tables and the layers that read them, nothing else; what follows sees a rank's own rows (default `whole`). */
+  /** `by columns` splits only the tables and the layers that read them, and the later layers are data-parallel (default: `whole`). */
   readonly tables?: 'whole' | 'by columns'
-  /** What ranks exchange: sums behind every second layer (default), or the parts of what a layer needs whole, before it. */
+  /** `sums` all-reduces after every second layer (default). `parts` gathers the input of each layer that needs all of it. */
   readonly exchange?: 'sums' | 'parts'
 }
 
-/** Ranks share every pair of layers that can be shared. @throws {ConfigError} when there is none */
+/** Splits every suitable pair of layers over the ranks. @throws {ConfigError} if there is none */
 export function splitLayers(
   context: BuildContext,
   { ranks = context.worldSize, convolutions = 'by channels', tables = 'whole', exchange = 'sums' }: SplitOptions = {},
@@ -52,7 +55,7 @@ export function splitLayers(
   if (plan.layers.size === 0) {
     if (byColumns)
       throw new ConfigError(
-        `layers: ${whole.name} has no table that ranks can share — expected an embedding whose columns are a multiple of ${ranks}, filled up with zeros, and a dense layer behind it (tutti plan says what takes other networks)`,
+        `layers: ${whole.name} has no table that ranks can share — expected an embedding whose columns are a multiple of ${ranks} (pad it with zeros), followed by a dense layer (find another system with: tutti plan)`,
       )
     throw new ConfigError(
       `layers: ${whole.name} has no two ${byRows ? 'dense ' : ''}layers in a row that ranks can share — expected ${byRows ? 'such' : 'dense layers or convolutions'}, the first with a multiple of ${ranks} units`,
@@ -70,7 +73,7 @@ export function splitLayers(
     pieces: Object.fromEntries(graphs.map((piece, n) => [`piece ${n}`, piece])),
     splits: Object.fromEntries([...plan.parameters].map(([name, dim]) => [name.replace(parameterPrefix, ''), { dim, over }])),
     groups: { [over]: neighbours(worldSize, ranks) },
-    // The loss is summed with the last bucket, where each rank has that of its own rows.
+    // The loss is summed with the last bucket, so that bucket is data-parallel exactly if the loss is.
     ...(byRows
       ? { buckets: [backwardOrder.filter(isOfOwnRows), backwardOrder.filter((name) => !isOfOwnRows(name))], ownRowsBucket: 0 }
       : {}),
@@ -84,17 +87,17 @@ export function splitLayers(
   }
 }
 
-/** Groups of so many ranks, one after the other. */
+/** Splits the world into groups of `ranks` consecutive ranks. */
 export function neighbours(worldSize: number, ranks: number): number[][] {
   return upTo(worldSize / ranks).map((group) => upTo(ranks).map((rank) => group * ranks + rank))
 }
 
-/** An exchange between two pieces, as the ranks of a group make it. */
+/** The instruction for an exchange between two subgraphs within a group. */
 export function amongRanks(exchange: Exchange, over: string, algorithm: AllReduceAlgorithm): Instruction {
   return exchange.do === 'allReduce' ? { ...exchange, over, algorithm } : { ...exchange, over }
 }
 
-/** Ranks read the same rows and share the layers. */
+/** A Program in which all ranks read the same rows and split the layers. */
 export function sharedLayersProgram(context: BuildContext, options?: SplitOptions): Program {
   const { step, ownRowsBucket: bucket, ...spread } = splitLayers(context, options)
   const algorithm = ownAllReduce(context.reproducible)
@@ -109,7 +112,7 @@ export function sharedLayersProgram(context: BuildContext, options?: SplitOption
   )
 }
 
-/** What each of the ranks has of a model: the same graph on parts of the parameters, with the sums in which they meet. */
+/** The model of one rank: the same graph on shards of the parameters, with nodes for the exchanges. */
 function partOf(
   { name, inputs, graph, parameters }: Model,
   { layers, values, parameters: cut }: SplitPlan,
@@ -120,7 +123,7 @@ function partOf(
   const builder = new GraphBuilder()
   const made = new Map<string, Value>()
   for (const input of graph.inputs) made.set(input.name, builder.input(input.name, part(input.shape, cut.get(input.name)), input.dtype))
-  /** What several layers read is one value for all of them, so their errors are summed at once. */
+  /** An input of several layers is one shared value, so that its gradients need only one all-reduce. */
   const shared = new Map<string, Value>()
   const sourceOf = new Map(
     graph.nodes.flatMap(({ id, op, inputs: [x], shape }) => (op === 'reshape' ? [[id, `${x} ${shape.join()}`]] : [])),
@@ -131,7 +134,7 @@ function partOf(
     return node.op === 'conv' && values.has(node.id) ? { ...node.attrs, groups: node.attrs.groups / ranks } : node.attrs
   }
   const before = graph.nodes.slice(0, byRows ? graph.nodes.findIndex(({ id }) => layers.has(id)) : 0)
-  // Where nothing is learned before them, every rank reads all rows as they are.
+  // If no trainable layer comes before the split ones, every rank simply reads all rows.
   const learns = before.some(({ inputs }) => inputs.some((id) => id.startsWith(parameterPrefix)))
   const ofOwnRows = new Set(learns ? before.map(({ id }) => id) : [])
   for (const node of graph.nodes) {

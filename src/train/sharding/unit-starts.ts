@@ -1,9 +1,9 @@
 import { type Graph, parameterPrefix } from '../../graph/graph.ts'
 
 /**
- * Layers that units of a model begin with, but for the first: neighbouring layers stay together while they are no larger than the largest.
- * @param parameters - Elements by name; others do not count
- * @param least - Elements that are not worth a unit
+ * Groups neighbouring layers into units that are no larger than the largest layer. Returns the first layer of each unit but the first.
+ * @param parameters - The sizes of the parameters that count, by name
+ * @param least - A unit may always be this large
  */
 export function unitStarts(graph: Graph, parameters: ReadonlyMap<string, number>, least = 0): string[] {
   const sizes = new Map<string, number>()

@@ -11,7 +11,7 @@ import type { BatchBuffers } from '../buffers/buffers.ts'
 import { placeOf, visibleRows } from '../rows/row-window.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
-/** Where on the run a score belongs. */
+/** The point in a run that a score belongs to. */
 export interface Moment {
   readonly step: number
   readonly epoch: number
@@ -19,29 +19,29 @@ export interface Moment {
   readonly time: number
 }
 
-/** Best score so far and how long ago it was: goes into checkpoints. */
+/** The best score so far, its step, and the evaluations since then. Checkpoints save it. */
 export interface ScoreState {
   best: number | undefined
   bestStep: number
   sinceBest: number
 }
 
-/** What the score buffer of a rank says of its best score: in memory, where a process that lost its ranks still finds it. */
+/** Reads the best score from a rank's score buffer. It is kept in the segment, so that it survives the loss of the rank's thread. */
 export function readScoreState(score: Float64Array): ScoreState {
   const [best, bestStep, sinceBest] = score as unknown as [number, number, number]
   return { best: bestStep === 0 ? undefined : best, bestStep, sinceBest }
 }
 
 /**
- * Scores parameters on the evaluation rows, shared out over the ranks: every rank learns the same numbers, so every rank takes the same
- * decision about early stopping. Off the train clock.
+ * Scores parameters on the evaluation rows, which the ranks share. All ranks get the same score, so all make the same decision about early
+ * stopping. Evaluations are not on the train clock.
  */
 export class Evaluator {
   readonly #parts: TrainerParts
   readonly #kernels: Kernels
   readonly #snapshots: { readonly moment: Moment; readonly parameters: Float32Array }[] = []
   #lastStep = -1
-  /** Step of the checkpoint that the run goes on from: a score of it once more is no further one without progress. */
+  /** The step of the checkpoint that the run resumed from. Scoring that step again does not count against `patience`. */
   resumedAt = -1
 
   constructor(parts: TrainerParts, kernels: Kernels) {
@@ -81,7 +81,7 @@ export class Evaluator {
       if (rank.rank !== 0) return
       const parameters = buffers.parameters.slice()
       const { store } = this.#parts
-      // What a rank holds between two pulls is its own.
+      // If the server has its own rule, a rank's replica drifts between pulls, so this copies the server's parameters.
       if (store && job.program.store?.rule) yield* store.snapshot({ parameters, slots: [], clocks: new Int32Array(rank.worldSize) })
       this.#snapshots.push({ moment, parameters })
       return
@@ -97,8 +97,8 @@ export class Evaluator {
   }
 
   /**
-   * Scores the result of a run that was judged by validation rows on the test rows, once: rank 0's final parameters for all ranks, or the
-   * parts of all.
+   * Scores the final model on the test rows, once, if the run used validation rows. It uses rank 0's parameters, or the shards of all
+   * ranks.
    */
   *scoreTest(parameters: F32, moment: Moment): RankTask {
     const { test, held, buffers } = this.#parts
@@ -107,7 +107,7 @@ export class Evaluator {
     yield* this.#measure(held.isWhole ? buffers.scored : parameters, test, 'test', moment)
   }
 
-  /** Scores what `snapshot` copied: rank 0 hands each copy to all. */
+  /** Scores the copies that `snapshot` made. Rank 0 broadcasts each one. */
   *scoreSnapshots(): RankTask {
     if (this.#parts.scored === undefined) return
     const { buffers, rank } = this.#parts
@@ -123,7 +123,7 @@ export class Evaluator {
     this.#snapshots.length = 0
   }
 
-  /** Rank 0's `parameters` into `scored` on every rank; those that are frozen, each has. */
+  /** Broadcasts rank 0's `parameters` into `scored`. Every rank already has the frozen ones. */
   *#share(parameters: Float32Array | undefined): RankTask {
     const { buffers, rank, job } = this.#parts
     buffers.scored.set(rank.rank === 0 && parameters ? parameters : buffers.parameters)
@@ -131,7 +131,7 @@ export class Evaluator {
     yield* wait(rank.comm.start({ kind: 'broadcast', data, root: 0 }, { waitsAtOnce: true, phase: 'evaluate' }))
   }
 
-  /** @param parameters - The replica or `buffers.scored`; of a model that is spread this rank's part */
+  /** @param parameters - The replica, `buffers.scored`, or this rank's shard */
   *#score(parameters: F32, moment: Moment): RankTask {
     const { buffers, scored, job } = this.#parts
     if (scored === undefined) return
@@ -144,7 +144,7 @@ export class Evaluator {
     } else if (moment.step !== this.resumedAt) this.state = { ...state, best, sinceBest: sinceBest + 1 }
   }
 
-  /** Loss and metric over `rows`, each rank its share of them. */
+  /** Computes the loss and the metric over `rows`. Each rank evaluates its block. */
   *#measure(parameters: F32, rows: PlacedRows, split: 'validation' | 'test', moment: Moment): RankTask<number> {
     const { rank, buffers, staging, scoring, carried, job, held } = this.#parts
     const { evaluation } = staging
@@ -154,7 +154,7 @@ export class Evaluator {
     const sums = buffers.sums.fill(0)
     const tallies = sums.subarray(2)
     const { units, batchesAtOnce } = scoring
-    // Ranks put units together at the same time, also for a last batch that some of them do not have.
+    // Assembling a unit is a collective, so all ranks loop equally often, even if some have no last batch.
     const numBatches = Math.ceil(Math.ceil(rows.rows / rank.worldSize) / size)
     for (let begun = 0; begun < numBatches; begun += batchesAtOnce) {
       for (const unit of units) {
@@ -182,7 +182,7 @@ export class Evaluator {
     return metric
   }
 
-  /** The rows from `first` on, the last batch filled up with rows that do not count. */
+  /** Loads a batch beginning at row `first`. The last batch is padded with rows of weight 0. */
   #gather(rows: PlacedRows, batch: BatchBuffers, first: number, end: number): void {
     const place = placeOf(rows, first, Math.min(end, first + batch.rows.length), end)
     for (let i = 0; i < batch.rows.length; i++) {

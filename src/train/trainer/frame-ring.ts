@@ -6,14 +6,14 @@ import type { Batch } from '../program/instructions/batches.ts'
 import { fillMasks, type MaskBuffer } from '../buffers/masks.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
-/** The frames of one rank at work: which of them was begun last, and what lies in it. */
+/** The frames of one rank, which are reused in turn. */
 export class FrameRing {
   readonly #parts: TrainerParts
   readonly #kernels: Kernels
   #last = 0
-  /** Number of the batch that was begun last, from 0. */
+  /** The number of the current batch, from 0. */
   number = 0
-  /** Which part of its global batch the last frame is, by what its loss counts. */
+  /** The current frame's fraction of the global batch, by loss weight. */
   share = 1
 
   constructor(parts: TrainerParts, kernels: Kernels) {
@@ -21,7 +21,7 @@ export class FrameRing {
     this.#kernels = kernels
   }
 
-  /** Fills the next frame, over the oldest one, with the rows of a step. */
+  /** Loads the rows of a step into the oldest frame. */
   begin({ part, of, ahead = 0 }: Batch, step: number): void {
     this.#last = this.at(-1)
     const { carried, divisor, masks, dataKernels, sources, job, rank } = this.#parts
@@ -35,13 +35,13 @@ export class FrameRing {
     fillMasks(masks[this.#last] as readonly MaskBuffer[], dataKernels, job.seed, this.number, this.batch.rows)
   }
 
-  /** Number of the frame that was begun so many batches ago. */
+  /** The index of the frame that was begun `ago` batches before the current one. */
   at(ago = 0): number {
     const { length } = this.#parts.frames
     return (this.#last + length - ago) % length
   }
 
-  /** Rows of the frame that was begun last. */
+  /** The batch of the current frame. */
   get batch(): BatchBuffers {
     return this.#parts.staging.train[this.#last] as BatchBuffers
   }

@@ -4,7 +4,7 @@ import type { ParameterShard } from '../sharding/parameter-shard.ts'
 import type { TrainJob } from '../job/job.ts'
 import { DiskTable } from '../disk/disk-table.ts'
 
-/** Opens what a rank keeps on disk of its part of a model. @param job - With the layout of this rank's flat arrays */
+/** Opens the tables that a rank keeps on disk. @param job - Has the layout of this rank's flat arrays */
 export function openTables({ program, layout, optimizer }: TrainJob, held: ParameterShard, buffers: TrainBuffers): void {
   const { parameters, slots, best, blocks } = buffers
   for (const range of layout.ranges) {

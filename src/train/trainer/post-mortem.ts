@@ -11,15 +11,15 @@ import { isSavedFromMemory, manifest, namedTensors } from './saver.ts'
 import { upTo } from '../../up-to.ts'
 
 /**
- * A peer was lost and the rank threads can no longer run: the lowest surviving rank's control thread writes the last committed step from memory, where
- * {@link isSavedFromMemory} allows it.
+ * Saves a checkpoint after a worker was lost and the rank threads can no longer run. The control thread of the lowest surviving rank writes
+ * the last committed step from memory, if {@link isSavedFromMemory} allows it.
  */
 export function saveFromMemory(job: TrainJob, process: LostProcess, error: ErrorJSON): void {
   const { checkpoint } = job
   if (
     checkpoint === undefined ||
     !isSavedFromMemory(job, process.worldSize) ||
-    // Who was writing has left a replica of all ranks half done.
+    // A rank that was lost during an update may have left the shared replica half written.
     (job.sharesReplica && process.ranks.length < process.worldSize)
   )
     return

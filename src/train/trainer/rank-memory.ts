@@ -1,5 +1,6 @@
 /**
- * What one rank lays out, and where: the same calls count bytes before the start, allocate on the rank, and find the arrays again in the thread beside it.
+ * The memory layout of one rank. The same functions count the bytes before the start, allocate on the rank, and find the arrays again in
+ * its service thread.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -28,7 +29,7 @@ import { handedOn, placeLength } from '../sharding/scoring-units.ts'
 import { shardMemory } from '../parameter-server/served-store.ts'
 import { type PassiveStoreMemory, passiveStoreMemory } from '../parameter-server/store.ts'
 
-/** Whether a thread beside the rank sums buckets or answers for a store. */
+/** Whether the rank needs a service thread, to sum buckets or to serve a shard of the parameter server. */
 export function needsService(job: TrainJob, sharesMemory: boolean): boolean {
   if (job.sumsBeside)
     for (const instruction of walk(job.program.body)) if (instruction.do === 'allReduce' && instruction.overlap) return true
@@ -47,7 +48,7 @@ function rowShape({ model, rows, validation, test, loss }: TrainJob): RowShape {
   }
 }
 
-/** In the data segment. */
+/** Allocates a rank's batches in the data segment. */
 export function layOutStaging(job: TrainJob, rank: number, worldSize: number, allocate: Allocate) {
   const rows = frameRows(job, worldSize, rank)
   const [input] = Object.values(job.model.inputs)
@@ -57,7 +58,7 @@ export function layOutStaging(job: TrainJob, rank: number, worldSize: number, al
   return { staging, masks: staging.train.map(() => maskBuffers(job, rows, allocate, rank)), augmentation }
 }
 
-/** The flat arrays of a rank, and what it needs to score with them. */
+/** Allocates the flat arrays of a rank, and its buffers for evaluation. */
 export function layOutFlat(whole: TrainJob, rank: number, worldSize: number, allocate: Allocate) {
   const { layout } = new ParameterShard(whole.program, whole.layout, rank, worldSize)
   const { scoringUnits: units } = whole
@@ -69,7 +70,7 @@ export function layOutFlat(whole: TrainJob, rank: number, worldSize: number, all
   return { job, buffers, handedOn: handedOn(units, rows, Math.ceil(evaluationRows / worldSize / rows), allocate) }
 }
 
-/** In the model segment, for the rank alone. */
+/** Allocates everything that belongs to one rank in the model segment. */
 export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sharesMemory: boolean, allocate: Allocate) {
   const { job, ...flat } = layOutFlat(whole, rank, worldSize, allocate)
   const { layout } = job
@@ -87,7 +88,7 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
   return { ...flat, frames, letters, coded, overlapWords: queue, carried, shard }
 }
 
-/** In the model segment, for all ranks of the process: a store, or one replica. */
+/** Allocates what all ranks of a process share in the model segment: a parameter server, or one replica. */
 export function layOutShared(job: TrainJob, worldSize: number, sharesMemory: boolean, allocate: Allocate): SharedMemory {
   if (job.program.store && sharesMemory) return { store: passiveStoreMemory(allocate, job, worldSize) }
   return job.sharesReplica ? { replica: replicaBuffers(job, allocate) } : {}

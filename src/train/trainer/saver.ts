@@ -32,12 +32,15 @@ import { retired, type StoreState } from '../parameter-server/store.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 import { makeStoreSlots, storeRule } from '../parameter-server/store-rule.ts'
 
-/** Saves and restores what a run needs to go on: parameters, slots and what batches carry on, of one replica, of every rank, or of the store. */
+/**
+ * Saves and restores checkpoints: the parameters, the optimiser state and the recurrent state, of one replica, of every rank, or of the
+ * parameter server.
+ */
 export class Saver {
   readonly #parts: TrainerParts
   readonly #evaluator: Evaluator
   readonly #clock: CheckpointClock
-  /** `agree` found that it is time. */
+  /** `agree` has decided that a checkpoint is due. */
   wanted = false
   readonly #writes: CheckpointWrites
   readonly #bestWrites: CheckpointWrites
@@ -53,7 +56,7 @@ export class Saver {
     this.#clock = new CheckpointClock(job.checkpoint?.everySeconds ?? 0, rank.now(), isSavedFromMemory(job, rank.worldSize))
   }
 
-  /** Rank 0's clock decides for all. */
+  /** Whether a checkpoint is due. Rank 0's clock decides for all ranks. */
   due(): boolean {
     const { job, rank } = this.#parts
     return job.checkpoint !== undefined && rank.rank === 0 && this.#clock.isDue(rank.now())
@@ -125,9 +128,9 @@ export class Saver {
   }
 
   /**
-   * A model that is spread is saved as one that is not: any number of ranks can go on from it. Rank 0 writes one tensor after another, each put together
-   * from the parts of all ranks just before.
-   * @param begin - Begins the file on rank 0
+   * Saves a sharded model in the same form as a whole one, so that any number of ranks can resume from it. The ranks assemble one tensor at
+   * a time, and rank 0 writes it.
+   * @param begin - Starts the file on rank 0
    * @returns on rank 0, whether the file was written
    */
   *#saveParts(
@@ -170,19 +173,19 @@ export class Saver {
     })
   }
 
-  /** Whether all ranks are at the same step when they save. At a store without bsp admission each goes its own way, and carried state is not saved. */
+  /** Whether all ranks are at the same step when they save. In asynchronous systems they are not, so the recurrent state is not saved. */
   get #goTogether(): boolean {
     return !isAsynchronous(this.#parts.job.program)
   }
 
-  /** What the batches of all ranks carry on, rows in rank order, so that any number of ranks can go on. */
+  /** Gathers the recurrent state of all ranks in rank order, so that any number of ranks can resume from it. */
   *#gatherCarried(): RankTask<Record<string, NamedTensor>> {
     const { job, rank, carried } = this.#parts
     const { train, evaluation } = carried
     const gathered: Record<string, NamedTensor> = {}
-    // Between two evaluations what their batches carry on is free memory, with a row for each of the global batch.
+    // The recurrent state of evaluation is unused between evaluations, and has room for the global batch.
     for (const [name, whole] of Object.entries(evaluation.written)) {
-      // Sums of words: those of numbers would make 0 of −0.
+      // Floating-point addition turns −0 into 0, so this code sums the bit patterns as int32.
       const words = new Int32Array(whole.buffer, whole.byteOffset, whole.length).fill(0)
       this.#ownRows(whole).set(train.written[name] as F32)
       yield* wait(rank.comm.start({ kind: 'allReduce', data: words, op: 'sum' }, { waitsAtOnce: true, phase: 'checkpoint' }))
@@ -191,7 +194,7 @@ export class Saver {
     return gathered
   }
 
-  /** This rank's part of what has a row for each row of the global batch. */
+  /** This rank's rows of an array that covers the global batch. */
   #ownRows(whole: F32): F32 {
     const { job, rank } = this.#parts
     const { start, end } = blockRange(job.globalBatchSize, rank.worldSize, rank.rank)
@@ -199,7 +202,7 @@ export class Saver {
     return whole.subarray(start * width, end * width)
   }
 
-  /** Puts the state of a checkpoint into this rank's buffers, or hands it over for the store. */
+  /** Loads a checkpoint into this rank's buffers, and returns the state for the parameter server if there is one. */
   restore(dir: string): { readonly step: number; readonly state: StoreState | undefined } {
     const { job, rank, buffers, store, carried, held } = this.#parts
     const saved = readManifest(dir)
@@ -220,19 +223,19 @@ export class Saver {
     for (const [prefix, own] of classesOf(parameters, slots, best, declared)) {
       for (const [name, view] of Object.entries(viewsByName(held.layout, own))) {
         if (held.isWhole) read(prefix + name, view)
-        // Where the model is put together there is room for every parameter of it.
+        // `scored` is large enough for any whole parameter.
         else held.take(name, read(prefix + name, buffers.scored.subarray(0, held.wholeLengthOf(name))), own)
       }
     }
     const { train, evaluation } = carried
     for (const [name, view] of Object.entries(train.written)) {
       if (this.#goTogether) view.set(this.#ownRows(read(name, evaluation.written[name] as F32)))
-      // What the warm-up has left there.
+      // Clears the values that the warm-up left.
       else view.fill(0)
     }
     if (state) buffers.parameters.set(state.parameters)
     const score = saved.state.score as unknown as ScoreState
-    // A best score without its parameters is of no use to who keeps them.
+    // With `keepBest`, a best score without its parameters is useless, so it is dropped.
     this.#evaluator.state = buffers.best && !best ? { best: undefined, bestStep: 0, sinceBest: score.sinceBest } : { ...score }
     if (state === undefined) return { step: saved.step, state }
     state.clocks.set(clocksOf(saved, tensors.read('clocks')?.values, job, rank.worldSize))
@@ -241,14 +244,14 @@ export class Saver {
 }
 
 /**
- * Whether the last step of a run that has lost a worker can be saved from the memory of another one: only where one replica stands for all. Differing replicas, models in
- * pieces, stores, and models whose batches carry state on (of each rank its own, and perhaps of the step that was lost) go on from the last periodic checkpoint.
+ * Whether the last step can be saved from another worker's memory after a worker was lost. This needs one replica that is the same on all
+ * ranks. Differing replicas, sharded models, parameter servers and recurrent state resume from the last periodic checkpoint.
  */
 export function isSavedFromMemory({ program, model }: TrainJob, worldSize: number): boolean {
   return !savesEveryRank(program) && program.store === undefined && model.carried === undefined && !isSpread(program, worldSize)
 }
 
-/** What `latest.json` says of a job. */
+/** The content of `latest.json` for a job. */
 export function manifest(job: TrainJob, step: number, worldSize: number, score: ScoreState): Omit<CheckpointManifest, 'version' | 'files'> {
   const { seed, globalBatchSize, driverPlan, steps } = job
   const state = { score, seed, globalBatchSize, rows: job.rows.rows, optimizer: job.optimizer.kind, driverPlan, steps }
@@ -273,7 +276,7 @@ export function namedTensors(
 
 const bestPrefix = 'best/'
 
-/** Flat arrays with what the names of their tensors begin with, in the order of the file. */
+/** The flat arrays with the prefixes of their tensor names, in file order. */
 function classesOf(
   parameters: F32,
   slots: readonly F32[],
@@ -288,7 +291,7 @@ function classesOf(
   ]
 }
 
-/** What a store says of itself, with room for the parameters that it does not hold: the frozen ones of `parameters`. */
+/** Allocates the state of a parameter server. It starts as a copy of `parameters`, because the server does not hold the frozen ones. */
 function storeState(job: TrainJob, worldSize: number, parameters: F32): StoreState {
   return {
     parameters: parameters.slice(),
@@ -297,30 +300,31 @@ function storeState(job: TrainJob, worldSize: number, parameters: F32): StoreSta
   }
 }
 
-/** Steps that every rank has behind it. */
+/** The number of steps that each rank had completed. */
 function clocksOf(saved: CheckpointManifest, clocks: NumericArray | undefined, { program, steps }: TrainJob, worldSize: number): number[] {
   if (clocks?.length !== worldSize) return Array.from({ length: worldSize }, () => saved.step)
-  // Who had retired had done all steps of its run; this one may have more. The first release wrote it below zero, too.
+  // A retired rank had taken all steps of its run, but this run may have more. The first release also wrote retired clocks as negative
+  // numbers.
   const ended = (saved.state.steps as number | undefined) ?? saved.step
   const own = Array.from(clocks, (clock) => Math.min(clock === retired || clock < 0 ? ended : clock, steps))
-  // Under bsp the store holds what all ranks have done.
+  // In a synchronous system, the server holds the last step that all ranks completed.
   return isAsynchronous(program) ? own : own.fill(Math.min(...own))
 }
 
 function checkFits(saved: CheckpointManifest, job: TrainJob, worldSize: number, dir: string): void {
   const refuse = refusalOf(dir)
   if (saved.perRank && saved.worldSize !== worldSize) {
-    throw refuse('workers', saved.worldSize, worldSize, `its ranks hold different replicas: use --workers ${saved.worldSize}`)
+    throw refuse('workers', saved.worldSize, worldSize, `use --workers ${saved.worldSize}, because each worker has its own replica`)
   }
   // The first release wrote neither the number of rows nor the optimiser.
   const { seed, globalBatchSize, rows = job.rows.rows, optimizer = job.optimizer.kind } = saved.state
-  // First, because the default of globalBatchSize follows the rows.
-  if (rows !== job.rows.rows) throw refuse('rows', rows, job.rows.rows, 'use the same, so that their order goes on')
+  // This check comes first, because the default of `globalBatchSize` depends on the rows.
+  if (rows !== job.rows.rows) throw refuse('rows', rows, job.rows.rows, 'use the same, so that their order continues')
   if (globalBatchSize !== job.globalBatchSize) throw refuse('globalBatchSize', globalBatchSize, job.globalBatchSize, 'use the same')
-  // One that keeps no states needs none of another's.
+  // An optimiser without state can resume from any other.
   if (optimizer !== job.optimizer.kind && slotNames(job.optimizer).length > 0)
-    throw refuse('the optimiser', optimizer, job.optimizer.kind, 'use the same: its states go on')
-  if (seed !== job.seed) throw refuse('seed', seed, job.seed, 'use the same, so that the order of the rows goes on')
+    throw refuse('the optimiser', optimizer, job.optimizer.kind, 'use the same, because its state is restored')
+  if (seed !== job.seed) throw refuse('seed', seed, job.seed, 'use the same, so that the order of the rows continues')
   if (saved.perRank !== savesEveryRank(job.program)) {
     const kind = (differ: boolean) => (differ ? 'replicas that differ from rank to rank' : 'one replica for all ranks')
     throw refuse('a system that keeps', kind(saved.perRank), kind(savesEveryRank(job.program)), 'use the system that wrote it')

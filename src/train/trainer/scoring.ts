@@ -12,25 +12,25 @@ import { type ParameterLayout, type ParameterRange, viewsByName } from '../param
 import { valuesFor } from '../buffers/pieces.ts'
 import type { ScoringUnit } from '../sharding/scoring-units.ts'
 
-/** What scores are computed on. */
+/** The arrays that an evaluation uses. */
 export interface ScoringMemory {
   readonly buffers: TrainBuffers
   readonly batch: BatchBuffers
   readonly carried: CarriedState
-  /** Of the whole model. */
+  /** The layout of the whole model. */
   readonly layout: ParameterLayout
   /** Whether this rank's own parameters are the whole model. */
   readonly isWhole: boolean
-  /** Between units, by batch. */
+  /** The values between units, for each batch in flight. */
   readonly handedOn: readonly Readonly<Record<string, NumericArray>>[]
 }
 
-/** The graph that scores a batch, or a unit of it: loss and what the metric adds up, of this rank's parameters or of those in `scored`. */
+/** The evaluation graph, or one unit of it. It is bound to this rank's parameters and to those in `scored`. */
 class Scorer {
-  /** Where its parameters lie in `scored`. */
+  /** The positions of its parameters in `scored`. */
   readonly places: readonly ParameterRange[]
   readonly #replica: Bound | undefined
-  /** By batch under way. */
+  /** One binding per batch in flight. */
   readonly #copies: readonly Bound[]
 
   constructor({ places }: ScoringUnit, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
@@ -42,7 +42,7 @@ class Scorer {
     this.#copies = handedOn.map((values) => bind(buffers.scored, values))
   }
 
-  /** @param batch - Which of those that are under way */
+  /** @param batch - The index among the batches in flight */
   run(copy: boolean, batch: number): Promise<void> {
     return (copy || this.#replica === undefined ? (this.#copies[batch % this.#copies.length] as Bound) : this.#replica).run()
   }
@@ -50,9 +50,9 @@ class Scorer {
 
 /** Scores batches: with the whole model, or unit by unit. */
 export class Scoring {
-  /** In the order in which they run; the last one writes loss and tally. */
+  /** The units in execution order. The last one writes the loss and the tally. */
   readonly units: readonly Scorer[]
-  /** How many batches a unit may run on before the next one does. */
+  /** The number of batches that a unit processes before the next unit runs. */
   readonly batchesAtOnce: number
   /** Σ w·ℓ of the last batch. */
   readonly loss: F32

@@ -22,7 +22,7 @@ const model = nn.model('small', { image: [1, 12, 12] }, ({ image }) => {
 })
 
 test.each(hasLibrary() ? (['onnxruntime', 'onednn'] as const) : (['onnxruntime'] as const))(
-  'a thousand steps retain nothing: %s',
+  'a thousand steps leak no memory: %s',
   async (driver) => {
     const optimizer = optim.adam()
     const graph = nn.trainingGraph(model, 'cross-entropy')

@@ -7,7 +7,7 @@ import type { Segment } from '../../memory/segment.ts'
 import { initialiseOne } from '../../nn/initialise.ts'
 import { parameterLength } from '../../nn/parameter.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
-import { type TrainBuffers } from '../buffers/buffers.ts'
+import type { TrainBuffers } from '../buffers/buffers.ts'
 import { countBytes } from '../../memory/allocate.ts'
 import { openTables } from './open-tables.ts'
 import { execute, wait } from '../program/executor.ts'
@@ -30,16 +30,16 @@ import { PassiveStore, type PassiveStoreMemory, type StoreClient } from '../para
 import { serveStore } from '../parameter-server/store-server.ts'
 import { Trainer } from './trainer.ts'
 
-/** What `prepare` tells the ranks of its process. */
+/** The result of `prepare` that the ranks of its process get. */
 export interface DataInfo {
   readonly held: { readonly own: HeldRows; readonly validation?: HeldRows; readonly test?: HeldRows }
   /** By world rank. */
   readonly staging: Readonly<Record<number, Handle>>
-  /** All ranks live in this process, so a store is memory. */
+  /** All ranks are in this process, so a parameter server can use shared memory. */
   readonly sharesMemory: boolean
 }
 
-/** Places rows and counts bytes; once per process. */
+/** Loads the rows and counts the bytes that the ranks need. It runs once per process. */
 export async function prepareTraining(job: TrainJob, process: ProcessInfo): Promise<Prepared> {
   const sharesMemory = process.ranks.length === process.worldSize
   const prepared = await placeRows(trainingNeeds(job, process), process)
@@ -54,7 +54,7 @@ export function trainingNeeds(job: TrainJob, process: Pick<ProcessInfo, 'ranks' 
   const sharedBytes = countBytes((allocate) => layOutShared(job, worldSize, sharesMemory, allocate))
   const { validation, test } = job
   const sets = {
-    // Who shuffles all rows in every epoch reads all of them over time.
+    // With a shared shuffle, a rank reads all rows over time.
     own: job.partition.kind === 'shared' ? job : { ...job, ranks: ranksRead(job, process) },
     // Each rank scores its block.
     ...(validation && { validation: { ...validation, ranks } }),
@@ -64,13 +64,13 @@ export function trainingNeeds(job: TrainJob, process: Pick<ProcessInfo, 'ranks' 
   return { what: job.model.name, sets, stagingBytes, sharedBytes, bytesPerRank }
 }
 
-/** Whose rows the ranks of a process read: their own, unless the Program says otherwise. */
+/** The ranks whose rows a process reads: its own, unless the Program names other parts. */
 function ranksRead({ program }: TrainJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' | 'worldSize'>): readonly number[] {
   const parts = ranks.flatMap((rank) => batchParts(program, rank, worldSize))
   return [...new Set(parts.flatMap(([part, of]) => (of === worldSize ? [part] : [])))]
 }
 
-/** One rank, from its buffers to its result. */
+/** Runs one rank: allocates its buffers, executes the Program and returns the result. */
 export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResult> {
   const { worldSize } = rank
   const held = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, worldSize)
@@ -93,7 +93,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   setParameters(job, held, buffers)
   for (const [name, { starts }] of Object.entries(job.program.arrays ?? {}))
     if (starts === 'parameters') buffers.arrays[name]?.set(buffers.parameters)
-  // What is frozen lies there once and for all.
+  // This sets the frozen parameters, which never change.
   for (const { copies } of own.frames) for (const copy of Object.values(copies)) copy.set(buffers.parameters)
   const kernels = kernelsFor(rank.segment)
   const dataKernels = kernelsFor(dataSegment)
@@ -142,7 +142,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
       ...(queue ? { overlap: queue } : {}),
     })
     yield* wait(rank.comm.agree(`${job.version} ${programHash(job.program)} ${job.data.hash}`))
-    // Before what a checkpoint holds is put back: these passes write what batches carry on, too.
+    // The warm-up overwrites the recurrent state, so it runs before a checkpoint is restored.
     yield* trainer.warmUp()
     const restored = job.checkpoint?.resume === undefined ? undefined : trainer.saver.restore(job.checkpoint.resume)
     if (restored) trainer.goOn(restored.step)
@@ -164,7 +164,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   }
 }
 
-/** First values: drawn, or given. Of a model that is spread over ranks one parameter is whole at a time. */
+/** Initialises the parameters, randomly or from `initial`. For a sharded model, only one whole parameter exists at a time. */
 function setParameters({ initial, model, program, seed }: TrainJob, held: ParameterShard, { parameters, scored }: TrainBuffers): void {
   const views = held.isWhole ? viewsByName(held.whole, parameters) : undefined
   for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
@@ -176,7 +176,7 @@ function setParameters({ initial, model, program, seed }: TrainJob, held: Parame
   }
 }
 
-/** The thread beside a rank: sums buckets, or answers pushes and pulls. */
+/** The service thread of a rank. It sums buckets, or serves pushes and pulls. */
 export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
   const { job, worldSize } = rank
   const info = rank.info as DataInfo
@@ -188,7 +188,7 @@ export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
   } else if (own.shard) yield* serveStore(rank, job, own.shard, rateAt(job, worldSize))
 }
 
-/** What a rank's result says the model is: what the run last scored. */
+/** The parameters that a rank returns, which are those that the run scored last. */
 function finalParameters(job: TrainJob, buffers: TrainBuffers, trainer: Trainer): F32 {
   const averaged = job.program.replicasDiffer && trainer.interrupted
   return averaged ? buffers.scored : buffers.parameters
@@ -206,7 +206,10 @@ function openStore(
     : new ServedStore(rank, job, shard as ShardMemory)
 }
 
-/** The n-th update of a store: of sums each is a step of all ranks, otherwise p of them make one. */
+/**
+ * The learning rate for the n-th update of a parameter server. In a synchronous system each update is a step; otherwise `worldSize` updates
+ * are one.
+ */
 function rateAt(job: TrainJob, worldSize: number): (update: number) => number {
   const rule = job.program.store?.rule
   if (rule !== undefined) return () => (rule.kind === 'elastic' ? rule.rate : rule.learningRate)

@@ -15,24 +15,24 @@ import type { Scoring } from './scoring.ts'
 import type { StepClock } from '../program/step-clock.ts'
 import type { StoreClient } from '../parameter-server/store.ts'
 
-/** What a trainer is made of; assembled by train/trainer/train-rank.ts. */
+/** The parts of a trainer. train-rank.ts assembles them. */
 export interface TrainerParts {
   readonly job: TrainJob
   readonly rank: RankEnvironment
   readonly buffers: TrainBuffers
   readonly staging: Staging
-  /** Rows of a global batch, by part: `0/2`. */
+  /** The source of each part of a global batch, by a key such as `0/2`. */
   readonly sources: ReadonlyMap<string, BatchSource>
-  /** Rows to score on during the run, and those of which only its result is scored. */
+  /** The rows for evaluations during the run, and the rows on which only the final model is scored. */
   readonly scored: PlacedRows | undefined
   readonly test: PlacedRows | undefined
   readonly pieces: Pieces
   readonly scoring: Scoring
-  /** What one batch hands to the next, in training and in evaluation. */
+  /** The recurrent state between batches, for training and for evaluation. */
   readonly carried: { readonly train: CarriedState; readonly evaluation: CarriedState }
-  /** Noise of each frame. */
+  /** The dropout masks of each frame. */
   readonly masks: readonly (readonly MaskBuffer[])[]
-  /** What the training loss is divided by. */
+  /** The divisor of the training loss. */
   readonly divisor: F32
   readonly dataKernels: Kernels
   readonly clock: StepClock

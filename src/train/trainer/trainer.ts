@@ -1,6 +1,6 @@
 /**
- * One rank that trains a network: its arrays by name, its frames, store and scores, and what it does between steps. Losses are Σ wᵢ·ℓᵢ /
- * divisor, so gradients are partial sums and their sum over ranks is the gradient of the whole batch.
+ * One rank that trains a network. It gives the instructions their arrays, frames and parameter server, and handles reports, evaluations and
+ * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -33,19 +33,19 @@ import type { TrainerParts } from './trainer-parts.ts'
 import { applyRule } from '../parameters/update-rule.ts'
 import { blockSeconds, runSeconds } from '../job/virtual-costs.ts'
 
-/** Least time between two step events, in seconds of the train clock. */
+/** Minimum time between two step events, in seconds of the train clock. */
 const reportEverySeconds = 0.1
 
-/** A wish to stop that no number of ranks asked to stop adds up to. */
+/** The stop flag for a diverged loss. It is larger than any sum of ordinary stop flags. */
 const diverged = 1 << 20
 
-/** The last word on a rank's run. */
+/** The result of one rank, without its parameters. */
 type Outcome = Omit<RankResult, 'parameters' | 'best' | 'state' | 'ofRows'>
 
 export class Trainer implements Machine, WorkingRank {
   readonly #parts: TrainerParts
   readonly #rank: RankEnvironment
-  /** Blocks of tables on disk for which the clock of `virtual` has been moved. */
+  /** The disk reads that have already been charged to the clock of `virtual`. */
   #chargedReads = 0
   readonly job: TrainJob
   readonly kernels: Kernels
@@ -57,18 +57,16 @@ export class Trainer implements Machine, WorkingRank {
   readonly frames: FrameRing
   readonly evaluator: Evaluator
   readonly saver: Saver
-  /** Arrays that their last `combine` changed. */
   readonly news = new Set<string>()
-  /** Staleness of each gradient → how often. */
+  /** A histogram: the number of gradients for each staleness. */
   readonly staleness: Record<number, number> = {}
   step = 0
   skipped = 0
   stopping = false
   interrupted = false
   divergedAt: number | undefined
-  /** Rank by portion of the global batch; in turns, until ranks know how fast they are. */
+  /** Empty until the first `deal`; the ranks take turns until then. */
   owners: readonly number[] = []
-  /** The array whose tail says what ranks wish. */
   lastSummed = 'gradients'
   #lastReport = Number.NEGATIVE_INFINITY
   /** The first rank that computes a loss. */
@@ -91,7 +89,7 @@ export class Trainer implements Machine, WorkingRank {
     this.#reporter = firstWithLoss(job.program, rank.worldSize)
   }
 
-  /** Goes on from a checkpoint: not at all where the scores before it were reason to stop, and still are. */
+  /** Resumes from a checkpoint. The run stops at once if the restored scores already meet the stopping rule. */
   goOn(step: number): void {
     this.step = step
     this.evaluator.resumedAt = step
@@ -106,12 +104,12 @@ export class Trainer implements Machine, WorkingRank {
     return (this.owners[portion] ?? portion % this.#rank.worldSize) === this.#rank.rank
   }
 
-  /** Global step → epochs done, as a fraction. */
+  /** The number of completed epochs, with a fraction. */
   get epoch(): number {
     return this.step / this.job.stepsPerEpoch
   }
 
-  /** Of the step that is taken now. */
+  /** The learning rate of the current step. */
   get rate(): number {
     return this.#rateAt(this.step)
   }
@@ -159,7 +157,7 @@ export class Trainer implements Machine, WorkingRank {
     return this.frames.memory(ago).values[name] ?? exchangedPart(this.job.layout, this.flat(name, ago), bucket)
   }
 
-  /** A flat array, whole. @throws {ConfigError} when there is none of that name */
+  /** @throws {ConfigError} if there is no flat array with this name */
   flat(name: string, ago?: number): F32 {
     const { buffers } = this.#parts
     if (name === 'gradients' || name === 'parameters') return buffers[name]
@@ -170,7 +168,6 @@ export class Trainer implements Machine, WorkingRank {
     )
   }
 
-  /** A value of a frame, or what a step changes of a flat array: neither its tail nor what is frozen. */
   elements(name: string, ago?: number): F32 {
     if (name.startsWith(edgePrefix)) return this.array(name, { ago }) as F32
     return this.flat(name, ago).subarray(0, this.job.layout.length)
@@ -187,7 +184,7 @@ export class Trainer implements Machine, WorkingRank {
     flat[at + tail.share] = this.frames.share
   }
 
-  /** What this rank adds to the sum that all ranks read: nothing, that it was asked to stop, or that its loss is lost. */
+  /** This rank's stop flag: 0, 1 if it was asked to stop, or `diverged`. */
   get #wish(): number {
     if (this.divergedAt !== undefined) return diverged
     return this.#rank.stopRequested() ? 1 : 0
@@ -199,7 +196,7 @@ export class Trainer implements Machine, WorkingRank {
     if (by === 'tail') {
       const flat = this.flat(this.lastSummed)
       stop = flat[this.job.layout.length + tail.stop] as number
-      // Of a store rank 0 saves alone, and its wish may have come too late for the sum.
+      // With a parameter server, rank 0 saves alone, and its flag may have missed the sum.
       if (this.store === undefined || this.job.model.carried) save = (flat[this.job.layout.length + tail.save] as number) > 0
     } else if (by === 'exchange') {
       const { wishes } = this.#parts.buffers
@@ -214,22 +211,19 @@ export class Trainer implements Machine, WorkingRank {
     this.saver.wanted = save
   }
 
-  /** Whether the norm by which gradients are clipped is that of parts on several ranks. */
   get sharesNorm(): boolean {
     return this.job.gradClipNorm !== undefined && !this.#parts.held.isWhole
   }
 
-  /** For small sums over the ranks. */
   get sums(): F64 {
     return this.#parts.buffers.sums.subarray(0, 1)
   }
 
-  /** What this rank speaks for, of what it holds: every part of the model is some rank's. */
   get ownRanges(): readonly ParameterRange[] {
     return this.#parts.held.ownRanges
   }
 
-  /** Applies the update rule to the replica: the whole of its own, or its slice of the one that all threads share. */
+  /** Applies the optimiser to this rank's replica, or to its slice of the replica that all threads share. */
   update(): RankTask | undefined {
     const { buffers } = this.#parts
     const { layout, optimizer, sharesReplica } = this.job
@@ -244,7 +238,7 @@ export class Trainer implements Machine, WorkingRank {
       buffers.gradients,
       buffers.slots,
       this.rate,
-      // Updates that were made: corrections of averages go by them.
+      // The number of updates that this rank has applied, for the bias correction of Adam.
       this.step - this.skipped + 1,
       start,
       end,
@@ -260,7 +254,7 @@ export class Trainer implements Machine, WorkingRank {
     return undefined
   }
 
-  /** Until every slice of the replica is done. */
+  /** Waits until every slice of the shared replica is updated. */
   *#meet(): RankTask {
     const from = this.clock.now()
     yield this.exchanges.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'update' })
@@ -291,7 +285,7 @@ export class Trainer implements Machine, WorkingRank {
     })
   }
 
-  /** Mean loss of the last step: of the global batch where ranks summed it, of this rank's rows otherwise. */
+  /** The mean loss of the last step: over the global batch if the ranks summed it, and otherwise over this rank's rows. */
   #loss(): number {
     const at = this.job.layout.length + tail.loss
     const { program } = this.job
@@ -313,12 +307,13 @@ export class Trainer implements Machine, WorkingRank {
 
   checkpoint(always: boolean): RankTask | undefined {
     if (!always && !this.saver.wanted) return undefined
-    // What can no longer learn must not replace what still could. Where every rank writes, they leave it out together, once they have agreed.
+    // A diverged model must not overwrite a good checkpoint. If every rank writes a file, all skip it together once they have agreed to
+    // stop.
     if (this.divergedAt !== undefined && (this.stopping || !this.job.program.replicasDiffer)) return undefined
     return this.saver.save(this)
   }
 
-  /** Discarded passes over the first batch: sessions and caches are warm before the clock starts. Nothing is updated. */
+  /** Runs the first batch without updating anything, so that sessions and caches are warm before the clock starts. */
   *warmUp(): RankTask {
     if (this.job.warmUpSteps === 0) return
     const first = [...instructionsOf(this.job.program, this.#rank.rank)].find((each) => each.do === 'batch')
