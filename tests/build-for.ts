@@ -1,5 +1,5 @@
 /**
- * For tests of Programs: what every system builds for three ranks and a network of its kind.
+ * For tests of Programs: builds the Program of a system for three workers and a suitable network.
  * @packageDocumentation
  */
 import { cnn3d } from '../src/nn/models/cnn3d.ts'
@@ -14,7 +14,7 @@ const contextOf = (model: Parameters<typeof buildContext>[0]) => ({
   maxSteps: 20,
 })
 
-/** Deep and wide enough for three stages, and for layers and images that three ranks share. */
+/** Deep enough for three stages, and wide enough to split layers and images among three workers. */
 export const context = contextOf(cnn3d({ size: 12, widths: [3], hidden: [12, 12], outputs: 6 }))
 
 const others: Readonly<Record<string, typeof context>> = {
@@ -22,7 +22,7 @@ const others: Readonly<Record<string, typeof context>> = {
   p3: contextOf(sampledGcn({ nodes: 30, features: 12, classes: 3, fanOut: [2, 2] })),
 }
 
-/** With the defaults of its options. */
+/** Builds with the default options of the system. */
 export function buildFor(system: ProgramSystem, reproducible = false): Program {
   const options = Object.entries(system.options).map(([name, spec]) => [name, (spec as { readonly default: unknown }).default])
   return system.build({ ...(others[system.id] ?? context), reproducible }, Object.fromEntries(options))

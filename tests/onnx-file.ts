@@ -1,4 +1,4 @@
-/** Small ONNX files, a few nodes at a time. */
+/** Writes small ONNX files from a list of nodes. */
 import onnxProto from 'onnx-proto'
 
 const { onnx } = onnxProto

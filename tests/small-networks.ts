@@ -1,11 +1,11 @@
 /**
- * For tests of planners: networks small enough that everything can be tried.
+ * For tests of planners: networks that are small enough for an exhaustive search.
  * @packageDocumentation
  */
 import fc from 'fast-check'
 import type { NetworkLayer } from '../src/planners/network.ts'
 
-/** Networks of up to `most` layers, with sizes that are far apart. */
+/** Networks of up to `most` layers with very different sizes. */
 export function smallNetworks(most: number): fc.Arbitrary<NetworkLayer[]> {
   const size = fc.integer({ min: 1, max: 4096 })
   const layer = fc.record({
@@ -19,7 +19,7 @@ export function smallNetworks(most: number): fc.Arbitrary<NetworkLayer[]> {
   return fc.array(layer, { minLength: 1, maxLength: most }).map((layers) => layers.map((each, n) => ({ name: `layer ${n}`, ...each })))
 }
 
-/** Every way to choose one of `states` for each of `length` places. */
+/** All sequences of `length` elements from `states`. */
 export function combinations<S>(length: number, states: readonly S[]): S[][] {
   if (length === 0) return [[]]
   return combinations(length - 1, states).flatMap((chosen) => states.map((state) => [...chosen, state]))

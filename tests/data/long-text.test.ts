@@ -7,8 +7,8 @@ import { afterAll, expect, it } from 'vitest'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-text-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-// Longer than what one thread reads alone.
-it('reads every cell of a long text, whoever cuts it', async () => {
+// The file is long enough to be read by several threads.
+it('reads every cell of a long file that is split among threads', async () => {
   const path = join(folder, 'long.csv')
   const words = ['plain', '"with, comma"', '"two\nlines"', '"a ""quote"""', 'grün']
   const names = ['plain', 'with, comma', 'two\nlines', 'a "quote"', 'grün']
@@ -38,7 +38,7 @@ it('reads every cell of a long text, whoever cuts it', async () => {
   }
   expect(wrong).toBe(0)
 
-  // A fault is named by its line, though another thread has read on.
+  // The error names the right line, although another thread has read further.
   writeFileSync(path, `${text}1,plain,oops,yes\n${text.slice(text.indexOf('\n') + 1)}`)
   const lines = text.split('\n').length
   await expect(data.readCsv(path)).rejects.toThrow(new RegExp(`line ${lines}: column 2 \\(count\\) is not a number`))

@@ -7,7 +7,7 @@ conform('bayes', {
   MultinomialNB: { make: (options) => new MultinomialNB(options) as never, x: 'counts', target: 'classes', refuses: 'gbt-hist' },
 })
 
-it('takes the smoothing of GaussianNB from the rows without their weights', async () => {
+it('GaussianNB computes its smoothing from the unweighted rows', async () => {
   const x = [
     [0, 0],
     [2e-5, 0],

@@ -25,7 +25,7 @@ const alike = {
   validationFraction: 'as above',
 }
 
-/** scikit-learn counts the rows of a leaf whatever they weigh: only with `minSamplesLeaf: 1` a weight of 2 is the same as two rows. */
+/** scikit-learn ignores weights when it counts the rows of a leaf, so a weight of 2 equals two rows only with `minSamplesLeaf: 1`. */
 const everyLeaf = { maxIter: 20, minSamplesLeaf: 1 }
 
 const hist = {
@@ -42,7 +42,7 @@ conform('boosting', {
     options: everyLeaf,
     target: 'classes',
     refuses: 'rf-dist',
-    // Gradients are whole numbers, as fine as their sums fit 31 bits.
+    // Gradients are rounded to integers, scaled so that their sums fit into 31 bits.
     apart: { weights: 0.02, golden: 1e-3 },
     alike: { ...hist, categoricalFeatures: 'held to the answers of the regressor: here few rows count by their hessian' },
   },
@@ -81,28 +81,28 @@ conform('boosting', {
     options: { nEstimators: 12 },
     target: 'values',
     refuses: 'gbt-hist',
-    // Each tree learns from rows drawn by chance.
+    // Each tree learns from a random sample of the rows.
     apart: { order: 2.5, weights: 2.5, golden: 2.5 },
   },
 })
 
-describe('rows that are drawn or held out', () => {
+describe('subsampled and held-out rows', () => {
   const x = Array.from({ length: 12 }, (_, i) => [i])
   const y = x.map(([a = 0]) => a)
 
-  it('goes on after a round whose rows have no split', async () => {
+  it('continues after a round whose sample has no split', async () => {
     const model = new GradientBoostingRegressor({ nEstimators: 60, subsample: 0.4, minSamplesLeaf: 3 })
     expect((await model.fit(x, y)).trainScore_).toHaveLength(60)
   })
 
-  it('refuses to learn from nothing', async () => {
+  it('rejects a validationFraction that leaves no rows', async () => {
     const model = new HistGradientBoostingRegressor({ earlyStopping: true, validationFraction: 0.9, seed: 1 })
     await expect(model.fit([[1]], [1])).rejects.toThrow(/no rows are left to learn from — expected fewer held-out rows, got a share of 0.9/)
     expect(() => new GradientBoostingRegressor({ validationFraction: 0.95 })).toThrow('expected a share from 0 to 0.9, got 0.95')
   })
 })
 
-it('treats a category that no row had as a missing value, as scikit-learn does', async () => {
+it('treats an unseen category as a missing value, as scikit-learn does', async () => {
   const x = Array.from({ length: 200 }, (_, i) => [[0, 0, 1, 2, 3][i % 5]!, ((i * 13) % 17) / 17])
   const y = x.map(([category, more]) => [3, -1, 5, 0][category!]! + more!)
   const options = { categoricalFeatures: [0], maxIter: 10, earlyStopping: false }
@@ -118,7 +118,7 @@ it('treats a category that no row had as a missing value, as scikit-learn does',
   }
 })
 
-describe('losses of values', () => {
+describe('regression losses', () => {
   const rows = 2000
   const x = Array.from({ length: rows }, (_, i) => [(i * 0.618034) % 1, (i * 0.414214) % 1])
   const noise = (i: number): number => ((i * 0.7320508) % 1) - 0.5
@@ -139,8 +139,8 @@ describe('losses of values', () => {
     }
   })
 
-  // Slopes of one size make splits that are equally good: all ranks have to take the same one.
-  it('take the same of equal splits, whoever searches their columns', async () => {
+  // Gradients of equal size give equally good splits, and all workers must choose the same one.
+  it('break ties between splits in the same way on any number of workers', async () => {
     const [random, other] = [rng(5, 1), rng(9, 1)]
     const table = Array.from({ length: 3000 }, () => [4 * random.uniform(), random.uniform(), 10 * random.uniform()])
     const values = table.map(([a = 0, b = 0]) => Math.exp(0.5 * a - 1 + b) * other.uniform())
@@ -150,7 +150,7 @@ describe('losses of values', () => {
     expect(await answers(2)).toEqual(await answers(1))
   })
 
-  it('bear with rows that are far off, but for squared error', async () => {
+  it('are robust to outliers, except for squared error', async () => {
     const spoiled = y.map((value, i) => (i % 20 === 0 ? value + 200 : value))
     const off = async (loss: 'squaredError' | 'absoluteError' | 'huber'): Promise<number> =>
       apart((await new GradientBoostingRegressor({ loss, alpha: 0.9 }).fit(x, spoiled)).predict(x))
@@ -159,7 +159,7 @@ describe('losses of values', () => {
     expect(await off('huber')).toBeLessThan(0.2 * squared)
   })
 
-  it('step as far for weights of any size, and for drawn rows alone', async () => {
+  it('take steps that ignore the scale of the weights, and use only the sampled rows', async () => {
     const one = { nEstimators: 1, learningRate: 1 }
     const even = { sampleWeight: new Float64Array(rows).fill(0.01) }
     for (const loss of ['absoluteError', 'huber', 'quantile'] as const) {
@@ -175,7 +175,7 @@ describe('losses of values', () => {
     expect((await sizeOf(0.3)) / (await sizeOf(1))).toBeGreaterThan(0.8)
   })
 
-  it('learn counts as they are weighed, and say what they cannot be', async () => {
+  it('poisson learns weighted counts, and rejects invalid ones', async () => {
     const counts = truth.map((value, i) => Math.round(Math.exp(value / 2) * (1 + noise(i))))
     const model = await new HistGradientBoostingRegressor({ loss: 'poisson' }).fit(x, counts)
     const answers = model.predict(x)

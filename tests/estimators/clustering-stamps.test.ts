@@ -1,4 +1,4 @@
-/** Clusters of time stamps, of which some are missing and therefore 0: the predictions keep their digits, in the model and in its exported graph. */
+/** Clusters of timestamps, some of which are missing and therefore 0. The model and its exported graph must keep their precision. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { FuzzyCMeans, KMeans, MiniBatchKMeans, OnnxModel } from '../../dist/estimators/index.js'
 
 const seconds = Array.from({ length: 60 }, (_, i) => (i < 30 ? i / 10 : 20 + i / 10))
-/** Most are missing in the second. */
+/** In the second column, most timestamps are missing. */
 const columns = [1, 100].map((missing) => ({
   values: Float64Array.from([...Array<number>(missing).fill(0), ...seconds.map((second) => 1.7e9 + second)]),
   rows: missing + 60,

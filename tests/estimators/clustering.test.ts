@@ -23,7 +23,7 @@ conform('clustering', {
     options: { nClusters: 3, init },
     target: null,
     refuses: 'lin-ols',
-    // Other rows are drawn there, and from other orders.
+    // scikit-learn samples other rows, and so does another row order.
     apart: { order: 0.1, golden: 0.1 },
     alike: { maxIter: 'ends earlier', batchSize: 'draws other rows', maxNoImprovement: 'as maxIter' },
   },
@@ -36,7 +36,7 @@ conform('clustering', {
   },
 })
 
-it('tells how well clusters are apart, as the library does', () => {
+it('clustering scores equal those of scikit-learn', () => {
   const { x, classes } = JSON.parse(readFileSync(new URL('../golden/estimators/rows.json', import.meta.url), 'utf8')) as {
     readonly x: number[][]
     readonly classes: number[]
@@ -52,7 +52,7 @@ it('tells how well clusters are apart, as the library does', () => {
   )
 })
 
-it.each(['k-means++', 'given'])('KMeans keeps the digits of time stamps: %s', async (start) => {
+it.each(['k-means++', 'given'])('KMeans keeps the precision of timestamps: %s', async (start) => {
   const seconds = Array.from({ length: 60 }, (_, i) => [1.7e9 + (i % 3) * 10 + (i % 5) / 8, (i % 3) / 4])
   const near = Array.from({ length: 60 }, (_, i) => [(i % 3) * 10 + (i % 5) / 8, (i % 3) / 4])
   const centres = async (rows: number[][], workers: number) => {

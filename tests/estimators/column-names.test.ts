@@ -1,4 +1,4 @@
-/** Columns may have any name, also that of an output or of a node of the exported graph. */
+/** Columns may have any name, even that of an output or a node of the exported graph. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -45,7 +45,7 @@ it.each(tables.flatMap((names) => Object.entries(models).map(([kind, make]) => [
   },
 )
 
-it('outputs keep their names where no column is called so', async () => {
+it('outputs keep their names if no column has them', async () => {
   const rows = Array.from({ length: 20 }, (_, i) => ({ age: i, job: 'ab'[i % 2]! }))
   const model = await new Pipeline(['auto', models.classes()]).fit(
     rows,

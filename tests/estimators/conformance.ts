@@ -1,6 +1,6 @@
 /**
- * What every estimator promises, whatever it learns: one row of a table for each. Golden answers come from tests/golden/estimators/FAMILY.py; every option must
- * change them in one of its variants, as it changes those of the library.
+ * The tests that every estimator must pass. The expected predictions come from scikit-learn, through tests/golden/estimators/FAMILY.py.
+ * Every option must change them in at least one variant.
  */
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,19 +16,25 @@ type Answers = Answer | Promise<Answer>
 type Model = Estimator<object, unknown>
 type Target = 'classes' | 'two' | 'values' | 'amounts' | null
 
-/** An estimator and how closely it keeps each promise. Distances are the share of rows whose class or cluster differs, or the largest difference of two answers. */
+/**
+ * An estimator and its tolerances. A distance is the fraction of rows whose class or cluster differs, or the largest difference between two
+ * predictions.
+ */
 export interface Case {
   readonly make: (options?: object) => Model
   readonly target: Target
-  /** Rows it takes (default `x`; `counts` are whole numbers, mostly 0). */
+  /** The features (default: `x`). `counts` are integers, mostly 0. */
   readonly x?: 'x' | 'counts'
-  /** Options for the promises (default: none). */
+  /** Options for all tests except the golden variants (default: none). */
   readonly options?: object
-  /** What is asked of it (default `predict`). */
+  /** The method whose results are compared (default: `predict`). */
   readonly method?: string
-  /** Another system than its own that it must refuse. */
+  /** A system that the estimator must reject. */
   readonly refuses?: string
-  /** Largest distances that are allowed. Default 1e-6 for values, 0 for classes. `false`: it says itself, in one line, that it cannot. */
+  /**
+   * The largest allowed distances (default: 1e-6 for values, 0 for classes). `false` means that the estimator must reject this input with
+   * one line.
+   */
   readonly apart?: Partial<Record<'workers' | 'weights' | 'sparse' | 'order' | 'golden' | 'onnx', number | false>>
   /** Options that no golden variant changes, and why. */
   readonly alike?: Readonly<Record<string, string>>
@@ -49,7 +55,7 @@ const targetOf = (target: Target) =>
   target === null ? undefined : target === 'values' || target === 'amounts' ? Float64Array.from(rows[target]) : rows[target]
 const camel = (name: string): string => name.replaceAll(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
 
-/** Holds the estimators of a family to what all promise, and to the golden answers of FAMILY.json. */
+/** Defines the tests for the estimators of a family, including the comparison with FAMILY.json. */
 export function conform(family: string, cases: Readonly<Record<string, Case>>): void {
   const golden = (read(family) as { readonly estimators: Readonly<Record<string, readonly Golden[]>> }).estimators
 
@@ -74,7 +80,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       const allowed = (promise: keyof typeof apart): number => (apart[promise] as number | undefined) ?? (areLabels ? 0 : 1e-6)
       const pick = <T>(all: ArrayLike<T>, numbers: readonly number[]): T[] => numbers.map((row) => all[row]!)
 
-      it('forgets when it learns again; its clone has learned nothing', async () => {
+      it('a second fit starts from scratch, and a clone is not fitted', async () => {
         const model = await learn()
         const first = await ask(model)
         const half = Array.from({ length: n / 2 }, (_, i) => i)
@@ -97,7 +103,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         expect(distance(await ask(model), await ask(await learn()))).toBeLessThanOrEqual(allowed('order'))
       })
 
-      it('counts a row of weight 2 as if it stood there twice, and one of weight 0 not at all', async () => {
+      it('counts a row of weight 2 twice, and ignores a row of weight 0', async () => {
         const sampleWeight = Float64Array.from({ length: n }, (_, row) => row % 3)
         if (apart.weights === false) return expect(learn({ sampleWeight })).rejects.toThrow(/sampleWeight|weight/)
         const repeated = Array.from({ length: n }, (_, row) => Array<number>(row % 3).fill(row)).flat()
@@ -105,7 +111,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         expect(distance(await ask(await learn({ sampleWeight })), await ask(other))).toBeLessThanOrEqual(allowed('weights'))
       })
 
-      it('learns from sparse rows what it learns from dense ones', async () => {
+      it('learns the same from sparse and dense rows', async () => {
         const dense = data.fromArrays({ features: x.map((row) => row.map((value, j) => (j === 1 && value < 1 ? 0 : value))) })
         const filled = x.map((row) => row.flatMap((value, j) => (value === 0 || (j === 1 && value < 1) ? [] : [[j, value] as const])))
         const starts = Int32Array.from([0, ...filled.map((_, row) => filled.slice(0, row + 1).flat().length)])
@@ -116,7 +122,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         expect(distance(await ask(of, sparse), await ask(others, dense))).toBeLessThanOrEqual(allowed('sparse'))
       })
 
-      it('says the same after save and load, and as ONNX', async () => {
+      it('predicts the same after save and load, and as ONNX', async () => {
         const folder = mkdtempSync(join(tmpdir(), 'tutti-estimator-'))
         const model = await learn()
         const path = join(folder, 'below', 'model.safetensors')
@@ -137,7 +143,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
           (found['class'] ?? found['cluster'] ?? found['value'])!.data as ArrayLike<string | number | bigint>,
           Number,
         )
-        // Classes go by their labels, which are their numbers here.
+        // The graph returns class labels, which equal the class numbers here.
         const own = found['class'] || found['cluster'] ? await ask(model, x, 'predict') : await ask(model)
         const most = apart.onnx ?? (found['value'] ? 1e-4 : 0)
         const off = found['value']
@@ -146,7 +152,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         expect(off).toBeLessThanOrEqual(most)
       })
 
-      it('answers for one row, one column and columns that are constant, or says in one line why not', async () => {
+      it('handles one row, one column and constant columns, or rejects them with one line', async () => {
         const odd: readonly (readonly [number[][], ArrayLike<number> | undefined])[] = [
           [x.slice(0, 1), y && pick(y, [0])],
           [x.map(([first = 0]) => [first]), y],
@@ -163,7 +169,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         }
       })
 
-      it('refuses in one line what it cannot use', async () => {
+      it('rejects invalid input with one line', async () => {
         const refusals: [() => Promise<unknown>, RegExp][] = [
           [() => learn({ worker: 2 } as object), /did you mean workers/],
           [() => make().fit({ values: new Float32Array(600), rows: 7 }, y as number[]), /600 elements are no 7 rows/],
@@ -189,7 +195,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       })
 
       const variants = golden[name] ?? []
-      it('has a golden answer for each of its options', () => {
+      it('has a golden variant for each option', () => {
         const changed = new Set(variants.flatMap((variant) => Object.keys(variant.options)))
         const others = Object.keys(make().options).filter((option) => !changed.has(option) && !(option in alike) && option !== 'seed')
         expect(others).toEqual([])
@@ -198,7 +204,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       })
 
       it.each(variants.map((variant) => [JSON.stringify(variant.options).slice(0, 80), variant] as const))(
-        'answers as the library: %s',
+        'predicts like scikit-learn: %s',
         async (_, variant) => {
           const model = await learn({}, make(variant.options), rows[variant.x], targetOf(variant.target))
           const answers = await ask(model, rows[variant.x], camel(variant.method))

@@ -1,9 +1,9 @@
 import { type Compared, differ } from './differential.ts'
 
-/** Gradients are whole numbers, and scores float32. */
+/** Gradients are rounded to integers, and scores to float32. */
 const rounded = { tolerance: 1e-3 }
 
-/** By how much the loss of the fitted rows is larger than that of scikit-learn, beyond a tenth of the loss of the best constant. */
+/** How far the training loss exceeds that of scikit-learn. A tenth of the loss of the best constant is tolerated. */
 const fits = {
   runs: 6,
   worse({ ours, theirs, table: { rows, values, classes } }: Compared): number {
@@ -17,7 +17,7 @@ const fits = {
   },
 }
 
-/** Histograms of scikit-learn split next to the last row on the left, so that only the fitted rows have the same answers. */
+/** scikit-learn puts a threshold next to the last row on its left, so only the training rows get the same predictions. */
 const sameForFitted = {
   worse({ ours, theirs, table: { rows } }: Compared): number {
     const largest = Math.max(...theirs.map(Math.abs))

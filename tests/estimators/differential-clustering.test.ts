@@ -1,6 +1,6 @@
 import { type Compared, differ } from './differential.ts'
 
-/** By how much the squared distances to the means of the own clusters are larger than those of scikit-learn, beyond a tenth. */
+/** How far the within-cluster sum of squares exceeds that of scikit-learn. A tenth is tolerated. */
 function looserClusters({ ours, theirs, table: { rows, x, weights } }: Compared): number {
   const width = x.length / ours.length
   const spread = (labels: readonly number[]): number => {

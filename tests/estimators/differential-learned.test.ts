@@ -1,6 +1,6 @@
 import { differ } from './differential.ts'
 
-/** Gradients are whole numbers, and scores float32. */
+/** Gradients are rounded to integers, and scores to float32. */
 const rounded = { tolerance: 1e-3 }
 
 differ('learned', {

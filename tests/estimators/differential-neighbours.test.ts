@@ -1,6 +1,6 @@
 import { type Compared, differ } from './differential.ts'
 
-/** The largest difference beyond rounding, without rows whose last neighbour is no nearer than the next: either may count. */
+/** The largest difference beyond rounding. Rows whose last neighbour ties with the next one are ignored, because either may be chosen. */
 function unlessTied({ ours, theirs, table: { rows, x }, options }: Compared): number {
   const all = ours.length / (ours.length % (rows + 5) === 0 ? ours.length / (rows + 5) : 1)
   const [width, outputs] = [x.length / all, ours.length / all]

@@ -2,7 +2,7 @@ import { ColumnTransformer, OneHotEncoder, SimpleImputer, StandardScaler } from 
 import { differ } from './differential.ts'
 
 const words = ['the', 'cat', 'Cat', 'sat', 'on', 'a', 'mat', 'Größe', 'x_1', '42', 'dog', 'DOG']
-/** The first word is a missing value. */
+/** Cell 0 becomes a missing value. */
 const ofWords = { rowOf: (cells: readonly number[]) => cells.map((cell) => (cell > 0 ? words[cell]! : null)) }
 
 const constant = 'scikit-learn takes a column with a range of 1e-30 for constant'

@@ -1,4 +1,6 @@
-/** Folds and scores on them are those of scikit-learn for random tables; tests/golden/differential/selection.py writes the expected values. */
+/**
+ * Folds and their scores equal those of scikit-learn for random tables. tests/golden/differential/selection.py writes the expected values.
+ */
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { crossValidate, GaussianNB, GroupKFold, KFold, Ridge, StratifiedKFold } from '../../dist/index.js'
@@ -10,7 +12,7 @@ interface Cut {
   readonly splits: number
   readonly y: readonly Label[]
   readonly groups: readonly number[]
-  /** The test rows of each fold, or why scikit-learn refuses. */
+  /** The test rows of each fold, or the error of scikit-learn. */
   readonly found: Readonly<Record<'KFold' | 'StratifiedKFold' | 'GroupKFold', readonly (readonly number[])[] | string>>
 }
 interface Scored {
@@ -35,13 +37,13 @@ describe.each(Object.entries(makers))('%s', (name, Maker) => {
       )
       .map(([, test]) => [...test])
 
-  it('cuts rows as scikit-learn does', () => {
+  it('splits rows as scikit-learn does', () => {
     for (const cut of cuts)
       if (typeof cut.expected === 'string') expect(() => split(cut)).toThrow(/ make no \d folds — expected a smaller nSplits$/)
       else expect(split(cut)).toEqual(cut.expected)
   })
 
-  it('shuffled, gives every row one fold, of the same sizes, classes and undivided groups', () => {
+  it('shuffling keeps every row in one fold, with the same sizes and classes, and whole groups', () => {
     for (const cut of cuts) {
       if (typeof cut.expected === 'string') continue
       const found = split(cut, { shuffle: true, seed: 3 })

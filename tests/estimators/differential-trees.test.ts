@@ -1,8 +1,8 @@
 import { differ } from './differential.ts'
 
-/** A forest that draws neither rows nor columns. */
+/** A forest that samples neither rows nor columns. */
 const whole = { nEstimators: 3, bootstrap: false, maxFeatures: 1 }
-/** Gradients are whole numbers, and scores float32. */
+/** Gradients are rounded to integers, and scores to float32. */
 const rounded = { tolerance: 1e-3 }
 
 differ('trees', {

@@ -1,6 +1,6 @@
 /**
- * Seeded differential tests: for random tables and options, every estimator answers what scikit-learn answers. The expected values are in
- * tests/golden/differential/FAMILY.json, written by the script beside it; `drawTable` draws the same tables as its class `Table`, number by number.
+ * Seeded differential tests: for random tables and options, every estimator must predict what scikit-learn predicts. The expected values
+ * are in tests/golden/differential/FAMILY.json, written by the script beside it. `drawTable` draws exactly the same tables as that script.
  */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
@@ -23,7 +23,7 @@ interface Family {
   readonly least?: number
   readonly columns?: readonly string[]
   readonly width?: number
-  /** Over how many runs with different random numbers the answers are means. */
+  /** The number of random runs that the expected values are averaged over. */
   readonly runs?: number
   readonly cases: readonly Case[]
 }
@@ -33,13 +33,13 @@ interface Case {
   readonly sparse: boolean
   readonly weights: boolean
   readonly answers?: readonly (number | string)[]
-  /** Standard deviations of the answers, where they are means over runs with different random numbers. */
+  /** The standard deviations of the expected values, if they are averages of random runs. */
   readonly deviations?: readonly number[]
-  /** Why scikit-learn refuses the rows. */
+  /** The error of scikit-learn, if it rejects the rows. */
   readonly refused?: string
 }
 
-/** What a comparison needs, for a rule of its own. */
+/** The input of a custom comparison. */
 export interface Compared {
   readonly ours: readonly number[]
   readonly theirs: readonly number[]
@@ -49,7 +49,10 @@ export interface Compared {
 
 /** How one estimator is compared. */
 export interface Comparison {
-  /** Largest difference of two answers, relative to the largest answer of the table (default: 1e-5, or 0.01 for means of runs; classes must be the same). */
+  /**
+   * The largest difference of two predictions, relative to the largest prediction (default: 1e-5, or 0.01 for averages of runs). Classes
+   * must be equal.
+   */
   readonly tolerance?: number
   /** Options of every case that only tutti has. */
   readonly options?: object
@@ -58,24 +61,24 @@ export interface Comparison {
    * standard errors.
    */
   readonly runs?: number
-  /** Instead of the difference: how much worse ours is, where ties or random numbers lead to other models. A case fails above 0. */
+  /** Replaces the difference if ties or random numbers lead to other models. Returns how much worse our model is; a case fails above 0. */
   readonly worse?: (compared: Compared) => number
-  /** What ours gets for the cells of a row, where the script has `rows`: a text, or other cells. */
+  /** Converts the cells of a row to text or to other cells, like `rows` in the script. */
   readonly rowOf?: (cells: readonly number[]) => string | readonly estimators.Cell[]
-  /** Makes ours, where its constructor takes more than options. */
+  /** Creates our estimator, if its constructor takes more than options. */
   readonly make?: (options: object) => estimators.Transformer
-  /** Cases that are left out, by their seed, with the reason why scikit-learn is no reference there. */
+  /** The seeds of cases to leave out, with the reason why scikit-learn is no reference for them. */
   readonly except?: Readonly<Record<number, string>>
 }
 
 /** Compares the estimators of a family with tests/golden/differential/FAMILY.json. */
 export function differ(family: string, comparisons: Readonly<Record<string, Comparison>>): void {
   const golden = JSON.parse(readFileSync(new URL(`../golden/differential/${family}.json`, import.meta.url), 'utf8')) as Golden
-  it('draws the tables that scikit-learn has seen, and compares every estimator', () => {
+  it('draws the same tables as the script, and covers every estimator', () => {
     expect([...drawTable(7).x.slice(0, golden.check.length)]).toEqual(golden.check)
     expect(Object.keys(comparisons)).toEqual(Object.keys(golden.estimators))
   })
-  it.each(Object.entries(comparisons))('%s gives the expected answers for random tables and options', async (name, comparison) => {
+  it.each(Object.entries(comparisons))('%s predicts like scikit-learn for random tables and options', async (name, comparison) => {
     const { cases, ...of } = golden.estimators[name]!
     const wrong: string[] = []
     for (const each of cases) {
@@ -123,7 +126,7 @@ async function compare(name: string, of: Omit<Family, 'cases'>, each: Case, comp
   return at < 0 ? undefined : `answer ${at} is ${ours[at]}, expected ${theirs[at]}${errors ? ` ± ${errors[at]}` : ''}`
 }
 
-/** What a new model answers for the rows of a table. */
+/** Fits a new model, and returns its predictions for the rows of a table. */
 async function answersOf(
   name: string,
   { target, method }: Omit<Family, 'cases'>,
@@ -170,7 +173,7 @@ const kindsOfWeights = ['none', 'none', 'share', 'some zero', 'huge', 'uneven']
 /** Rows that are only predicted, never fitted. */
 const newRows = 5
 
-/** A random table: `x` has the fitted rows, then {@link newRows} others. The rest has one entry for each fitted row. */
+/** A random table. `x` has the training rows, then {@link newRows} others. The other arrays have one entry for each training row. */
 export interface Table {
   readonly rows: number
   readonly x: Float32Array | Float64Array
@@ -195,7 +198,7 @@ export function drawTable(seed: number, of: Partial<Family> = {}): Table {
   const numClasses = 2 + below(2)
   const targetScale = pick(plain ? [1] : [1, 1, 1e-4, 1e6])
   const weighing = pick(kindsOfWeights)
-  below(4) // whether the rows are sparse, which the expected values say
+  below(4) // whether the rows are sparse; the golden file has the result
   const table: (readonly [cells: readonly number[], signal: number])[] = []
   for (let row = 0; row < rows + newRows; row++) {
     if (row > 0 && next() < 0.15) {
@@ -227,7 +230,7 @@ export function drawTable(seed: number, of: Partial<Family> = {}): Table {
   return { rows, x, values, amounts, classes, ...(weighing !== 'none' && { weights }) }
 }
 
-/** The value of a cell, and the same from about −0.5 to 0.5, from which the target is made. */
+/** The value of a cell, and the same value scaled to about −0.5 to 0.5, from which the target is computed. */
 function drawCell(kind: string, u: number): readonly [value: number, part: number] {
   if (kind === 'whole') return [Math.floor(u * 4), Math.floor(u * 4) / 4 - 0.5]
   if (kind === 'two') return [Math.floor(u * 2), Math.floor(u * 2) - 0.5]
@@ -241,7 +244,7 @@ function drawCell(kind: string, u: number): readonly [value: number, part: numbe
   return [u - 0.5, u - 0.5]
 }
 
-/** Mulberry32: numbers from 0 to 1, without 1, that Python draws alike. */
+/** Mulberry32: numbers from 0 up to 1, the same as in the Python script. */
 function draw(state: number): () => number {
   return () => {
     state = (state + 0x6d2b79f5) | 0

@@ -1,4 +1,4 @@
-/** Rows that float32 cannot tell apart, such as time stamps a second apart, get the same predictions from the exported graph as from the model. */
+/** The exported graph predicts like the model for rows that float32 cannot distinguish, such as timestamps one second apart. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,20 +32,20 @@ async function exported(model: AnyEstimator, x: number[][], y: number[]): Promis
 }
 
 describe('an exported estimator', () => {
-  it.each([new LinearRegression(), new Ridge(), new SVR({ gamma: 1e-4 })])('predicts values of time stamps: %o', async (model) => {
+  it.each([new LinearRegression(), new Ridge(), new SVR({ gamma: 1e-4 })])('predicts values from timestamps: %o', async (model) => {
     const { own, found, kind } = await exported(model, stamps, values)
     expect(kind).toBe('float64')
     for (const [i, value] of found.entries()) expect(value).toBeCloseTo(own[i]!, 5)
   })
 
-  it.each([new LogisticRegression(), new GaussianNB()])('predicts classes of time stamps: %o', async (model) => {
+  it.each([new LogisticRegression(), new GaussianNB()])('predicts classes from timestamps: %o', async (model) => {
     const { own, found, kind } = await exported(model, stamps, classes)
     expect(kind).toBe('float64')
     expect(found).toEqual(own)
     expect(new Set(own).size).toBe(3)
   })
 
-  it('predicts time stamps', async () => {
+  it('predicts timestamps', async () => {
     const small = stamps.map(([stamp = 0, other = 0]) => [stamp - 1.7e9, other])
     const due = values.map((value) => 1.7e9 + value)
     const { found, kind } = await exported(new LinearRegression(), small, due)
@@ -61,12 +61,12 @@ describe('an exported estimator', () => {
     ['more than float32 holds', Float64Array.from(seconds, (i) => i * 1e40), 'float64'],
     ['a constant', new Float64Array(300).fill(0.1), 'float32'],
     ['the same as whole numbers', Int32Array.from(seconds, (i) => 1.7e9 + i), 'float64'],
-  ] as const)('takes %s as it should', async (_, column, kind) => {
+  ] as const)('chooses the right input type for %s', async (_, column, kind) => {
     const model = await new GaussianNB().fit({ values: column, rows: 300 }, classes)
     expect(model.exportsAs).toBe(kind)
   })
 
-  it('predicts in a pipeline what the pipeline predicts', async () => {
+  it('predicts like its pipeline', async () => {
     const table = seconds.map((i) => ({ seen: 1.7e9 + i, kind: 'ab'[i % 2]! }))
     for (const steps of [
       [new SimpleImputer(), new KNeighborsRegressor({ nNeighbors: 1 })],

@@ -1,4 +1,4 @@
-/** What recommenders promise. No library has the same factors: what is held to is that each is the best answer to the others. */
+/** Recommenders. No library finds the same factors, so the tests check that each factor is optimal given the others. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ describe.each([
     0.3,
   ],
 ] as const)('%s', (name, make, reaches) => {
-  it('learns ratings, and says the same after save and load, and as ONNX', async () => {
+  it('learns ratings, and predicts the same after save and load, and as ONNX', async () => {
     const model = await make().fit(x, y, on)
     const answers = model.predict(x)
     expect(model.score(x, y)).toBeLessThan(reaches)
@@ -37,7 +37,7 @@ describe.each([
     for (const [i, rating] of (value!.data as Float32Array).entries()) expect(rating).toBeCloseTo(answers[i]!, 4)
   })
 
-  it('recommends what a user has not rated, the best first', async () => {
+  it('recommends unrated items, the best first', async () => {
     const model = await make().fit(x, y, on)
     const { items: best, ratings } = model.recommend(3, 5)
     const rated = new Set(x.filter(([user]) => user === 3).map(([, item]) => item))
@@ -49,7 +49,7 @@ describe.each([
     expect(() => model.recommend(users)).toThrow(`${name}: no user ${users} was learned from — expected one from 0 to ${users - 1}`)
   })
 
-  it('refuses in one line what it cannot use', async () => {
+  it('rejects invalid input with one line', async () => {
     await expect(make().fit([[1, 2, 3]], [1], on)).rejects.toThrow(/expected rows of a user and an item with one rating, got 3 columns/)
     await expect(make().fit([[1, -2]], [1], on)).rejects.toThrow(/users and items are numbers — expected whole ones .* got -2 in row 0/)
     await expect(make().fit(x, undefined, on)).rejects.toThrow(/expected them as y/)
@@ -64,7 +64,7 @@ describe('MatrixFactorization', () => {
       ...(sampleWeight && { sampleWeight }),
     })
 
-  it('does not count ratings of weight 0, and others by what they weigh beside each other', async () => {
+  it('ignores ratings of weight 0, and uses the relative weights of the others', async () => {
     const plain = await learn(x, y)
     const wrong = x.map(([user, item]) => [user!, (item! * 7) % items])
     const both = await learn(
@@ -76,7 +76,7 @@ describe('MatrixFactorization', () => {
     expect(both.mean_).toBeCloseTo(plain.mean_, 12)
   })
 
-  it.each([1, 3])('answers a pair that is rated twice nearer to the rating that counts more (%i workers)', async (workers) => {
+  it.each([1, 3])('predicts a pair with two ratings nearer to the one with more weight (%i workers)', async (workers) => {
     const twice = [...x, ...x]
     const ratings = twice.map((_, row) => (row < x.length ? 1 : 5))
     const sampleWeight = Float64Array.from(ratings, (rating) => (rating === 1 ? 30 : 10))
@@ -93,7 +93,7 @@ describe('ALS', () => {
     expect(three.itemFactors_).toEqual(one.itemFactors_)
   })
 
-  it.each([false, true])('counts a rating of weight 2 as if it stood there twice (implicit: %s)', async (implicit) => {
+  it.each([false, true])('counts a rating of weight 2 twice (implicit: %s)', async (implicit) => {
     const sampleWeight = Float64Array.from(y, (_, row) => row % 3)
     const repeated = Array.from(y.keys()).flatMap((row) => Array<number>(row % 3).fill(row))
     const options = { factors: 2, maxIter: 5, implicit }
@@ -107,10 +107,10 @@ describe('ALS', () => {
     expect(Math.max(...a.map((rating, i) => Math.abs(rating - b[i]!)))).toBeLessThan(1e-4)
   })
 
-  it('learns the same from a row for each purchase as from one row with their number', async () => {
+  it('learns the same from one row per purchase as from one row with their count', async () => {
     const counts = x.map((_, row) => 1 + (row % 4))
     const log = x.flatMap((pair, row) => Array<readonly number[]>(counts[row]!).fill(pair)) as number[][]
-    // A returned purchase counts −1, and the rows of a pair need not follow one another.
+    // A returned purchase counts −1, and the rows of a pair need not be adjacent.
     const rows = [...log.toReversed(), ...x, ...x]
     const ratings = rows.map((_, row) => (row < log.length + x.length ? 1 : -1))
     for (const workers of [1, 3]) {
@@ -122,7 +122,7 @@ describe('ALS', () => {
     }
   })
 
-  it('has no factors for what nobody took, and needs no regularization', async () => {
+  it('gives unused items zero factors, and works without regularization', async () => {
     const taken = x.filter(([, item]) => item !== 7)
     const ones = new Float64Array(taken.length).fill(1)
     for (const regularization of [0.1, 1e-9, 0]) {
@@ -133,13 +133,13 @@ describe('ALS', () => {
     }
   })
 
-  // Items are solved for last: the slope of the objective by any of their factors is 0.
+  // Items are solved last, so the gradient of the objective with respect to their factors is 0.
   it.each([
     { implicit: false, factors: 3, maxIter: 4 },
     { implicit: true, factors: 3, maxIter: 4 },
-    // More than the steps that each pass takes towards the regression.
+    // More factors than the solver takes steps in one pass.
     { implicit: true, factors: 7, maxIter: 200 },
-  ])('ends where no item can be described better: %o', async ({ implicit, factors, maxIter }) => {
+  ])('ends with optimal item factors: %o', async ({ implicit, factors, maxIter }) => {
     const [regularization, confidence] = [0.2, 2]
     const model = await new ALS({ factors, regularization, implicit, confidence, maxIter }).fit(x, y, on)
     const [U, V, n] = [model.userFactors_, model.itemFactors_, factors + 1]

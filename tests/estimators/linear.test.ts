@@ -46,7 +46,7 @@ conform('linear', {
     make: (options) => new SGDClassifier(options) as never,
     target: 'classes',
     refuses: 'km-lloyd',
-    // Rows are visited one by one: their order counts, and one that weighs 2 takes one step twice as long.
+    // SGD visits rows one by one, so their order matters, and a row of weight 2 takes one step of twice the length.
     apart: { order: 0.2, weights: 0.2, golden: 1e-5 },
     alike: whenRowsCount,
   },
@@ -59,7 +59,7 @@ conform('linear', {
   },
 })
 
-test.each([2, 3])('LinearSVC finds the same weights of many columns whichever system looks for them: %i classes', async (classes) => {
+test.each([2, 3])('LinearSVC finds the same weights for many columns with every system: %i classes', async (classes) => {
   const [rows, width] = [90, 1100]
   const features = Float32Array.from({ length: rows * width }, (_, i) => (i % 7 === 0 ? Math.sin(i * i) : 0))
   const target = Int32Array.from({ length: rows }, (_, i) => i % classes)
@@ -73,7 +73,7 @@ test.each([2, 3])('LinearSVC finds the same weights of many columns whichever sy
   expect(own.decisionFunction(some).length).toBe(classes === 2 ? rows : rows * classes)
 })
 
-describe('LinearSVC of many columns, without their zeros', () => {
+describe('LinearSVC on wide sparse rows', () => {
   const [rows, width] = [120, 1500]
   const filled = Array.from({ length: rows }, (_, row) => Array.from({ length: 9 }, (_, i) => 160 * i + ((row * (i + 3)) % 160)))
   const values = Float32Array.from(filled.flat(), (column, at) => 0.1 + Math.abs(Math.sin(column * at)))
@@ -87,7 +87,7 @@ describe('LinearSVC of many columns, without their zeros', () => {
     })
   const off = (a: Float64Array, b: Float64Array): number => Math.max(...a.map((each, i) => Math.abs(each - b[i]!)))
 
-  test.each([2, 3])('finds the weights that another system finds: %i classes', async (classes) => {
+  test.each([2, 3])('finds the same weights as another system: %i classes', async (classes) => {
     const texts = textsOf(classes)
     const sampleWeight = Float64Array.from({ length: rows }, (_, row) => row % 3)
     for (const how of [{}, { sampleWeight }]) {
@@ -99,7 +99,7 @@ describe('LinearSVC of many columns, without their zeros', () => {
     }
   })
 
-  test('takes no more workers than there are classes to learn, which learn the same bits', async () => {
+  test('uses at most one worker per binary problem, with the same bits', async () => {
     for (const [classes, most] of [
       [2, 1],
       [3, 2],
@@ -111,7 +111,7 @@ describe('LinearSVC of many columns, without their zeros', () => {
     }
   })
 
-  test('finds the corners of the hinge, which lin-lbfgs rounds', async () => {
+  test('minimises the exact hinge loss, which lin-lbfgs smooths', async () => {
     const texts = textsOf(2)
     const objective = (model: LinearSVC): number => {
       const squares = [...model.coef_, ...model.intercept_].reduce((sum, weight) => sum + weight ** 2, 0)
@@ -126,13 +126,13 @@ describe('LinearSVC of many columns, without their zeros', () => {
   })
 })
 
-test.each([1e3, 1e6, 1.7e9])('finds the weights of columns that lie around %d, without an intercept', async (far) => {
+test.each([1e3, 1e6, 1.7e9])('finds the weights of columns around %d, without an intercept', async (far) => {
   const rows = 60
   const weights = [0.5, -2, 1]
   const x = Float64Array.from({ length: 3 * rows }, (_, i) => (i % 3 === 2 ? 0 : far) + Math.round(50 * Math.sin(i * i)))
   const y = Float64Array.from({ length: rows }, (_, row) => weights.reduce((sum, weight, j) => sum + weight * x[3 * row + j]!, 0))
   const options = { fitIntercept: false, alpha: 1e-6 }
-  // Coordinate descent needs the products of the columns as they are, which time stamps fill with the same digits.
+  // Coordinate descent needs the uncentred products of the columns, which lose their precision for timestamps.
   const sparse = far < 1e9 ? [new Lasso(options), new ElasticNet(options)] : []
   for (const model of [new LinearRegression({ fitIntercept: false }), new Ridge(options), ...sparse]) {
     const { coef_, intercept_ } = await model.fit({ values: x, rows }, y, { fabric: 'virtual', workers: 2 })
@@ -141,7 +141,7 @@ test.each([1e3, 1e6, 1.7e9])('finds the weights of columns that lie around %d, w
   }
 })
 
-test('Lasso ends soon at a tiny tol, although columns are huge and nearly the same', async () => {
+test('Lasso converges quickly with a tiny tol, although columns are huge and nearly equal', async () => {
   const [rows, width] = [150, 40]
   const common = (row: number): number => 30 * Math.sin(row * row)
   const value = (row: number, j: number): number => (common(row) + Math.cos((row + 1) * (j + 2) ** 2)) * (j % 3 === 0 ? 1 : 1e9)
@@ -150,7 +150,7 @@ test('Lasso ends soon at a tiny tol, although columns are huge and nearly the sa
   const alpha = 0.01
   const model = await new Lasso({ alpha, tol: 1e-12 }).fit({ values: x, rows }, y, { fabric: 'virtual' })
   expect(model.nIter_).toBeLessThan(10)
-  // At the minimum, the slope of each weight is held by the penalty.
+  // At the minimum, the penalty balances the gradient of each weight.
   const errors = model.predict({ values: x, rows }).map((answer, row) => answer - y[row]!)
   for (let j = 0; j < width; j++) {
     const size = j % 3 === 0 ? 1 : 1e9

@@ -13,7 +13,7 @@ conform('neighbours', {
   KNeighborsRegressor: { make: (options) => new KNeighborsRegressor(options) as never, target: 'values', refuses: 'gbt-hist', apart },
 })
 
-it.each<KNeighborsOptions>([{}, { metric: 'cosine' }])('finds the same for one row as for many: %o', async (options) => {
+it.each<KNeighborsOptions>([{}, { metric: 'cosine' }])('predicts the same for one row as for many: %o', async (options) => {
   const rows = Array.from({ length: 90 }, (_, i) => Array.from({ length: 7 }, (_, j) => Math.sin(i * 7 + j) + 2))
   const model = await new KNeighborsRegressor(options).fit(
     rows.slice(0, 60),
@@ -44,7 +44,7 @@ describe('neighbours as ONNX', () => {
     readonly classes: number[]
     readonly values: number[]
   }
-  /** Half of the rows are there themselves, the others lie between. */
+  /** Half of the queries are training rows, and the others are midpoints between two. */
   const asked = x.map((row, i) => (i % 2 === 0 ? row : row.map((value, j) => (value + x[(i + 1) % x.length]![j]!) / 2)))
 
   it.each<KNeighborsOptions>([
@@ -52,14 +52,14 @@ describe('neighbours as ONNX', () => {
     { metric: 'cosine' },
     { metric: 'cosine', weights: 'distance', nNeighbors: 3 },
     { metric: 'euclidean', nNeighbors: x.length },
-  ])('says the same: %o', async (options) => {
+  ])('predicts the same: %o', async (options) => {
     const classifier = await new KNeighborsClassifier(options).fit(x, classes)
     expectClose(await ask(classifier.toOnnx(), asked, 'probabilities'), await classifier.predictProba(asked))
     const regressor = await new KNeighborsRegressor(options).fit(x, values)
     expectClose(await ask(regressor.toOnnx(), asked, 'value'), await regressor.predict(asked))
   })
 
-  it('keeps the order of rows that are equally near, and tells near ones apart far from 0', async () => {
+  it('keeps the order of tied neighbours, and distinguishes close ones far from 0', async () => {
     const grid = Array.from({ length: 400 }, (_, i) => [20_000 + (i % 20) / 8, (i * 7) % 5])
     const model = await new KNeighborsRegressor({ nNeighbors: 3 }).fit(
       grid,
@@ -71,7 +71,7 @@ describe('neighbours as ONNX', () => {
   it.each<[KNeighborsOptions, string]>([
     [{ p: 1 }, 'KNeighborsRegressor: distances by p 1 cannot be written as ONNX'],
     [{ metric: 'chebyshev' }, 'KNeighborsRegressor: distances by chebyshev cannot be written as ONNX'],
-  ])('says why not: %o', async (options, message) => {
+  ])('explains why it cannot export %o', async (options, message) => {
     const model = await new KNeighborsRegressor(options).fit(x, values)
     expect(() => model.toOnnx()).toThrow(message)
   })
@@ -102,13 +102,13 @@ describe('neighbours of difficult rows', () => {
     expectClose(await ask(nearest.toOnnx(), asked, 'probabilities'), [1, 0, 0, 0, 0, 1])
   })
 
-  it('refuses rows with a missing or infinite value', async () => {
+  it('rejects rows with a missing or infinite value', async () => {
     const model = await new KNeighborsRegressor({ nNeighbors: 1 }).fit([[1], [2]], [5, 6])
     for (const value of [Number.NaN, Number.POSITIVE_INFINITY])
       await expect(model.predict([[1], [value]])).rejects.toThrow(`expected finite numbers, got ${value} in row 1, column 0`)
   })
 
-  it('compares numbers that float32 cannot hold, whether they were fitted or not', async () => {
+  it('compares numbers beyond the range of float32, in training rows and in queries', async () => {
     const asked = [[1], [1e39], [-1e39]]
     const small = await new KNeighborsRegressor({ nNeighbors: 1 }).fit([[1], [2], [-2]], [5, 6, 7])
     const { distances } = await small.kneighbors(asked)
@@ -134,8 +134,8 @@ describe('neighbours of difficult rows', () => {
     ).toEqual([6, 5])
   })
 
-  it('tells float64 rows apart that float32 would round to one', async () => {
-    // The 0 keeps the column from being counted from one of its time stamps.
+  it('distinguishes float64 rows that float32 would round to the same value', async () => {
+    // The 0 prevents the column from being shifted by one of its timestamps.
     const stamps = Float64Array.from({ length: 200 }, (_, i) => (i === 0 ? 0 : 1_700_000_000 + i))
     const model = await new KNeighborsRegressor({ nNeighbors: 2 }).fit(
       { values: stamps, rows: 200 },

@@ -34,7 +34,7 @@ function exported(model: { toOnnx(): Uint8Array }): OnnxModel {
 
 describe('the ONNX file of an estimator', () => {
   it.each(Object.entries({ LogisticRegression, Ridge, GaussianNB, SVC, KNeighborsClassifier }))(
-    'refuses what %s refuses',
+    'rejects what %s rejects',
     async (_, Estimator) => {
       const fitted = await new Estimator().fit(x, y)
       const model = exported(fitted)
@@ -60,7 +60,7 @@ describe('the ONNX file of an estimator', () => {
     await expect(scaled.predictProba(rows)).rejects.toThrow('got NaN in row 1, column b')
   })
 
-  it('refuses what an earlier estimator of a pipeline refuses', async () => {
+  it('rejects what an earlier step of a pipeline rejects', async () => {
     const model = exported(await new Pipeline([new PCA(), new HistGradientBoostingClassifier()]).fit(x, y))
     await expect(model.predict(rowsWith(Number.NaN))).rejects.toThrow('got NaN in row 1, column 1')
   })

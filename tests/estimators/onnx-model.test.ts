@@ -19,11 +19,11 @@ interface Combined {
 const combined = read('combined.json') as Readonly<Record<string, Combined>>
 const table = x.map(([a, b, third]) => ({ job: third > 1 ? 'cook' : 'clerk', b, a }))
 
-describe('models of scikit-learn’s converter', () => {
+describe('models from skl2onnx', () => {
   it.each([
     ['forest', x],
     ['prepared', table],
-  ] as const)('answer here what they answer there: %s', async (name, rows) => {
+  ] as const)('predict what they predict in Python: %s', async (name, rows) => {
     const model = OnnxModel.read(at(`converted-${name}.onnx`))
     const { answers, probabilities } = converted[name]!
     expect(model.classes_).toEqual(['high', 'low', 'middle'])
@@ -48,7 +48,7 @@ describe('models of scikit-learn’s converter', () => {
     },
   )
 
-  it('answer with values', async () => {
+  it('predict values', async () => {
     const model = OnnxModel.read(at('converted-boosted.onnx'))
     const { answers } = converted['boosted']!
     const off = (await model.predict(x)).map((value, i) => Math.abs(value - (answers[i] as number)))
@@ -56,7 +56,7 @@ describe('models of scikit-learn’s converter', () => {
     await expect(model.predictProba(x)).rejects.toThrow('gives no probabilities')
   })
 
-  it('say in one line why a graph fails while it runs', async () => {
+  it('report a graph that fails at run time with one line', async () => {
     const onnx = new OnnxBuilder()
     onnx.input('x', ['batch', 4], 'float32')
     onnx.node('Reshape', ['x', onnx.constant([7, 3], [2], 'int64')], {}, ['value'])
@@ -69,7 +69,7 @@ describe('models of scikit-learn’s converter', () => {
     expect(error).toMatchObject({ code: 'BACKEND', message: expect.stringMatching(/^onnxruntime: odd failed — [^\n]+$/) as string })
   })
 
-  it('are refused in one line when they are none', () => {
+  it('files that are missing or not ONNX are rejected with one line', () => {
     expect(() => OnnxModel.read(at('rows.json'))).toThrow(/cannot read .*rows.json — expected an ONNX file/)
     expect(() => OnnxModel.read(at('nothing.onnx'))).toThrow(/cannot read .*nothing.onnx — expected an ONNX file, got none/)
   })

@@ -1,4 +1,4 @@
-/** What an estimator has learned stays as it is when the caller fills the arrays that it gave with other numbers, as programs do that reuse a buffer. */
+/** A fitted estimator does not change if the caller overwrites its input arrays, as programs that reuse a buffer do. */
 import { expect, it } from 'vitest'
 import { type AnyEstimator, estimators, type Rows } from '../../dist/estimators/index.js'
 

@@ -62,7 +62,7 @@ it('learns single rows in the order of the calls, even if the caller does not wa
   expect([...model.coef_]).toEqual(near(whole.coef_))
 })
 
-it('keeps the digits of time stamps in running sums, from the first row on', async () => {
+it('keeps the precision of timestamps in running sums, from the first row on', async () => {
   const [line, pca] = [new LinearRegression(), new PCA()]
   const rows = x.map((row, i) => [1.7e9 + i, row[0]!])
   for (const [i, row] of rows.entries()) await Promise.all([line.partialFit([row], [2 * i - row[1]!]), pca.partialFit([row])])
@@ -90,7 +90,7 @@ it('rejects a bad block, and keeps what it has learned', async () => {
   expect(model.toBytes()).toEqual(before)
 })
 
-it('says what partialFit cannot do', async () => {
+it('explains what partialFit cannot do', async () => {
   await expect(new SGDClassifier({ classWeight: 'balanced' }).partialFit(x, labels, { classes })).rejects.toThrow('cannot balance')
   const fitted = await new LinearRegression().fit(x, values, { fabric: 'virtual' })
   await expect(fitted.partialFit(x, values)).rejects.toThrow('cannot continue after fit')

@@ -29,7 +29,7 @@ const paid = wages.map((wage) => (wage > 450 ? 'well' : 'badly'))
 const [table, mixed] = [people.map(({ age, job }) => ({ age, job })), [...people.slice(0, 9), { age: 33, job: 'king', note: '' }]]
 
 describe('a pipeline', () => {
-  it('prepares a table as its estimator likes it', async () => {
+  it('auto chooses the preprocessing that suits the estimator', async () => {
     const line = await new Pipeline(['auto', new LinearRegression({ alpha: 0.001 })]).fit(table.slice(1), wages.slice(1), { workers: 2 })
     const trees = await new Pipeline(['auto', new GradientBoostingClassifier()]).fit(table, paid)
     const names = [line, trees].map(({ steps_: [first] }) => (first as ColumnTransformer).getFeatureNamesOut())
@@ -43,7 +43,7 @@ describe('a pipeline', () => {
     expect(trees.predictProba(table)).toHaveLength(120)
   })
 
-  it('says the same after save and load, and its clone learns anew', async () => {
+  it('predicts the same after save and load, and its clone starts from scratch', async () => {
     const make = () => new Pipeline(['auto', new GradientBoostingClassifier({ nEstimators: 9 })])
     const model = await make().fit(table, paid)
     const path = join(folder, 'below', 'paid.safetensors')
@@ -54,7 +54,7 @@ describe('a pipeline', () => {
     expect(() => loaded.clone().predict(table)).toThrow('Pipeline: not fitted — call fit first')
   })
 
-  it('takes raw columns as a graph, and gives the same answers', async () => {
+  it('exports a graph that takes raw columns and predicts the same', async () => {
     const prepare = () =>
       new ColumnTransformer([
         ['numbers', new MinMaxScaler(), ['age']],
@@ -88,7 +88,7 @@ describe('a pipeline', () => {
     expect(Array.from(clusters['cluster']!.data as BigInt64Array, Number)).toEqual([...groups.predict(mixed)])
   })
 
-  it('keeps what it knew when it cannot learn again', async () => {
+  it('keeps its fitted state if a second fit fails', async () => {
     const model = await new Pipeline([new ColumnTransformer([['age', new StandardScaler(), ['age']]]), new LinearRegression()]).fit(
       table,
       wages,
@@ -100,14 +100,14 @@ describe('a pipeline', () => {
     expect(model.predict(table)).toEqual(before)
   })
 
-  it('does not learn the target of a file that names none as a column', async () => {
+  it('does not use the assumed target of a file as a feature', async () => {
     const set = { ...data.fromArrays({ features: table.map(({ age }) => [age]), target: Float64Array.from(wages) }) }
     const assumed = [{ kind: 'label', column: 1, text: 'the last' }] as const
     const model = await new Pipeline([new StandardScaler(), new KMeans({ k: 2 })]).fit({ ...set, assumed })
     expect(model.estimator_.nFeaturesIn_).toBe(1)
   })
 
-  it('refuses in one line what it cannot use', async () => {
+  it('rejects invalid input with one line', async () => {
     expect(() => new Pipeline([new StandardScaler()] as never)).toThrow(
       "Pipeline: steps cannot be used — expected a list such as ['auto', new",
     )

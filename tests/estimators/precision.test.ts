@@ -38,13 +38,13 @@ it.each(['linear', 'poly', 'rbf'] as const)('SVR predicts values for columns far
     numbers.map((i) => i / 10),
     { fabric },
   )
-  // What scikit-learn answers.
+  // The predictions of scikit-learn.
   const expected = { linear: [0.09891, 5.00023, 9.90155], poly: [0.09962, 4.97553, 9.90019], rbf: [0.50609, 4.9999, 9.49407] }[kernel]
   for (const [i, value] of model.predict([[10_000], [10_050], [10_100]]).entries())
     expect(Math.abs(value - expected[i]!)).toBeLessThan(0.05)
 })
 
-it('SVC tells time stamps apart, also when it is exported', async () => {
+it('SVC distinguishes timestamps, also after export', async () => {
   const stamps = numbers.map((i) => [1.7e9 + i])
   const classes = numbers.map((i) => Math.floor(i / 34))
   const model = await new SVC({ gamma: 0.01, C: 100 }).fit(stamps, classes, { fabric })
@@ -54,7 +54,7 @@ it('SVC tells time stamps apart, also when it is exported', async () => {
   expect([...(await OnnxModel.read(path).predict(stamps))]).toEqual(classes)
 })
 
-it('SVC tells time stamps apart although some dates are missing', async () => {
+it('SVC distinguishes timestamps although some are missing', async () => {
   const stamps = numbers.map((i) => [i % 20 === 0 ? 0 : 1.7e9 + i])
   const classes = stamps.map(([stamp], i) => (stamp === 0 ? 2 : Number(i > 50)))
   const model = await new SVC({ gamma: 0.01, C: 100 }).fit(stamps, classes, { fabric })
@@ -78,15 +78,15 @@ it('LogisticRegression gives the less probable class its small probability', asy
   expect(shares[2]! / second).toBeCloseTo(1, 9)
 })
 
-it('PCA gives time stamps back as they were', async () => {
+it('PCA restores timestamps exactly', async () => {
   const stamps = numbers.map((i) => [1_700_000_000 + 60 * i, i % 7])
   const model = await new PCA().fit(stamps, { fabric })
   const { values } = model.inverseTransform(model.transform(stamps)).features
   for (const [i, [stamp]] of stamps.entries()) expect(values[2 * i]).toBeCloseTo(stamp!, 5)
 })
 
-it('LinearRegression gives columns that depend on each other the smallest weights', async () => {
-  // Twice the same column, in another unit: w = (1, 2) / 5 is the smallest with w₁ + 2w₂ = 1.
+it('LinearRegression finds the minimum-norm weights for dependent columns', async () => {
+  // The same column twice, in different units: w = (1, 2) / 5 is the smallest solution of w₁ + 2w₂ = 1.
   const model = await new LinearRegression().fit(
     numbers.map((i) => [i, 2 * i, 7]),
     numbers,
@@ -106,7 +106,7 @@ it('IncrementalPCA keeps no more components than there are rows', async () => {
   expect(model.explainedVariance_.length).toBe(2)
 })
 
-it('GaussianNB tells which class is nearest to a row that is too far away to be squared', async () => {
+it('GaussianNB finds the nearest class of a row whose squared distance overflows', async () => {
   const model = await new GaussianNB().fit(
     numbers.map((i) => [i < 50 ? i : 100 * i]),
     numbers.map((i) => Number(i >= 50)),
@@ -115,21 +115,18 @@ it('GaussianNB tells which class is nearest to a row that is too far away to be 
   expect([...model.predictProba([[1e300]])]).toEqual([0, 1])
 })
 
-it.each([new LinearRegression(), new Ridge(), new SVR(), new PCA()])(
-  'refuses values that are too large to be squared: %o',
-  async (model) => {
-    const fitting = model.fit(
-      numbers.map((i) => [1e200 * i]),
-      model instanceof PCA ? undefined : numbers,
-      { fabric },
-    )
-    await expect(fitting).rejects.toThrow(
-      /: a value is too large to be squared — expected at most 1e\+150, got 1e\+200 \(rescale its column\)$/,
-    )
-  },
-)
+it.each([new LinearRegression(), new Ridge(), new SVR(), new PCA()])('rejects values whose squares overflow: %o', async (model) => {
+  const fitting = model.fit(
+    numbers.map((i) => [1e200 * i]),
+    model instanceof PCA ? undefined : numbers,
+    { fabric },
+  )
+  await expect(fitting).rejects.toThrow(
+    /: a value is too large to be squared — expected at most 1e\+150, got 1e\+200 \(rescale its column\)$/,
+  )
+})
 
-it('SVC refuses rows of which only those of one class have a weight', async () => {
+it('SVC rejects weights that leave only one class', async () => {
   const classes = numbers.map((i) => i % 2)
   const fitting = new SVC().fit(
     numbers.map((i) => [i]),
@@ -139,7 +136,7 @@ it('SVC refuses rows of which only those of one class have a weight', async () =
   await expect(fitting).rejects.toThrow('SVC: all rows with a weight are of class "1" — expected at least two classes')
 })
 
-it('learns for all epochs without a tolerance', async () => {
+it('SGD runs all epochs with tol: null', async () => {
   const x = numbers.map((i) => [i / 100])
   const classifier = await new SGDClassifier({ tol: null, maxIter: 30 }).fit(
     x,

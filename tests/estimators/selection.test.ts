@@ -43,7 +43,7 @@ describe('folds', () => {
     }
   })
 
-  it('keep what they promise when they are shuffled, with the same seed alike', () => {
+  it('stay valid when shuffled, and repeat with the same seed', () => {
     const shuffled = { nSplits: 3, shuffle: true, seed: 4 }
     expect(new KFold(shuffled).split(rows)).toEqual(new KFold(shuffled).split(rows))
     expect(new KFold(shuffled).split(rows)).not.toEqual(new KFold({ ...shuffled, seed: 5 }).split(rows))
@@ -56,7 +56,7 @@ describe('folds', () => {
       expect([...train].filter((row) => [...test].some((other) => groups[other] === groups[row]))).toEqual([])
   })
 
-  it('are refused in one line', () => {
+  it('with invalid options are rejected with one line', () => {
     expect(() => new KFold({ nSplits: 1 })).toThrow('KFold: nSplits — expected at least 2, got 1')
     expect(() => new KFold({ nSplits: 50 }).split(rows)).toThrow('KFold: 37 rows make no 50 folds — expected a smaller nSplits')
     expect(() => new GroupKFold().split(rows)).toThrow('GroupKFold: groups — expected what belongs together')
@@ -65,7 +65,7 @@ describe('folds', () => {
 })
 
 describe('trainTestSplit', () => {
-  it('cuts data sets, and lists with what belongs to them', () => {
+  it('splits datasets, and arrays together with their targets', () => {
     const [xTrain, xTest, yTrain, yTest] = trainTestSplit(rows, labels, { testSize: 8, stratify: true })
     expect([xTrain.length, xTest.length]).toEqual([29, 8])
     expect(xTrain.flat()).toEqual(yTrain)
@@ -93,7 +93,7 @@ describe('a pipeline', () => {
     for (const [i, each] of wanted.entries()) expect(found[i]).toBeCloseTo(each, 6)
   }
 
-  it('answers as the one of scikit-learn, and is worth as much on its folds, whoever learns them', async () => {
+  it('has the predictions and fold scores of scikit-learn, on any number of workers', async () => {
     expectClose((await make().fit(people, value)).predict(people), predict)
     for (const workers of [1, 2, 6]) {
       const done: number[] = []
@@ -118,7 +118,7 @@ describe('cross-validation', () => {
   const { x, classes, values } = numbers
   const words = classes.map((label) => ['ant', 'bee', 'cow'][label]!)
 
-  it('scores by names, by functions and by what a model says itself, of labels as numbers, texts and in data sets', async () => {
+  it('scores by name, by function and by model.score, with numeric labels, text labels and datasets', async () => {
     const model = new GradientBoostingClassifier({ nEstimators: 3 })
     const set = data.fromArrays({ features: x, target: words })
     const scoring = ['accuracy', 'f1Macro', 'rocAuc', 'negLogLoss'] as const
@@ -136,7 +136,7 @@ describe('cross-validation', () => {
     ).toEqual(Float64Array.of(12, 12))
   })
 
-  it('stops when it is told to, and says in one line what it cannot do', async () => {
+  it('stops on a signal, and rejects invalid input with one line', async () => {
     const model = new LinearRegression()
     const stop = new AbortController()
     const stopped = crossValScore(model, x, values, { signal: stop.signal, onFold: () => stop.abort(new Error('enough')) })

@@ -28,12 +28,12 @@ type Made = new (options?: object) => AnyEstimator & { transform?(x: number[][])
 const rows = Array.from({ length: 60 }, (_, i) => [i % 7, (i * 5) % 11, i % 3])
 const targets = { classes: rows.map((_, i) => i % 2), values: Float64Array.from(rows, ([a = 0, b = 0]) => a + b), nothing: undefined }
 const cases = Object.entries(estimators)
-  // Their rows are pairs of a user and an item.
+  // The rows of recommenders are pairs of a user and an item.
   .filter(([id]) => id !== 'als' && id !== 'matrix-factorization')
   .flatMap(([, row]) => Object.entries(row))
   .map(([task, made]) => [(made as Made).name, targets[task as keyof typeof targets], made as Made] as const)
 
-it.each(cases)('%s takes no infinity, and missing values only if fit does', async (_, y, Made) => {
+it.each(cases)('%s rejects infinity, and predicts with missing values only if fit accepts them', async (_, y, Made) => {
   const model = await new Made().fit(rows, y)
   const predict = async (x: number[][]): Promise<unknown> => (model.transform ? model.transform(x) : model.predict(x))
   const withValue = (value: number): number[][] => rows.map((row, i) => (i === 3 ? [value, ...row.slice(1)] : row))
@@ -92,7 +92,7 @@ it('a loaded estimator finds the columns of plain rows by their names', async ()
   )
 })
 
-it('each reader of models names the one for the file that it is given', async () => {
+it('each model loader names the right loader for a file of another kind', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-estimator-'))
   const [own, onnx] = [join(folder, 'model.safetensors'), join(folder, 'centres.onnx')]
   const model = await new KMeans({ k: 2 }).fit([[0], [1], [10], [11]])

@@ -5,7 +5,7 @@ import { conform } from './conformance.ts'
 
 const whenItStops = { tol: 'only ends earlier', maxIter: 'as above' }
 const exact = { tol: 1e-7 }
-// Not `scale`: as in scikit-learn, the variance of the rows does not depend on their weights.
+// Not `scale`, because that uses the unweighted variance of the rows, as in scikit-learn.
 const options = { gamma: 0.3 }
 
 conform('svm', {
@@ -13,7 +13,7 @@ conform('svm', {
   SVR: { make: (given) => new SVR({ ...exact, ...given }) as never, options, target: 'values', refuses: 'km-lloyd', alike: whenItStops },
 })
 
-test('learns from time stamps beside small numbers, although gamma scale makes all rows nearly alike', async () => {
+test('learns from timestamps beside small numbers, although gamma scale makes all rows nearly equal', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => [1_767_225_600_000 + 1000 * i, (i * 7) % 5])
   const classes = rows.map((_, i) => (i < 20 ? 0 : 1))
   for (const options of [{}, { gamma: 1e-8 }]) {
@@ -25,11 +25,11 @@ test('learns from time stamps beside small numbers, although gamma scale makes a
   }
 })
 
-test.each(['SVC', 'SVR'] as const)('%s ends at the optimum of columns whose scales differ a hundred thousand times', async (name) => {
+test.each(['SVC', 'SVR'] as const)('%s reaches the optimum for columns whose scales differ by a factor of 100,000', async (name) => {
   const z = Array.from({ length: 60 }, (_, i) => [Math.sin(3 * i), Math.cos(5 * i * i)] as const)
   const y = name === 'SVC' ? z.map(([a, b]) => Number(a + 0.5 * b > 0.1)) : z.map(([a, b]) => a + 0.5 * b)
   const make = name === 'SVC' ? SVC : SVR
-  // The weight of a column that is so much larger costs next to nothing, so a larger scale changes no answer.
+  // The weight of such a large column costs almost nothing, so an even larger scale changes no prediction.
   const answers = []
   for (const scale of [1e3, 1e5]) {
     const x = z.map(([a, b]) => [a, scale * b])

@@ -2,7 +2,7 @@ import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { expect, it } from 'vitest'
 import { DecisionTreeClassifier, HistGradientBoostingClassifier, RandomForestClassifier } from '../../dist/estimators/index.js'
 
-/** Categories that are odd in no order, a value, and a column that is missing where the class is 1. */
+/** Three columns: unordered categories, a number, and a column whose missing values determine the class. */
 const n = 600
 const odd = new Set([1, 4, 6, 11])
 const x = Array.from({ length: n }, (_, i) => [(i * 7) % 13, (i * 31) % 97, i % 5 === 0 ? Number.NaN : i % 11])
@@ -12,10 +12,10 @@ it.each([
   ['boosting by sets of categories', new HistGradientBoostingClassifier({ categoricalFeatures: [0], maxIter: 20 })],
   ['one tree', new DecisionTreeClassifier()],
   ['a forest', new RandomForestClassifier({ nEstimators: 20 })],
-] as const)('%s learns from categories and missing values, and says the same as ONNX', async (_, model) => {
+] as const)('%s learns from categories and missing values, and predicts the same as ONNX', async (_, model) => {
   await model.fit(x, y, { fabric: 'virtual' })
   expect(model.score(x, y)).toBeGreaterThan(0.99)
-  // Unknown categories and other gaps are answered alike, too.
+  // Unknown categories and other missing values get the same predictions, too.
   const more = [...x, [250, 3, 1], [300, 3, 1], [-1, 3, 1], [Number.NaN, Number.NaN, Number.NaN]]
   const session = await InferenceSession.create(model.toOnnx())
   const { probabilities } = await session.run({ x: new Tensor('float32', Float32Array.from(more.flat()), [more.length, 3]) })

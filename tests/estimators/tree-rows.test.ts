@@ -23,7 +23,7 @@ it.each([
   [GradientBoostingRegressor, values],
   [HistGradientBoostingClassifier, classes],
   [GradientBoostingClassifier, classes],
-] as const)('%o learns the same from rows that all weigh 1, 1/n or 10⁹', async (Boosting, y) => {
+] as const)('%o learns the same if all weights are 1, 1/n or 10⁹', async (Boosting, y) => {
   const answers = async (weight: number): Promise<ArrayLike<number>> =>
     (await new Boosting().fit(x, y, { ...how, sampleWeight: new Float64Array(n).fill(weight) })).predict(x)
   const known = (await new Boosting().fit(x, y, how)).predict(x)
@@ -41,7 +41,7 @@ it.each([
   new AdaBoostClassifier({ nEstimators: 5, maxDepth: 9 }),
   new GradientBoostingClassifier({ nEstimators: 50 }),
   new HistGradientBoostingClassifier(categories),
-])('%o tells time stamps apart that lie a second from each other, also after save and load, and as ONNX', async (model) => {
+])('%o distinguishes timestamps one second apart, also after save and load, and as ONNX', async (model) => {
   const stamps = Float64Array.from({ length: 2 * n }, (_, i) => (i % 2 === 0 ? 1767225600000 + (second * i) / 2 : i % 5))
   const state = Int32Array.from({ length: n }, (_, i) => Math.floor(i / 30) % 2)
   const rows = { values: stamps, rows: n }
@@ -53,8 +53,8 @@ it.each([
   expect(Array.from(found['class']!.data as readonly string[], Number)).toEqual(Array.from(state))
 })
 
-it('boosting counts the rows of a leaf, whatever they weigh', async () => {
-  // The step is between 20 rows and 80 others. Leaves of 30 rows cannot end there.
+it('boosting ignores weights when it counts the rows of a leaf', async () => {
+  // The target changes after 20 of 100 rows, so leaves of at least 30 rows cannot split there.
   const rows = Array.from({ length: 100 }, (_, i) => [i])
   const y = rows.map(([i = 0]) => (i < 20 ? 1 : 0))
   const sampleWeight = rows.map(([i = 0]) => (i < 20 ? 5 : 0.5))
@@ -77,7 +77,7 @@ it.each([10, 50, 100, 150, 1000])('an isolation forest finds no outlier among %i
   expect(new Set(value!.data as Float32Array)).toEqual(new Set([0]))
 })
 
-it('an isolation forest predicts rows with missing values, from which it has learned', async () => {
+it('an isolation forest fits and predicts rows with missing values', async () => {
   const gaps = x.map((row, i) => (i % 7 === 0 ? [Number.NaN, row[1]!] : row))
   const model = await new IsolationForest().fit(gaps, how)
   expect(model.scoreSamples(gaps).every(Number.isFinite)).toBe(true)

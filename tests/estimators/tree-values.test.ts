@@ -31,7 +31,7 @@ test.each([
   expect(Math.max(...near.map((value, i) => Math.abs(value - far[i]!)))).toBeLessThan(1e-3)
 })
 
-test('few rows are boosted by one rank, and by all where a fabric is named', async () => {
+test('boosting few rows uses one worker, or all if a fabric is given', async () => {
   const learn = (how: object) => new HistGradientBoostingRegressor({ maxIter: 3 }).fit(x, y, { workers: 3, ...how })
   const [own, named] = [await learn({}), await learn({ fabric: 'threads' })]
   expect([own.run_.config.workers, named.run_.config.workers]).toEqual([1, 3])

@@ -20,7 +20,7 @@ const ofTrees = [
   'classWeight',
 ]
 
-/** Forests draw: what they answer is that of the library's up to what chance does, with so many trees. */
+/** Forests are random, so the tolerances cover the variation of forests with this many trees. */
 const forest = (make: Case['make'], target: 'classes' | 'values', golden: number): Case => ({
   make: (options) => make({ nEstimators: 30, ...options }),
   target,

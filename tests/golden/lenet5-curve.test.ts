@@ -4,7 +4,7 @@ import { initialise, lenet5, parameterLength, trainingGraph } from '../../src/nn
 import { u } from '../../src/rng.ts'
 import { compile } from '../../src/runtime/compile.ts'
 
-/** Written by lenet5_curve.py: PyTorch in float64 from the same first parameters on the same batches. */
+/** Written by lenet5_curve.py: PyTorch in float64, with the same initial parameters and batches. */
 const golden = JSON.parse(readFileSync(new URL('./lenet5-curve.json', import.meta.url), 'utf8')) as {
   readonly steps: number
   readonly batchSize: number

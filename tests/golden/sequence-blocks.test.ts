@@ -17,7 +17,7 @@ const models = {
   block: nn.model('block', { x: [steps, width] }, ({ x }) => nn.transformerBlock(x, { name: 'b', heads: 2, causal: true })),
 }
 
-/** The numbers of the script: a formula of the element and the length of the name. */
+/** The same values as in the script, computed from the index and the length of the name. */
 function valuesOf(name: string, length: number): Float32Array<ArrayBuffer> {
   const values = Float32Array.from({ length }, (_, j) => Math.sin(0.7 * j + name.length) / 2)
   return name.endsWith('gain') ? values.map((value) => value + 1) : values

@@ -1,4 +1,4 @@
-/** Files of estimators and pipelines that the release saved give the predictions that they gave there. The files in `estimators/` are never changed. */
+/** Estimators and pipelines that a release saved still give the same predictions. Never change the files in `estimators/`. */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

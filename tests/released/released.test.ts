@@ -1,6 +1,6 @@
 /**
- * What was released keeps working: programs, exports, options, commands and flags of the release, and the records and checkpoints that it wrote. Everything
- * beside this file was written by the release or against it, and is never changed.
+ * Everything that was released keeps working: scripts, exports, options, commands, flags, records and checkpoints. The files beside this
+ * one were written by or for a release. Never change them.
  */
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,15 +26,15 @@ interface Surface {
 }
 const surface = JSON.parse(readFileSync(join(here, 'surface.json'), 'utf8')) as Surface
 
-/** A copy of a record of the release, so that runs can go on in it. */
+/** Copies a released record, so that a run can resume in it. */
 function record(name: string): string {
   const dir = join(mkdtempSync(join(tmpdir(), 'tutti-released-')), name)
   cpSync(join(here, 'records', name), dir, { recursive: true })
   return dir
 }
 
-describe('the surface of the release is there', () => {
-  it.each(Object.entries(surface.exports))('%s exports what it did', async (entry, names) => {
+describe('the released API', () => {
+  it.each(Object.entries(surface.exports))('%s still has its exports', async (entry, names) => {
     const { exports } = JSON.parse(readFileSync(join(here, '../../package.json'), 'utf8')) as {
       exports: Record<string, { default: string }>
     }
@@ -42,7 +42,7 @@ describe('the surface of the release is there', () => {
     expect(names.filter((name) => !(name in module))).toEqual([])
   })
 
-  it('commands take the flags that they took', () => {
+  it('commands still take their flags', () => {
     const sink = { write: () => true }
     const program = createProgram({ output: { stdout: sink } } as never)
     for (const [name, flags] of Object.entries(surface.commands)) {
@@ -52,7 +52,7 @@ describe('the surface of the release is there', () => {
     }
   })
 
-  it('systems have the options that they had, with their defaults', () => {
+  it('systems still have their options and defaults', () => {
     for (const [id, options] of Object.entries(surface.systemOptions))
       for (const [name, spec] of Object.entries(options))
         expect(systems[id], `${id} ${name}`).toMatchObject({ options: { [name]: { default: spec.default } } })
@@ -60,7 +60,7 @@ describe('the surface of the release is there', () => {
 })
 
 const momentum = optim.sgd({ learningRate: 0.1, momentum: 0.9 })
-/** How the records were made; each was stopped after its first score. */
+/** The options that produced the records. Each run was stopped after its first evaluation. */
 const made = { optimizer: momentum, until: { steps: 60 }, reproducible: true } satisfies Partial<TrainSpec>
 const networks: readonly (readonly [string, Partial<TrainSpec>])[] = [
   ['solo', { system: 'solo' }],
@@ -72,7 +72,7 @@ const networks: readonly (readonly [string, Partial<TrainSpec>])[] = [
 ]
 
 describe('records and checkpoints of the release', () => {
-  it.each(networks)('%s: is read, and trained to the end that an undisturbed run has', slowExcept(0), async (name, spec) => {
+  it.each(networks)('%s: resumes, and ends like an uninterrupted run', slowExcept(0), async (name, spec) => {
     const out = record(name)
     const read = readRun(out)
     expect(read.summary.status).toBe('interrupted')
@@ -80,20 +80,20 @@ describe('records and checkpoints of the release', () => {
     expect(resumed.summary).toMatchObject({ status: 'done', steps: 60, resumedAt: read.summary.steps })
     expect(resumed.metrics.slice(0, 2)).toEqual(read.metrics.slice(0, 2))
     const whole = await run({ ...made, ...spec })
-    // Matrix products may add up in another order on another processor.
+    // Matrix products may sum in another order on another processor.
     expect(distance(resumed, whole)).toBeLessThan(1e-4)
   })
 
   it.each([
     ['ssp', { staleness: 2 }],
     ['asp', {}],
-  ] as const)('%s goes on', async (system, systemOptions) => {
+  ] as const)('%s resumes', async (system, systemOptions) => {
     const out = record(system)
     const resumed = await run({ ...made, system, systemOptions, workers: 2, out, resume: out })
     expect(resumed.summary).toMatchObject({ status: 'done', steps: 60 })
   })
 
-  it('km-lloyd goes on to the centres of an undisturbed fit', async () => {
+  it('km-lloyd resumes, and ends with the centres of an uninterrupted fit', async () => {
     const rows = await data.load('blobs', { rows: 400 })
     const spec = { system: 'km-lloyd', data: rows, workers: 2, systemOptions: { k: 5 }, seed: 3 }
     const out = record('km-lloyd')
@@ -111,7 +111,7 @@ describe('records and checkpoints of the release', () => {
     expect(summary).toMatchObject({ status: 'done', steps: 1 })
   })
 
-  it('lin-ols is read, with what it had learned', async () => {
+  it('the record of lin-ols is read', async () => {
     const { config, summary } = readRun(record('lin-ols'))
     expect({ system: config.system, status: summary.status }).toEqual({ system: 'lin-ols', status: 'done' })
   })

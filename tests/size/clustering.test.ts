@@ -65,7 +65,7 @@ it.each([
   expect(-model.score(wide) / expected.inertia_).toBeCloseTo(1, 6)
 })
 
-it('sparse time stamps keep their digits in predict and score', async () => {
+it('sparse timestamps keep their precision in predict and score', async () => {
   const stamps = Float64Array.from(thin.features.values, (value, at) => (at % 30 === 7 ? value + 1.7e9 : value))
   const data = changeDataset(thin, { features: { dtype: 'float64', shape: thin.features.shape, values: stamps } })
   const model = await lloyd().fit(data, alone)

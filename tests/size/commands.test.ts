@@ -14,7 +14,7 @@ afterEach(() => vi.unstubAllEnvs())
 const tutti = (line: string) => runCommand(line.split(' '), folder)
 const modelIn = (dir: string): Buffer => readFileSync(join(folder, dir, 'model.safetensors'))
 
-it('fit trains in passes if the rows exceed --memory, says so, and saves the same model', async () => {
+it('fit trains in passes if the rows exceed --memory, reports it, and saves the same model', async () => {
   const fit = 'fit --estimator logistic-regression --data twonorm --rows 300k'
   const limited = await tutti(`${fit} --memory 6MB --out limited`)
   expect(limited.stderr).toContain('training in passes: the rows do not fit into memory')

@@ -200,7 +200,7 @@ describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', s
     expect((await new SGDClassifier({ maxIter: 1 }).fit(await onDisk(classes), how)).run_.config.options).toMatchObject({ inPasses: true })
   })
 
-  it('LinearSVC takes a system with own rows', async () => {
+  it('LinearSVC chooses a system whose workers need only their own rows', async () => {
     const data = await sparseOnDisk(sortedRows(300, 1100, 0.02))
     const [alone, spread] = [await new LinearSVC().fit(data, here), await new LinearSVC().fit(data, how)]
     expect([alone.run_.config.system, spread.run_.config.system]).toEqual(['lin-dual', 'lin-newton-cg'])
@@ -208,7 +208,7 @@ describe.skipIf(!hasMpi())('no MPI process loads all rows of a large dataset', s
   })
 })
 
-it('checks the room for many times the rows of a sample, with the system that fit would choose', async () => {
+it('requireRoom extrapolates from a sample, with the system that fit would choose', async () => {
   const model = new LinearSVC()
   await model.requireRoom(classes, 10, {})
   expect(model.isFitted).toBe(false)

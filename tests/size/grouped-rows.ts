@@ -10,7 +10,7 @@ process.env['TUTTI_SCRATCH_ABOVE'] = '0'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-groups-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Rows sorted by three classes that overlap. @param change - Gives a value from the usual one and its position */
+/** Rows sorted by three classes that overlap. @param change - Maps each value, given its position */
 export function groupedRows(rows: number, width: number, change = (value: number, _at: number) => value): Dataset {
   const target = new Int32Array(rows).map((_, row) => (3 * row) / rows)
   const features = new Float32Array(rows * width)

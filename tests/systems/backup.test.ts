@@ -1,4 +1,4 @@
-/** Synchronous SGD with backup workers: what comes first makes the step, and nobody waits for what comes late. */
+/** Synchronous SGD with backup workers: each step uses the first gradients that arrive, and does not wait for the others. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,34 +12,34 @@ const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const backup = { system: 'backup', fabric: 'virtual', workers: 3, optimizer: momentum, reproducible: true } satisfies Partial<TrainSpec>
 const fabrics = ['threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const
 
-/** One rank takes so many times as long for all that it does. */
+/** Slows one worker down by `factor`. */
 const slowed = (rank: number, factor: number): Partial<TrainSpec> => ({ faults: [{ rank, kind: 'slow', afterOperations: 0, factor }] })
-/** Steps that a rank took part in. */
+/** The number of steps that a worker contributed to. */
 const stepsOf = ({ ranks }: TrainRun, rank: number): number =>
   Object.values(ranks[rank]?.staleness ?? {}).reduce((sum, count) => sum + count, 0)
 const seconds = ({ summary }: TrainRun): number => summary.trainSeconds
 
 describe('backup workers', () => {
-  it.each(fabrics)('none to spare: the bits of bsp, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('without spare workers, has the bits of bsp on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
     const bsp = { ...backup, fabric, system: 'bsp', systemOptions: { aggregate: 'parameter-server' } }
     expect(sameBits(await run({ ...backup, fabric, systemOptions: { spare: 0 } }), await run(bsp))).toBe(true)
   })
 
-  it('a slow rank holds up bsp, and not those who can do without it', slow, async () => {
+  it('a slow worker delays bsp, but not backup', slow, async () => {
     const longer = async (system: string) =>
       seconds(await run({ ...backup, system, ...slowed(2, 5) })) / seconds(await run({ ...backup, system }))
     expect(await longer('bsp')).toBeGreaterThan(2)
     expect(await longer('backup')).toBeLessThan(1.3)
   })
 
-  it('the mean is that of the rows that were taken: where all are alike, nothing is missing', async () => {
+  it('averages over the rows that were used, so equal rows give the exact gradient', async () => {
     const rows = (count: number) => ({
       features: Float32Array.from({ length: count * 21 }, (_, i) => Math.sin(i % 21)),
       rowShape: [21],
       target: new Int32Array(count).fill(1),
     })
     const alike = data.fromArrays({ ...rows(470), test: data.fromArrays(rows(20)) })
-    // 47 rows are 16, 16 and 15.
+    // 47 rows are split into 16, 16 and 15.
     const spec = { ...backup, data: alike, globalBatchSize: 47, model: nn.mlp([21, 16, 3]) }
     for (const rank of [0, 2]) {
       const uneven = await run({ ...spec, ...slowed(rank, 100) })
@@ -48,7 +48,7 @@ describe('backup workers', () => {
     }
   })
 
-  it.each(fabrics)('who is late goes on with the others, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('a late worker catches up with the others, on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
     const result = await run({ ...backup, fabric, until: { steps: 120 }, evaluateEvery: 40, ...slowed(1, 20) })
     expect(result.summary.steps).toBe(120)
     expect(stepsOf(result, 1)).toBeLessThan(120)
@@ -56,7 +56,7 @@ describe('backup workers', () => {
     expect(scored.map(({ step }) => step)).toEqual([40, 80, 120])
   })
 
-  it.each([0, 2])('rank %i is slow: stopped and resumed, it makes all steps', slow, async (rank) => {
+  it.each([0, 2])('completes all steps after a stop and a resume, if rank %i is slow', slow, async (rank) => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-backup-'))
     const long = { ...backup, until: { steps: 200 }, evaluateEvery: 40, checkpointEverySeconds: 1e-6, ...slowed(rank, 5), out }
     const stop = new AbortController()
@@ -66,7 +66,7 @@ describe('backup workers', () => {
     expect(resumed.summary).toMatchObject({ status: 'done', steps: 200, resumedAt: half.summary.steps })
   })
 
-  it('a model that hands a state from batch to batch needs every batch', async () => {
+  it('a model that carries a state between batches needs every batch', async () => {
     const words = Int32Array.from({ length: 6 * 64 + 1 }, (_, i) => i % 17)
     const text = { ...data.fromArrays({ features: words.subarray(0, -1), rowShape: [8], target: words.subarray(1), targetWidth: 8 }) }
     const reader = { data: { ...text, order: { kind: 'sequential', streams: 6 } }, globalBatchSize: 6 } as const

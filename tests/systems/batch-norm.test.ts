@@ -1,4 +1,4 @@
-/** Running statistics are parameters that no optimiser touches: every system must carry them, and sum them as it sums gradients. */
+/** Running statistics are parameters that the optimiser does not update. Every system must keep them, and sum them as it sums gradients. */
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun } from '../../dist/index.js'
 import { distance, run, sameBits, spreadSystems } from './small-run.ts'
@@ -26,7 +26,7 @@ describe('running statistics', () => {
     return { mean, variance: numbers.reduce((sum, x) => sum + (x - mean) ** 2, 0) / (numbers.length - 1) }
   }
 
-  it('on two ranks are the mean of those of the two halves of the batch', async () => {
+  it('on two workers are the mean over the two halves of the batch', async () => {
     const partition = { kind: 'contiguous' } as const
     const one = { ...shared, data: halves, globalBatchSize: rows, until: { steps: 1 }, evaluateEvery: 1 }
     const result = await run({ ...one, system: 'bsp', fabric: 'virtual', workers: 2, partition })
@@ -55,13 +55,13 @@ describe('running statistics', () => {
 })
 
 describe('a model with batch norm', () => {
-  it.each(spreadSystems)('on one rank of %s %o is trained as by one process', slowExcept(0), async (system, systemOptions) => {
+  it.each(spreadSystems)('on one worker of %s %o trains like solo', slowExcept(0), async (system, systemOptions) => {
     const serial = await run({ ...shared, system: 'solo' })
     const one = await run({ ...shared, system, systemOptions, fabric: 'virtual', workers: 1 })
     expect(distance(one, serial)).toBeLessThan(1e-5)
   })
 
-  it('on two ranks equals one process with two micro-batches, however the sum is made', async () => {
+  it('on two workers equals solo with two micro-batches, with every kind of aggregation', async () => {
     const serial = await run({ ...shared, system: 'solo', microBatches: 2 })
     const reduced = await run({ ...shared, system: 'bsp', fabric: 'virtual', workers: 2 })
     const served = await run({ ...shared, system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, fabric: 'virtual', workers: 2 })
@@ -71,14 +71,14 @@ describe('a model with batch norm', () => {
     expect(distance(whole, serial), 'other statistics than those of the halves').toBeGreaterThan(1e-4)
   })
 
-  it('is the same to the bit on two threads', async () => {
+  it('has the same bits on two threads', async () => {
     const serial = await run({ ...shared, system: 'solo', microBatches: 2 })
     const threads = await run({ ...shared, system: 'bsp', fabric: 'threads', workers: 2 })
     expect(sameBits(threads, serial)).toBe(true)
   })
 
   it.each(['asp', 'ssp', 'local', 'avg1'])(
-    'learns on two ranks of %s, and its statistics are those of the data',
+    'learns on two workers of %s, and its statistics are those of the data',
     slowExcept(0),
     async (system) => {
       const result = await run({ ...shared, system, fabric: 'virtual', workers: 2, until: { steps: 60 }, evaluateEvery: 60 })
@@ -90,7 +90,7 @@ describe('a model with batch norm', () => {
     },
   )
 
-  it('refuses rows that are none', async () => {
+  it('rejects padded batches', async () => {
     await expect(run({ ...shared, lastBatch: 'pad' })).rejects.toThrow(
       'train: lastBatch pad fills a batch up with rows that are none, and normed normalises by statistics of its batches — expected lastBatch drop',
     )

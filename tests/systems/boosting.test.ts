@@ -1,4 +1,4 @@
-/** Boosting: trees that do not depend on how rows are dealt out, and sites that share trees in place of rows. */
+/** Boosting: trees that do not depend on the partition, and workers that exchange trees instead of rows. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,13 +16,13 @@ type Spec = Partial<FitSpec> & Pick<FitSpec, 'system' | 'data'>
 
 const learn = (spec: Spec): Promise<FitRun> => fitted({ fabric: 'virtual', maxSteps: 5, ...spec })
 
-/** 300 rows of 3 columns by a rule, some of them missing. */
+/** A table of 3 columns whose values come from `cell`. */
 function table(cell: (row: number, column: number) => number, target: Int32Array | Float32Array): Dataset {
   const features = Float32Array.from({ length: 3 * target.length }, (_, i) => cell(Math.floor(i / 3), i % 3))
   return data.fromArrays({ features, shape: [target.length, 3], target })
 }
 
-/** Share of test rows that are answered right: by the highest score, or the sign of the only one. */
+/** The test accuracy. The prediction is the class with the highest score, or the sign of a single score. */
 function accuracy({ test, classes = [] }: Dataset, scores: Float64Array): number {
   const { target, rows } = test!
   const outputs = scores.length / rows
@@ -34,7 +34,7 @@ function accuracy({ test, classes = [] }: Dataset, scores: Float64Array): number
 }
 
 describe('gbt-hist', () => {
-  it('tells rings from balls, which no single split does', async () => {
+  it('learns ringnorm, which no single split separates', async () => {
     const run = await learn({ system: 'gbt-hist', data: rings, maxSteps: 30 })
     expect(accuracy(rings, scoresOf(boostedTreesFrom(run.state), rings.test!.features.values, 20))).toBeGreaterThan(0.9)
   })
@@ -43,12 +43,12 @@ describe('gbt-hist', () => {
     ['two classes', rings],
     ['three classes', waveforms],
     ['values', friedman],
-  ])('grows the same trees of %s on 1, 2 and 3 ranks, bit for bit', slow, async (_, rows) => {
+  ])('grows the same trees of %s on 1, 2 and 3 workers, bit for bit', slow, async (_, rows) => {
     const [alone, ...spread] = await Promise.all([1, 2, 3].map((workers) => learn({ system: 'gbt-hist', data: rows, workers })))
     for (const run of spread) expect(run.state).toEqual(alone!.state)
   })
 
-  it('sums its histograms by blocks: a rank is sent the features that it searches, not all', async () => {
+  it('sends each worker only the histograms of the features that it searches', async () => {
     const { traffic } = await learn({
       system: 'gbt-hist',
       data: waveforms,
@@ -57,13 +57,13 @@ describe('gbt-hist', () => {
       systemOptions: { leaves: 8, minRows: 1 },
     })
     const sums = traffic.links.filter(({ phase }) => phase === 'sum').reduce((sum, { bytes }) => sum + bytes, 0)
-    // 2 rounds, 3 classes, 7 histograms of 24 columns × 256 bins × 8 bytes: each half of one goes to the other rank, once.
+    // 2 rounds, 3 classes, 7 histograms of 24 columns × 256 bins × 8 bytes. Each half of a histogram is sent once.
     const histograms = 2 * 3 * 7 * 24 * 256 * 8
     expect(sums).toBeGreaterThan(0.9 * histograms)
     expect(sums).toBeLessThan(1.1 * histograms)
   })
 
-  it('learns what missing values say', async () => {
+  it('learns from the pattern of missing values', async () => {
     const y = Int32Array.from({ length: 300 }, (_, row) => (row % 5 < 2 ? 1 : 0))
     const gaps = table((row, column) => (column === 1 && y[row] === 1 ? Number.NaN : (row * 7) % 11), y)
     const run = await learn({ system: 'gbt-hist', data: gaps, workers: 2, maxSteps: 20 })
@@ -71,7 +71,7 @@ describe('gbt-hist', () => {
     expect(Int32Array.from(scores, (score) => Number(score > 0))).toEqual(y)
   })
 
-  it('answers with the mean, or the only class, where there is nothing to learn', async () => {
+  it('predicts the mean, or the only class, if there is nothing to learn', async () => {
     const constant = await learn({
       system: 'gbt-hist',
       data: table(
@@ -85,7 +85,7 @@ describe('gbt-hist', () => {
     expect(scoresOf(boostedTreesFrom(only.state), Float32Array.of(1, 2, 3), 3)[0]).toBeLessThan(-10)
   })
 
-  it('stops once the loss of held-out rows does not fall any more', slow, async () => {
+  it('stops when the loss of the held-out rows stops falling', slow, async () => {
     const noise = table(
       (row, column) => (row * (column + 3)) % 17,
       Float32Array.from({ length: 300 }, (_, row) => (row * 37) % 101),
@@ -106,13 +106,13 @@ describe('boost-lo-dist', () => {
     return accuracy(waveforms, committeeShares(committeeFrom(run.state), test, 21))
   }
 
-  it('is as right on four sites as on one', async () => {
+  it('is as accurate on four workers as on one', async () => {
     const [central, spread] = [await accuracyOf({}), await accuracyOf({ workers: 4 })]
     expect(central).toBeGreaterThan(0.78)
     expect(spread).toBeGreaterThan(central - 0.02)
   })
 
-  it('gives every round a tree of each site, which all sites hear of', async () => {
+  it('adds one tree per worker in every round', async () => {
     const { state } = await learn({ system: 'boost-lo-dist', data: waveforms, workers: 3 })
     const { groups } = committeeFrom(state)
     expect(groups.map((group) => group.length)).toEqual([3, 3, 3, 3, 3])
@@ -121,7 +121,7 @@ describe('boost-lo-dist', () => {
   })
 })
 
-it.each(['gbt-hist', 'boost-lo-dist'])('%s that is stopped goes on to the same bits', slowExcept(1), async (system) => {
+it.each(['gbt-hist', 'boost-lo-dist'])('%s resumes with the same bits', slowExcept(1), async (system) => {
   const spec = { system, data: waveforms, workers: 2, maxSteps: 8 }
   const out = mkdtempSync(join(tmpdir(), 'tutti-boosting-'))
   await learn({ ...spec, out, maxSteps: 3 })

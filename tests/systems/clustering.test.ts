@@ -1,4 +1,4 @@
-/** K-means: central, and peer to peer, with who talks to whom. */
+/** K-means, central and peer to peer, and which peers communicate. */
 import { describe, expect, it } from 'vitest'
 import { KMeans } from '../../dist/index.js'
 import { runWhole, type WholeRun } from '../../dist/workloads/run.js'
@@ -14,13 +14,13 @@ function run(system: string, options = {}): Promise<WholeRun> {
   return runWhole('kmeans/blobs-small', { system, fabric: 'virtual', workers: peers, rows: 3000, seed, ...given, ...options })
 }
 
-/** Share of the rows that another run labels otherwise. */
+/** The fraction of rows whose label differs from that of the central run. */
 function off({ ofRows }: WholeRun): number {
   const labels = whole.ofRows['labels']!
   return labels.filter((label, row) => label !== ofRows['labels']![row]).length / labels.length
 }
 
-/** Pairs of peers between which statistics went. */
+/** The pairs of peers that exchanged more than `least` bytes. */
 function talked({ traffic }: WholeRun, least: number): Set<string> {
   return new Set(traffic.links.filter(({ bytes }) => bytes > least).map(({ from, to }) => `${Math.min(from, to)}-${Math.max(from, to)}`))
 }
@@ -29,8 +29,8 @@ const links = new Set(
 )
 
 describe('km-lloyd', () => {
-  it.each([1, 3])('ends with more clusters than different rows, on %i', async (workers) => {
-    // Six rows of which five are different, and centres that leave one cluster empty again and again.
+  it.each([1, 3])('terminates with more clusters than distinct rows, on %i workers', async (workers) => {
+    // Five of the six rows are distinct, and these centres repeatedly leave one cluster empty.
     const values = Float32Array.of(100, 100, 100, 102, 106, 100, 107, 101, 107, 101, 108, 100)
     const init = Float32Array.of(98, 104, 103, 100, 109, 102, 110, 100, 111, 100, 112, 100)
     const found = await new KMeans({ k: 6, init, maxIterations: 100 }).fit({ values, rows: 6 }, undefined, { fabric: 'virtual', workers })
@@ -47,13 +47,13 @@ describe('km-lsp2p', () => {
     expect([...talked(result, 1000)].filter((pair) => !links.has(pair))).toEqual([])
   })
 
-  it('is the central algorithm where everybody is a neighbour', async () => {
+  it('equals the central algorithm if all peers are neighbours', async () => {
     expect(off(await run('km-lsp2p', { systemOptions: { links: 'full' } }))).toBe(0)
   })
 })
 
 describe('km-usp2p', () => {
-  it('asks only peers that were drawn', async () => {
+  it('queries only the sampled peers', async () => {
     const few = await run('km-usp2p', { systemOptions: { sample: 2 }, until: { steps: 2 } })
     const asked = few.traffic.links.filter(({ from, to, bytes }) => to === 0 && from !== 0 && bytes > 300)
     expect(asked.length).toBeGreaterThan(0)
@@ -63,18 +63,18 @@ describe('km-usp2p', () => {
 })
 
 describe('km-wsn-consensus', () => {
-  it('agrees on the centres of the central algorithm over links alone', async () => {
+  it('converges to the central centres, using only the links of the graph', async () => {
     const result = await run('km-wsn-consensus')
     expect(off(result)).toBeLessThan(0.002)
     expect([...talked(result, 1000)].filter((pair) => !links.has(pair))).toEqual([])
   })
 
-  it('ends with more clusters than rows: every row is a centre', async () => {
+  it('makes every row a centre if there are more clusters than rows', async () => {
     const result = await run('km-wsn-consensus', { extra: undefined, workers: 3, rows: 20, systemOptions: { k: 25 }, until: { steps: 3 } })
     expect(result.summary.finalMetric).toBeCloseTo(0, 6)
   })
 
-  it('seeds itself, where nobody gives it centres', async () => {
+  it('chooses its own initial centres if none are given', async () => {
     const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 30 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })

@@ -1,6 +1,6 @@
 import { defineRoleSystem, option } from '../../dist/systems/index.js'
 
-/** Counts to three, and then has nothing left to do, however many steps it may take. */
+/** Counts to three and then finishes, however many steps it is given. */
 export default defineRoleSystem({
   id: 'counting',
   module: import.meta.url,

@@ -1,4 +1,4 @@
-/** Dynamic batch size: who is slow gets fewer rows, and what is learned stays what one process learns. */
+/** Dynamic batch size: slow workers get fewer rows, and the result still equals that of one worker. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,16 +21,16 @@ const solo = { system: 'solo', workers: 1, fabric: 'threads', faults: [], system
 
 describe('dynamic batch size', () => {
   it.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
-    'uneven shares learn what one process learns, on %s',
+    'uneven shares learn the same as solo, on %s',
     { ...slowExcept(0), timeout: 60_000 },
     async (fabric) => {
-      // 47 rows are no whole number of portions.
+      // 47 rows cannot be divided into equal portions.
       for (const globalBatchSize of [48, 47])
         expect(distance(await run({ ...dbs, fabric, globalBatchSize }), await run({ ...dbs, ...solo, globalBatchSize }))).toBeLessThan(1e-5)
     },
   )
 
-  it('a slow rank computes as long as the others', slow, async () => {
+  it('a slow worker computes as long as the others', slow, async () => {
     const slowest = async (systemOptions: Record<string, number>) => {
       const { ranks } = await run({ ...dbs, systemOptions })
       const seconds = ranks.map(({ computeSeconds }) => computeSeconds)
@@ -40,12 +40,12 @@ describe('dynamic batch size', () => {
     expect(await slowest({ period: 2 })).toBeLessThan(1.5)
   })
 
-  it('refuses portions of one row where a batch norm needs several', async () => {
+  it('rejects portions of one row if the model has batch norm', async () => {
     const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 8)), 3))
     await expect(run({ ...dbs, model: normed, globalBatchSize: 12 })).rejects.toThrow('one value a channel')
   })
 
-  it('goes on from what bsp has saved, and bsp from that', async () => {
+  it('resumes from a checkpoint of bsp, and the other way round', async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-dbs-'))
     const bsp = { ...dbs, system: 'bsp', systemOptions: {} }
     await run({ ...bsp, until: { steps: 20 }, out })

@@ -1,4 +1,4 @@
-/** Greedy modules learn what the paper says, whoever trains them and whenever. */
+/** Greedy modules learn what the paper describes, regardless of the worker that trains them and of its timing. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const spec = {
   optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }),
 } as const
 
-it('ranks have the bits of one process that trains one module after the other on every batch', async () => {
+it('has the bits of one worker that trains the modules in turn on every batch', async () => {
   const inTurn = defineSystem({
     id: 'in-turn',
     build(context) {
@@ -33,7 +33,7 @@ it('ranks have the bits of one process that trains one module after the other on
   expect(ways.sort()).toEqual(['0 → 1', '1 → 2'])
 })
 
-it('goes on with its auxiliary classifiers, and with no others', async () => {
+it('resumes with its own auxiliary classifiers, and rejects others', async () => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-dgl-'))
   await run({ ...spec, workers: 2, until: { steps: 12 }, out })
   const resumed = await run({ ...spec, workers: 2, out, resume: out })
@@ -42,7 +42,7 @@ it('goes on with its auxiliary classifiers, and with no others', async () => {
   await expect(other).rejects.toThrow(/was written by a Program that learns otherwise/)
 })
 
-it.each(['virtual', 'threads'] as const)('with a buffer nobody waits for a slow module: %s', slow, async (fabric) => {
+it.each(['virtual', 'threads'] as const)('with a buffer, no worker waits for a slow module: %s', slow, async (fabric) => {
   const slow = { ...spec, fabric, workers: 3, faults: [{ rank: 1, kind: 'slow', afterOperations: 0, factor: 8 }] } as const
   const buffered = await run({ ...slow, systemOptions: { buffer: 5 } })
   const messages = (from: number) =>

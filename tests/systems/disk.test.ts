@@ -1,4 +1,4 @@
-/** Tables on disk: what ranks learn with them, how often they read, and what is left of their files. */
+/** Embedding tables on disk: the results, the number of reads, and the cleanup of the files. */
 import { mkdtempSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest'
 import { data, nn, optim, train, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance } from './small-run.ts'
 
-// Before threads start, which take the folder from here.
+// Set before any thread starts, because the threads write their blocks to this folder.
 const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'))
 vi.stubEnv('TMPDIR', folder)
 afterAll(() => void vi.unstubAllEnvs())
@@ -34,7 +34,7 @@ function run(spec: Partial<TrainSpec>): Promise<TrainRun> {
 
 const blocksRead = ({ ranks }: TrainRun): number => ranks.reduce((sum, { blockReads = 0 }) => sum + blockReads, 0)
 
-describe('ranks with a quarter of their tables in memory learn what one process learns', () => {
+describe('workers with a quarter of their tables in memory learn the same as solo', () => {
   const cases: Readonly<Record<string, Partial<TrainSpec>>> = {
     Adagrad: {},
     'SGD with weight decay': { optimizer: optim.sgd({ learningRate: 0.1, weightDecay: 0.01 }) },
@@ -54,7 +54,7 @@ describe('ranks with a quarter of their tables in memory learn what one process 
   })
 })
 
-it('goes on from checkpoints of others, and they from its own', async () => {
+it('resumes from checkpoints of other systems, and the other way round', async () => {
   const whole = await run({})
   for (const [first, second] of [
     [onDisk, {}],
@@ -67,19 +67,19 @@ it('goes on from checkpoints of others, and they from its own', async () => {
   }
 })
 
-it('reads fewer blocks where rows lie together that come together', async () => {
+it('reads fewer blocks if rows that are used together are stored together', async () => {
   const [together, hash] = [await run(onDisk), await run({ ...onDisk, systemOptions: { ...options, layout: 'hash' } })]
   expect(blocksRead(together)).toBeLessThan(blocksRead(hash))
   expect(distance(together, hash)).toBeLessThan(1e-6)
 })
 
-it('leaves no blocks behind when a rank is lost', async () => {
+it('leaves no blocks behind when a worker is lost', async () => {
   const faults = [{ rank: 1, kind: 'crash', afterOperations: 60 }] as const
   await expect(run({ ...onDisk, fabric: 'threads', faults })).rejects.toMatchObject({ code: 'PEER_LOST' })
   expect(readdirSync(folder).filter((name) => name.endsWith('.blocks'))).toEqual([])
 })
 
-it('refuses an optimiser that changes rows which nobody reads', async () => {
+it('rejects an optimiser that updates unused rows', async () => {
   await expect(run({ ...onDisk, optimizer: optim.adam({ learningRate: 0.01 }) })).rejects.toThrow(
     /^disk: adam changes every row of .* — expected sgd/,
   )

@@ -1,4 +1,4 @@
-/** Whatever kind of numbers rows, targets and validation rows are stored as, everything learns from the values that they stand for. */
+/** The element type of rows, targets and validation rows does not change what is learned. */
 import { describe, expect, it } from 'vitest'
 import { data, fit as learn, KMeans, LinearRegression, nn, optim, train } from '../../dist/index.js'
 import { AdaBoostClassifier, GradientBoostingClassifier } from '../../dist/estimators/index.js'
@@ -9,7 +9,7 @@ type Task = 'classification' | 'regression'
 
 const rows = 40
 const stored = Array.from({ length: 2 * rows }, (_, i) => ((i * 31) ^ (i >> 2)) % 13)
-/** A stored element x stands for x/2 + 3. */
+/** A stored element x represents x/2 + 3. */
 const normalize = { scale: 0.5, shift: 3 }
 const meant = Float32Array.from(stored, (x) => x / 2 + 3)
 const targets = {
@@ -48,16 +48,16 @@ it.each([
   ['svm-dpsvm', 'classification', {}],
   ['boost-lo-dist', 'classification', {}],
   ['gbt-hist', 'regression', {}],
-] as const)('%s learns the same from rows and targets of every kind', slowExcept(0), async (system, task, systemOptions) => {
+] as const)('%s learns the same from rows and targets of every type', slowExcept(0), async (system, task, systemOptions) => {
   await expectAlike(task, async (of) => {
     const { state, summary } = await learn({ system, data: of, systemOptions, fabric: 'virtual', workers: 2, maxSteps: 3 })
-    // The same centres again, which float32 would round.
+    // `exactCenters` repeats the centres without rounding to float32.
     const learned = Object.entries(state).filter(([name]) => name !== 'exactCenters')
     return [...learned.flatMap(([, tensor]) => Array.from(tensor.values)), summary.finalMetric!]
   })
 })
 
-it.each(['bsp', 'fl-fedavg'])('%s learns the same from rows, targets and validation rows of every kind', slow, async (system) => {
+it.each(['bsp', 'fl-fedavg'])('%s learns the same from rows, targets and validation rows of every type', slow, async (system) => {
   await expectAlike('regression', async (of) => {
     const { model, final } = await train({
       ...{ model: nn.mlp([2, 3, 1]), data: of, validation: of, optimizer: optim.sgd({ learningRate: 0.001 }), until: { epochs: 1 } },
@@ -68,7 +68,7 @@ it.each(['bsp', 'fl-fedavg'])('%s learns the same from rows, targets and validat
   })
 })
 
-it('classes are values for a loss of values', async () => {
+it('a regression loss treats classes as values', async () => {
   const learned = async (of: Rows): Promise<number[]> => {
     const spec = { model: nn.mlp([2, 1]), loss: 'mean-squared-error', optimizer: optim.sgd({ learningRate: 0.01 }) } as const
     const { model } = await train({ ...spec, data: of, fabric: 'virtual', until: { epochs: 1 } })
@@ -85,14 +85,14 @@ describe('estimators', () => {
     ['LinearRegression', () => new LinearRegression(), targets.regression],
     ['GradientBoostingClassifier', () => new GradientBoostingClassifier({ nEstimators: 3 }), targets.classification],
     ['AdaBoostClassifier', () => new AdaBoostClassifier({ nEstimators: 3 }), targets.classification],
-  ] as const)('%s answers alike for rows of every kind', async (_, make, y) => {
+  ] as const)('%s predicts the same for rows of every type', async (_, make, y) => {
     const model = await make().fit({ values: meant, rows }, y, { fabric: 'virtual' })
     const expected = model.predict({ values: meant, rows })
     for (const [kind, of] of others('regression')) expectClose(model.predict(of), expected, kind)
   })
 })
 
-it('ids are looked up whatever kind they are stored as', async () => {
+it('embeddings look up ids of every type', async () => {
   const words = nn.model('words', { ids: { shape: [2], dtype: 'int32' } }, ({ ids }) => nn.dense(nn.flatten(nn.embedding(ids, 13, 2)), 1))
   const answers = async (of: Rows): Promise<Float32Array> => {
     const { model } = await train({
@@ -111,7 +111,7 @@ it('ids are looked up whatever kind they are stored as', async () => {
   await expect(answers(half)).rejects.toThrow(/expected whole numbers from 0 to 12 .*, got 0.5 in row 0, column 0/)
 })
 
-it('time stamps keep their slope', async () => {
+it('LinearRegression finds the slope of timestamps', async () => {
   const start = Date.UTC(2026, 0) / 1000
   const seconds = Array.from({ length: 1000 }, (_, row) => [start + 60 * row])
   const values = seconds.map(([at], row) => 5 + 0.25 * (at! - start) + (row % 2 === 0 ? 1 : -1))

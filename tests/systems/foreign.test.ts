@@ -1,4 +1,4 @@
-/** A network that another program has trained goes on with any system: part of it frozen, with a last layer of its own. */
+/** Every system can fine-tune a network from another framework, with frozen layers and a new last layer. */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel } from '../../dist/index.js'
@@ -23,7 +23,7 @@ const spec = { model: tuned, data: bands, validation: 0.2, until: { steps: 160 }
 const alone = await run({ ...spec, system: 'solo' })
 
 describe.each(spreadSystems)('%s %o', slowExcept(0), (system, systemOptions) => {
-  it('learns the new classes, and keeps what is frozen', async () => {
+  it('learns the new classes, and keeps the frozen parameters', async () => {
     const spread = await run({ ...spec, system, systemOptions, workers: 2 })
     expect(spread.final.validationAccuracy).toBeGreaterThan(0.8)
     for (const [name, values] of Object.entries(foreign.values)) if (isFrozen(name)) expect(spread.model.values[name]).toEqual(values)

@@ -1,4 +1,4 @@
-/** What is frozen stays where it is: no step changes it, and no exchange carries it. */
+/** Frozen parameters are never updated and never sent. */
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { slowExcept } from '../slow.ts'
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-frozen-'))
 const deep = nn.mlp([21, 64, 64, 3])
 const frozen = nn.freeze(deep, ['d1.*', 'd2.*'])
-/** Bytes of steps, a rank: evaluation and checkpoints aside. */
+/** The bytes of the training steps, without evaluations and checkpoints. */
 const bytesOf = (result: TrainRun) => {
   const ofSteps = summarizeRun(result).phases.filter(({ phase }) => ['gradients', 'parameters', 'push', 'pull'].includes(phase))
   return ofSteps.reduce((sum, { bytes }) => sum + bytes, 0)
@@ -27,16 +27,16 @@ const systems = [
 describe.each(systems)('%s %o', slowExcept(0), (system, systemOptions) => {
   const spec = { system, systemOptions, workers: 2, optimizer: optim.adam({ learningRate: 0.01 }) } satisfies Partial<TrainSpec>
 
-  it('sends what is trained', async () => {
+  it('sends only the trainable parameters', async () => {
     const virtual = { ...spec, fabric: 'virtual' } as const
     const [all, part] = [await run({ ...virtual, model: deep }), await run({ ...virtual, model: frozen })]
-    // 21·64 + 64 + 64·64 + 64 of 5763 parameters are frozen; a step sends the other 195, padding and the tail.
+    // Of 5763 parameters, 21·64 + 64 + 64·64 + 64 are frozen. A step sends the other 195, plus padding and statistics.
     expect(bytesOf(part)).toBeLessThan(0.1 * bytesOf(all))
     expect(part.config.preflight.bytesPerStep).toBeGreaterThan(0.8 * bytesOf(part))
     expect(part.config.preflight.bytesPerStep).toBeLessThan(1.2 * bytesOf(part))
   })
 
-  it('keeps what is frozen, in the result and in its file', async () => {
+  it('keeps the frozen parameters, in the result and in its file', async () => {
     const out = folder()
     const start = (await run({ model: deep, until: { steps: 12 } })).model
     const tuned = await run({ ...spec, model: start.freeze(['d1.*', 'd2.*']), out, keepBest: system !== 'asp' })
@@ -49,7 +49,7 @@ describe.each(systems)('%s %o', slowExcept(0), (system, systemOptions) => {
   })
 })
 
-it('a checkpoint holds all parameters and the slots of what is trained', async () => {
+it('a checkpoint has all parameters, and optimiser states only for the trainable ones', async () => {
   const out = folder()
   const spec = { model: nn.freeze(perceptron, 'd1.*'), system: 'bsp', workers: 2, reproducible: true } as const
   const whole = await run({ ...spec, optimizer: optim.adam() })
@@ -63,7 +63,7 @@ it('a checkpoint holds all parameters and the slots of what is trained', async (
   expect(sameBits(await run({ ...spec, optimizer: optim.adam(), out, resume: out }), whole)).toBe(true)
 })
 
-it('stages go on from a checkpoint of one process, and one process from theirs', async () => {
+it('a pipeline resumes from a checkpoint of solo, and the other way round', async () => {
   const spec = { model: frozen, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) }
   const whole = await run({ ...spec, system: 'solo' })
   const staged = { system: 'gpipe', workers: 2, fabric: 'virtual' } as const

@@ -1,4 +1,4 @@
-/** Systems that send parts of what they learn along a graph: support vectors between neighbours, items between workers. */
+/** Systems that send parts of the model along a graph: support vectors between neighbours, and items between workers. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,19 +16,19 @@ const objectives = ({ state }: FitRun): number[] => Array.from(state['objective'
 describe('svm-dpsvm', () => {
   const central = learn({})
 
-  it.each(['ring', 'scale-free', 'full'])('every site of a %s graph ends at the optimum of all rows', async (topology) => {
+  it.each(['ring', 'scale-free', 'full'])('every worker of a %s graph reaches the optimum of all rows', async (topology) => {
     const [optimum] = objectives(await central)
     const sites = objectives(await learn({ workers: 6, systemOptions: { topology } }))
     expect(sites).toHaveLength(6)
     for (const own of sites) expect(Math.abs(own / optimum! - 1)).toBeLessThan(1e-5)
   })
 
-  it('needs what neighbours send: after one round the sites are far apart', async () => {
+  it('is far from the optimum after one round, so it needs the messages of its neighbours', async () => {
     const [optimum] = objectives(await central)
     for (const own of objectives(await learn({ workers: 6, maxSteps: 1 }))) expect(own / optimum!).toBeLessThan(0.5)
   })
 
-  it('hears of the other class through sites that have one alone', async () => {
+  it('converges although workers have rows of only one class', async () => {
     const sorted = data.take(
       rings,
       Int32Array.from({ length: 300 }, (_, row) => row).sort((a, b) => rings.target!.values[a]! - rings.target!.values[b]!),
@@ -37,13 +37,13 @@ describe('svm-dpsvm', () => {
     for (const own of objectives(await learn({ data: sorted, workers: 6 }))) expect(Math.abs(own / optimum! - 1)).toBeLessThan(1e-5)
   })
 
-  it('answers with the machine that it hands over', async () => {
+  it('returns a model that predicts the test rows', async () => {
     const { features, target } = rings.test!
     const scores = decisions(machineFrom((await learn({ workers: 3 })).state), features.values)
     expect(scores.filter((score, row) => Number(score > 0) === target!.values[row]).length / 500).toBeGreaterThan(0.95)
   })
 
-  it('takes two classes of any names, and refuses what are not two in one line', async () => {
+  it('accepts two classes with any names, and rejects other targets with one line', async () => {
     const [features, shape] = [rings.features.values as Float32Array, [300, 20]]
     const names = Array.from(rings.target!.values, (label) => (label === 1 ? 'out' : 'in'))
     const named = await learn({ data: data.fromArrays({ features, shape, target: names }) })
@@ -55,7 +55,7 @@ describe('svm-dpsvm', () => {
     await expect(learn({ data: many })).rejects.toThrow(/svm: .* expected at most 50000, got 50001/)
   })
 
-  it('goes on to the same bits when it was stopped, or has lost a site', async () => {
+  it('resumes with the same bits after a stop or a lost worker', async () => {
     const whole = await learn({ workers: 4 })
     for (const cut of [
       { maxSteps: 2 },
@@ -96,11 +96,11 @@ describe('mf-nomad', () => {
     return Math.sqrt(answers.reduce((sum, answer, row) => sum + (answer - unseen.target!.values[row]!) ** 2, 0) / unseen.rows)
   }
 
-  it('tells ratings that nobody gave, on four workers as on one', async () => {
+  it('predicts unseen ratings, on four workers as on one', async () => {
     for (const workers of [1, 4]) expect(error(await factorise({ workers }))).toBeLessThan(0.2)
   })
 
-  it('that ends goes on from there, with any number of workers', async () => {
+  it('resumes a finished run with any number of workers', async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-graphs-'))
     const half = await factorise({ workers: 3, out, maxSteps: 20 })
     const whole = await factorise({ workers: 2, out, resume: out })
@@ -108,7 +108,7 @@ describe('mf-nomad', () => {
     expect(error(whole)).toBeLessThan(Math.min(0.2, error(half)))
   })
 
-  it('sends its items home when it is stopped', async () => {
+  it('returns the items to their owners when it is stopped', async () => {
     const [out, stop] = [mkdtempSync(join(tmpdir(), 'tutti-graphs-')), new AbortController()]
     const onEvent = (event: RunEvent): void => void (event.type === 'step' && event.step === 3 && stop.abort())
     const spec = { system: 'mf-nomad', data: ratings, fabric: 'threads', workers: 2, maxSteps: 100_000, out } as const
@@ -119,7 +119,7 @@ describe('mf-nomad', () => {
     expect(next).toMatchObject({ status: 'done', steps: summary.steps + 2, resumedAt: summary.steps })
   })
 
-  it('refuses what are no ratings in one line', async () => {
+  it('rejects rows that are not ratings with one line', async () => {
     const refused = (spec: Partial<FitSpec>) => expect(factorise({ workers: 2, ...spec })).rejects
     await refused({ data: rings }).toThrow(/ratings: expected rows of a user and an item with one rating, got 20 columns/)
     await refused({ partition: { kind: 'iid' } }).toThrow(/ratings: users stay where they are .* \(partition byGroup, column 0\)/)

@@ -1,9 +1,9 @@
 import { defineRoleSystem, GridAverage, option } from '../../dist/systems/index.js'
 
-/** Numbers that a peer begins with. */
+/** The initial numbers of a peer. */
 export const numbersOf = (rank: number): readonly number[] => Array.from({ length: 7 }, (_, i) => Math.fround(Math.sin(3 * rank + i)))
 
-/** Every peer averages its numbers, `rounds` times or at last over all, and says what it then has. */
+/** Every peer averages its numbers for `rounds` rounds, or once over all peers, and returns the result. */
 export default defineRoleSystem({
   id: 'grid',
   module: import.meta.url,

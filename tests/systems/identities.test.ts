@@ -1,4 +1,4 @@
-/** The exact degenerate points of the data-parallel systems: what must be equal, is. */
+/** Special cases in which data-parallel systems must equal each other exactly. */
 import { describe, expect, it } from 'vitest'
 import { optim } from '../../dist/index.js'
 import { distance, run, sameBits, spreadSystems } from './small-run.ts'
@@ -6,7 +6,7 @@ import { slow, slowExcept } from '../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 
-describe('one rank is serial SGD', () => {
+describe('one worker is serial SGD', () => {
   it.each(spreadSystems)('%s %o', async (system, systemOptions) => {
     const serial = await run({ system: 'solo', optimizer: momentum })
     const one = await run({ system, systemOptions, fabric: 'virtual', workers: 1, optimizer: momentum })
@@ -14,8 +14,8 @@ describe('one rank is serial SGD', () => {
   })
 })
 
-describe('N ranks equal one process with the same global batch', () => {
-  it.each([2, 3, 4, 8])('bsp on %i virtual ranks, to 1e-5', slowExcept(0), async (workers) => {
+describe('N workers equal solo with the same global batch', () => {
+  it.each([2, 3, 4, 8])('bsp on %i virtual workers, to 1e-5', slowExcept(0), async (workers) => {
     const serial = await run({ system: 'solo', optimizer: momentum, until: { steps: 100 } })
     const many = await run({ system: 'bsp', fabric: 'virtual', workers, optimizer: momentum, until: { steps: 100 } })
     expect(distance(many, serial)).toBeLessThan(1e-5)
@@ -37,7 +37,7 @@ describe('N ranks equal one process with the same global batch', () => {
   })
 })
 
-describe('bsp does not depend on how the sum is made', () => {
+describe('bsp does not depend on the all-reduce algorithm', () => {
   it.each(['ring', 'halving-doubling', 'tree', 'hierarchical'] as const)(
     '%s equals native to rounding',
     slowExcept(0),
@@ -48,7 +48,7 @@ describe('bsp does not depend on how the sum is made', () => {
     },
   )
 
-  it('the parameter server equals the all-reduce; with a fixed order to the bit', async () => {
+  it('the parameter server equals the all-reduce, bit for bit if the order is fixed', async () => {
     const reduce = await run({ system: 'bsp', fabric: 'threads', workers: 3, optimizer: momentum })
     const server = await run({
       system: 'bsp',
@@ -60,21 +60,17 @@ describe('bsp does not depend on how the sum is made', () => {
     expect(sameBits(server, reduce)).toBe(true)
   })
 
-  it(
-    'overlap changes when, not what: where a link is limited threads beside the ranks sum, else that depends on the cores',
-    slow,
-    async () => {
-      const many = { fabric: 'threads', workers: 2, optimizer: momentum } as const
-      const together = await run({ ...many, system: 'bsp' })
-      for (const network of [undefined, { latencyMs: 0.01 }]) {
-        const overlapped = await run({ ...many, system: 'hvd', systemOptions: { bucketBytes: 1024 }, ...(network && { network }) })
-        expect(sameBits(overlapped, together)).toBe(true)
-      }
-    },
-  )
+  it('overlap does not change the result, and uses service threads on a limited link or with spare cores', slow, async () => {
+    const many = { fabric: 'threads', workers: 2, optimizer: momentum } as const
+    const together = await run({ ...many, system: 'bsp' })
+    for (const network of [undefined, { latencyMs: 0.01 }]) {
+      const overlapped = await run({ ...many, system: 'hvd', systemOptions: { bucketBytes: 1024 }, ...(network && { network }) })
+      expect(sameBits(overlapped, together)).toBe(true)
+    }
+  })
 })
 
-describe('neighbours of bsp', () => {
+describe('relatives of bsp', () => {
   it('ssp with no staleness is bsp', async () => {
     const bsp = await run({ system: 'bsp', fabric: 'virtual', workers: 3 })
     const ssp = await run({ system: 'ssp', systemOptions: { staleness: 0 }, fabric: 'virtual', workers: 3 })
@@ -95,7 +91,7 @@ describe('neighbours of bsp', () => {
     expect(distance(once, local)).toBeLessThan(1e-6)
   })
 
-  it('diloco without momentum, that goes all the way, is local SGD', async () => {
+  it('diloco with outer rate 1 and no momentum is local SGD', async () => {
     const plain = { outerRate: 1, outerMomentum: 0 }
     for (const steps of [24, 26]) {
       const spec = { fabric: 'virtual', workers: 3, until: { steps }, evaluateEvery: steps } as const
@@ -105,7 +101,7 @@ describe('neighbours of bsp', () => {
     }
   })
 
-  it('diloco scores the model that it hands over, wherever a run ends', slow, async () => {
+  it('diloco evaluates the model that it returns, at whichever step the run ends', slow, async () => {
     for (const steps of [24, 26]) {
       const spec = { fabric: 'virtual', workers: 3, until: { steps }, evaluateEvery: steps } as const
       const { final, metrics } = await run({ ...spec, system: 'diloco', systemOptions: { innerSteps: 6 } })
@@ -150,10 +146,10 @@ describe('bounded staleness', () => {
   })
 })
 
-/** What is no part of a step; and the words with which ranks ask a store for parameters. */
+/** The phases outside a step, and the requests for parameters. */
 const aside = ['evaluate', 'assemble', 'snapshot', 'start', 'barrier', 'ask']
 
-describe('what the preflight expects a rank to send is what it sends', () => {
+describe('the preflight predicts the bytes that a worker sends', () => {
   it.each([
     ['bsp', { allReduce: 'ring' }],
     ['local', { allReduce: 'ring', localSteps: 4 }],

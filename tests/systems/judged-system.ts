@@ -1,6 +1,6 @@
 import { defineRoleSystem } from '../../dist/systems/index.js'
 
-/** Learns nothing; rank 0 says that it becomes better by a tenth in every step. */
+/** Learns nothing. Rank 0 reports a score that rises by 0.1 in every step. */
 export default defineRoleSystem({
   id: 'judged',
   module: import.meta.url,

@@ -1,4 +1,4 @@
-/** Systems that look at many rows in a step: LARS, and L-BFGS on all rows at once. */
+/** Systems with many rows per step: LARS, and full-batch L-BFGS. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const fabrics = ['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] 
 const hasMnist = await hasData('mnist')
 
 describe('lars', () => {
-  it('is the optimiser lars on a batch that grows with the ranks, with a rise and a square fall', async () => {
+  it('is the lars optimiser on a batch that grows with the workers, with warm-up and quadratic decay', async () => {
     const spec = { fabric: 'virtual', driver: 'onnxruntime', globalBatchSize: 48, until: { steps: 30 } } as const
     const own = await run({
       ...spec,
@@ -35,7 +35,7 @@ describe('lars', () => {
     expect(distance(own, written)).toBeLessThan(1e-6)
   })
 
-  it('learns from batches with which a rate that grows with them is far too high', slow, async () => {
+  it('learns from batches for which a linearly scaled learning rate is far too high', slow, async () => {
     const spec = { fabric: 'virtual', driver: 'onnxruntime', globalBatchSize: 20, until: { epochs: 20 }, evaluateEvery: 40 } as const
     const accuracy = async (system: string, workers: number) =>
       (await run({ ...spec, system, workers, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }) })).final['testAccuracy'] as number
@@ -58,14 +58,14 @@ describe('sblast', () => {
   } as const satisfies TrainSpec
   const learn = (more: Partial<TrainSpec>) => train({ ...spec, system: 'sblast', ...more })
 
-  it.each(fabrics)('on %s is L-BFGS on one rank, whoever does which portion', slowExcept(0), async (fabric) => {
+  it.each(fabrics)('on %s equals L-BFGS on one worker, however the portions are assigned', slowExcept(0), async (fabric) => {
     const central = await train({ ...spec, system: 'solo', workers: 1 })
     const spread = await learn({ fabric, workers: 3, systemOptions: { portions: 20 } })
     expect(spread.final.loss! / central.final.loss!).toBeCloseTo(1, 4)
     expect(distance(spread, central)).toBeLessThan(1e-3)
   })
 
-  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also when a rank is slow or lost', slow, async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('on %s counts every portion once, also if a worker is slow or lost', slow, async (fabric) => {
     const alone = await learn({ fabric: 'virtual', workers: 1 })
     for (const fault of [
       { kind: 'slow', afterOperations: 0, factor: 8 },
@@ -74,14 +74,14 @@ describe('sblast', () => {
       expect(distance(await learn({ fabric, workers: 4, faults: [{ rank: 2, ...fault }] }), alone)).toBeLessThan(1e-5)
   })
 
-  it('says so when nobody is left', async () => {
+  it('fails clearly when no worker is left', async () => {
     const faults = [{ rank: 1, kind: 'crash', afterOperations: 3 }] as const
     await expect(learn({ fabric: 'virtual', workers: 2, faults })).rejects.toThrow(
       /nobody is left .* \(with out, the next run keeps checkpoints/,
     )
   })
 
-  it.runIf(hasMnist)('takes a quarter as long on four replicas, and little longer than it must where one is slow', slow, async () => {
+  it.runIf(hasMnist)('takes a quarter of the time on four replicas, and balances the load if one is slow', slow, async () => {
     const trial = { system: 'sblast', fabric: 'virtual', rows: 2400, until: { steps: 3 } } as const
     const secondsOf = async (workers: number, more: Pick<TrainSpec, 'faults' | 'systemOptions'> = {}) =>
       (await runWorkload('mlp/mnist', { ...trial, workers, ...more })).summary.trainSeconds
@@ -94,7 +94,7 @@ describe('sblast', () => {
     expect(await secondsOf(5, { faults, systemOptions: { portions: 4 } })).toBeGreaterThan((1.5 * alone) / 3.25)
   })
 
-  it('goes on in the middle of a line search', slow, async () => {
+  it('resumes in the middle of a line search', slow, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-sblast-'))
     const whole = await learn({ fabric: 'virtual', workers: 3 })
     await learn({ fabric: 'virtual', workers: 3, out, until: { steps: 7 } })
@@ -105,7 +105,7 @@ describe('sblast', () => {
   it.each([
     [{ gradClipNorm: 1 }, /line search .* gradient clipping/],
     [{ model: noisy }, /line search .* dropout/],
-  ] as const)('refuses what changes the function under the search: %#', async (more, line) => {
+  ] as const)('rejects options that change the objective during a line search: %#', async (more, line) => {
     await expect(learn({ optimizer: optim.sgd({ learningRate: 0.1 }), fabric: 'virtual', workers: 2, ...more })).rejects.toThrow(line)
   })
 })

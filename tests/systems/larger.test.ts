@@ -1,4 +1,4 @@
-/** Models that no rank holds: scored, kept, saved and handed back in parts. */
+/** Models that are too large for one worker are evaluated, kept, saved and returned in shards. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ const wide = (width: number, layers: number, init: ReturnType<typeof nn.init.uni
 
 describe('unit by unit', () => {
   const spec = {
-    // Of three ranks the first has a row more than fits a batch.
+    // The first of three workers has one row more than fits into a batch.
     data: rows,
     // Three units.
     model: wide(740, 3, nn.init.heUniform()),
@@ -41,7 +41,7 @@ describe('unit by unit', () => {
   it.each([
     ['fsdp', 3, 'tp', 2],
     ['gpipe', 3, 'fsdp', 3],
-  ] as const)('%s ×%i, then %s ×%i: the scores and the best model are those of one process', async (system, workers, next, nextWorkers) => {
+  ] as const)('%s ×%i, then %s ×%i: the scores and the best model equal those of solo', async (system, workers, next, nextWorkers) => {
     const out = folder()
     await run({ ...spec, system, workers, until: { steps: 2 }, out })
     const own = await run({ ...spec, system: next, workers: nextWorkers, out, resume: out })
@@ -53,17 +53,17 @@ describe('unit by unit', () => {
   })
 })
 
-it('learns the same where the last ranks have no part of a layer', async () => {
+it('learns the same if the last workers have no shard of a layer', async () => {
   const model = nn.model('narrow', { x: [21] }, ({ x }) => nn.dense(nn.relu(nn.dense(nn.relu(nn.dense(x, 64)), 10)), 3))
   const spec = { data: rows, model, fabric: 'virtual', optimizer: optim.sgd({ learningRate: 0.01 }), until: { steps: 2 } } as const
   expect(distance(await run({ ...spec, system: 'fsdp', workers: 7 }), await run({ ...spec, system: 'solo' }))).toBeLessThan(1e-5)
 })
 
-it('keeps the best model from where it goes on, when none was kept before', async () => {
+it('keepBest starts at the resumed step if the first run did not use it', async () => {
   const out = folder()
   const model = nn.model('narrow', { x: [21] }, ({ x }) => nn.dense(x, 3))
   const spec = { data: rows, model, system: 'solo', fabric: 'virtual', evaluateEvery: 2, out } as const
-  // The second half forgets what the first has learned.
+  // The second run destroys what the first has learned.
   await run({ ...spec, optimizer: optim.sgd({ learningRate: 0.1 }), until: { steps: 20 } })
   const { best } = await run({ ...spec, optimizer: optim.sgd({ learningRate: 100 }), until: { steps: 22 }, keepBest: true, resume: out })
   expect(best?.step).toBe(22)
@@ -83,7 +83,7 @@ describe.skipIf(!hasMpi())('on MPI', slow, () => {
   })
 
   it.each(['fsdp', 'gpipe'])('%s: no process ever needs as much memory as the model', async (system) => {
-    // Every value of the eight layers has two states of Adam.
+    // Adam keeps two states for every parameter of the eight layers.
     const modelBytes = 8 * 1024 * 1024 * 4 * 3
     for (const peak of await peaks(system, 1024)) expect(peak - idle).toBeLessThan(modelBytes)
   })

@@ -4,8 +4,8 @@ import { defineRoleSystem } from '../../dist/systems/index.js'
 const rounds = 150
 
 /**
- * Every rank writes letters of any length to anybody while all sum again and again. What a letter holds says who wrote it and how long it is; at the end
- * every rank says how many it wrote to whom.
+ * Every worker sends messages of random lengths to random workers, while all of them sum repeatedly. The content of a message encodes its
+ * sender and length. At the end, the workers exchange how many messages they sent to whom.
  */
 export default defineRoleSystem({
   id: 'letters',
@@ -24,7 +24,7 @@ export default defineRoleSystem({
       }
       for (let n = 0; n < rounds; n++) {
         const to = random.integer(worldSize)
-        // Now and then one that is longer than the outbox.
+        // Some messages are longer than the outbox.
         const length = 1 + random.integer(n % 50 === 0 ? 200_000 : 3000)
         sent[to]!++
         yield* send(to, 5, new Uint8Array(length).fill(fill(rank, length)))
@@ -45,5 +45,5 @@ export default defineRoleSystem({
   },
 })
 
-/** Letters of `worldSize` ranks. */
+/** The total number of messages of `worldSize` workers. */
 export const lettersOf = (worldSize: number): number => rounds * worldSize

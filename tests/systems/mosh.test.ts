@@ -1,4 +1,4 @@
-/** Moshpit SGD: the mean of all by small groups, and runs that lose ranks. */
+/** Moshpit SGD: a global mean from averages in small groups, and runs that lose workers. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { distance, perceptron, waveform } from './small-run.ts'
 import { hasData } from '../has-data.ts'
 import { slow, slowExcept } from '../slow.ts'
 
-/** What peers have after their averages, by rank. */
+/** The numbers of the peers after averaging, by rank. */
 async function averaged(workers: number, systemOptions: Readonly<Record<string, number>>): Promise<number[][]> {
   const { state } = await learn({ system: grid, systemOptions, workers, fabric: 'virtual', maxSteps: 1 })
   return Object.values(state).map(({ values }) => Array.from(values as Float32Array))
@@ -38,7 +38,7 @@ describe('a grid of peers', () => {
     for (const peer of await averaged(workers, { axes, rounds: axes - 1 })) expect(far(peer, mean)).toBeGreaterThan(0.001)
   })
 
-  it.each([2, 5, 9, 11])('of %i, full or not, gives rank 0 the mean of all at last, by their weights', slowExcept(0), async (workers) => {
+  it.each([2, 5, 9, 11])('of %i, full or not, finally gives rank 0 the weighted mean of all', slowExcept(0), async (workers) => {
     const mean = meanOf(workers, (rank) => rank + 1)
     for (const axes of [2, 3]) expect(far((await averaged(workers, { axes }))[0] as number[], mean)).toBeLessThan(1e-6)
   })
@@ -50,7 +50,7 @@ const mosh = (spec: Partial<TrainSpec> & Pick<TrainSpec, 'until'>, options?: Run
 const accuracy = ({ final }: TrainRun): number => final['testAccuracy'] as number
 
 describe('mosh', () => {
-  it.each([4, 9])('takes the step of one rank where %i peers see all rows', slowExcept(0), async (workers) => {
+  it.each([4, 9])('takes the step of solo if %i peers see all rows', slowExcept(0), async (workers) => {
     const step = { globalBatchSize: waveform.rows, until: { steps: 1 }, optimizer: optim.sgd({ learningRate: 0.5 }) }
     expect(distance(await mosh({ ...step, workers }), await train({ ...whole, ...step, system: 'solo' }))).toBeLessThan(1e-6)
   })
@@ -62,7 +62,7 @@ describe('mosh', () => {
     expect(accuracy(virtual)).toBeGreaterThan(0.75)
   })
 
-  it.each(['virtual', 'threads'] as const)('goes on and learns without ranks that are lost, on %s', slowExcept(0), async (fabric) => {
+  it.each(['virtual', 'threads'] as const)('continues to learn without lost workers, on %s', slowExcept(0), async (fabric) => {
     const faults = [
       { rank: 1, kind: 'crash', afterOperations: 20 },
       { rank: 3, kind: 'crash', afterOperations: 45 },
@@ -73,14 +73,14 @@ describe('mosh', () => {
     expect(accuracy(run)).toBeGreaterThan(0.75)
   })
 
-  it('ends for all when it is good enough, also for a peer that has lost its way to rank 0', slow, async () => {
+  it('ends on all peers when the target is reached, even on one that is cut off from rank 0', slow, async () => {
     const faults = [1, 2].map((rank) => ({ rank, kind: 'crash', afterOperations: 20 }) as const)
     const { summary } = await mosh({ faults, until: { steps: 1e6, metric: 0.7 } })
     expect(summary.status).toBe('done')
     expect(summary.steps).toBeLessThan(2000)
   })
 
-  it('that is stopped has the mean of all, and goes on from it', slow, async () => {
+  it('saves the mean of all peers when it is stopped, and resumes from it', slow, async () => {
     const [out, stop] = [mkdtempSync(join(tmpdir(), 'tutti-mosh-')), new AbortController()]
     const onEvent = (event: RunEvent): void => void (event.type === 'step' && event.step >= 16 && stop.abort())
     const half = await mosh({ fabric: 'threads', out, until: { steps: 1e5 } }, { signal: stop.signal, onEvent })
@@ -93,7 +93,7 @@ describe('mosh', () => {
     expect(more.summary).toMatchObject({ status: 'done', steps: steps + 20, resumedAt: steps })
   })
 
-  it('keeps what is frozen', async () => {
+  it('keeps the frozen parameters', async () => {
     const model = nn.freeze(perceptron, ['d1.*'])
     const [one, more] = [await mosh({ model, until: { steps: 8 } }), await mosh({ model, until: { steps: 24 } })]
     for (const [name, values] of Object.entries(more.model.values)) {

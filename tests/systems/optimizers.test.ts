@@ -1,4 +1,4 @@
-/** Every update rule, spread: it runs on a worker or at a server alike, and N ranks give what one process gives. */
+/** Every optimiser gives the same result on a worker as on a server, and on N workers as on one. */
 import { describe, expect, it } from 'vitest'
 import { data, nn, optim, schedule } from '../../dist/index.js'
 import { distance, run } from './small-run.ts'
@@ -15,19 +15,19 @@ const rules = {
 describe.each(Object.entries(rules))('%s', slowExcept(0), (name, optimizer) => {
   const looksAtLayers = name === 'lars' || name === 'lamb'
 
-  it('on two ranks equals one process with two micro-batches', async () => {
+  it('on two workers equals solo with two micro-batches', async () => {
     const serial = await run({ optimizer, system: 'solo', microBatches: 2 })
     const reduced = await run({ optimizer, system: 'bsp', fabric: 'virtual', workers: 2 })
     expect(distance(reduced, serial)).toBeLessThan(1e-5)
   })
 
-  it.skipIf(looksAtLayers)('at a server equals the same rule on the workers', async () => {
+  it.skipIf(looksAtLayers)('on a server equals the same optimiser on the workers', async () => {
     const reduced = await run({ optimizer, system: 'bsp', fabric: 'virtual', workers: 2 })
     const served = await run({ optimizer, system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, fabric: 'virtual', workers: 2 })
     expect(distance(served, reduced)).toBeLessThan(1e-5)
   })
 
-  it.runIf(looksAtLayers)('is refused at a server, which holds parts of layers', async () => {
+  it.runIf(looksAtLayers)('is rejected on a server, which has only parts of layers', async () => {
     const served = run({ optimizer, system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, fabric: 'virtual', workers: 2 })
     await expect(served).rejects.toThrow(/a parameter server holds parts of parameters/)
   })
@@ -54,7 +54,7 @@ describe('L-BFGS', () => {
     evaluateEvery: 25,
   }
 
-  it('finds the same minimum on one rank, on two, and in far fewer steps than gradient descent', async () => {
+  it('finds the same minimum on one and two workers, in far fewer steps than gradient descent', async () => {
     const serial = await run({ ...spec, system: 'solo', microBatches: 2 })
     const reduced = await run({ ...spec, system: 'bsp', fabric: 'virtual', workers: 2 })
     expect(distance(reduced, serial)).toBeLessThan(1e-3)
@@ -64,7 +64,7 @@ describe('L-BFGS', () => {
     expect(loss(serial)).toBeLessThan(0.5 * loss(descent))
   })
 
-  it('is refused where losses of different rows or of a noisy function would be compared', async () => {
+  it('is rejected with mini-batches or a noisy loss', async () => {
     await expect(run({ ...spec, globalBatchSize: 20 })).rejects.toThrow('expected all rows in every step, globalBatchSize 60, got 20')
     const noisy = nn.model('noisy', { x: [6] }, ({ x }) => nn.dense(nn.dropout(x, 0.5, { name: 'drop' }), 2))
     await expect(run({ ...spec, model: noisy })).rejects.toThrow(/expected a model without dropout and batch norm, got drop/)

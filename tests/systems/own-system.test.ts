@@ -1,4 +1,4 @@
-/** Systems of the user's, each in one file outside the package: by value and by file, on every fabric, by API and by command. */
+/** Custom systems in files outside the package: passed as values and as files, on every fabric, through the API and the command line. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ const rows = await data.load('linear', { rows: 2000, testRows: 0, dims: 6 })
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-own-'))
 const file = fileURLToPath(new URL('../../examples/my-statistic.ts', import.meta.url))
 
-/** Counts its rows; what else a file says is put around it. */
+/** The source of a system that counts its rows. */
 const counting = (id: string) => `{
   id: '${id}', module: import.meta.url,
   learner: {
@@ -59,10 +59,10 @@ async function lineOf(promise: Promise<unknown>): Promise<string> {
   return error!.message
 }
 
-describe('a classical system of the user’s', () => {
+describe('a custom classical system', () => {
   const maxSteps = 25
 
-  it.each(fabrics)('by value learns the same on %s as on one worker', slowExcept(0), async (fabric) => {
+  it.each(fabrics)('passed as a value, learns the same on %s as on one worker', slowExcept(0), async (fabric) => {
     const alone = await learn({ system: gradientDescent, data: rows, maxSteps })
     const many = await learn({ system: gradientDescent, data: rows, maxSteps, fabric, workers: 2 })
     const exact = await learn({ system: 'lin-ols', data: rows })
@@ -70,7 +70,7 @@ describe('a classical system of the user’s', () => {
     const [w, own] = [exact.state['coef']!.values, many.state['coef']!.values]
     for (const [j, value] of own.entries()) {
       expect(value).toBeCloseTo(alone.state['coef']!.values[j]!, 9)
-      // No intercept here, and none in the generator: both ways end near the same coefficients.
+      // Neither this system nor the generator has an intercept, so both fits end near the same coefficients.
       expect(Math.abs(value - w[j]!)).toBeLessThan(0.05)
     }
   })
@@ -81,7 +81,7 @@ describe('a classical system of the user’s', () => {
     expect([...state['total']!.values]).toEqual([2000])
   })
 
-  it('goes on from its checkpoint', async () => {
+  it('resumes from its checkpoint', async () => {
     const out = folder()
     const half = { system: gradientDescent, data: rows, workers: 2, out }
     await learn({ ...half, maxSteps: 5 })
@@ -90,7 +90,7 @@ describe('a classical system of the user’s', () => {
     expect(resumed.state['coef']!.values).toEqual(whole.state['coef']!.values)
   })
 
-  it('is compared with those of the package', slow, async () => {
+  it('can be compared with built-in systems', slow, async () => {
     const { rows: table } = await compare({
       systems: ['lin-ols', gradientDescent],
       workloads: ['ols/linear-small'],
@@ -116,7 +116,7 @@ describe('a classical system of the user’s', () => {
   })
 })
 
-describe('one line says', () => {
+describe('a one-line error reports', () => {
   const script = process.argv[1]!
   afterEach(() => {
     process.argv[1] = script
@@ -134,14 +134,14 @@ describe('one line says', () => {
     expect(await lineOf(learn({ system: keep.hidden, data: rows }))).toMatch(/^hidden: workers cannot find it in .* got none \(export/)
   })
 
-  it('that the script itself is no file for workers', async () => {
+  it('that workers cannot load the running script', async () => {
     const path = system(`export default defineStatisticSystem(${counting('inline')})`)
     const own = await loadSystem(path)
     process.argv[1] = path
     expect(await lineOf(learn({ system: own, data: rows }))).toMatch(/^inline: is defined in the script that runs/)
   })
 
-  it('that a host has another file than the driver', async () => {
+  it('that the file on a host differs from that of the driver', async () => {
     const path = system(`export default defineStatisticSystem(${counting('counts')})`)
     const process = {
       worldSize: 1,
@@ -157,7 +157,7 @@ describe('one line says', () => {
     expect(await lineOf(rankModule.prepare!(job as never, process))).toMatch(/the learner’s file on .* is not the driver’s .* \(copy it/)
   })
 
-  it('where a build put something that is no instruction', async () => {
+  it('where build returned something that is not an instruction', async () => {
     const mine = defineSystem({
       id: 'mine',
       build: (context) => trainingProgram(context, { evaluates: 'replica' }, computeGradients() as never, { do: 'update' }),
@@ -168,7 +168,7 @@ describe('one line says', () => {
     )
   })
 
-  it('an instruction that a learner cannot follow', async () => {
+  it('an instruction that a learner does not support', async () => {
     const build = () => ({ ...statisticProgram('ring', { maxSteps: 2 }), drain: [{ do: 'update' } as const] })
     const path = system(`export default defineStatisticSystem({ ...${counting('counts')}, build: () => (${JSON.stringify(build())}) })`)
     const line = await lineOf(learn({ system: await loadSystem(path), data: rows }))
@@ -189,7 +189,7 @@ describe('one line says', () => {
     )
   })
 
-  it('that no workload is its home', async () => {
+  it('that the system has no default workload', async () => {
     const path = system(`export default defineStatisticSystem(${counting('counts')})`)
     const { stderr, exitCode } = await runCommand(['run', '--system', path])
     expect(exitCode).toBe(2)
@@ -198,7 +198,7 @@ describe('one line says', () => {
 })
 
 describe('a checkpoint', () => {
-  it('goes on with the Program that wrote it, and no other', async () => {
+  it('resumes only with the Program that wrote it', async () => {
     const out = folder()
     const spec = { system: 'local', systemOptions: { localSteps: 4 }, workers: 2, out }
     await run({ ...spec, until: { steps: 8 } })

@@ -1,4 +1,4 @@
-/** What `plan` expects of systems follows from what they send: links are made so slow that no timing of this machine decides. */
+/** The forecasts of `plan` follow from the traffic of the systems. The links are so slow that the speed of this machine does not matter. */
 import { expect, it } from 'vitest'
 import { nn, optim, plan, type PlanSpec } from '../../dist/index.js'
 import { run, waveform } from './small-run.ts'
@@ -21,7 +21,7 @@ it.each([
   expect(ways.map(({ system }) => system)).toEqual([better, worse])
 })
 
-it('counts what bsp sends, and puts what learns otherwise apart', async () => {
+it('counts the bytes of bsp, and separates systems that learn differently', async () => {
   const { alone, ways, others } = await plan(spec(64, { network: slow, systems: ['pdream', 'bsp'] }))
   const parameters = 21 * 64 + 64 * 64 + 64 * 3 + 64 + 64 + 3
   const bsp = ways.find(({ system }) => system === 'bsp')!
@@ -31,24 +31,24 @@ it('counts what bsp sends, and puts what learns otherwise apart', async () => {
   expect([ways.length, others.map(({ system }) => system)]).toEqual([1, ['pdream']])
 })
 
-it('leaves out what cannot train this, and says why in a line', async () => {
+it('leaves out unsuitable systems, each with a one-line reason', async () => {
   const { ways, leftOut } = await plan(spec(8, { workers: 5, network: slow, systems: ['gpipe', 'fl-fedavg', 'bsp'] }))
   expect(ways.map(({ system }) => system)).toEqual(['bsp'])
   expect(leftOut).toEqual([
     { system: 'gpipe', reason: expect.stringMatching(/^stages: the model has 3 layers .* got 5/) },
     { system: 'fl-fedavg', reason: expect.stringMatching(/^its ranks play roles/) },
   ])
-  // What a run of it could be told is no advice for a plan.
+  // The reason omits advice that applies only to a run.
   const parts = await plan(spec(8, { microBatches: 2, network: slow, systems: ['gpipe', 'bsp'] }))
   expect(parts.leftOut).toEqual([{ system: 'gpipe', reason: expect.stringMatching(/microBatches 1 — got 2$/) }])
 })
 
-it('refuses what nobody can train, and one worker', async () => {
+it('rejects a spec that no system can train, and a single worker', async () => {
   await expect(plan(spec(8, { globalBatchSize: 10_000 }))).rejects.toThrow(/globalBatchSize 10000 is larger than the data/)
   await expect(plan(spec(8, { workers: 1 }))).rejects.toThrow(/at least 2 workers, got 1/)
 })
 
-it('auto takes the first that the fabric can run, and the record names it', async () => {
+it('auto takes the first system that the fabric can run, and the record names it', async () => {
   const chosen: string[] = []
   const { config } = await run(
     { system: 'auto', workers: 2 },

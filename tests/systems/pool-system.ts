@@ -8,7 +8,7 @@ export function runsIn(log: string): number[] {
   return runs
 }
 
-/** Tasks that square their number. One fails at first, one always where it is asked to; each run is a line in the file `log`. */
+/** Tasks that square their number. Task 3 fails the first time, and task `broken` always. Every execution adds a line to the file `log`. */
 export default defineRoleSystem({
   id: 'squares',
   module: import.meta.url,
@@ -28,7 +28,7 @@ export default defineRoleSystem({
       const pool = new Pool<number, number>(site)
       let [next, done] = [0, 0]
       if (waits) yield* pool.run({ next: () => 'wait', done: () => undefined })
-      // Half of them by a search, which decides by what has come back; half as a list.
+      // The first half runs as a search, which could decide based on earlier results. The second half runs as a list.
       const half = Math.floor(tasks / 2)
       const squares = new Float64Array(tasks)
       const goesOn = yield* pool.run({

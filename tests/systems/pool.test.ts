@@ -1,4 +1,4 @@
-/** A pool of tasks: what fails runs again, also when its rank is lost, also when the whole run is cut off; what had come back is not computed again. */
+/** A task pool repeats failed tasks, also after a lost worker or an interrupted run. It never repeats a finished task. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ function start() {
   return { out, log, spec: { system: squares, data: nothing, workers: 3, timeoutMs: 30_000, extra: { log } } }
 }
 
-it.each(['virtual', 'threads'] as const)('on %s tasks of a lost rank run elsewhere', slowExcept(0), async (fabric) => {
+it.each(['virtual', 'threads'] as const)('on %s the tasks of a lost worker run elsewhere', slowExcept(0), async (fabric) => {
   const { log, spec } = start()
   const { state, summary } = await run({ ...spec, fabric, faults: crash })
   expect(state['squares']!.values).toEqual(right)
@@ -27,14 +27,14 @@ it.each(['virtual', 'threads'] as const)('on %s tasks of a lost rank run elsewhe
   expect(runsIn(log)[3]).toBeGreaterThan(1)
 })
 
-it('a lost rank says nothing about its task: one that had failed before runs again', async () => {
+it('a lost worker does not count as a failure of its task', async () => {
   const { log, spec } = start()
   const { state } = await run({ ...spec, fabric: 'threads', systemOptions: { exits: true } })
   expect(state['squares']!.values).toEqual(right)
   expect(runsIn(log)[3]).toBe(3)
 })
 
-it.runIf(hasMpi())('on mpi a lost rank ends the run, and another goes on from what had come back', slow, async () => {
+it.runIf(hasMpi())('on mpi a lost worker ends the run, and a resumed run keeps the finished tasks', slow, async () => {
   const { out, log, spec } = start()
   const lost = run({ ...spec, out, fabric: 'mpi', faults: crash })
   await expect(lost).rejects.toMatchObject({ code: 'PEER_LOST', record: { summary: { checkpoint: join(out, 'checkpoint') } } })
@@ -42,12 +42,12 @@ it.runIf(hasMpi())('on mpi a lost rank ends the run, and another goes on from wh
   const { state } = await run({ ...spec, out, fabric: 'mpi', resume: out })
   expect(state['squares']!.values).toEqual(right)
   const runs = runsIn(log)
-  // Again: what two workers were at, and the one that fails at first.
+  // Only the tasks in progress on two workers, and the one that fails at first, may run again.
   expect(before).toBeGreaterThan(3)
   expect(runs.reduce((sum, each) => sum + each, 0)).toBeLessThanOrEqual(12 + 2 + 1)
 })
 
-it('a search that is stopped goes on with the decisions that it had taken', async () => {
+it('a stopped search resumes with its earlier decisions', async () => {
   const { out, log, spec } = start()
   const stop = new AbortController()
   const onEvent = (event: { type: string }): void => void (event.type === 'step' && stop.abort())
@@ -57,7 +57,7 @@ it('a search that is stopped goes on with the decisions that it had taken', asyn
   expect(state['squares']!.values).toEqual(right)
   expect(summary.status).toBe('done')
   expect(metrics.filter(({ kind }) => kind === 'step').map(({ step }) => step)).toEqual([1, 2, 3, 4, 5, 6])
-  // What was under way when the run was stopped had been waited for.
+  // The stopped run waited for the tasks in progress.
   expect(runsIn(log).reduce((sum, each) => sum + each, 0)).toBe(12 + 1)
 })
 
@@ -65,7 +65,7 @@ it.each([
   ['a task that always fails', { broken: 4 }, 3, /pool: task 4, 4, failed 2 times — it is broken/],
   ['a task that waits for none', { waits: true }, 3, /pool: the next task waits for others — expected one under way, got none/],
   ['nobody to run tasks', {}, 1, /pool: nobody runs tasks — .*use --workers 2/],
-])('one line says that there is %s', async (_, systemOptions, workers, message) => {
+])('reports %s with one line', async (_, systemOptions, workers, message) => {
   const { spec } = start()
   const error: Error = await run({ ...spec, workers, fabric: 'virtual', systemOptions }).then(
     () => new Error('it ended well'),

@@ -1,8 +1,8 @@
-/** What is learned of the columns of a table belongs to the model: learned from the training rows, applied to all others, kept with what was trained. */
+/** Preprocessing belongs to the model: it is fitted on the training rows, applied to all others, and saved with the model. */
 import { describe, expect, it } from 'vitest'
 import { ColumnTransformer, data, nn, OneHotEncoder, optim, StandardScaler, train, type TrainSpec } from '../../dist/index.js'
 
-/** Rents: by the size of a flat, its town, and whether it has a balcony; every third has no known balcony. */
+/** Rents by the size of a flat, its town and its balcony. The balcony is unknown for every third flat. */
 const towns = ['Bonn', 'Köln', 'Ulm']
 const flats = Array.from({ length: 240 }, (_, i) => ({
   id: 1000 + i,
@@ -28,7 +28,7 @@ const spec = {
 } satisfies Partial<TrainSpec>
 
 describe('train({ prepare })', () => {
-  it('auto: learns from a table as it is, but for its ids, and answers for raw rows', async () => {
+  it('auto: trains on a raw table without its ids, and predicts raw rows', async () => {
     const { model, final } = await train({ ...spec, data: table, validation: 0.25 })
     expect(model.preparation?.getFeatureNamesOut()).toEqual(['size', 'balcony', 'town_Bonn', 'town_Köln', 'town_Ulm'])
     expect(final.validationAccuracy).toBeGreaterThan(0.9)
@@ -45,7 +45,7 @@ describe('train({ prepare })', () => {
     expect((await model.predict(prices)).values[0]).toBeCloseTo(290_000, -4.8)
   })
 
-  it('learns from the training rows alone, and leaves the given estimator as it was', async () => {
+  it('fits only on the training rows, and does not change the given transformer', async () => {
     const prepare = new ColumnTransformer([
       ['size', new StandardScaler(), ['size']],
       ['town', new OneHotEncoder(), ['town']],
@@ -59,7 +59,7 @@ describe('train({ prepare })', () => {
     expect(further.model.preparation).toBe(model.preparation)
   })
 
-  it('scores validation rows whose columns and words have other places', async () => {
+  it('scores validation rows whose columns and categories are in another order', async () => {
     const full = flats.map(({ id, size, town, balcony }) => [2 - town, balcony, size, id])
     const turned = data.fromArrays({ features: full, target: isDear, featureNames: ['town', 'balcony', 'size', 'id'] })
     const others = { ...turned, hash: turned.hash, categories: [[...towns].reverse(), null, null, null] }
@@ -68,7 +68,7 @@ describe('train({ prepare })', () => {
     expect(final.validationAccuracy).toBe(same.final.validationAccuracy)
   })
 
-  it('goes on with rows whose classes and columns are numbered otherwise', async () => {
+  it('continues training on rows whose classes and columns are numbered differently', async () => {
     const plain = { optimizer: optim.sgd({ learningRate: 0 }), until: { steps: 1 }, globalBatchSize: 24 }
     const flat = data.fromArrays({
       features: flats.map(({ size, town }) => [size / 100, town]),
@@ -88,14 +88,14 @@ describe('train({ prepare })', () => {
     }
   })
 
-  it('deals rows out by a column of the raw table', async () => {
+  it('partitions rows by a column of the raw table', async () => {
     const by = (column: string | number) =>
       train({ ...spec, data: table, workers: 2, partition: { kind: 'byGroup', column }, until: { steps: 3 }, reproducible: true })
     expect((await by(1)).model.values).toEqual((await by('size')).model.values)
     await expect(by(2)).rejects.toThrow('has no column town')
   })
 
-  it('says what cannot be', async () => {
+  it('rejects invalid options', async () => {
     await expect(train({ ...spec, data: table, prepare: 'all' as 'auto' })).rejects.toThrow(
       "train: prepare cannot be used — expected 'auto', or an estimator",
     )

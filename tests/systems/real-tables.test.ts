@@ -1,6 +1,6 @@
 /**
- * Two tables from their files, with the automatic preparation: as good as scikit-learn's perceptron of the same size, and the same answers in another process
- * and from ONNX Runtime alone, given nothing but the file and raw text.
+ * Two real tables with automatic preprocessing. The network must be as accurate as a perceptron of the same size in scikit-learn. Its file
+ * must give the same predictions for raw text in another process, and in plain ONNX Runtime.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -44,7 +44,7 @@ describe.each(Object.entries(golden.tables))('%s', (name, { accuracy, deviation,
     .find((file) => existsSync(file))
 
   it.skipIf(path === undefined)(
-    `reaches ${accuracy}, and says the same elsewhere${path ? '' : ` (skipped: ${name} is nowhere)`}`,
+    `reaches ${accuracy}, and predicts the same elsewhere${path ? '' : ` (skipped: ${name} is missing)`}`,
     async () => {
       const table = await data.readCsv(path!, { header: false })
       const part = (isTest: boolean) =>
@@ -65,7 +65,7 @@ describe.each(Object.entries(golden.tables))('%s', (name, { accuracy, deviation,
       })
       expect(final.validationAccuracy).toBeGreaterThan(accuracy - 2 * deviation)
 
-      // Raw rows without their class; some with gaps, some with words that nobody has seen.
+      // Raw rows without their class. Some have missing values, and some have unseen categories.
       const lines = gunzipSync(readFileSync(path!)).toString().split('\n').slice(0, 60)
       const raw = lines.map((line, i) => {
         const fields = line.split(',').map((field) => field.trim())

@@ -1,4 +1,4 @@
-/** What cannot be learned from, or is not meant, is said in one line instead of being ignored. */
+/** Invalid data and options give a one-line error instead of being ignored. */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { perceptron, run, waveform } from './small-run.ts'
 
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-refusals-'))
 
-describe('a loss that is no number', () => {
+describe('a loss that is not finite', () => {
   it.each([
     ['solo', 1, {}],
     ['bsp', 2, {}],
@@ -25,19 +25,19 @@ describe('a loss that is no number', () => {
     expect(summary.status).toBe('failed')
     expect(summary.steps).toBeLessThan(200)
     const latest = join(out, 'checkpoint', 'latest.json')
-    // Systems that lose their state with a worker save it after the first step, which was still right.
+    // Systems that would lose their state with a worker save it after the first step, which was still finite.
     const saved = existsSync(latest) ? JSON.parse(readFileSync(latest, 'utf8')) : { step: 0 }
     expect(saved.step).toBeLessThan(summary.steps)
   })
 })
 
-describe('data that cannot be learned from', () => {
+describe('invalid data', () => {
   const rows = 40
   const features = Float32Array.from({ length: rows * 3 }, (_, i) => Math.sin(i * 7.3))
   const target = Float32Array.from({ length: rows }, (_, i) => Math.cos(i))
   const withGap = () => data.fromArrays({ name: 'gap', features: features.with(3 * 17 + 1, Number.NaN), shape: [rows, 3], target })
 
-  it('a value that is not a number names row and column', async () => {
+  it('the error for NaN names the row and column', async () => {
     const expected = /gap cannot be learned from — expected finite numbers, got NaN in row 17, column 1/
     await expect(new KMeans({ k: 2 }).fit(withGap())).rejects.toThrow(expected)
     await expect(new LinearRegression().fit(withGap())).rejects.toThrow(expected)
@@ -46,20 +46,20 @@ describe('data that cannot be learned from', () => {
     expect(filled.coef_).toHaveLength(3)
   })
 
-  it('a target that is not a number names its row', async () => {
+  it('the error for an infinite target names the row', async () => {
     const wrong = data.fromArrays({ features, shape: [rows, 3], target: target.with(5, Number.POSITIVE_INFINITY) })
     await expect(new LinearRegression().fit(wrong)).rejects.toThrow(/got Infinity in row 5/)
   })
 })
 
-describe('options that do not go together', () => {
-  it('clipping at a server, which would clip the part of each worker', async () => {
+describe('incompatible options', () => {
+  it('clipping with a server, which would clip each worker separately', async () => {
     const served = { system: 'bsp', workers: 2, systemOptions: { aggregate: 'parameter-server' } } as const
     await expect(run({ ...served, gradClipNorm: 0.3 })).rejects.toThrow(/bsp: a parameter server would clip the part of each worker/)
     await expect(run({ ...served, gradClipValue: 0.3 })).rejects.toThrow(/use an all-reduce/)
   })
 
-  it('batch norm where a rank has one value a channel', async () => {
+  it('batch norm with one value per channel on a worker', async () => {
     const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 4)), 3))
     const alone = run({ model: normed, system: 'bsp', workers: 3, globalBatchSize: 3 })
     await expect(alone).rejects.toThrow('normed: batch norm has one value a channel to normalise')
@@ -68,8 +68,8 @@ describe('options that do not go together', () => {
   })
 })
 
-describe('options that nothing reads', () => {
-  it('are refused with the name that was meant', async () => {
+describe('unknown and unusable options', () => {
+  it('are rejected with a suggestion', async () => {
     await expect(run({ globalBatchsize: 4 } as Partial<TrainSpec>)).rejects.toThrow(
       /no option globalBatchsize.*did you mean globalBatchSize/,
     )
@@ -77,14 +77,14 @@ describe('options that nothing reads', () => {
     await expect(new KMeans({ k: 2 }).fit(waveform, { worker: 2 } as object)).rejects.toThrow(/did you mean workers/)
   })
 
-  it('what needs rows to score on says so', async () => {
+  it('options that need rows to evaluate are rejected without them', async () => {
     const bare = data.fromArrays({ features: new Float32Array(300), shape: [100, 3], target: new Int32Array(100).map((_, i) => i % 3) })
     const spec = { model: perceptron, data: bare, keepBest: true }
     await expect(run(spec)).rejects.toThrow(/need rows to score on — arrays has no test rows/)
     await expect(run({ data: undefined } as never)).rejects.toThrow(/train: data cannot be used — expected a data set .*, got nothing/)
   })
 
-  it('LinearRegression takes how to spread it after the data, as KMeans does', async () => {
+  it('LinearRegression takes the fit options after the data, as KMeans does', async () => {
     const friedman = await data.load('friedman', { rows: 200 })
     const model = await new LinearRegression().fit(friedman, { workers: 2 })
     expect(model.run_.config.workers).toBe(2)

@@ -1,6 +1,6 @@
 /**
- * Agents on every fabric, and what makes each system what it is: a case fails when that step is replaced. Most run on virtual clocks, where a seed gives the
- * same run again; how reliably the systems solve CartPole is a matter of many seeds, not of a test.
+ * Agents on every fabric, and the defining step of each system, with a test that fails if that step is replaced. Most tests use `virtual`,
+ * where a seed repeats a run exactly. How reliably the systems solve CartPole would take many seeds, and is not tested here.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,11 +27,11 @@ describe.each([
     const run = await learn({ system, fabric, environment: 'cart-pole', evaluateEvery: 2000, until: { steps: 200_000, return: 150 } })
     expect(returnOf(run)).toBeGreaterThanOrEqual(150)
     await using policy = run.policy
-    // Towards where the pole falls.
+    // The cart moves towards the side to which the pole falls.
     expect(await Promise.all([policy.act([0, 0, 0.1, 0.5]), policy.act([0, 0, -0.1, -0.5])])).toEqual([1, 0])
   })
 
-  it('goes on where it was stopped', slow, async () => {
+  it('resumes where it was stopped', slow, async () => {
     const spec = { system, out: join(folder, system), until: { steps: 3000 } }
     const stop = new AbortController()
     const onEvent = ({ type }: { type: string }): void => void (type === 'evaluation' && stop.abort())
@@ -43,7 +43,7 @@ describe.each([
     expect(loadModel(spec.out).model.parameters.length).toBe(second.policy.model.model.parameters.length)
   })
 
-  it('that is good enough learns no more, until it is to be better', slow, async () => {
+  it('stays finished after reaching its target, until the target is raised', slow, async () => {
     const out = join(folder, `${system}-ended`)
     const spec = { system, environment: 'cart-pole', evaluateEvery: 500, out } as const
     const ended = await learn({ ...spec, until: { return: 30 } })
@@ -56,27 +56,27 @@ describe.each([
   })
 })
 
-it('rl-impala finds the way that only its newest policy could walk, with actors far behind', slow, async () => {
+it('rl-impala solves the cliff walk with very stale actors, but only with its correction', slow, async () => {
   const systemOptions = { ahead: 1000, unroll: 8, batch: 4, learningRate: 2e-3 }
   const spec = { system: 'rl-impala', workers: 9, until: { steps: 8000 } }
   expect(returnOf(await learn({ ...spec, systemOptions }))).toBeGreaterThan(0.9)
   expect(returnOf(await learn({ ...spec, systemOptions: { ...systemOptions, correction: 'none' } }))).toBeLessThan(0.5)
 })
 
-it('rl-a3c: what four workers learn, each has learned', slow, async () => {
+it('rl-a3c: four workers reach the target faster than one', slow, async () => {
   const spec = { system: 'rl-a3c', environment: 'cart-pole', evaluateEvery: 4000, until: { steps: 200_000, return: 300 } }
   const [alone, four] = [await learn({ ...spec, workers: 1 }), await learn({ ...spec, workers: 4 })]
   expect(four.summary.trainSeconds).toBeLessThan(0.6 * alone.summary.trainSeconds)
 })
 
-it('rl-apex draws by priority', async () => {
+it('rl-apex samples by priority', async () => {
   const spec = { system: 'rl-apex', until: { steps: 1500 } }
   const [byPriority, again, alike] = [await learn(spec), await learn(spec), await learn({ ...spec, systemOptions: { priority: 0 } })]
   expect(again.learned).toEqual(byPriority.learned)
   expect(alike.learned).not.toEqual(byPriority.learned)
 })
 
-it('an environment of one’s own comes from a file', async () => {
+it('a custom environment is loaded from a file', async () => {
   const file = join(folder, 'coin.mjs')
   writeFileSync(
     file,
@@ -96,6 +96,6 @@ it.each([
   [{ environment: 'cart-pol' }, /no environment cart-pol — did you mean cart-pole/],
   [{ model: nn.dqn({ state: [3], actions: 3 }) }, /expected state \[3\] → 4, .*, got state \[3\] → 3/],
   [{ until: { metric: 475 } as never }, /until: .*metric/],
-] as const)('refuses %j in one line', async (spec, line) => {
+] as const)('rejects %j with one line', async (spec, line) => {
   await expect(learn(spec as Partial<AgentSpec>)).rejects.toThrow(line)
 })

@@ -1,4 +1,4 @@
-/** Replicas that differ, are coded, dealt out or held together by a store: what their papers say, which plain `bsp` would not do. */
+/** Systems with differing, compressed or sharded replicas. Each test checks a property from the paper that `bsp` does not have. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const run = (spec: Partial<TrainSpec>) => runOn({ optimizer, fabric: 'virtual', 
 const oneStep = { until: { steps: 1 }, evaluateEvery: 1 }
 const twoSteps = { until: { steps: 2 }, evaluateEvery: 2 }
 
-/** Bytes and messages of some phases, from all ranks. */
+/** The bytes and messages of some phases, summed over all workers. */
 function sent({ traffic }: TrainRun, ...phases: string[]): { bytes: number; messages: number } {
   const links = traffic.links.filter(({ phase }) => phases.includes(phase))
   const sum = (of: 'bytes' | 'messages') => links.reduce((total, link) => total + link[of], 0)
@@ -23,7 +23,7 @@ function sent({ traffic }: TrainRun, ...phases: string[]): { bytes: number; mess
 }
 
 describe('elastic averaging', () => {
-  it('has its centre at the mean of the ranks when the springs are that strong', async () => {
+  it('has its centre at the mean of the workers if pull is 1', async () => {
     const centre = await run({ system: 'easgd', systemOptions: { period: 2, pull: 1 }, workers: 3, ...twoSteps })
     expect(distance(centre, await run({ system: 'bsp', workers: 3, ...oneStep }))).toBeLessThan(1e-6)
     expect(distance(centre, await run({ system: 'bsp', workers: 3, ...twoSteps }))).toBeGreaterThan(1e-4)
@@ -36,7 +36,7 @@ describe('elastic averaging', () => {
     for (const [i, x] of centre.entries()) expect(x).toBeCloseTo(0.7 * start[i]! + 0.3 * moved[i]!, 6)
   })
 
-  it('sends its springs every τ steps and nothing else', async () => {
+  it('communicates only every τ steps', async () => {
     const bytes = async (system: string, period: number, phase: string) =>
       sent(await run({ system, systemOptions: { period } }), phase).bytes
     expect(await bytes('easgd', 2, 'spring')).toBe(6 * (await bytes('easgd', 12, 'spring')))
@@ -50,7 +50,7 @@ it.each(['easgd', 'easgd-async', 'downpour'])('%s learns in a run that is shorte
 })
 
 describe('DOWNPOUR', () => {
-  it.each([{}, { gradClipValue: 1e-3 }])('is Adagrad where one rank pushes and fetches in every step %j', async (clipped) => {
+  it.each([{}, { gradClipValue: 1e-3 }])('is Adagrad if one worker pushes and fetches in every step %j', async (clipped) => {
     const systemOptions = { fetchEvery: 1, pushEvery: 1, serverRate: 0.02 }
     const downpour = await run({ system: 'downpour', workers: 1, systemOptions, ...clipped })
     const adagrad = optim.adagrad({ learningRate: 0.02, initialAccumulator: 0, epsilon: 1e-8 })
@@ -61,7 +61,7 @@ describe('DOWNPOUR', () => {
     const result = await run({ system: 'downpour', systemOptions: { pushEvery: 4, fetchEvery: 6 } })
     const once = sent(await run({ system: 'asp' }), 'push').bytes / 24
     expect(sent(result, 'push').bytes).toBe((24 / 4) * once)
-    // What every rank reads at the end comes on top.
+    // Every worker also pulls once at the end.
     expect(sent(result, 'pull').bytes).toBe((24 / 6 + 1) * once)
   })
 })
@@ -75,7 +75,7 @@ describe('natural compression', () => {
     },
   )
 
-  it('sends 9 bits of 32, and is near the sum of what it codes', async () => {
+  it('sends 9 bits instead of 32, and stays near the uncompressed result', async () => {
     const [coded, whole] = [await run({ system: 'natc' }), await run({ system: 'bsp' })]
     expect(sent(coded, 'gradients').bytes / sent(whole, 'gradients').bytes).toBeLessThan(0.35)
     expect(distance(coded, whole)).toBeGreaterThan(1e-3)
@@ -87,15 +87,15 @@ describe('DETSGRAD', () => {
   const spec = { system: 'detsgrad', workers: 3 }
   const events = async (threshold: number) => sent(await run({ ...spec, systemOptions: { threshold } }), 'edges').messages
 
-  it('tells two neighbours of every step without a threshold, and of fewer the higher that is', async () => {
-    // Before the first step there is nothing to tell.
+  it('sends to two neighbours in every step without a threshold, and less often with one', async () => {
+    // There is nothing to send before the first step.
     expect(await events(0)).toBe(3 * 2 * 23)
     const seldom = await events(3)
     expect(seldom).toBeGreaterThan(0)
     expect(seldom).toBeLessThan(3 * 2 * 23)
   })
 
-  it('is SGD on every rank alone where nothing is worth a message', async () => {
+  it('is independent SGD on every worker if the threshold is never reached', async () => {
     const silent = await run({ ...spec, systemOptions: { threshold: 1e9 } })
     expect(distance(silent, await run({ system: 'avg1', workers: 3 }))).toBeLessThan(1e-6)
     expect(distance(await run({ ...spec, systemOptions: { threshold: 0 } }), silent)).toBeGreaterThan(1e-4)
@@ -119,11 +119,11 @@ describe('PLX', async () => {
       workers,
     })
 
-  it.each([2, 3])('learns on %i ranks what one learns, with tables that cannot be cut evenly', async (workers) => {
+  it.each([2, 3])('learns the same on %i workers as on one, with tables that cannot be split evenly', async (workers) => {
     expect(distance(await learn('plx', workers, 1001), await learn('solo', 1, 1001))).toBeLessThan(1e-5)
   })
 
-  it('sends the rows of its batches, however many a table has', async () => {
+  it('sends only the rows of its batches, however large the table is', async () => {
     const bytes = async (system: string, rows: number) => sent(await learn(system, 2, rows), 'rows', 'gradients').bytes
     const [small, large] = [await bytes('plx', 20_000), await bytes('plx', 80_000)]
     expect(large / small).toBeLessThan(1.1)
@@ -131,14 +131,14 @@ describe('PLX', async () => {
   })
 })
 
-describe('a system of one’s own', () => {
-  it('says gossip: on a ring of three, everybody hears all', async () => {
+describe('a custom system', () => {
+  it('gossip: on a ring of three, every worker averages over all', async () => {
     const gossip = await run({ system: ringGossip, workers: 3, ...oneStep })
     expect(distance(gossip, await run({ system: 'bsp', workers: 3, ...oneStep }))).toBeLessThan(1e-6)
     expect(sent(await run({ system: ringGossip, workers: 4 }), 'edges').messages).toBe(4 * 2 * 24)
   })
 
-  it('says top-k: all of the gradients are bsp, some of them fewer bytes and nearly the same', async () => {
+  it('top-k: all gradients equal bsp, and a fraction sends fewer bytes with nearly the same result', async () => {
     const whole = await run({ system: 'bsp' })
     expect(distance(await run({ system: topK, systemOptions: { share: 1 } }), whole)).toBeLessThan(1e-6)
     const sparse = await run({ system: topK, systemOptions: { share: 0.05 } })
@@ -154,9 +154,9 @@ it.each([
   ['bidir', 'bidir'],
   ['pwr', 'pwr'],
   ['a system of one’s own with a codec that remembers', topK],
-])('%s goes on after an interruption with the same bits', slowExcept(0), async (_, system) => {
+])('%s resumes after an interruption with the same bits', slowExcept(0), async (_, system) => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-replicas-'))
-  // Steps enough for the stop to come before the last one, on a busy machine as well.
+  // Enough steps that the stop comes before the end, even on a busy machine.
   const spec = { system, optimizer: optim.sgd({ learningRate: 0.05, momentum: 0.9 }), until: { steps: 200 }, evaluateEvery: 20, workers: 2 }
   const stop = new AbortController()
   const onEvent = (event: { readonly type: string }): void => {
@@ -168,7 +168,7 @@ it.each([
   expect(sameBits(resumed, await run({ ...spec, fabric: 'threads' }))).toBe(true)
 })
 
-describe('what cannot be is refused in one line', () => {
+describe('invalid options are rejected with one line', () => {
   const refused = async (spec: Partial<TrainSpec>): Promise<string> => {
     const error = (await run(spec).catch((caught: Error) => caught)) as Error
     expect(error).toBeInstanceOf(Error)
@@ -186,7 +186,7 @@ describe('what cannot be is refused in one line', () => {
     expect(await refused(spec)).toMatch(line)
   })
 
-  it('embeddings of which batches read nearly every row', async () => {
+  it('embeddings whose batches read nearly every row', async () => {
     const model = nn.ctrNetwork({ rows: 4, width: 2, hidden: [4] })
     const clicks = await data.load('ctr', { rows: 100, testRows: 10 })
     expect(await refused({ system: 'plx', model, data: clicks, loss: 'binary-cross-entropy' })).toMatch(/no embedding .* can be dealt out/)

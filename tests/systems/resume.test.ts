@@ -1,4 +1,4 @@
-/** What was computed is not lost: a run that is stopped and resumed ends with the bits of one that was not. */
+/** A run that is stopped and resumed ends with the same bits as an uninterrupted one. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ const optimizer = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const folder = () => mkdtempSync(join(tmpdir(), 'tutti-resume-'))
 const spec = { optimizer, until: { steps: 200 }, evaluateEvery: 40, reproducible: true } satisfies Partial<TrainSpec>
 
-/** 6 texts of 512 words that read on from window to window: 64 steps an epoch. */
+/** 6 texts of 512 tokens, each continuing from window to window: 64 steps per epoch. */
 const words = Int32Array.from({ length: 6 * 512 + 1 }, (_, i) => (i * i + (i >> 3) * 5) % 17)
 const windows = { features: words.subarray(0, -1), rowShape: [8], target: words.subarray(1), targetWidth: 8 }
 const runningText = {
@@ -50,11 +50,11 @@ describe('stop and resume', () => {
     expect(sameBits(resumed, whole)).toBe(true)
   })
 
-  it('who stops a run does not wait for a score', async () => {
+  it('a stop does not wait for an evaluation', async () => {
     const stop = new AbortController()
     const scored: number[] = []
     const result = await train(
-      // So long that the stop comes before the first score on a busy machine, too.
+      // Long enough that the stop comes before the first evaluation, even on a busy machine.
       {
         model: perceptron,
         data: waveform,
@@ -77,7 +77,7 @@ describe('stop and resume', () => {
     expect(scored).toEqual([])
   })
 
-  it.each(['asp', 'ssp'] as const)('%s: a run that has ended can be given more steps', async (system) => {
+  it.each(['asp', 'ssp'] as const)('%s: a finished run can be given more steps', async (system) => {
     const out = folder()
     const first = await run({ ...spec, system, workers: 2, until: { steps: 40 }, out })
     const longer = await run({ ...spec, system, workers: 2, until: { steps: 80 }, out, resume: out })
@@ -85,7 +85,7 @@ describe('stop and resume', () => {
     expect(distance(longer, first)).toBeGreaterThan(1e-3)
   })
 
-  it('adam goes on with its moments', async () => {
+  it('adam resumes with its moments', async () => {
     const adam = { ...spec, optimizer: optim.adam({ learningRate: 0.01 }) }
     const whole = await run({ ...adam, system: 'bsp', workers: 2 })
     const out = await interrupted({ ...adam, system: 'bsp', workers: 2 })
@@ -97,31 +97,44 @@ describe('stop and resume', () => {
     ['bsp', 2, {}],
     ['local', 2, {}],
     ['bsp', 2, { aggregate: 'parameter-server' }],
-  ] as const)('%s on %i: a language model goes on with what its batches carry', slowExcept(0), async (system, workers, systemOptions) => {
-    const fabric = system === 'local' ? 'virtual' : 'threads'
-    const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, system, workers, systemOptions, fabric } as const
-    const whole = await run(reader)
-    const out = await interrupted(reader)
-    expect(readRun(out).summary.steps % 64, 'not where an epoch begins').toBeGreaterThan(0)
-    const resumed = await run({ ...reader, out, resume: out })
-    expect(sameBits(resumed, whole)).toBe(true)
-  })
+  ] as const)(
+    '%s on %i: a language model resumes with the state between its batches',
+    slowExcept(0),
+    async (system, workers, systemOptions) => {
+      const fabric = system === 'local' ? 'virtual' : 'threads'
+      const reader = {
+        ...spec,
+        model: languageModel,
+        data: runningText,
+        globalBatchSize: 6,
+        system,
+        workers,
+        systemOptions,
+        fabric,
+      } as const
+      const whole = await run(reader)
+      const out = await interrupted(reader)
+      expect(readRun(out).summary.steps % 64, 'not where an epoch begins').toBeGreaterThan(0)
+      const resumed = await run({ ...reader, out, resume: out })
+      expect(sameBits(resumed, whole)).toBe(true)
+    },
+  )
 
-  it('a language model re-shards what its batches carry', slow, async () => {
+  it('a language model re-shards the state between its batches', slow, async () => {
     const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, until: { steps: 60 } }
     const out = await interrupted({ ...reader, system: 'bsp', workers: 3 })
     const resumed = await run({ ...reader, system: 'bsp', workers: 2, fabric: 'virtual', out, resume: out })
     expect(distance(resumed, await run(reader))).toBeLessThan(1e-5)
   })
 
-  it('the parameter server goes on with its slots and clocks', async () => {
+  it('the parameter server resumes with its optimiser states and clocks', async () => {
     const server = { system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, workers: 2 }
     const whole = await run({ ...spec, ...server })
     const out = await interrupted(server)
     expect(sameBits(await run({ ...spec, ...server, out, resume: out }), whole)).toBe(true)
   })
 
-  it('bsp re-shards to another number of ranks; replicas that differ are refused', slow, async () => {
+  it('bsp re-shards to another number of workers, but differing replicas are rejected', slow, async () => {
     const out = await interrupted({ system: 'bsp', workers: 2 })
     const resumed = await run({ ...spec, system: 'bsp', workers: 3, out, resume: out })
     expect(resumed.summary.steps).toBe(200)
@@ -129,14 +142,14 @@ describe('stop and resume', () => {
     await expect(run({ ...spec, system: 'local', workers: 3, out: differing, resume: differing })).rejects.toThrow(/workers 2 — got 3/)
   })
 
-  it('states of one optimiser are not taken for those of another', async () => {
+  it('the states of another optimiser are rejected', async () => {
     const out = await interrupted({ system: 'solo' })
     const given = { ...spec, system: 'solo', until: { steps: 250 }, resume: out }
     await expect(run({ ...given, optimizer: optim.adagrad() })).rejects.toThrow(/written with the optimiser sgd — got adagrad/)
     expect((await run({ ...given, optimizer: optim.sgd({ learningRate: 0.01 }) })).summary.steps).toBe(250)
   })
 
-  it('the record of a resumed run goes on where the first part ended', async () => {
+  it('the record of a resumed run continues where the first part ended', async () => {
     const out = await interrupted({ system: 'solo' })
     const first = readRun(out)
     const resumed = await run({ ...spec, system: 'solo', out, resume: out })
@@ -155,7 +168,7 @@ describe('stop and resume', () => {
   it.each([
     ['a goal', { until: { steps: 200, metric: 0.6 } }],
     ['patience', { until: { steps: 200 }, earlyStopping: { patience: 1 }, optimizer: optim.sgd({ learningRate: 1e-9, momentum: 0.9 }) }],
-  ] as const)('a run that had ended by %s learns no more', async (_, reason) => {
+  ] as const)('a run that ended by %s stays finished', async (_, reason) => {
     const out = folder()
     const first = await run({ ...spec, ...reason, system: 'bsp', workers: 2, out })
     expect(first.summary).toMatchObject({ status: 'done' })
@@ -166,7 +179,7 @@ describe('stop and resume', () => {
     expect((await run({ ...spec, system: 'bsp', workers: 2, out, resume: out })).summary.steps).toBe(200)
   })
 
-  it('resuming a run that has ended uses up no patience', async () => {
+  it('resuming a finished run uses up no patience', async () => {
     const patient = { ...spec, system: 'solo', until: { steps: 80 }, earlyStopping: { patience: 3 } }
     const out = folder()
     await run({ ...patient, out })
@@ -176,7 +189,7 @@ describe('stop and resume', () => {
     expect(sinceBest()).toBe(before)
   })
 
-  it('a refused checkpoint leaves the record as it was, and a damaged summary keeps nobody from going on', async () => {
+  it('a rejected checkpoint leaves the record unchanged, and a damaged summary does not prevent a resume', async () => {
     const out = await interrupted({ system: 'bsp', workers: 2 })
     const files = () => readdirSync(out).flatMap((name) => (name.includes('.') ? [[name, readFileSync(join(out, name), 'utf8')]] : []))
     const before = files()
@@ -186,7 +199,7 @@ describe('stop and resume', () => {
     expect((await run({ ...spec, system: 'bsp', workers: 2, out, resume: out })).summary.steps).toBe(200)
   })
 
-  it('another batch, seed or data is refused in one line', async () => {
+  it('another batch size, seed or dataset is rejected with one line', async () => {
     const out = await interrupted({ system: 'solo', until: { steps: 100_000 } })
     await expect(run({ ...spec, globalBatchSize: 32, out, resume: out })).rejects.toThrow(/globalBatchSize 48 — got 32/)
     await expect(run({ ...spec, seed: 9, out, resume: out })).rejects.toThrow(/seed 3 — got 9/)
@@ -208,7 +221,7 @@ describe('stop and resume', () => {
 describe('one folder, several runs', () => {
   const short = { until: { steps: 8 }, evaluateEvery: 4 }
 
-  it('refuses the second of two that start at the same moment', async () => {
+  it('rejects the second of two runs that start at the same moment', async () => {
     const out = folder()
     const ends = await Promise.allSettled([1, 2].map((seed) => run({ ...short, seed, out })))
     expect(ends.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
@@ -216,7 +229,7 @@ describe('one folder, several runs', () => {
     expect(readRun(out).summary.steps).toBe(8)
   })
 
-  it('keeps the record that was there, unless it is told to write over it', async () => {
+  it('keeps an existing record, unless asked to overwrite it', async () => {
     const out = folder()
     const first = await run({ ...short, out })
     const second = await run({ ...short, seed: 9, out })
@@ -229,9 +242,9 @@ describe('one folder, several runs', () => {
   })
 })
 
-describe('a rank is lost', () => {
+describe('a lost worker', () => {
   it.each(['throw', 'crash', 'hang'] as const)(
-    '%s: one error names the rank, and the run goes on from the last committed step',
+    '%s: one error names the worker, and the run resumes from the last committed step',
     slowExcept(0),
     async (kind) => {
       const out = folder()

@@ -1,4 +1,4 @@
-/** Numbers and words go into a network side by side; what is kept of it takes raw rows. */
+/** A network with separate inputs for numbers and categories. The saved model accepts raw rows. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { data, loadModel, nn, optim, train } from '../../dist/index.js'
 it.each([
   ['solo', 1],
   ['gpipe', 2],
-] as const)('a model with an input for numbers and one for words learns a table with %s', async (system, workers) => {
+] as const)('a model with inputs for numbers and categories learns a table with %s', async (system, workers) => {
   const customers = await data.readCsv(new URL('../../examples/customers.csv', import.meta.url).pathname, { label: 'stays' })
   const out = mkdtempSync(join(tmpdir(), 'tutti-inputs-'))
   const run = await train({
@@ -17,7 +17,7 @@ it.each([
     prepare: 'auto',
     model: (_, outputs, { numbers = 0, words = 0 }) =>
       nn.model('wide', { numbers: [numbers], words: [words] }, (columns) => {
-        // The rows of this matrix are what is learned of each word.
+        // The rows of this matrix are the embeddings of the categories.
         const meaning = nn.dense(columns.words, 4, { name: 'meaning', bias: false })
         return nn.dense(nn.relu(nn.dense(nn.concat([columns.numbers, meaning], 1), 16)), outputs)
       }),

@@ -1,4 +1,4 @@
-/** The simulator runs the Programs of systems, so it knows the formulas of their papers without having been told. */
+/** The simulator runs the Programs of the systems, so it reproduces the formulas of their papers. */
 import { expect, it } from 'vitest'
 import { planTraining } from '../../dist/run/prepare/train-plan.js'
 import { nn, optim } from '../../dist/index.js'

@@ -4,7 +4,7 @@ import { data, nn, optim, type RunOptions, train, type TrainRun, type TrainSpec 
 export const waveform = await data.load('waveform-21', { rows: 600, testRows: 200 })
 export const perceptron = nn.mlp([21, 16, 3])
 
-/** Every system that spreads a step, with options that make it differ from a serial one where it has several ranks. */
+/** The data-parallel systems, with options that make them differ from serial SGD on several workers. */
 export const spreadSystems = [
   ['bsp', {}],
   ['bsp', { aggregate: 'parameter-server' }],
@@ -15,7 +15,7 @@ export const spreadSystems = [
   ['avg1', {}],
 ] as const
 
-/** Trains the small perceptron; plain SGD unless told otherwise. */
+/** Trains the small perceptron, by default with plain SGD. */
 export function run(spec: Partial<TrainSpec>, options: RunOptions = {}): Promise<TrainRun> {
   const whole: TrainSpec = {
     model: perceptron,
@@ -48,7 +48,7 @@ export function distance(a: TrainRun, b: TrainRun): number {
   return Math.sqrt(off / norm)
 }
 
-/** Same bits in every parameter. */
+/** Whether all parameters have the same bits. */
 export function sameBits(a: TrainRun, b: TrainRun): boolean {
   const [x, y] = [new Int32Array(flat(a).buffer), new Int32Array(flat(b).buffer)]
   return x.length === y.length && x.every((word, i) => word === y[i])

@@ -1,4 +1,4 @@
-/** Systems that cut a model: each learns what its paper says, which is not what data parallelism learns. */
+/** Systems that split a model learn what their papers describe, which differs from data parallelism. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { slow } from '../slow.ts'
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const virtual = { fabric: 'virtual', driver: 'onnxruntime', optimizer: momentum } as const
 
-/** A small language model: embedding, attention, norms, and a dropout that sees other masks in every batch. */
+/** A small language model: embedding, attention, norms, and a dropout with new masks in every batch. */
 const letters = { vocabulary: 12, steps: 8 }
 const text = data.fromArrays({
   name: 'letters',
@@ -24,12 +24,12 @@ const text = data.fromArrays({
 const languageModel = nn.transformerLm({ ...letters, width: 16, layers: 2, heads: 2, dropout: 0.1 })
 const onText = { ...virtual, model: languageModel, data: text, globalBatchSize: 24, until: { steps: 8 }, evaluateEvery: 4 } as const
 
-describe('weights are read as the papers say', () => {
+describe('stages read the weight versions that the papers describe', () => {
   type Flow = Pick<Recursion, 'forward' | 'backward'>
   const sizes = [21, 32, 24, 16, 3]
   const [K, round, steps] = [4, 12, 24]
   const spec = { ...virtual, model: nn.mlp(sizes), until: { steps }, evaluateEvery: round }
-  /** Version that a stage has when it begins batch t with so many under way: the pipeline is empty after every evaluation. */
+  /** The version of a stage when it begins batch t with `inFlight` batches in flight. The pipeline is empty after every evaluation. */
   const begun = (t: number, inFlight: number) => ({ version: Math.max(t - (t % round), t - inFlight + 1) })
   const latest: Flow['backward'] = (_, t) => ({ version: t })
   const delayed: Flow['forward'] = (k, t) => begun(t, Math.max(1, 2 * (K - 1 - k)))
@@ -65,7 +65,7 @@ describe('weights are read as the papers say', () => {
     ['spect', 4, 'bsp', 2],
     ['gpipe', 2, 'pdream', 4],
     ['tp', 2, 'fdg', 4],
-  ] as const)('what %s has learned on %i ranks goes on as %s on %i', async (first, ranks, second, workers) => {
+  ] as const)('a checkpoint of %s on %i workers resumes as %s on %i', async (first, ranks, second, workers) => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-stages-'))
     const options = { systemOptions: second === 'fdg' ? { shrink: 1 } : {} }
     await run({ ...spec, system: first, workers: ranks, until: { steps: round }, out })
@@ -76,7 +76,7 @@ describe('weights are read as the papers say', () => {
   })
 })
 
-it.each(['fdg', 'gpipe'])('%s goes on from between two evaluations for as many steps as are asked for', async (system) => {
+it.each(['fdg', 'gpipe'])('%s resumes between two evaluations, and takes the requested steps', async (system) => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-stages-'))
   const spec = { system, workers: 2, fabric: 'virtual', evaluateEvery: 4, out } as const
   await run({ ...spec, until: { steps: 6 } })
@@ -85,7 +85,7 @@ it.each(['fdg', 'gpipe'])('%s goes on from between two evaluations for as many s
   expect(metrics.filter(({ kind, step }) => kind === 'evaluation' && step > 6).map(({ step }) => step)).toEqual([8, 12, 16, 17])
 })
 
-it('gpipe has the bits of one process with as many micro-batches, and sends no gradients', slow, async () => {
+it('gpipe has the bits of solo with as many micro-batches, and sends no gradients', slow, async () => {
   const tied = nn.model('tied', { tokens: { shape: [8], dtype: 'int32' } }, ({ tokens }) => {
     const weight = nn.parameter(tokens, 'letters', [12, 16], { init: nn.init.normal(0.1) })
     const hidden = nn.dropout(nn.tanh(nn.dense(nn.embedding(tokens, 12, 16, { weight }), 16)), 0.1)
@@ -99,28 +99,28 @@ it('gpipe has the bits of one process with as many micro-batches, and sends no g
     const cut = await run({ ...onText, model, system: 'gpipe', workers })
     expect(sameBits(cut, serial)).toBe(true)
     expect(cut.traffic.links.some(({ phase }) => phase === 'gradients')).toBe(false)
-    // What a picture of the schedule shows: stage, direction, and which of the micro-batches.
+    // The trace names the direction, the stage and the micro-batch.
     expect(cut.trace.map(({ name }) => name)).toEqual(expect.arrayContaining(['forward 0 #0', 'forward 1 #3', 'backward 0 #3']))
   }
 })
 
-it('tp is one process to 1e-5 after 100 steps with momentum, with two sums a pair of layers', slow, async () => {
+it('tp equals solo to 1e-5 after 100 steps with momentum, with two sums per pair of layers', slow, async () => {
   const steps = 100
   const long = { ...onText, until: { steps }, evaluateEvery: steps }
   const shared = await run({ ...long, system: 'tp', workers: 2 })
   expect(distance(shared, await run({ ...long, system: 'solo' }))).toBeLessThan(1e-5)
-  // Two blocks of two pairs, the heads of attention and the feed-forward layers: one sum forward and one backward each.
+  // Two blocks with two pairs each (attention and feed-forward). Each pair needs one sum forward and one backward.
   const sums = Object.entries(shared.traffic.phases).filter(([phase]) => phase.startsWith('edge:'))
   expect(sums.reduce((all, [, { operations }]) => all + operations, 0) / (2 * steps)).toBe(2 * 2 * 2)
 })
 
-it('a frozen stage has nothing to do going backward', async () => {
+it('a frozen stage skips the backward pass', async () => {
   const frozen = nn.freeze(nn.mlp([21, 32, 24, 3]), ['d1.*', 'd2.*'])
   const spec = { ...virtual, model: frozen }
   expect(sameBits(await run({ ...spec, system: 'pdream', workers: 3 }), await run({ ...spec, system: 'solo' }))).toBe(true)
 })
 
-describe('what a system cannot cut is said in one line', () => {
+describe('a model that a system cannot split is rejected with one line', () => {
   const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 8)), 3))
   const lstm = { model: nn.lstmLm({ ...letters, width: 8 }), data: text, globalBatchSize: 24 }
   const cases: readonly [string, number, Partial<TrainSpec>, RegExp][] = [

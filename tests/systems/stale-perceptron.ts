@@ -3,27 +3,27 @@ import { nn } from '../../dist/index.js'
 import { initialise } from '../../dist/nn/initialise.js'
 import { waveform } from './small-run.ts'
 
-/** What one layer has after so many updates. */
+/** The state of one layer after some number of updates. */
 interface Version {
   readonly weight: Float64Array
   readonly bias: Float64Array
   readonly velocity: { readonly weight: Float64Array; readonly bias: Float64Array }
 }
 
-/** Weights of batch t: those after `version` updates, moved `ahead` more updates along their velocity. */
+/** The weights for one batch: those after `version` updates, extrapolated by `ahead` updates along their velocity. */
 export interface Reads {
   readonly version: number
   readonly ahead?: number
 }
 
-/** A pipeline as its recursion: nothing is scheduled, every batch is told which weights it reads. */
+/** A pipeline as a recurrence. There is no schedule: the functions determine which weights each batch reads. */
 export interface Recursion {
   readonly sizes: readonly number[]
-  /** Of each layer. */
+  /** The stage of each layer. */
   readonly stages: readonly number[]
   forward(stage: number, t: number): Reads
   backward(stage: number, t: number): Reads
-  /** What is left of an error after each boundary. */
+  /** The factor by which the gradient shrinks at each stage boundary. */
   readonly shrink?: number
   readonly steps: number
   readonly rows: number
@@ -32,7 +32,7 @@ export interface Recursion {
   readonly seed: number
 }
 
-/** A perceptron in double precision by the formulas of the chain rule, with momentum SGD; parameters after the last step, by name. */
+/** Trains a perceptron in float64 by the chain rule, with momentum SGD. Returns the final parameters by name. */
 export function stalePerceptron(of: Recursion): Record<string, Float64Array> {
   const { sizes, stages, steps, rows, rate, momentum } = of
   const layers = stages.map((_, l) => ({ from: sizes[l] as number, to: sizes[l + 1] as number }))
@@ -92,7 +92,7 @@ export function stalePerceptron(of: Recursion): Record<string, Float64Array> {
   )
 }
 
-/** All start where a run with this seed starts. */
+/** The initial parameters of a run with this seed. */
 function firstVersions({ sizes, seed }: Recursion): Version[][] {
   const { parameters } = nn.mlp(sizes)
   const start = Object.fromEntries(parameters.map(({ name, shape }) => [name, new Float32Array(shape.reduce((a, b) => a * b, 1))]))
@@ -111,7 +111,7 @@ function rowsOf(picked: Int32Array, width: number): { readonly x: Float64Array; 
   return { x, target: [...picked].map((row) => target!.values[row] as number) }
 }
 
-/** Of the mean cross-entropy, at the scores. */
+/** The gradient of the mean cross-entropy with respect to the scores. */
 function softmaxError(scores: Float64Array, target: readonly number[], classes: number): Float64Array {
   const error = new Float64Array(scores.length)
   for (const [r, own] of target.entries()) {

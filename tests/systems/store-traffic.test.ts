@@ -1,4 +1,4 @@
-/** A parameter server costs what its messages cost, whether they are sent or only saved by shared memory. */
+/** A parameter server is charged for its messages, even if shared memory makes sending them unnecessary. */
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import type { TrainRun } from '../../dist/index.js'
@@ -32,7 +32,7 @@ describe('the traffic of a parameter server', () => {
     const links = storeLinks(await run({ system, systemOptions, fabric: 'threads', workers: 3 }))
     const owners = Math.min(systemOptions.servers, 3)
     for (let owner = 0; owner < owners; owner++) {
-      // Every step, and what every rank reads at the end: for that it only asks.
+      // One push and one pull per step, and one more pull at the end.
       const pushed = links[`push 2→${owner}`]
       expect(pushed?.messages).toBe(24)
       const pulls = system === 'bsp' ? 24 : 25
@@ -42,19 +42,19 @@ describe('the traffic of a parameter server', () => {
     for (const fabric of others) expect(storeLinks(await run({ system, systemOptions, fabric, workers: 3 }))).toEqual(links)
   })
 
-  it('takes its time on virtual clocks: a slower network makes a longer run', async () => {
+  it('takes time on virtual: a slower network makes a longer run', async () => {
     const seconds = async (bandwidthBytesPerS: number) => {
       const { ranks, traffic } = await run({ system: 'asp', fabric: 'virtual', workers: 2, network: { latencyMs: 1, bandwidthBytesPerS } })
       const { bytes } = traffic.links.filter(({ from, to, phase }) => from !== to && phase === 'push')[0] as { bytes: number }
       return { bytes, train: Math.max(...ranks.map((rank) => rank.trainSeconds)) }
     }
     const [fast, slow] = [await seconds(1e9), await seconds(1e5)]
-    // A push and a pull of every step, one after the other, with their delay.
+    // Every step waits for the latency of a push and then of a pull.
     expect(fast.train).toBeGreaterThan(24 * 2 * 1e-3)
     expect(slow.train - fast.train).toBeGreaterThan((1.9 * slow.bytes) / 1e5)
   })
 
-  it('takes its time on threads where the links are shaped', slow, async () => {
+  it('takes time on threads if the links are shaped', slow, async () => {
     const { ranks } = await run({ system: 'asp', fabric: 'threads', workers: 2, network: { latencyMs: 3 } })
     expect(Math.min(...ranks.map((rank) => rank.trainSeconds))).toBeGreaterThan(24 * 2 * 3e-3)
   })

@@ -1,9 +1,9 @@
 import { defineRoleSystem } from '../../dist/systems/index.js'
 
-/** One addend of each of three ranks: what they sum to, 0 or 1, says in which order they were added. */
+/** One addend for each of three workers. Their sum, 0 or 1, shows the order of addition. */
 const addends = [1e16, 1, -1e16] as const
 
-/** Three ranks sum the same three addends three times over: all together, and a block for each. */
+/** Three workers sum the same addends in three positions: once as an all-reduce, and once with a block for each worker. */
 export default defineRoleSystem({
   id: 'sums',
   module: import.meta.url,

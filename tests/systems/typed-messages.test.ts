@@ -7,8 +7,9 @@ import { fit as learn } from '../../dist/index.js'
 import { defineMessages, defineRecord, joinSecret, rl, type Site, splitSecret } from '../../dist/systems/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { leaves, masked, secret, tabled, typed, resultOf, wordCount } from './message-systems.ts'
+import { slowExcept } from '../slow.ts'
 
-describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', (fabric) => {
+describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', slowExcept(0), (fabric) => {
   it('typed messages arrive with their fields, in the order in which they were sent', async () => {
     const votes = [
       { label: 'yes', count: 2 },

@@ -1,4 +1,4 @@
-/** Validation rows judge a run while it goes on; test rows are scored once, on its result; the best parameters are kept. */
+/** Validation rows are scored during a run, and test rows once at its end. `keepBest` keeps the best parameters. */
 import { existsSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { slowExcept } from '../slow.ts'
 
 const evaluations = (of: TrainRun) => of.metrics.flatMap((row) => (row.kind === 'evaluation' ? [row] : []))
 
-/** Accuracy of a model as a run of no moment that starts from it scores it. */
+/** The accuracy of a model, measured by a run that does not change it. */
 async function accuracyOf(model: TrainSpec['model'], on: TrainSpec['data']): Promise<number> {
   const still = await train({
     model,
@@ -22,7 +22,7 @@ async function accuracyOf(model: TrainSpec['model'], on: TrainSpec['data']): Pro
   return still.final.validationAccuracy as number
 }
 
-/** Falls apart after a while, so that its last score is not its best. */
+/** Diverges after a while, so that its last score is not its best. */
 const tooFast = { optimizer: optim.sgd({ learningRate: 4, momentum: 0.9 }), until: { steps: 60 }, evaluateEvery: 3, keepBest: true }
 
 describe('validation rows', () => {
@@ -39,7 +39,7 @@ describe('validation rows', () => {
     },
   )
 
-  it('a data set without test rows has a validation score only', async () => {
+  it('a dataset without test rows has only a validation score', async () => {
     const [x, y] = [waveform.features.values.slice(), waveform.target?.values.slice() as Int32Array]
     const own = data.fromArrays({ features: x as Float32Array, shape: [waveform.rows, 21], target: y, name: 'own' })
     const result = await run({ data: own, validation: 0.25 })
@@ -60,7 +60,7 @@ describe('keepBest', () => {
     expect(await accuracyOf(result.best?.model as TrainRun['model'], held)).toBe(highest)
   })
 
-  it('a resumed run still knows it, and early stopping goes on counting', async () => {
+  it('a resumed run keeps the best model, and early stopping continues to count', async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-best-'))
     const whole = await run({ ...tooFast, system: 'bsp', workers: 2, reproducible: true })
     const stop = new AbortController()
