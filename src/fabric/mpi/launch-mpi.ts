@@ -71,7 +71,9 @@ export async function launchMpi<Job, Result>(options: LaunchOptions<Job>): Promi
     const stuck = run.failed.then(() => endStuck(run, server, mpirun))
     await Promise.race([run.ended, stuck, mpirun.exited.then((how) => afterExit(run, server, mpirun, how, check))])
     mpirun.quiet = run.error !== undefined
-    await mpirun.end(options.signal?.aborted || run.error?.code === 'ABORT' ? leaveMs.interrupted : leaveMs.finished)
+    // After a failure, mpirun sleeps for two seconds although all processes have ended. On one machine, nothing is lost by killing it.
+    const isUrgent = options.signal?.aborted || run.error?.code === 'ABORT' || (run.error !== undefined && !everywhere)
+    await mpirun.end(isUrgent ? leaveMs.interrupted : leaveMs.finished)
   } finally {
     forget()
     clearTimeout(late)
