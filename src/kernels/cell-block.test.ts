@@ -2,11 +2,11 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CellBlock } from './cell-block.ts'
 
-it('makes rows of cells as a plain loop does, and asks once for what it does not know', () => {
+it('converts cells to rows like a plain loop, and stops only once for each unknown text', () => {
   const cell = fc.oneof(
     fc.integer({ min: -100, max: 100 }),
     fc.constantFrom(16_777_217, -3e9, 1e300, -999, 0.1, Number.POSITIVE_INFINITY),
-    // A text by its number.
+    // A text cell, given by its id.
     fc.integer({ min: 0, max: 4 }).map((text) => ({ text })),
   )
   const meanings = [Number.NaN, 7, 1.5, Number.NaN, 0]

@@ -1,17 +1,17 @@
 /**
- * Cells of a table, and the rows that are made of them: the typed face of assembly/rows-of-cells.ts.
+ * Converts the cells of a table to rows of features. This is the typed wrapper of assembly/rows-of-cells.ts.
  * @packageDocumentation
  */
 import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-/** What becomes of cells. */
+/** Describes how to convert cells to rows. */
 export interface RowPlan {
   readonly dtype: 'float32' | 'float64'
-  /** Cell of each feature within its record. */
+  /** The index of each feature's cell within its record. */
   readonly places: Int32Array
-  /** Numbers that stand for a missing value. */
+  /** Numbers that mark a missing value. */
   readonly gaps: readonly number[]
 }
 
@@ -22,17 +22,17 @@ const fieldNames = [
 ]
 const field = Object.fromEntries(fieldNames.map((name, i) => [name, i])) as Record<(typeof fieldNames)[number], number>
 
-/** Texts with larger numbers, times the features, are judged each time. */
+/** Size of the cache of text values, by text id × features. Texts beyond it need a call of `judge` each time. */
 const mostMeanings = 2 ** 20
 const mostGaps = 64
-/** Of columns: what is made of them stays in the processor's cache. */
+/** Records to convert at a time from columns, so that the rows stay in the processor's cache. */
 export const recordsAtOnce = 1024
-/** Of float32. */
+/** The largest float32. */
 const largestFloat = (2 - 2 ** -23) * 2 ** 127
-/** Whole numbers beyond have neighbours that float32 does not tell apart. */
+/** float32 cannot represent all integers above this. */
 const exactLimit = 2 ** 24
 
-/** Of records, one more than there are: two are written at a time. */
+/** The size of the row buffer. It has one extra record, because the kernel writes two at a time. */
 function roomForRows(numCells: number, numColumns: number, numRecords: number): number {
   return Math.min(numCells, (numRecords + 1) * numColumns)
 }
@@ -42,20 +42,21 @@ function roomForMeanings(numTexts: number, numColumns: number): number {
 }
 
 /**
- * Room for records of cells, which follow each other, or for columns `columnStep` cells apart. A cell is a number, or a NaN whose low word is the number of a text, 0 for none.
+ * A block of cells, stored record by record, or as columns that are `columnStep` cells apart.
+ * A cell is a number, or a NaN whose low word is the id of a text (0 for an empty cell).
  */
 export class CellBlock {
   readonly cells: F64
-  /** The same memory: `words[2 * i]` is the text of cell i, where that is NaN. */
+  /** The same memory as 32-bit words. If cell i is NaN, `words[2 * i]` is its text id. */
   readonly words: Uint32Array
-  /** By record, how many of its values are missing. */
+  /** The number of missing values in each record. */
   readonly missing: Uint32Array
   readonly segment: Segment
   /** Cells from one column to the next. */
   readonly columnStep: number
   readonly #pass: Uint32Array
   readonly #places: Int32Array
-  /** By feature, numbers up to which float32 is not asked whether it keeps them. */
+  /** For each feature, the magnitude up to which rounding to float32 is not checked. */
   readonly #limits: Float64Array
   readonly #gaps: Float64Array
   readonly #meanings: Float64Array
@@ -63,10 +64,10 @@ export class CellBlock {
   readonly #run: () => boolean
   #plan: RowPlan | undefined
   #rows: Float32Array | Float64Array = new Float32Array(0)
-  /** No text is known from here on. */
+  /** The end of the used part of `#meanings`. */
   #knownEnd = 0
 
-  /** Bytes that a block takes of its segment. Address space is taken for them, memory as it is needed. */
+  /** The size of a block in its segment. This is address space; pages take memory only when they are used. */
   static sizeBytes(numCells: number, numColumns: number, numRecords: number, numTexts = mostMeanings): number {
     return (
       8 * numCells +
@@ -78,9 +79,12 @@ export class CellBlock {
     )
   }
 
-  /** A block for so many records, column after column, in a segment with room for more. `start` takes up to `recordsAtOnce` of them. */
+  /**
+   * A block that stores `numRecords` records by column, in a segment with `moreBytes` to spare. `start` accepts up to `recordsAtOnce`
+   * records.
+   */
   static ofColumns(numColumns: number, numRecords: number, moreBytes = 0): CellBlock {
-    // Not a power of two apart: cells of one record would push each other out of the processor's cache.
+    // Avoid a power of two, because the cells of one record would evict each other from the processor's cache.
     const columnStep = numRecords + 24
     const numCells = numColumns * columnStep
     const atOnce = Math.min(numRecords, recordsAtOnce)
@@ -88,7 +92,7 @@ export class CellBlock {
     return new CellBlock(segment, numCells, numColumns, atOnce, columnStep)
   }
 
-  /** @param numTexts - Most texts that there will be */
+  /** @param numTexts - Maximum number of distinct texts */
   constructor(segment: Segment, numCells: number, numColumns: number, numRecords: number, columnStep = 1, numTexts = mostMeanings) {
     this.segment = segment
     this.columnStep = columnStep
@@ -109,28 +113,28 @@ export class CellBlock {
     this.#run = () => rowsOfCells(at) === 0
   }
 
-  /** Rows so far, one after another; used again for the next records. */
+  /** The rows converted so far. The next records overwrite them. */
   get rows(): Float32Array | Float64Array {
     return this.#rows
   }
 
-  /** The first record that is no row yet. */
+  /** The first record that is not converted yet. */
   get record(): number {
     return this.#pass[field.record]
   }
 
-  /** Its feature that has to be judged. */
+  /** The feature of `record` that needs a call of {@link judge}. */
   get feature(): number {
     return this.#pass[field.feature]
   }
 
-  /** Where that lies. */
+  /** The index of that feature's cell. */
   get cell(): number {
     const pass = this.#pass
     return (pass[field.cells] - this.cells.byteOffset) / 8 + this.record * pass[field.step] + this.#places[this.feature]
   }
 
-  /** Takes the records that begin with cell `at`, `step` cells each. What texts stand for is kept as long as the plan stays the same. */
+  /** Starts on the records at cell `at`, with `step` cells each. The values of texts stay cached while `plan` is the same. */
   start(plan: RowPlan, at: number, step: number, numRecords: number): void {
     const pass = this.#pass
     if (plan !== this.#plan) this.#follow(plan)
@@ -164,12 +168,12 @@ export class CellBlock {
     pass[field.numMeanings] = this.#meanings.length
   }
 
-  /** Goes on making rows. False where `feature` of `record` has to be judged: a text that is new, or a number that float32 rounds. */
+  /** Continues converting. Returns false at a cell that needs {@link judge}: a new text, or a number that float32 would round. */
   run(): boolean {
     return this.#run()
   }
 
-  /** Says what the cell to be judged stands for, NaN for a missing value; of a text, for all that are like it. */
+  /** Sets the value of the current cell, or NaN if it is missing. For a text, this also applies to equal texts of the same feature. */
   judge(value: number): void {
     const pass = this.#pass
     const { record, feature, cell } = this

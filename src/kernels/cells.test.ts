@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CellParser } from './cells.ts'
 
-/** Cells of a text in order: numbers, or texts. */
+/** The cells of a text in order, as numbers or strings. */
 function cellsOf(text: string, kinds: readonly number[] = [], pieceBytes = text.length): (number | string)[] {
   const bytes = Buffer.from(text)
   const parser = new CellParser(bytes.length, { delimiter: ',', newline: '\n', point: '.' }, Uint8Array.from(kinds))
@@ -44,7 +44,7 @@ it('reads numbers as Number does, to the last bit', () => {
   fc.assert(
     fc.property(fc.array(written, { minLength: 1, maxLength: 50 }), (texts) => {
       const cells = cellsOf(texts.join('\n'), [0])
-      // What takes longer comes as the text that it is.
+      // Numbers that the fast parser rejects are returned as text.
       expect(cells.map(Number)).toEqual(texts.map(Number))
       expect(cells.every((cell, i) => typeof cell === 'number' || texts[i].length > 19 || /e/.test(texts[i]))).toBe(true)
     }),
@@ -58,7 +58,7 @@ it('finds the same cells however the bytes arrive', () => {
   for (const pieceBytes of [text.length + 9, 1, 2, 3, 7, 16]) expect(cellsOf(text, [0, 0, 0], pieceBytes)).toEqual(whole)
 })
 
-it('finds gaps wherever they are, and however long the numbers beside them', () => {
+it('finds empty cells at any position, next to numbers of any length', () => {
   const cell = fc.oneof(fc.constant(''), fc.integer().map(String), fc.constantFrom('-1.25', 'x', '12345678901234567'))
   const rows = fc.array(fc.tuple(cell, cell, cell, cell), { minLength: 1, maxLength: 8 })
   fc.assert(

@@ -1,5 +1,5 @@
 /**
- * Separated text becomes cells: the typed face of assembly/cells.ts on a segment of its own.
+ * Parses delimited text into cells. This is the typed wrapper of assembly/cells.ts, with its own segment.
  * @packageDocumentation
  */
 import { Segment } from '../memory/segment.ts'
@@ -7,19 +7,19 @@ import { CellBlock } from './cell-block.ts'
 import { KernelThread } from './kernel-thread.ts'
 import { exportsFor } from './load.ts'
 
-/** How text is cut. Characters are ASCII. */
+/** The syntax of delimited text. All characters are ASCII. */
 export interface CellSyntax {
-  /** `' '` stands for runs of blanks and tabs. */
+  /** `' '` means any run of spaces and tabs. */
   readonly delimiter: string
   /** LF, or CR alone. */
   readonly newline: string
-  /** What may stand around a text (default: `"`). */
+  /** The character that may enclose a text (default: `"`). */
   readonly quote?: string
-  /** What stands before a fraction. */
+  /** The decimal separator. */
   readonly point: string
 }
 
-/** What the cells of a column are: numbers where they can be, always text, or not wanted. */
+/** How to read a column: as numbers if possible, always as text, or not at all. */
 export const cellKinds = { number: 0, text: 1, unwanted: 2 } as const
 
 /** Why a pass ended: all complete records are read, the block is full, a quoted text does not end, or there is no room. */
@@ -34,32 +34,32 @@ const fieldNames = [
 ]
 const field = Object.fromEntries(fieldNames.map((name, i) => [name, i])) as Record<(typeof fieldNames)[number], number>
 
-/** Cells that stay in the processor's cache, and as many as are worth a word to another thread. */
+/** Cells per block: few enough for the processor's cache, or, with a second thread, enough to be worth a handover. */
 const [blockCells, sharedCells] = [2 ** 15, 2 ** 19]
 const blockRecords = 2 ** 16
-/** Behind the bytes: a line end, so that no loop has to look for the end, and room to load vectors there. */
+/** Bytes after the input: a line end as a sentinel, so that loops need not test for the end, and room for vector loads. */
 const sentinelBytes = 48
 
-/** Room for the records of a pass. */
+/** The output buffers of one pass. */
 interface Frame {
   readonly block: CellBlock
-  /** By record: its last cell + 1, and the line in which it begins. */
+  /** For each record: its last cell + 1, and the line in which it starts. */
   readonly records: Uint32Array
 }
 
 /**
- * Cuts bytes into cells. A number is a number; any other cell is a NaN whose low word is the number of its text, 0 where it is empty. Every text is kept
- * once.
+ * Splits bytes into cells. A number is stored as itself. Any other cell is a NaN whose low word is the id of its text, or 0 if it is empty.
+ * Each distinct text is stored once.
  */
 export class CellParser {
   readonly #pass: Uint32Array
-  /** What the last pass has filled, and what the next one may fill meanwhile. */
+  /** The output of the last pass. Meanwhile, the next pass may fill `#spare`. */
   #frame: Frame
   #spare: Frame
   #numRecords = 0
   #line = 1
   #thread: KernelThread | undefined
-  /** Whether the thread fills the spare frame. */
+  /** Whether the second thread is filling `#spare`. */
   #isAhead = false
   readonly #input: Uint8Array
   #newline = 0
@@ -73,13 +73,13 @@ export class CellParser {
   #wantedBytes = 0
 
   /**
-   * @param contentBytes - Most bytes that will come. Address space is taken for them, memory as it is needed.
-   * @param kinds - {@link cellKinds} by column; text beyond.
-   * @param fullRecords - Records before those of which empty ones are kept (default: all, so that none is).
+   * @param contentBytes - Maximum size of the input. This only reserves address space.
+   * @param kinds - {@link cellKinds} for each column. Further columns are text.
+   * @param fullRecords - Empty records are skipped until this many records have been read (default: always).
    */
   constructor(contentBytes: number, syntax: CellSyntax, kinds: Uint8Array, fullRecords = 2 ** 32 - 1) {
     const content = Math.ceil(Math.min(contentBytes, 2 ** 30)) + 2 ** 10
-    // Different texts take four bytes at least with what ends them, but for the first 2¹⁶.
+    // Apart from the first 2¹⁶, distinct texts take at least four bytes each, including the delimiter.
     const numTexts = 2 ** Math.ceil(Math.log2(Math.min(content, 2 ** 16) + Math.min(content / 4, 2 ** 25)))
     const constants = powersOfTen()
     const sizes = {
@@ -91,7 +91,7 @@ export class CellParser {
       entries: 12 * numTexts,
       table: 8 * numTexts,
     }
-    // One record more than a block has: it may be wider than the columns that are known.
+    // Leave room for one more record, which may have more columns than `kinds`.
     const numCells = Math.min(content, sharedCells) + Math.min(content, kinds.length > 0 ? 8 * kinds.length + 2 ** 12 : 2 ** 24)
     const numRecords = Math.min(content, blockRecords)
     const frameBytes = CellBlock.sizeBytes(numCells, kinds.length, numRecords, numTexts) + 8 * numRecords + 64
@@ -141,7 +141,7 @@ export class CellParser {
     this.restart(syntax)
   }
 
-  /** Forgets what was read, for a text that may be cut in another way. */
+  /** Resets the parser for a new text, which may have a different syntax. */
   restart({ delimiter, newline, quote = '"', point }: CellSyntax): void {
     const pass = this.#pass
     this.#newline = newline.charCodeAt(0)
@@ -161,22 +161,22 @@ export class CellParser {
     return this.#frame.block
   }
 
-  /** By record of the block: its last cell + 1, and the line in which it begins. */
+  /** For each record of the block: its last cell + 1, and the line in which it starts. */
   get records(): Uint32Array {
     return this.#frame.records
   }
 
-  /** Records in the block. */
+  /** The number of records in the block. */
   get numRecords(): number {
     return this.#numRecords
   }
 
-  /** Line in which the record behind the block begins. */
+  /** The line in which the first record after the block starts. */
   get line(): number {
     return this.#line
   }
 
-  /** From now on another thread fills the next block while this one is looked at. `close` ends it. */
+  /** Starts a second thread, which parses the next block while the caller reads the current one. `close` ends it. */
   getHelp(): void {
     this.#thread = new KernelThread(this.block.segment, 'readCells', this.#pass.byteOffset)
   }
@@ -185,30 +185,30 @@ export class CellParser {
     this.#thread?.close()
   }
 
-  /** Texts so far; they are numbered from 1 on. */
+  /** The number of distinct texts so far. Their ids start at 1. */
   get numTexts(): number {
     return this.#pass[field.numEntries]
   }
 
-  /** The bytes of a text, in place. */
+  /** The bytes of a text, without a copy. */
   text(number: number): Uint8Array {
     return new Uint8Array(this.#entries.buffer, this.#entries[number * 3], this.#entries[number * 3 + 1])
   }
 
-  /** The cells of a column are of another kind from now on; a block that is being filled may have both. */
+  /** Changes how a column is read from now on. A block that is being filled may contain both kinds. */
   setKind(column: number, kind: number): void {
     this.#kinds[column] = kind
   }
 
-  /** The same with a letter for each byte, which is the text where it is ASCII. */
+  /** A text decoded as Latin-1, which is correct if it is ASCII. */
   letters(number: number): string {
     const at = this.#entries[number * 3]
     return this.#memory.toString('latin1', at, at + this.#entries[number * 3 + 1])
   }
 
   /**
-   * Takes bytes, when there were too few for another block. False where they do not fit: a record is longer than 1 GiB.
-   * @param isLast - Whether none follow
+   * Adds input after `next` has returned 'needs-bytes'. Returns false if it does not fit, because a record is longer than 1 GiB.
+   * @param isLast - Whether this is the end of the input
    */
   push(bytes: Uint8Array, isLast: boolean): boolean {
     const pass = this.#pass
@@ -248,7 +248,7 @@ export class CellParser {
     return end
   }
 
-  /** A record that is longer than what came is looked at again when there is twice as much: its cost grows with its length. */
+  /** An incomplete record is parsed again only when the input has doubled, which keeps the total time linear in its length. */
   get #isTooShort(): boolean {
     const pass = this.#pass
     return pass[field.isLast] === 0 && pass[field.end] - pass[field.at] < this.#wantedBytes
@@ -274,7 +274,7 @@ export class CellParser {
 
 let constants: Float64Array | undefined
 
-/** 10⁰ to 10²², then the top 128 bits of 5^q for q from −64 to 64, the upper half first: what assembly/decimal.ts needs. */
+/** The tables for assembly/decimal.ts: 10⁰ to 10²², then the top 128 bits of 5^q for q from −64 to 64, upper half first. */
 function powersOfTen(): Float64Array {
   if (constants) return constants
   constants = new Float64Array(23 + 2 * 129)

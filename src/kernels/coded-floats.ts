@@ -1,7 +1,7 @@
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-/** What assembly/coded-floats.ts exports: addresses are bytes, `n` counts floats. */
+/** The exports of assembly/coded-floats.ts. Addresses are in bytes, and `n` counts floats. */
 export interface CodedFloats {
   packSigns(x: number, n: number, bits: number): number
   signZeros(x: number, n: number, random: number, bits: number): void
@@ -15,7 +15,7 @@ export interface CodedFloats {
   keepLargest(x: number, n: number, count: number, least: number, ties: number, places: number, kept: number): void
 }
 
-/** Kernels on the segment in which all arrays of a call lie. */
+/** The kernels on the segment of `array`. All arrays of a call must be in that segment. */
 export function codedFloats(array: ArrayBufferView): CodedFloats {
   return exportsFor(Segment.of(array) as Segment) as unknown as CodedFloats
 }

@@ -3,27 +3,33 @@ import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 import { padded } from './products.ts'
 
-/** Rows of a block, the larger ones first: of bytes sums of products must be exact in float32. */
+/** The block sizes in rows, largest first. For bytes, the sums of products must be exact in float32. */
 export const blockSizes = (features: Float32Array | Uint8Array): readonly number[] => (features instanceof Uint8Array ? [256] : [512, 256])
 export const mostBlockRows = 512
 
-/** A block of rows by column, and products of its columns, in the segment of the rows. */
+/** A transposed block of rows and the products of its columns, in the segment of the rows. */
 export interface ColumnMemory {
-  /** What columns are counted from, as the rows hold them, `[padded(d)]`. */
+  /** The origin of each column, in the units of the stored rows, `[padded(d)]`. */
   readonly origin: F32
   /** `[padded(d), rows]` */
   readonly columns: F32
-  /** Which they are, `[padded(d)]`. */
+  /** The index of each of these columns, `[padded(d)]`. */
   readonly numbers: I32
-  /** Columns up to the last of some, times these. */
+  /** The products of one strip of columns with all columns up to the end of that strip. */
   readonly products: F32
 }
 
-/** What stands before and behind a native product of matrices (assembly/columns.ts). */
+/** The steps before and after a native matrix product (assembly/columns.ts). */
 export interface ColumnKernels {
-  /** Lays out the columns of some rows that are not all at their origin, and adds them to `sums` `[padded(d)]`. Returns how many they are. */
+  /**
+   * Transposes a block of rows without the columns that equal their origin, and adds them to `sums` `[padded(d)]`. Returns the number of
+   * columns.
+   */
   lay(block: { readonly row: number; readonly rows: number }, factor: number, sums: Float64Array): number
-  /** gram `[padded(d), padded(d)]` += factor · products `[last, last − first]` of columns `[0, last)` with `[first, last)`, of `count` that were laid out. */
+  /**
+   * gram `[padded(d), padded(d)]` += factor · products `[last, last − first]` of columns `[0, last)` with `[first, last)`. `count` is the
+   * result of `lay`.
+   */
   add(strip: { readonly first: number; readonly last: number }, count: number, factor: number, gram: Float64Array): void
 }
 

@@ -38,7 +38,7 @@ function sparseOf({ values, width }: DesignRows): DesignRows {
   return { values: here(dtype, kept), width, starts: here('int32', starts), columns: here('int32', columns) }
 }
 
-test('sweeps end where every slope is 0, or presses a multiplier against its bound; the weights follow the multipliers', () => {
+test('sweeps converge until each slope is 0 or its multiplier is at a bound, and the weights match the multipliers', () => {
   fc.assert(
     fc.property(problem, ({ n, d, x, y, bend, share, isFloat32 }) => {
       const dense: DesignRows = { values: here(isFloat32 ? 'float32' : 'float64', x), width: d }
@@ -76,7 +76,7 @@ test('sweeps end where every slope is 0, or presses a multiplier against its bou
   )
 })
 
-test('rows that are pressed against a bound by more than any other slope leave, and come last', () => {
+test('rows that are pressed against a bound by more than `most` are moved to the end', () => {
   const machine: DualMachine = {
     kept: here(
       'float64',

@@ -1,5 +1,5 @@
 /**
- * The kernel of dual coordinate descent on linear support vector machines: the typed face of assembly/dual-rows.ts on one segment.
+ * Dual coordinate descent for linear SVMs. This is the typed wrapper of assembly/dual-rows.ts.
  * @packageDocumentation
  */
 import type { Segment } from '../memory/segment.ts'
@@ -8,42 +8,44 @@ import type { DesignRows } from './linear.ts'
 import { exportsFor } from './load.ts'
 
 /**
- * What is kept of a row: its multiplier, the step for a slope of 1 (0 until it is needed), what the loss adds to the slope for each unit of the multiplier, and the
- * multiplier's bound, negative for rows of the other class.
+ * The state of a row has four numbers: its multiplier, the step for a slope of 1 (0 until it is needed), the loss's diagonal term, and the
+ * multiplier's bound, which is negative for rows of the other class.
  */
 export const dualWords = 4
 
-/** A machine, and the order in which its rows are visited. */
+/** The state of one SVM, and the order in which its rows are visited. */
 export interface DualMachine {
   /** `[rows, dualWords]` */
   readonly kept: Float64Array
-  /** `[width + 1]`, the last the intercept. */
+  /** `[width + 1]`, with the intercept last. */
   readonly weights: Float64Array
-  /** Square of the value of the intercept's column, 0 for none. */
+  /** The squared value of the intercept's column, or 0 without an intercept. */
   readonly share: number
   readonly order: Int32Array
-  /** Gets the largest slope that was met, `[1]`. */
+  /** Receives the largest slope of the sweep, `[1]`. */
   readonly largest: Float64Array
 }
 
-/** How a sweep treats slopes. */
+/** The settings of one sweep. */
 export interface DualSweep {
-  /** Rows whose multiplier is pressed against its bound by more leave. */
+  /** A row is set aside if its slope presses its multiplier against a bound by more than this. */
   readonly most: number
-  /** Slopes up to here are left alone. */
+  /** Slopes up to this cause no update. */
   readonly least: number
-  /** Of the order. */
+  /** The seed for the order of the rows. */
   readonly seed: number
 }
 
 export interface DualKernels {
-  /** Visits the first `count` rows of the machine's order, by chance, each once. @returns how many of them remain; those that left come next */
+  /**
+   * Visits the first `count` rows of `order` once each, in random order. @returns how many remain; the rows that were set aside follow them
+   */
   sweep(rows: DesignRows, machine: DualMachine, count: number, how: DualSweep): number
 }
 
 type Sweep = (...all: number[]) => number
 
-/** The kernels on `segment`, in which every array must lie. */
+/** The kernels on `segment`, which must contain all arrays. */
 export function dualKernels(segment: Segment): DualKernels {
   const wasm = exportsFor(segment) as unknown as Readonly<Record<'sweepDualFloat32' | 'sweepDualFloat64', Sweep>>
   return {

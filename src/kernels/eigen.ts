@@ -8,16 +8,16 @@ export interface Reflection {
   readonly p: F64
 }
 
-/** What eigenvectors are found with; every array in one segment. */
+/** Kernels for finding eigenvectors. All arrays must be in one segment. */
 export interface EigenKernels {
   /**
-   * Does `before` to the lower triangle of the first `u.length` rows and columns of `a` `[n, n]`, and leaves in `p` what takes the next, by
-   * `u`, to an end.
+   * Applies the reflection `before` to the lower triangle of the first `next.u.length` rows and columns of `a` `[n, n]`, and computes
+   * `next.p`.
    */
   reflectMatrix(a: F64, n: number, before: Reflection, next: Reflection, h: number): void
-  /** v ← Hv of the first elements of all vectors `[count, n]`. */
+  /** v ← Hv for the first `u.length` elements of all vectors `[count, n]`. */
   reflectVectors(vectors: F64, n: number, u: F64, h: number): void
-  /** x less its parts along vectors of length 1, `[count, x.length]`. */
+  /** Subtracts from x its projections onto unit vectors `[count, x.length]`. */
   takeParts(x: F64, vectors: F64): void
   /** y ← Σ partᵢ·vectorᵢ of `[parts.length, y.length]`. */
   combine(parts: F64, vectors: F64, y: F64): void
@@ -34,7 +34,7 @@ interface EigenExports {
   multiplySymmetric(a: Address, x: Address, y: Address, n: number): void
 }
 
-/** @param array - Any on the segment */
+/** @param array - Any array in the segment */
 export function eigenKernels(array: F64): EigenKernels {
   const wasm = exportsFor(Segment.of(array) as Segment) as unknown as EigenExports
   return {

@@ -1,4 +1,4 @@
-/** What kernels.wasm exports: addresses, counts and numbers. `op` is 0 sum, 1 max, 2 min. One line per function of assembly/. */
+/** The raw exports of kernels.wasm, which take addresses, counts and numbers. `op` is 0 sum, 1 max, 2 min. */
 export interface KernelExports {
   reduceFloat32(op: number, a: number, b: number, into: number, n: number): void
   reduceFloat64(op: number, a: number, b: number, into: number, n: number): void

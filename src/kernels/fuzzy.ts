@@ -1,7 +1,7 @@
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-/** Centres `[k, d]`, and what rows are added to. */
+/** Centres `[k, d]`, and the sums and counts that rows are added to. */
 export interface FuzzyCentres {
   readonly centers: Float64Array
   readonly sums: Float64Array
@@ -9,9 +9,9 @@ export interface FuzzyCentres {
 }
 
 /**
- * Adds every row to every centre, u^m times by its membership u; writes the nearest centre of each to `labels`.
- * @param rows - `[labels.length, d]`; all arrays lie in their segment
- * @param weights - What each row counts
+ * Adds every row to every centre with weight u^m, where u is its membership. Writes each row's nearest centre to `labels`.
+ * @param rows - `[labels.length, d]`; all arrays must be in the same segment
+ * @param weights - The weight of each row
  * @param scratch - `[4, k]`
  * @returns Σ u^m·|x − v|²
  */

@@ -1,5 +1,5 @@
 /**
- * Kernels of trees by impurity: the typed face of assembly/impurity.ts, codes.ts and draw.ts on one segment.
+ * Kernels for impurity-based trees. This is the typed wrapper of assembly/grow-tree.ts, codes.ts and draw.ts.
  * @packageDocumentation
  */
 import type { F32, F64, I32, U8 } from '../memory/dtype.ts'
@@ -7,28 +7,28 @@ import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { exportsFor } from './load.ts'
 
-/** Most codes of a column; one more is that of missing values. */
+/** Maximum number of codes per column. One more code is for missing values. */
 export const mostCodes = 4095
 
-/** Columns as codes: places among their values. */
+/** Columns as codes: the position of each value among the sorted values of its column. */
 export interface Codes {
   /** `[columns, rows]`, two bytes each. */
   readonly codes: U8
-  /** Lowest and highest value of each code, `[columns, codes]`. Thresholds between them are as exact. */
+  /** The lowest and highest value of each code, `[columns, codes]`. Thresholds have the same precision. */
   readonly lowest: F32 | F64
   readonly highest: F32 | F64
-  /** Codes of each column, then whether it misses values. */
+  /** The number of codes of each column, followed by a flag per column for missing values. */
   readonly numCodes: I32
 }
 
-/** What one tree after the other is grown in. */
+/** The memory for growing one tree at a time. */
 export interface Growth {
-  /** What each row counts. */
+  /** The weight of each row. */
   readonly weights: F64
-  /** Numbers of the rows that count, reordered by growing; and as many spare words. */
+  /** The numbers of the rows with a weight, which growing reorders. `spare` is a buffer of the same length. */
   readonly order: I32
   readonly spare: I32
-  /** Scratch: 2 and 3 words for each row, one link, a list for each code. */
+  /** Scratch: `records` has 2 numbers per row, `items` 3 and `links` 1. `lists` has one list per code. */
   readonly records: F64
   readonly items: F64
   readonly links: I32
@@ -39,9 +39,9 @@ export interface Growth {
   /** Thresholds, features and children of inner nodes, in blocks of two, one and two words for each row. */
   readonly nodes: I32
   readonly leaves: F32
-  /** By how much each column has lowered the impurity. */
+  /** The impurity decrease of each column. */
   readonly gains: F64
-  /** What {@link GrowthKernels.open} hands over. */
+  /** The addresses and limits that {@link GrowthKernels.grow} passes to the kernel. */
   readonly job: F64
 }
 
@@ -51,12 +51,12 @@ export type Criterion = (typeof criteria)[number]
 /** When nodes are split, and how. */
 export interface ImpurityLimits {
   readonly criterion: Criterion
-  /** Thresholds are drawn, not searched for. */
+  /** Draw thresholds at random instead of searching for the best. */
   readonly isRandom: boolean
-  /** Columns that a node looks at. */
+  /** The number of columns to try at each node. */
   readonly features: number
   readonly depth: number
-  /** Most leaves, the best first; 0 for any number. */
+  /** Maximum number of leaves, grown best first. 0 means no limit. */
   readonly leaves: number
   readonly minSplit: number
   readonly minLeaf: number
@@ -67,13 +67,19 @@ export interface ImpurityLimits {
 }
 
 export interface GrowthKernels {
-  /** Codes the values `x` of column f. The lowest and highest value of each code are written as float32, from the start of the column in `lowest` and `highest`. */
+  /**
+   * Encodes the values `x` of column f. Writes each code's lowest and highest value as float32, from the start of the column in `lowest`
+   * and `highest`.
+   */
   code(x: F32, f: number, into: Codes, scratch: Growth): void
-  /** Begins the draws of `drawRows` and of trees anew. */
+  /** Seeds the random numbers of `drawRows` and `grow`. */
   seed(low: number, high: number): void
-  /** weights[row] = how often it is among `draws` rows; by rising `sums` of what rows weigh, where they are given. */
+  /**
+   * Samples `draws` rows with replacement, and writes their counts to `weights`. `sums` holds cumulative row weights (default: equal
+   * weights).
+   */
   drawRows(draws: number, weights: F64, sums?: F64): void
-  /** A tree on the rows that count. @param targets - Class numbers, or float64 values. @returns how many inner nodes it has */
+  /** Grows a tree on the rows with a weight. @param targets - Class numbers, or float64 values. @returns the number of inner nodes */
   grow(codes: Codes, targets: I32 | F64, classes: number, growth: Growth, limits: ImpurityLimits): number
 }
 
@@ -96,7 +102,7 @@ interface GrowthExports {
   growTree(rows: number): number
 }
 
-/** The kernels on `segment`, in which every array must lie. */
+/** The kernels on `segment`, which must contain all arrays. */
 export function growthKernels(segment: Segment): GrowthKernels {
   const wasm = exportsFor(segment) as unknown as GrowthExports
   return {

@@ -1,5 +1,5 @@
 /**
- * The thread of a `KernelThread`. It loads as little of the package as it can: it has to be there soon.
+ * The entry point of a `KernelThread`. It imports as little as possible, so that it starts quickly.
  * @packageDocumentation
  */
 import { workerData } from 'node:worker_threads'
@@ -8,7 +8,7 @@ import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-
 const { module, memory, kernel, argument, words } = workerData as KernelThreadData
 const { starting, loaded, joining, idle, running, ended } = threadStates
 
-/** Says so, and waits for another word. False where it is the last. */
+/** Changes the state from `from` to `state`, and waits for the next state. Returns false if the thread must end. */
 function hasBecome(state: number, from: number): boolean {
   if (Atomics.compareExchange(words, 0, from, state) !== from) return false
   Atomics.notify(words, 0)

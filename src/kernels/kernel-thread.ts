@@ -4,7 +4,7 @@ import type { Segment } from '../memory/segment.ts'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 import { kernelModule } from './load.ts'
 
-/** A thread that runs one kernel on a segment whenever it is told to, while this one does something else. */
+/** A second thread that runs one kernel on a segment on request, while the calling thread does other work. */
 export class KernelThread {
   readonly #words = new Int32Array(new SharedArrayBuffer(8))
   readonly #kernel: string
@@ -14,29 +14,29 @@ export class KernelThread {
     const workerData: KernelThreadData = { module: kernelModule(), memory: segment.memory, kernel, argument, words: this.#words }
     try {
       const worker = new Worker(new URL('./kernel-thread-entry.js', import.meta.url), { workerData, execArgv: [] })
-      // One that cannot start is never idle: whoever wanted its help does without.
+      // A thread that cannot start is never idle, so the caller does the work itself.
       worker.on('error', () => undefined).unref()
     } catch {
-      // Programs can be forbidden to start threads.
+      // The permissions of the process may forbid threads.
     }
   }
 
-  /** Whether it has started, and waits to be told. To be asked while no kernel runs here on the segment. */
+  /** Whether the thread has started and waits for a request. Read this only while the calling thread runs no kernel on the segment. */
   get isIdle(): boolean {
     if (Atomics.load(this.#words, 0) === threadStates.loaded) {
-      // With its kernels it lays down their constants anew.
+      // Instantiating the module rewrites the kernels' constants, so it must happen now.
       this.#tell(threadStates.joining)
       waitWhile(this.#words, threadStates.joining)
     }
     return Atomics.load(this.#words, 0) === threadStates.idle
   }
 
-  /** Runs the kernel once; for a thread that is idle. */
+  /** Runs the kernel once. The thread must be idle. */
   begin(): void {
     this.#tell(threadStates.running)
   }
 
-  /** What the kernel returns, when it has. */
+  /** Waits for the kernel, and returns its result. */
   end(): number {
     waitWhile(this.#words, threadStates.running)
     if (!this.isIdle) throw new BackendError(`kernels: ${this.#kernel} failed in its thread — expected it to return (report this)`)

@@ -8,20 +8,20 @@ import { word } from '../rng.ts'
 import { kernelsFor } from './load.ts'
 import { plainKernels as plain } from './plain.ts'
 
-/** Room for one property run; every run allocates afresh, so that offsets differ. */
+/** The segment for all tests. Every property run allocates new arrays, so that offsets differ. */
 const arena = Segment.create(64 * 2 ** 20, 'kernel tests')
 const kernels = kernelsFor(arena)
 
 type Numeric = 'float32' | 'float64' | 'int32'
 
-/** The same values on the segment, `offset` elements behind an aligned address, and on the heap. */
+/** The same values in the segment, `offset` elements after an aligned address, and on the heap. */
 function both<D extends Numeric>(dtype: D, values: readonly number[], offset = 0): [ArrayOf[D], ArrayOf[D]] {
   const here = arena.allocate(dtype, values.length + offset + 1).subarray(offset, offset + values.length) as ArrayOf[D]
   here.set(values)
   return [here, here.slice() as ArrayOf[D]]
 }
 
-/** What a kernel must not touch: the element behind the array. */
+/** The element after the array, which a kernel must not change. */
 function guarded<D extends Numeric>(array: ArrayOf[D]): number {
   return new (array.constructor as Float32ArrayConstructor)(array.buffer, array.byteOffset, array.length + 1)[array.length]
 }
@@ -66,7 +66,7 @@ test('reduce and reduceBoth give the bits of the plain loop, NaN and infinities 
   )
 })
 
-test('max and min of a reduction let a NaN of either side through', () => {
+test('max and min reductions propagate a NaN from either side', () => {
   for (const kind of ['float32', 'float64'] as const) {
     const [a] = both(kind, [Number.NaN, 1, -0, 5])
     const [b] = both(kind, [1, Number.NaN, 0, 7])
@@ -129,7 +129,7 @@ test('dot and sum agree with the plain loop to float64 rounding, max exactly', (
   expect(kernels.sum(both('float32', [Number.NaN, 1])[0])).toBeNaN()
 })
 
-test('max lets NaN through wherever it stands, and is −∞ of nothing', () => {
+test('max propagates a NaN at any position, and is −∞ for an empty array', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 67 }), fc.nat(66), (n, place) => {
       for (const kind of ['float32', 'float64'] as const) {
@@ -223,7 +223,7 @@ test('adaptive updates give the bits of the plain loop', () => {
   )
 })
 
-test('exp is right to the last bits of float32, whatever stands beside a number', () => {
+test('exp has float32 precision, whatever the other lanes contain', () => {
   fc.assert(
     fc.property(columns(1, fc.float({ noNaN: true, min: -120, max: 100 })), offset, ([values = []], at) => {
       const [x, plainX] = both('float32', values, at)
@@ -247,7 +247,7 @@ test('updates follow their published formulas', () => {
   m[0] = 0
   const start = w[0]
   kernels.adam(w, g, m, v, 0.01, 0.9, 0.999, 1e-8, 1, 0.1, true)
-  // The first step of Adam has length learningRate, whatever the gradient; AdamW shrinks the weights beside it.
+  // The first step of Adam has length learningRate for any gradient. AdamW also decays the weights.
   expect(w[0]).toBeCloseTo(start * (1 - 0.01 * 0.1) - 0.01, 6)
 })
 
@@ -346,7 +346,7 @@ test('philox gives the words of rng.ts', () => {
   )
 })
 
-test('dropout masks equal the plain loop, depend on the sample alone, and keep the stated share', () => {
+test('dropout masks equal the plain loop, depend only on the sample, and keep the requested fraction', () => {
   fc.assert(
     fc.property(
       fc.nat(2 ** 31),
@@ -373,7 +373,7 @@ test('dropout masks equal the plain loop, depend on the sample alone, and keep t
   expect(Math.abs(kernels.sum(mask) / 30_000 - 1)).toBeLessThan(0.02)
 })
 
-test('what does not fit is refused once a call, in one line', () => {
+test('invalid arrays cause a one-line error', () => {
   const [a] = both('float32', [1, 2, 3])
   const [b] = both('float32', [1, 2])
   const [c] = both('float64', [1, 2, 3])

@@ -1,23 +1,23 @@
 /**
- * The hot loops, one instance per (thread, segment): `kernelsFor(segment)`. Every array that is passed must lie in that segment
- * (`Segment.of`), because a kernel works on byte offsets. Each has a plain twin (`plainKernels`, for arrays on the heap) and a property
- * test between the two. Lengths are checked once a call (`ShapeError`), values never (but the row numbers of `addRows`).
+ * The hot loops. `kernelsFor(segment)` returns one instance per thread and segment. All arrays must be in that segment (`Segment.of`),
+ * because kernels work on byte offsets. `plainKernels` has the same functions for arrays on the heap, and property tests compare the two.
+ * Lengths are checked once per call (`ShapeError`). Values are not checked, except for the row numbers of `addRows`.
  *
- * Rounding: the element-wise kernels and updates round every float32 operation to float32, so that both twins give the same bits; sums, dot
- * products, `lloyd` and `gram` accumulate in float64, in an order of their own.
+ * Rounding: element-wise kernels and updates round every operation to float32, so that both versions give the same bits. Sums, dot
+ * products, `lloyd` and `gram` accumulate in float64, in an order that differs between the versions.
  * @packageDocumentation
  */
 import type { ReduceOp } from '../memory/dtype.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 
-/** Rows of a data set, as their reader or their owner stored them. Kernels read float32 and bytes; others, and scaled float32, are read by plain loops, which take longer. */
+/** The stored rows of a dataset. Kernels read float32 and bytes. Other types, and scaled float32, fall back to slower plain loops. */
 export type Rows = Float32Array | Uint8Array | Float64Array | Int32Array
 
-/** What does not change about rows [start, end) from pass to pass. */
+/** The properties of rows [start, end) that do not change between passes. */
 export interface RowSurvey {
   readonly start: number
   readonly end: number
-  /** Elements of a row. */
+  /** The number of elements per row. */
   readonly d: number
   /** |x|² of each row, and which of its blocks are not all zeros. */
   readonly records: Uint8Array
@@ -28,8 +28,8 @@ export interface RowSurvey {
 }
 
 /**
- * RMSProp: square = ρ·square + (1 − ρ)·d², d = g + decay·w; average likewise of d; variance = square, less average² where it is centred;
- * step = d / (√(variance + epsilonInside) + epsilonOutside); with momentum velocity = momentum·velocity + step; w -= learningRate·step.
+ * RMSProp: square = ρ·square + (1 − ρ)·d², d = g + decay·w; average likewise of d; variance = square, minus average² if centred; step = d /
+ * (√(variance + epsilonInside) + epsilonOutside); with momentum, velocity = momentum·velocity + step; w -= learningRate·step.
  */
 export interface RmspropConstants {
   readonly learningRate: number
@@ -40,26 +40,26 @@ export interface RmspropConstants {
   readonly decay: number
 }
 
-/** What spares a pass of `lloyd` to look at every row again. Labels are −1 before the first. */
+/** The state that lets a pass of `lloyd` skip rows. Labels must be −1 before the first pass. */
 export interface KeptMargins {
-  /** How much farther the second centre is than a row's own, at least: `[end − start]`. */
+  /** For each row, a lower bound on how much further its second-nearest centre is than its own, `[end − start]`. */
   readonly margins: Float32Array
-  /** `[k]`: the most that the margin of a row of this centre has lost since, by the moves of its own and of any other centre. */
+  /** For each centre, an upper bound on how much the margins of its rows have shrunk since the last pass, `[k]`. */
   readonly losses: Float32Array
-  /** Rows that have got another centre, when the pass has ended. */
+  /** After the pass, the number of rows whose centre has changed. */
   changed: number
 }
 
 /** SIMD kernels over the arrays of one segment. */
 export interface Kernels {
   /**
-   * into[i] = a[i] (op) b[i]; `into` may be `a` or `b`. float32, float64, int32, all of one kind and length.
-   * max and min are those of `Math.max`: a NaN on either side gives NaN, and −0 < +0. int32 sums wrap.
+   * into[i] = a[i] (op) b[i]; `into` may be `a` or `b`. All three have the same length and type: float32, float64 or int32.
+   * max and min behave like `Math.max`: a NaN on either side gives NaN, and −0 < +0. int32 sums wrap around.
    */
   reduce(op: ReduceOp, a: NumericArray, b: NumericArray, into: NumericArray): void
-  /** a[i] = b[i] = a[i] (op) b[i]: two ranks' all-reduce in one pass over the memory. */
+  /** a[i] = b[i] = a[i] (op) b[i]. This is an all-reduce of two workers in one pass over the memory. */
   reduceBoth(op: ReduceOp, a: NumericArray, b: NumericArray): void
-  /** into = from, of one kind; they may overlap. */
+  /** Copies `from` to `into`. They must have the same type, and may overlap. */
   copy(from: NumericArray, into: NumericArray): void
   /** array[i] = value. */
   fill(array: NumericArray, value: number): void
@@ -71,7 +71,7 @@ export interface Kernels {
   dot(x: Float32Array | Float64Array, y: Float32Array | Float64Array): number
   /** Σ x, accumulated in float64. */
   sum(x: Float32Array | Float64Array): number
-  /** Largest element as `Math.max` has it: NaN if there is one, −∞ of an empty array. */
+  /** The largest element, as with `Math.max`: NaN if there is one, and −∞ for an empty array. */
   max(x: Float32Array | Float64Array): number
 
   /** w -= learningRate·(g + decay·w). */
@@ -100,7 +100,7 @@ export interface Kernels {
     decay: number,
     decoupled: boolean,
   ): void
-  /** The moments of Adam; g becomes its direction with decoupled decay, m̂ / (√v̂ + epsilon) + decay·w: what LAMB scales layer by layer. */
+  /** Updates Adam's moments, and replaces g by the direction m̂ / (√v̂ + epsilon) + decay·w. LAMB then scales it per layer. */
   adamDirection(
     w: Float32Array,
     g: Float32Array,
@@ -124,20 +124,20 @@ export interface Kernels {
     constants: RmspropConstants,
   ): void
   /**
-   * into[rows[i], :] += values[i, :], in order: the gradient of a table from the gradients of its uses; numbers may repeat.
+   * into[rows[i], :] += values[i, :], in order. This accumulates the gradient of an embedding table. Row numbers may repeat.
    * @param values - `[rows.length, width]`
    * @param into - `[…, width]`
-   * @throws {ShapeError} when a number is no row of `into`
+   * @throws {ShapeError} for a row number outside `into`
    */
   addRows(values: Float32Array, rows: Int32Array, width: number, into: Float32Array): void
-  /** into[rows[i], :] = 0; numbers as `addRows` takes them. */
+  /** into[rows[i], :] = 0. Row numbers may repeat. */
   clearRows(rows: Int32Array, width: number, into: Float32Array): void
   /**
-   * `sgd` without decay on the rows that are named; their g becomes 0, so that a number may repeat.
-   * @param w - `[…, width]`, as g; numbers as `addRows` takes them
+   * `sgd` without decay on the listed rows. Their g becomes 0, so that row numbers may repeat.
+   * @param w - `[…, width]`, like g
    */
   sgdRows(w: Float32Array, g: Float32Array, rows: Int32Array, width: number, learningRate: number): void
-  /** `adagrad` without decay on the rows that are named, as {@link Kernels.sgdRows} does it. */
+  /** Like {@link Kernels.sgdRows}, for `adagrad` without decay. */
   adagradRows(
     w: Float32Array,
     g: Float32Array,
@@ -147,21 +147,21 @@ export interface Kernels {
     learningRate: number,
     epsilon: number,
   ): void
-  /** Elements into [−limit, limit]. */
+  /** Clamps the elements to [−limit, limit]. */
   clamp(x: Float32Array, limit: number): void
-  /** x = eˣ, to the last bits of float32; of numbers below −87 or above 88 what these have. */
+  /** x = eˣ to float32 precision. x is clamped to [−87, 88] first. */
   exp(x: Float32Array): void
 
   /**
-   * into[i, :] = (source[rows[i], :] as float32)·scale + shift, `width` elements a row: a shuffled batch, normalised.
-   * All in one segment: a data set's own, whose staging buffers lie beside its rows.
+   * into[i, :] = (source[rows[i], :] as float32)·scale + shift, with `width` elements per row. This builds a shuffled, normalised batch.
+   * All arrays must be in the dataset's segment, which therefore also holds the staging buffers.
    */
   gather(source: Rows, rows: Int32Array, width: number, into: Float32Array, scale: number, shift: number): void
-  /** into[i, :] = source[rows[i], :], as many elements a row as `into` has: class numbers, ids. */
+  /** into[i, :] = source[rows[i], :], for class numbers and ids. The row width follows from the length of `into`. */
   gatherInt32(source: Rows, rows: Int32Array, into: Int32Array): void
 
   /**
-   * Mirrors and moves images in place; what the frame leaves becomes `fill`.
+   * Mirrors and shifts images in place. Uncovered pixels become `fill`.
    * @param images - `[n, channels, height, width]`
    * @param shape - `[channels, height, width]`
    * @param moves - `[n, 3]`: mirrored left to right (0 or 1), then rows down, then columns right
@@ -170,22 +170,23 @@ export interface Kernels {
   flipShift(images: Float32Array, shape: readonly [number, number, number], moves: Int32Array, fill: number, scratch: Float32Array): void
 
   /**
-   * Looks at rows [start, end) once, for any number of passes of `lloyd`.
+   * Analyses rows [start, end) once, for any number of passes of `lloyd`.
    * @param rows - `[n, d]`
    * @param records - at least `surveyBytes(end − start, d)` bytes, aligned to 8
    */
   survey(rows: Rows, start: number, end: number, d: number, records: Uint8Array): RowSurvey
   /**
-   * One pass of Lloyd's step over the surveyed rows: nearest centre by squared Euclidean distance (ties: lowest index), exactly as float64
-   * arithmetic decides it. Adds the rows to `sums` and 1 to `counts` of their centre, writes `labels[i]` of row i (no labels when empty).
-   * @param rows - `[n, d]`, a row is value·scale; unchanged since the survey
-   * @param centers - `[k, d]`, float64 where float32 would blur the rows
+   * One pass of Lloyd's algorithm over the surveyed rows. Finds each row's nearest centre by squared Euclidean distance, exactly as float64
+   * arithmetic would (the lowest index wins a tie). Adds the row to that centre's `sums` and `counts`, and writes `labels[i]` unless
+   * `labels` is empty.
+   * @param rows - `[n, d]`, multiplied by `scale`; unchanged since the survey
+   * @param centers - `[k, d]`; float64 if float32 is not precise enough for the rows
    * @param sums - `[k, d]`
    * @param counts - `[k]`
-   * @param scratch - at least `lloydScratchBytes(k, d)` bytes of this thread's own, aligned to 64; contents do not matter
-   * @param kept - Of the pass before: sums, counts and labels are still those of it, and are corrected where a row has another centre now:
-   *   for rows of about the same length, since one that is much longer takes digits of the sum along
-   * @returns Σ of the least squared distances, in float64
+   * @param scratch - at least `lloydScratchBytes(k, d)` bytes that only this thread uses, aligned to 64; contents do not matter
+   * @param kept - The margins of the previous pass. Its sums, counts and labels are then updated only for rows whose centre changes. Use
+   * this only for rows of similar length, because removing a much longer row leaves a large rounding error in the sum.
+   * @returns the sum of the squared distances to the nearest centres, in float64
    */
   lloyd(
     rows: Rows,
@@ -201,9 +202,9 @@ export interface Kernels {
   ): number
   /**
    * distances[i − start] = min(distances[i − start], |row i − center|²) for rows [start, end): the D² of k-means++.
-   * @param rows - `[n, d]`, a row is value·scale
+   * @param rows - `[n, d]`, multiplied by `scale`
    * @param center - `[d]`
-   * @returns Σ of the distances that are kept
+   * @returns the sum of the updated distances
    */
   nearer(
     rows: Rows,
@@ -215,11 +216,10 @@ export interface Kernels {
     distances: Float64Array,
   ): number
   /**
-   * Adds the upper triangle (the rest stays as it is) of Σ [x, y]ᵀ[x, y] over rows [start, end) to gram `[d+1, d+1]`, and Σ [x, y] to
-   * sums `[d+1]`, all in float64.
+   * Adds Σ [x, y]ᵀ[x, y] over rows [start, end) to the upper triangle of gram `[d+1, d+1]`, and Σ [x, y] to sums `[d+1]`, all in float64.
    * @param rows - `[n, d]`
-   * @param targets - `[n]`, of the same kind
-   * @param scratch - at least `gramScratchBytes(d)` bytes of this thread's own, aligned to 64; contents do not matter
+   * @param targets - `[n]`, of the same type
+   * @param scratch - at least `gramScratchBytes(d)` bytes that only this thread uses, aligned to 64; contents do not matter
    */
   gram(
     rows: Float32Array | Float64Array,

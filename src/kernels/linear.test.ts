@@ -27,7 +27,7 @@ const some = fc
     }),
   )
 
-/** The same rows, dense and sparse, of both kinds. */
+/** The same rows, dense and sparse, in float32 and float64. */
 function formsOf(x: readonly number[], n: number, d: number): DesignRows[] {
   const entries = Array.from({ length: n }, (_, i) =>
     x.slice(i * d, (i + 1) * d).flatMap((each, j) => (each === 0 ? [] : [[j, each] as const])),
@@ -57,7 +57,7 @@ function near(found: ArrayLike<number>, wanted: ArrayLike<number>): void {
   expect(Math.max(...off)).toBeLessThanOrEqual(1e-9)
 }
 
-test('scores, sums by slopes, squares and products are those of plain loops', () => {
+test('scores, addSlopes, addSquares and addProducts agree with plain loops', () => {
   fc.assert(
     fc.property(some, ({ n, d, lanes, x, w, r }) => {
       const at = (i: number, j: number): number => x[i * d + j]
@@ -124,7 +124,7 @@ test('scores, sums by slopes, squares and products are those of plain loops', ()
   )
 })
 
-test('a factor solves its equations, and leaves out unknowns that depend on others', () => {
+test('factor and solve find the solution, and set dependent unknowns to 0', () => {
   for (const lanes of [1, 4, 10]) {
     const n = 7
     const root = Array.from({ length: n * n }, (_, i) => Math.sin(i * i + 1) + (i % (n + 1) === 0 ? 3 : 0))
@@ -146,7 +146,7 @@ test('a factor solves its equations, and leaves out unknowns that depend on othe
   near(solution, [3, 0])
 })
 
-test.each(losses)('the slopes of %s are the differences of its losses, and its curvatures those of its slopes', (loss) => {
+test.each(losses)('the slopes and curvatures of %s agree with finite differences', (loss) => {
   const outputs = loss === 'softmax' ? 3 : 1
   const lanes = outputs === 1 ? 1 : 4
   const targets = here('float64', [0, 1, 1, 0])

@@ -1,12 +1,12 @@
 /**
- * Kernels of linear models: the typed face of assembly/linear.ts and assembly/slopes.ts on one segment.
+ * Kernels for linear models. This is the typed wrapper of assembly/linear.ts and assembly/slopes.ts.
  * @packageDocumentation
  */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { exportsFor } from './load.ts'
 
-/** Rows `[n, width]`; with `starts` and `columns` sparse ones, of which `values` has the entries. */
+/** Rows `[n, width]`. With `starts` and `columns` they are sparse, and `values` holds their entries. */
 export interface DesignRows {
   readonly values: Float32Array | Float64Array
   readonly width: number
@@ -14,22 +14,22 @@ export interface DesignRows {
   readonly columns?: Int32Array
 }
 
-/** Losses of a score z: of values y, ½(z − y)² or what lies further off than ε, or its square; of classes, 1 against 0 or each against all others. */
+/** The losses of a score z. For values y: ½(z − y)², or the error beyond ε, or its square. For classes: binary or one-vs-rest. */
 export const losses = ['squared', 'logistic', 'softmax', 'squaredHinge', 'hinge', 'squaredEpsilon', 'epsilon'] as const
 export type LinearLoss = (typeof losses)[number]
 
-/** A loss and what shapes it. */
+/** A loss and its parameters. */
 export interface LossShape {
   readonly loss: LinearLoss
   /** ε of the losses that have one. */
   readonly epsilon: number
-  /** Where `hinge` and `epsilon` bend they are a parabola, so wide: their slopes have no jumps. */
+  /** The width of the parabola that smooths the kink of `hinge` and `epsilon`, so that their slopes are continuous. */
   readonly bend: number
 }
 
-/** Scores of rows, and what their loss depends on. */
+/** The scores of some rows, and the other inputs of their loss. */
 export interface ScoredRows {
-  /** `[count, lanes]`: become the slopes. */
+  /** `[count, lanes]`. They are replaced by the slopes. */
   readonly scores: Float64Array
   /** `[lanes]`, added to the scores of every row. */
   readonly offsets: Float64Array
@@ -40,11 +40,11 @@ export interface ScoredRows {
   readonly weights: Float64Array | undefined
   /** `[outputs]`, for one-vs-rest: the factor for the weights of the rows of each class. */
   readonly classWeights?: Float64Array | undefined
-  /** Like `scores`: become the curvatures, where they are wanted. */
+  /** If given, receives the second derivatives, with the shape of `scores`. */
   readonly curvatures?: Float64Array | undefined
 }
 
-/** Where {@link LinearKernels.addBent} works: `into` `[width, lanes]`, the others `[lanes]`. */
+/** The arrays of {@link LinearKernels.addBent}. `into` is `[width, lanes]`, and the others are `[lanes]`. */
 export interface Bent {
   readonly into: Float64Array
   readonly offsets: Float64Array
@@ -52,19 +52,22 @@ export interface Bent {
   readonly scratch: Float64Array
 }
 
-/** What linear models are learned with. Weights are `[width, lanes]`: one output, or an even number with an empty one. */
+/**
+ * Kernels for training linear models. Weights are `[width, lanes]`, where `lanes` is the number of outputs padded to 1 or an even number.
+ * A slope is the derivative of the loss by a score, and a curvature is its second derivative.
+ */
 export interface LinearKernels {
   /** scores[i, :] = xᵢ·w for rows [start, end). */
   scores(rows: DesignRows, start: number, end: number, w: Float64Array, lanes: number, scores: Float64Array): void
   /** into += Σ xᵢ·r[i, :]ᵀ over rows [start, end). */
   addSlopes(rows: DesignRows, start: number, end: number, r: Float64Array, lanes: number, into: Float64Array): void
-  /** into += Σ xᵢ·tᵢᵀ over rows [start, end), tᵢ = hᵢ·(xᵢ·v + offsets), of which `sums` gets the sum. @param h - `[end − start, lanes]` */
+  /** into += Σ xᵢ·tᵢᵀ and sums += Σ tᵢ over rows [start, end), with tᵢ = hᵢ·(xᵢ·v + offsets). @param h - `[end − start, lanes]` */
   addBent(rows: DesignRows, start: number, end: number, h: Float64Array, v: Float64Array, lanes: number, bent: Bent): void
   /** into[j] += Σ hᵢ·xᵢⱼ² over rows [start, end). */
   addSquares(rows: DesignRows, start: number, end: number, h: Float64Array, into: Float64Array): void
   /**
    * Adds the upper triangle of Σ hᵢ·[xᵢ, 1][xᵢ, 1]ᵀ over sparse rows [start, end) to `gram` `[size, size]`.
-   * @param places - Of each column in `gram`, rising, −1 for those that are left out
+   * @param places - The index of each column in `gram`, ascending, or −1 to leave it out
    * @param scratch - At least 2·size elements
    */
   addProducts(
@@ -77,16 +80,16 @@ export interface LinearKernels {
     gram: Float64Array,
     scratch: Float64Array,
   ): void
-  /** Slopes of a loss in place of the scores, times the weights of the rows. @returns the sum of the losses */
+  /** Replaces the scores by the slopes of a loss, times the row weights. @returns the sum of the losses */
   slopes(shape: LossShape, rows: ScoredRows, count: number, lanes: number, outputs: number): number
   /**
-   * The upper factor of a symmetric `[n, n]` matrix in place of its upper triangle.
-   * @param least - Share of its diagonal that a pivot must keep: the unknown of another is 0
+   * Replaces the upper triangle of a symmetric `[n, n]` matrix by its Cholesky factor.
+   * @param least - If a pivot falls below this fraction of its diagonal, its unknown becomes 0
    * @param scratch - At least n elements
-   * @returns the first row that depends on those before it, or −1
+   * @returns the first row that depends on earlier rows, or −1
    */
   factor(matrix: Float64Array, n: number, least: number, scratch: Float64Array): number
-  /** The solution in place of b `[n, lanes]`. @param scratch - At least `lanes` elements */
+  /** Replaces b `[n, lanes]` by the solution. @param scratch - At least `lanes` elements */
   solve(factor: Float64Array, n: number, b: Float64Array, lanes: number, scratch: Float64Array): void
 }
 
@@ -123,7 +126,7 @@ interface LinearExports {
   solveUpper(factor: Address, n: number, b: Address, lanes: number, scratch: Address): void
 }
 
-/** The kernels on `segment`, in which every array must lie. */
+/** The kernels on `segment`, which must contain all arrays. */
 export function linearKernels(segment: Segment): LinearKernels {
   const wasm = exportsFor(segment) as unknown as LinearExports
   const kindOf = ({ values }: DesignRows) => (values instanceof Float32Array ? 'Float32' : 'Float64')

@@ -12,11 +12,11 @@ interface Case {
   readonly k: number
   readonly d: number
   readonly seed: number
-  /** Share of elements that are zero. */
+  /** The fraction of elements that are zero. */
   readonly zeros: number
-  /** Added to every float: far from the origin, the expanded form of a distance cancels. */
+  /** Added to every float. Far from the origin, the expanded form of a distance suffers from cancellation. */
   readonly shift?: number
-  /** Values are multiples of 1: exact ties between centres. */
+  /** Use integer values, which cause exact ties between centres. */
   readonly whole?: boolean
 }
 
@@ -26,7 +26,7 @@ function worstDifference(a: Float64Array, b: Float64Array): number {
   return worst
 }
 
-/** Runs kernel and plain twin on the same rows and compares labels, sums, counts and inertia. */
+/** Runs the kernel and the plain loop on the same rows, and compares labels, sums, counts and inertia. */
 function compare({ kind, n, k, d, seed, zeros, shift = 0, whole = false }: Case): void {
   using segment = Segment.create(8 * (n * d + 2 * k * d + n) + 2 * lloydScratchBytes(k, d) + surveyBytes(n, d) + 16384, 'lloyd')
   const random = rng(seed)
@@ -61,7 +61,7 @@ function compare({ kind, n, k, d, seed, zeros, shift = 0, whole = false }: Case)
   expect(counts).toEqual(want.counts)
   const largest = sums.reduce((most, value) => Math.max(most, Math.abs(value)), 1)
   expect(worstDifference(sums, want.sums)).toBeLessThanOrEqual(1e-12 * largest)
-  // Σ|x|² and the products of centres and sums are what the inertia is the difference of.
+  // The inertia is a difference of Σ|x|² and the products of centres and sums, so its error is relative to those.
   let size = 0.25 * k * d
   for (const value of rows) size += (value * scale) ** 2
   expect(Math.abs(inertia - wantInertia)).toBeLessThanOrEqual(1e-9 * wantInertia + 1e-13 * size)
@@ -93,7 +93,7 @@ test('lloyd on image-like sizes: several runs of centres, several words of block
   }
 })
 
-test('lloyd far from the origin decides as float64 does', () => {
+test('lloyd gives the labels of float64 arithmetic far from the origin', () => {
   compare({ kind: 'float32', n: 400, k: 10, d: 20, seed: 4, zeros: 0, shift: 3000 })
 })
 

@@ -7,7 +7,7 @@ import { plainKernels } from './plain.ts'
 const arena = Segment.create(64 * 2 ** 20, 'nearer tests')
 const kernels = kernelsFor(arena)
 
-test('nearer keeps the lesser of what is known and the distance to the centre, as the plain loop does', () => {
+test('nearer keeps the minimum of the known distance and the distance to the centre, like the plain loop', () => {
   const shape = fc.record({ n: fc.integer({ min: 0, max: 12 }), d: fc.integer({ min: 1, max: 35 }), bytes: fc.boolean(), start: fc.nat(3) })
   fc.assert(
     fc.property(shape, fc.infiniteStream(fc.integer({ min: 0, max: 255 })), ({ n, d, bytes, start }, numbers) => {

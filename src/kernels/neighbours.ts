@@ -2,39 +2,39 @@ import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 import { lloydScratchBytes } from './scratch.ts'
 
-/** Rows whose neighbours are looked for. */
+/** The query rows of a neighbour search. */
 export interface Questions {
   /** `[questions, d]` */
   readonly values: Float32Array
-  /** Number of the first: none answers for itself. */
+  /** The row number of the first query, so that no query finds itself. */
   readonly first: number
   /** Their survey (`Kernels.survey`). */
   readonly records: Uint8Array
-  /** Squared distance of each to a point `mean` near all rows. */
+  /** The squared distance of each query from `mean`, a point near all rows. */
   readonly apart: Float64Array
   readonly mean: Float64Array
-  /** p of Minkowski's distance, ∞ for the largest difference; distances are powers of it: Σ|x − m|^p. */
+  /** p of the Minkowski distance, or ∞ for the largest difference. Distances are computed without the root, as Σ|x − m|^p. */
   readonly power: number
 }
 
-/** The nearest rows so far, of each question, `[questions, k]`: filled with ∞ at first. */
+/** The nearest rows of each query so far, `[questions, k]`. The distances start as ∞. */
 export interface Nearest {
   readonly distances: Float64Array
   readonly places: Int32Array
 }
 
-/** Rows that a table holds: as many as stay in the second cache of a core. */
+/** The number of rows in a table, chosen so that it fits into the L2 cache. */
 export const tableRows = (d: number): number => 28 * Math.max(1, Math.min(36, Math.floor(2 ** 18 / (56 * Math.ceil(d / 16) * 16))))
 
-/** Questions from which on scores of a table cost less than all distances. */
+/** From this many queries on, building a table is faster than computing all distances. */
 const worthScores = 4
 
 /** Bytes of a table. */
 export const tableBytes = (d: number): number => lloydScratchBytes(tableRows(d), d)
 
 /**
- * Puts those of some rows that are nearer into `nearest`, by float64 distances; of equals the first stays.
- * @param rows - At most {@link tableRows} of them, from number `first` on; all arrays lie in their segment
+ * Updates `nearest` with a block of reference rows, using float64 distances. The earlier row wins a tie.
+ * @param rows - At most {@link tableRows} rows, numbered from `first`; all arrays must be in the same segment
  * @param table - {@link tableBytes}
  */
 export function askRows(rows: Float32Array, first: number, questions: Questions, nearest: Nearest, table: Uint8Array): void {

@@ -5,12 +5,12 @@ import { NumberPages, numberTypes } from './number-pages.ts'
 
 const arrays = { float32: Float32Array, float64: Float64Array, int32: Int32Array, uint32: Uint32Array, int64: BigInt64Array }
 
-it('looks numbers up in a dictionary, however many bits their places take', () => {
+it('looks numbers up in a dictionary, for any bit width of the indices', () => {
   const page = fc.integer({ min: 0, max: 17 }).chain((width) =>
     fc.record({
       width: fc.constant(width),
       type: fc.constantFrom(...numberTypes),
-      // Eight at a time are packed.
+      // Indices are packed in groups of eight.
       places: fc.integer({ min: 1, max: 90 }).chain((eights) => {
         const place = fc.integer({ min: 0, max: 2 ** width - 1 })
         return fc.array(place, { minLength: 8 * eights, maxLength: 8 * eights })
@@ -27,7 +27,7 @@ it('looks numbers up in a dictionary, however many bits their places take', () =
     fc.property(page, ({ width, type, places, parts }) => {
       const entries = new arrays[type](dictionary.buffer, dictionary.byteOffset, 2 ** width)
       for (let i = 0; i < entries.length; i++) entries[i] = type === 'int64' ? BigInt(3 * i) : 3 * i
-      // A number that is none, with bits of its own.
+      // A NaN with a payload.
       if (type === 'float32') new Uint32Array(entries.buffer, entries.byteOffset)[0] = 0x7fc00007
       packed.fill(0)
       const header = 2 * (places.length / 8) + 1

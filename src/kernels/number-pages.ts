@@ -1,11 +1,11 @@
 /**
- * Pages of numbers in a Parquet file become cells: the typed face of assembly/number-pages.ts and assembly/snappy.ts.
+ * Decodes numeric pages of a Parquet file into cells. This is the typed wrapper of assembly/number-pages.ts and assembly/snappy.ts.
  * @packageDocumentation
  */
 import type { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-/** Stored numbers, in the order of their codes. */
+/** The stored number types, in the order of their codes. */
 export const numberTypes = ['float32', 'float64', 'int32', 'uint32', 'int64'] as const
 
 /** Fields of `NumberPage` and its `Runs` in assembly/number-pages.ts, in their order. */
@@ -17,7 +17,7 @@ interface Exports {
   unpackSnappy(at: number, end: number, into: number, length: number): number
 }
 
-/** The pages of one column, one after the other. All bytes that it takes lie in its segment. */
+/** Decodes the pages of one column in order. All input bytes must be in its segment. */
 export class NumberPages {
   readonly #exports: Exports
   readonly #page: Uint32Array
@@ -36,22 +36,22 @@ export class NumberPages {
     this.#page[pageFields.indexOf('type')] = numberTypes.indexOf(type)
   }
 
-  /** Unpacks Snappy. False where the bytes are damaged. Behind `into`, 16 bytes may be written to. */
+  /** Decompresses Snappy. Returns false if the bytes are damaged. May write 16 bytes past the end of `into`. */
   unpackSnappy(packed: Uint8Array, into: Uint8Array): boolean {
     const { byteOffset, length } = packed
     return this.#exports.unpackSnappy(byteOffset, byteOffset + length, into.byteOffset, into.length) !== 0
   }
 
-  /** Takes the dictionary of the pages to come, plain values that stay where they are. */
+  /** Sets the dictionary for the following pages. Its plain values are not copied. */
   takeDictionary(values: Uint8Array, numEntries: number): void {
     this.#dictionary = values.byteOffset
     this.#page[pageFields.indexOf('numEntries')] = numEntries
   }
 
   /**
-   * Takes a page of `count` values.
-   * @param levels - Which of them are there; all where it is undefined
-   * @param hasEntries - Whether they are numbers of entries of the dictionary, after a byte that says how many bits each has
+   * Starts a page of `count` values.
+   * @param levels - The definition levels, or undefined if no value is missing
+   * @param hasEntries - Whether the values are dictionary indices, after one byte with their bit width
    */
   takePage(levels: Uint8Array | undefined, values: Uint8Array, hasEntries: boolean, count: number): void {
     const end = values.byteOffset + values.length
@@ -62,7 +62,7 @@ export class NumberPages {
     this.#page[pageFields.indexOf('end')] = end
   }
 
-  /** Writes the next `count` values of the page from cell `at` on, missing ones as NaN. False where the page is damaged. */
+  /** Writes the next `count` values of the page to the cells from `at`, with NaN for missing ones. Returns false if the page is damaged. */
   read(cells: Float64Array, at: number, count: number): boolean {
     return this.#exports.readNumbers(this.#page.byteOffset, cells.byteOffset + 8 * at, count) !== 0
   }

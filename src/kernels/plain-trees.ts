@@ -1,6 +1,6 @@
 import { missingBin, numBins, type Scored, type TreeKernels } from './trees.ts'
 
-/** The kernels of trees as plain loops: what the fast ones are tested against. */
+/** The tree kernels as plain loops, which tests use as the reference. */
 export const plainTreeKernels: TreeKernels = {
   histogramPairs({ values, width }, rows, pairs, into) {
     for (const row of rows)
@@ -142,7 +142,7 @@ export const plainTreeKernels: TreeKernels = {
     }),
 }
 
-/** Whether an element of histograms belongs to a bin that its column has. */
+/** Whether element i of a histogram belongs to a bin that its column uses. */
 function isUsed(i: number, used: Int32Array): boolean {
   const bin = Math.floor(i / 2) % numBins
   return bin === missingBin || bin < used[Math.floor(i / 2 / numBins)]

@@ -1,6 +1,6 @@
 /**
- * The kernels as plain loops: the oracle of the SIMD ones, and what runs on arrays that do not lie in a segment. Element-wise results are
- * rounded to float32 after every operation, as lanes round, so that both give the same bits.
+ * The kernels as plain loops. They are the reference for the SIMD kernels, and work on arrays outside a segment.
+ * Element-wise results are rounded to float32 after every operation, like SIMD lanes, so that both give the same bits.
  * @packageDocumentation
  */
 import type { ReduceOp } from '../memory/dtype.ts'
@@ -18,17 +18,17 @@ const combine: Readonly<Record<ReduceOp, (a: number, b: number) => number>> = {
   min: Math.min,
 }
 
-/** An average that only decays ends at zero, one of squares at the least number: see assembly/settle.ts. */
+/** Tiny averages are flushed to zero, and averages of squares are raised to a minimum; see assembly/settle.ts. */
 const settled = (value: number): number => (Math.abs(f32(value)) < 2 ** -100 ? 0 : value)
 const raised = (value: number, to: number): number => (f32(value) < to && f32(value) !== 0 ? to : value)
 const square = (value: number): number => f32(raised(Math.abs(value), 2 ** -50) ** 2)
 
-/** What an array's own kind rounds a product to before it is added. */
+/** The function that rounds a product to the element type of `array`. */
 function rounding(array: ArrayBufferView): (value: number) => number {
   return array instanceof Float32Array ? f32 : exact
 }
 
-/** Plain twin of the SIMD kernels; needs no scratch (pass an empty array). */
+/** The plain version of the SIMD kernels. It needs no scratch, so pass an empty array. */
 export const plainKernels: Kernels = {
   reduce(op, a, b, into) {
     requireSameKind('reduce', a, b, into)
@@ -232,7 +232,7 @@ export const plainKernels: Kernels = {
     for (let i = start; i < end; i++) {
       let [label, least] = [0, Number.POSITIVE_INFINITY]
       for (let c = 0; c < k; c++) {
-        // Even and odd elements apart, as the kernel has them: equal rounding makes equal labels where two centres tie.
+        // Sum even and odd elements separately like the kernel, so that equal rounding gives equal labels if two centres tie.
         let [even, odd] = [0, 0]
         for (let j = 0; j < d; j++) {
           const difference = rows[i * d + j] * scale - centers[c * d + j]
@@ -294,7 +294,7 @@ export const plainKernels: Kernels = {
   },
 }
 
-/** Adam's constants as float32, after the bias correction of step t has been taken together in float64. */
+/** Adam's constants for one step. The bias correction is computed in float64, and the results are rounded to float32. */
 export function adamConstants(
   learningRate: number,
   beta1: number,

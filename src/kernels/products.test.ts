@@ -10,7 +10,7 @@ it.each(['float32', 'uint8', 'float64', 'int32'] as const)('adds up products of 
   const segment = Segment.create(2 ** 18, 'products')
   const random = rng(5)
   const features = segment.allocate(kind, rows * width)
-  // The first columns are full, so that both ways meet.
+  // The first columns are dense, so that dense and sparse tiles are multiplied with each other.
   for (let at = 0; at < features.length; at++) features[at] = at % width < 5 || random.uniform() < 0.1 ? 1 + random.integer(9) : 0
   const numbers = (length: number) => segment.allocate('float64', length)
   const [gram, scratch] = [numbers(padded(width) ** 2), segment.allocate('uint8', scatterBytes(width))]
@@ -64,7 +64,7 @@ describe.each(['float32', 'uint8', 'float64', 'int32', 'sparse'] as const)('prod
     }
   })
 
-  it('multiplies rows, and rows again', () => {
+  it('multiply and power agree with plain loops', () => {
     const factors = { weights: numbers(d * padded(k)), offsets: numbers(padded(k)) }
     for (let at = 0; at < d * padded(k); at++) factors.weights[at] = random.normal()
     for (let o = 0; o < k; o++) factors.offsets[o] = o

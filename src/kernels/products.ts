@@ -1,12 +1,12 @@
 /**
- * Products of whole rows in float64, quick where many of their values are 0 (assembly/products.ts): covariances, and rows times a thin matrix.
+ * Covariances, and products of rows with a thin matrix, in float64. They are fast if many values are 0 (assembly/products.ts).
  * @packageDocumentation
  */
 import { ShapeError } from '../errors.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 
-/** Rows as data sets hold them. An element is worth value·scale − origin of its column; sparse rows have no origin. */
+/** Rows as datasets store them. An element means value·scale − origin of its column; sparse rows have no origin. */
 export interface RowsOfProducts {
   readonly features: Float32Array | Uint8Array | Float64Array | Int32Array
   readonly sparse?: { readonly starts: Int32Array; readonly columns: Int32Array; readonly values: Float32Array | Float64Array } | undefined
@@ -14,15 +14,18 @@ export interface RowsOfProducts {
   readonly scale: number
 }
 
-/** W `[d, padded(k)]` and b `[padded(k)]`, what rows are multiplied with. */
+/** The factors of x·W + b: W `[d, padded(k)]` and b `[padded(k)]`. */
 export interface Factors {
   readonly weights: Float64Array
   readonly offsets: Float64Array
 }
 
-/** The kernels on the segment of the rows, in which all other arrays lie, too. */
+/** The kernels on the segment of the rows, which must also contain all other arrays. */
 export interface ProductKernels {
-  /** gram `[padded(d), padded(d)]` += Σ w·xxᵀ on and above its diagonal, sums `[d]` += Σ w·x. `weights`: of all rows. @param scratch - {@link scatterBytes} */
+  /**
+   * Upper triangle of gram `[padded(d), padded(d)]` += Σ w·xxᵀ; sums `[d]` += Σ w·x. `weights` covers all rows. @param scratch -
+   * {@link scatterBytes}
+   */
   scatter(
     start: number,
     end: number,
@@ -44,7 +47,10 @@ export interface ProductKernels {
     into: Float64Array,
     scratch: Uint8Array,
   ): void
-  /** Of every class its counts `[classes]` += Σ w, sums and squares `[classes, d]` += Σ w·x and Σ w·x². `classes`: of all rows (absent: one class). */
+  /**
+   * Per class: counts `[classes]` += Σ w; sums and squares `[classes, d]` += Σ w·x and Σ w·x². `classes` covers all rows (default: one
+   * class).
+   */
   moments(
     start: number,
     end: number,
@@ -55,14 +61,14 @@ export interface ProductKernels {
   ): void
 }
 
-/** What {@link ProductKernels.moments} adds up. */
+/** The sums that {@link ProductKernels.moments} adds to. */
 export interface Moments {
   readonly counts: Float64Array
   readonly sums: Float64Array
   readonly squares: Float64Array
 }
 
-/** Columns that a matrix of these kernels has in memory: a multiple of four. */
+/** Rounds a column count up to a multiple of four, as these kernels store their matrices. */
 export const padded = (columns: number): number => Math.ceil(columns / 4) * 4
 
 export const scatterBytes = (d: number): number => padded(d) * (64 * 8 + 2)
@@ -72,7 +78,7 @@ export const powerBytes = (d: number, k: number): number => 16 * (d + 1) + 8 * p
 /** Addresses and numbers, as assembly/products.ts takes them. */
 type ProductExports = Readonly<Record<keyof ProductKernels, (...of: number[]) => void>>
 
-/** Engines replace a quickly compiled function by a quick one between two calls of it, not within. */
+/** Splits a range into short calls, because the Wasm engine switches to optimised code only between calls. */
 function inCalls(start: number, end: number, call: (from: number, to: number) => void): void {
   for (let from = start; from < end; from += 1024) call(from, Math.min(end, from + 1024))
 }

@@ -2,12 +2,12 @@ import type { ReduceOp } from '../memory/dtype.ts'
 import type { DType } from '../memory/dtype.ts'
 import type { KernelExports } from './exports.ts'
 
-/** What the kernels call each reduction. */
+/** The number that the kernels use for each reduction. */
 export const opNumber: Readonly<Record<ReduceOp, number>> = { sum: 0, max: 1, min: 2 }
 
 /**
- * a[i] = b[i] = a[i] (op) b[i], for arrays given by their addresses: a collective of a microsecond has no time to ask each array where it lies.
- * Only float32, float64 and int32 have a kernel.
+ * a[i] = b[i] = a[i] (op) b[i], for float32, float64 or int32. It takes addresses, because reading them from arrays is too slow for a
+ * collective of one microsecond.
  */
 export function reduceBothAt(wasm: KernelExports, op: ReduceOp, dtype: DType, a: number, b: number, length: number): void {
   if (dtype === 'float32') wasm.reduceBothFloat32(opNumber[op], a, b, length)
@@ -15,7 +15,7 @@ export function reduceBothAt(wasm: KernelExports, op: ReduceOp, dtype: DType, a:
   else wasm.reduceBothInt32(opNumber[op], a, b, length)
 }
 
-/** into[i] = a[i] (op) b[i], likewise. `into` may be `a`. */
+/** into[i] = a[i] (op) b[i], by addresses like {@link reduceBothAt}. `into` may be `a`. */
 export function reduceAt(wasm: KernelExports, op: ReduceOp, dtype: DType, a: number, b: number, into: number, length: number): void {
   if (dtype === 'float32') wasm.reduceFloat32(opNumber[op], a, b, into, length)
   else if (dtype === 'float64') wasm.reduceFloat64(opNumber[op], a, b, into, length)

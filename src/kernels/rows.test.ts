@@ -11,14 +11,14 @@ const kernels = kernelsFor(arena)
 const offset = fc.nat(3)
 const smallFloat = fc.float({ noNaN: true, min: -4, max: 4 })
 
-/** The same values on the segment, `at` elements behind an aligned address, and on the heap. */
+/** The same values in the segment, `at` elements after an aligned address, and on the heap. */
 function both<D extends 'float32' | 'int32'>(dtype: D, values: readonly number[], at = 0): [ArrayOf[D], ArrayOf[D]] {
   const here = arena.allocate(dtype, values.length + at + 1).subarray(at, at + values.length) as ArrayOf[D]
   here.set(values)
   return [here, here.slice() as ArrayOf[D]]
 }
 
-/** What a kernel must not touch: the element behind the array. */
+/** The element after the array, which a kernel must not change. */
 function guarded(array: F32): number {
   return new Float32Array(array.buffer, array.byteOffset, array.length + 1)[array.length]
 }
@@ -32,7 +32,7 @@ const rowUses = fc
     return fc.record({ width: fc.constant(width), w: table, a: table, uses: fc.array(use, { maxLength: 12 }) })
   })
 
-test('rows are added and cleared as a plain loop does it, duplicates in order', () => {
+test('addRows and clearRows agree with a plain loop, including duplicates', () => {
   fc.assert(
     fc.property(rowUses, offset, ({ width, w, uses }, at) => {
       const [rows, plainRows] = both(
@@ -62,7 +62,7 @@ test('rows are added and cleared as a plain loop does it, duplicates in order', 
   )
 })
 
-test('rules on rows have the bits of the whole rule, and leave the gradient at zero', () => {
+test('updates of single rows give the bits of the dense update, and clear the gradient', () => {
   fc.assert(
     fc.property(rowUses, offset, ({ width, w: wValues, a: aValues, uses }, at) => {
       const [rows, plainRows] = both(
@@ -106,7 +106,7 @@ test('rules on rows have the bits of the whole rule, and leave the gradient at z
   )
 })
 
-test('adding rows refuses a number that is no row, and values that do not fit', () => {
+test('addRows rejects a row number outside the table, and values of the wrong length', () => {
   const [into, heap] = both('float32', [1, 2, 3, 4, 5, 6])
   const [values, heapValues] = both('float32', [1, 1, 1, 1])
   for (const wrong of [3, -1]) {

@@ -23,7 +23,7 @@ interface Exports {
   sumColumns(rows: number, n: number, width: number, records: number, columns: number): void
 }
 
-/** The most values of a block, before and after, and the most columns. */
+/** Maximum number of values in a block and in its result, and maximum number of columns. */
 export const mostScaled = { values: 2 ** 20, columns: 2 ** 16 } as const
 
 const recordLength = 8
@@ -46,7 +46,7 @@ export class ScaledColumns {
   readonly #records: Float64Array
   readonly length: number
 
-  /** @param width - Elements of a row, among which each column has its `place` */
+  /** @param width - The number of elements per row; `place` is a column's index among them */
   constructor(columns: readonly (Scaling & { readonly place: number })[], width: number) {
     this.#width = width
     this.length = columns.length
@@ -58,7 +58,7 @@ export class ScaledColumns {
     }
   }
 
-  /** The scaled columns of a block, row by row, until the next call. Undefined if a value is infinite. */
+  /** The scaled columns of a block, row by row, valid until the next call. Undefined if a value is infinite. */
   scale(block: Float32Array): Float32Array | undefined {
     const { wasm, rows, records, results } = this.#load(block)
     const n = block.length / this.#width

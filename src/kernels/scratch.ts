@@ -1,6 +1,6 @@
 /**
- * Scratch memory that two kernels need. It belongs to the caller, because instances of several threads share a segment: each thread
- * allocates its own once and passes it to every call.
+ * The sizes of the kernels' scratch memory. The caller owns it, because several threads share a segment. Each thread allocates its scratch
+ * once, and passes it to every call.
  * @packageDocumentation
  */
 import { alignedBytes } from '../memory/handle.ts'

@@ -18,17 +18,17 @@ import { opNumber, reduceBothAt } from './reduce-both.ts'
 import { gramScratchBytes, lloydScratchBytes, surveyBytes } from './scratch.ts'
 
 const two32 = 2 ** 32
-/** Rows per call of a long kernel: V8 swaps a function's first, slow code for its optimised code between calls, never inside one. */
+/** Rows per call of a long kernel. Calls are short, because V8 switches to a function's optimised code only between calls. */
 const rowsPerCall = 512
-/** Wider rows do not fit the 16-bit places of the compacted rows. */
+/** Wider rows would overflow the 16-bit indices of the compacted rows. */
 const widestRow = 65536
 
-/** Whether kernels can read these rows; others (float64, whole numbers, scaled float32) their plain twins do. */
+/** Whether kernels can read these rows. Plain loops read the others: float64, int32 and scaled float32. */
 function isReadable(rows: Rows, scale = 1): rows is Float32Array | Uint8Array {
   return (rows instanceof Float32Array && scale === 1) || rows instanceof Uint8Array
 }
 
-/** The typed face of one Wasm instance: checks lengths, and turns arrays into addresses. */
+/** The typed wrapper of one Wasm instance. It checks lengths, and turns arrays into addresses. */
 export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
   const { buffer } = segment
 
@@ -267,7 +267,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
       )
       const kernel = bytes ? wasm.lloydBytes : wasm.lloydFloats
       for (let row = start; row < end; row += rowsPerCall) kernel(at, rows.byteOffset, row, Math.min(end, row + rowsPerCall))
-      // Rounding can leave a trace below zero where every row is its own centre; NaN stays.
+      // Rounding can give a slightly negative inertia if every row is a centre, so clamp it. NaN stays NaN.
       const inertia = wasm.lloydFinish(at, squares, bytes ? 1 : 0)
       if (kept) kept.changed = wasm.lloydChanged(at)
       return inertia < 0 ? 0 : inertia
@@ -304,7 +304,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
     dropoutMask(seed, stream, step, samples, width, keepProbability, into) {
       requireHere('dropoutMask', samples, into)
       requireRoom('dropoutMask', 'into', into, samples.length * width)
-      // (word + ½)/2³² < keepProbability, as a comparison of whole numbers.
+      // (word + ½)/2³² < keepProbability, as a comparison of integers.
       const threshold = Math.ceil(keepProbability * two32 - 0.5)
       if (threshold >= two32) into.fill(1 / keepProbability, 0, samples.length * width)
       else {
@@ -315,7 +315,7 @@ export function segmentKernels(segment: Segment, wasm: KernelExports): Kernels {
   }
 }
 
-/** Whether `lloyd` skips such rows by their margins, given float32 centres. Otherwise a plain loop adds up all rows anew. */
+/** Whether `lloyd` skips such rows by their margins, given float32 centres. Otherwise a plain loop sums all rows again. */
 export function usesMargins(rows: Rows, scale: number, d: number): boolean {
   return isReadable(rows, scale) && d <= widestRow && scale !== 0 && Number.isFinite(scale)
 }

@@ -5,7 +5,7 @@ import { kernelsFor } from './load.ts'
 const arena = Segment.create(2 ** 16, 'moments')
 const kernels = kernelsFor(arena)
 
-test('the momentum of what no longer learns ends at zero, not at numbers that slow processors down', () => {
+test('momentum decays to zero instead of subnormal numbers if the gradient is zero', () => {
   const make = () => arena.allocate('float32', 9)
   const [w, g, m, v] = [make(), make(), make(), make()]
   for (const update of [

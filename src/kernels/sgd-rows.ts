@@ -1,5 +1,5 @@
 /**
- * The kernel of stochastic gradient descent on linear models: the typed face of assembly/sgd-rows.ts on one segment.
+ * Stochastic gradient descent for linear models. This is the typed wrapper of assembly/sgd-rows.ts.
  * @packageDocumentation
  */
 import type { Segment } from '../memory/segment.ts'
@@ -7,7 +7,7 @@ import { requireRoom } from './checks.ts'
 import type { DesignRows } from './linear.ts'
 import { exportsFor } from './load.ts'
 
-/** Losses of classes, then of values. */
+/** The classification losses, then the regression losses. */
 export const sgdLosses = [
   'hinge',
   'perceptron',
@@ -20,31 +20,36 @@ export const sgdLosses = [
   'squaredEpsilonInsensitive',
 ] as const
 
-/** How steps grow smaller: as they are told (`constant`, `adaptive`), 1 / (α·(t₀ + t)), η₀ / tᵖ. */
+/**
+ * Learning rate schedules. The caller sets the rate for `constant` and `adaptive`; `optimal` is 1 / (α·(t₀ + t)), and `invscaling` η₀ / tᵖ.
+ */
 export const schedules = ['constant', 'optimal', 'invscaling', 'adaptive'] as const
 
-/** Words of the settings: loss, ε, α, share of l1 (−1: no penalty), whether there is an intercept, schedule, power, t₀ or η₀, first step that is averaged (0: none). */
+/**
+ * The settings are: loss, ε, α, L1 ratio (−1: no penalty), whether there is an intercept, schedule, power, t₀ or η₀, first averaged step
+ * (0: none).
+ */
 export const settingWords = 9
 
 /**
- * Words that an output remembers between rows, by name. The weights are `scale` times the stored ones w, and their averages are (v + `averageA`·w) / `averageB` of the
- * stored averages v.
+ * The indices of the state that an output keeps between rows. The weights are `scale` times the stored weights w.
+ * Their averages are (v + `averageA`·w) / `averageB`, with the stored averages v.
  */
 export const sgdState = { scale: 0, intercept: 1, step: 2, rate: 3, shrunk: 4, averageA: 5, averageB: 6, averageIntercept: 7 } as const
 
-/** One output of a model that is learned row by row. */
+/** One output of a linear model during SGD. */
 export interface SgdOutput {
   /** {@link sgdState} */
   readonly state: Float64Array
-  /** Weights, what the penalty has taken of them, and their averages `[3, d]`. */
+  /** The weights, the L1 penalty applied to them so far, and their averages, `[3, d]`. */
   readonly weights: Float64Array
 }
 
 export interface SgdKernels {
   /**
-   * Visits rows in the order of their numbers.
-   * @param targets - Class numbers of which `positive` stands against all others; values where it is NaN
-   * @returns the sum of the losses, each before the step of its row
+   * Takes one step for each row in `order`.
+   * @param targets - Class numbers, with class `positive` against the rest; values if `positive` is NaN
+   * @returns the sum of the losses, each measured before the step of its row
    */
   visit(
     rows: DesignRows,
@@ -59,7 +64,7 @@ export interface SgdKernels {
 
 type Visit = (...all: number[]) => number
 
-/** The kernels on `segment`, in which every array must lie. */
+/** The kernels on `segment`, which must contain all arrays. */
 export function sgdKernels(segment: Segment): SgdKernels {
   const wasm = exportsFor(segment) as unknown as Readonly<Record<'visitRowsFloat32' | 'visitRowsFloat64', Visit>>
   return {

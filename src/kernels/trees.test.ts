@@ -8,19 +8,19 @@ import { type Bins, missingBin, numBins, type Scored, treeKernels, type Units } 
 const arena = Segment.create(64 * 2 ** 20, 'tree kernel tests')
 const fast = treeKernels(arena)
 
-/** The same values where the kernels work, and on the heap, with room behind them. */
+/** The same values in the segment and on the heap, with `room` spare elements. */
 function both<D extends DType>(dtype: D, values: ArrayLike<number>, room = 0): [ArrayOf[D], ArrayOf[D]] {
   const here = arena.allocate(dtype, values.length + room) as ArrayOf[D]
   here.set(values as never)
   return [here, here.slice() as ArrayOf[D]]
 }
 
-/** `toEqual` looks at every element of a histogram by itself. */
+/** Compares bytes, because `toEqual` is slow for large histograms. */
 function sameBytes(a: ArrayBufferView, b: ArrayBufferView): boolean {
   return Buffer.compare(new Uint8Array(a.buffer, a.byteOffset, a.byteLength), new Uint8Array(b.buffer, b.byteOffset, b.byteLength)) === 0
 }
 
-/** Binned rows of any number and width, and some of their numbers in rising order. */
+/** Random binned rows, and an ascending subset of their numbers. */
 const binned = fc.record({ n: fc.integer({ min: 1, max: 40 }), blocks: fc.integer({ min: 1, max: 3 }) }).chain(({ n, blocks }) => {
   const bin = fc.oneof(fc.nat(4), fc.constant(missingBin))
   return fc.record({
@@ -42,7 +42,7 @@ function bothBins(bins: readonly number[], width: number): [Bins, Bins] {
   ]
 }
 
-test('histograms hold the sums of the rows named, exactly', () => {
+test('histograms hold the exact sums of the listed rows', () => {
   fc.assert(
     fc.property(binned, ({ n, width, bins, rows: named }) => {
       const [own, plainBins] = bothBins(bins, width)
@@ -62,7 +62,7 @@ test('histograms hold the sums of the rows named, exactly', () => {
   )
 })
 
-test('the best bin is that of the plain search, and what is left of a leaf is the difference', () => {
+test('bestBin and subtract agree with the plain loops', () => {
   const cell = fc.record({
     bin: fc.nat(2 * numBins - 1),
     h: fc.integer({ min: 1, max: 2 ** 20 }),
@@ -114,31 +114,34 @@ test('rows with the weight −0 are listed last', () => {
   )
 })
 
-test.each([2, 1])('a split keeps the order of the rows, and sends missing values where it is told (%i copies of the bins)', (copies) => {
-  fc.assert(
-    fc.property(binned, fc.nat(3), fc.nat(5), fc.boolean(), ({ width, bins, rows: named }, feature, limit, missingLeft) => {
-      const [twice, plainBins] = bothBins(bins, width)
-      const own = copies === 2 ? twice : { ...twice, columns: twice.columns.subarray(0, 0) }
-      const [rows, plainRows] = both('int32', named)
-      const left = fast.partition(own, feature, limit, missingLeft, rows, arena.allocate('int32', named.length))
-      expect(left).toBe(plain.partition(plainBins, feature, limit, missingLeft, plainRows, plainRows))
-      expect(rows).toEqual(plainRows)
-      const others = fast.partitionFlag(own, feature, limit + 1, rows, arena.allocate('int32', named.length))
-      expect(others).toBe(plain.partitionFlag(plainBins, feature, limit + 1, plainRows, plainRows))
-      expect(rows).toEqual(plainRows)
-      const [table, plainTable] = both(
-        'uint8',
-        Array.from({ length: numBins }, (_, bin) => (bin * limit) % 2),
-      )
-      const some = fast.partitionBy(own, feature, table, rows, arena.allocate('int32', named.length))
-      expect(some).toBe(plain.partitionBy(plainBins, feature, plainTable, plainRows, plainRows))
-      expect(rows).toEqual(plainRows)
-    }),
-    { seed: 2, numRuns: 100 },
-  )
-})
+test.each([2, 1])(
+  'partition keeps the order of the rows, and sends missing values to the requested side (%i copies of the bins)',
+  (copies) => {
+    fc.assert(
+      fc.property(binned, fc.nat(3), fc.nat(5), fc.boolean(), ({ width, bins, rows: named }, feature, limit, missingLeft) => {
+        const [twice, plainBins] = bothBins(bins, width)
+        const own = copies === 2 ? twice : { ...twice, columns: twice.columns.subarray(0, 0) }
+        const [rows, plainRows] = both('int32', named)
+        const left = fast.partition(own, feature, limit, missingLeft, rows, arena.allocate('int32', named.length))
+        expect(left).toBe(plain.partition(plainBins, feature, limit, missingLeft, plainRows, plainRows))
+        expect(rows).toEqual(plainRows)
+        const others = fast.partitionFlag(own, feature, limit + 1, rows, arena.allocate('int32', named.length))
+        expect(others).toBe(plain.partitionFlag(plainBins, feature, limit + 1, plainRows, plainRows))
+        expect(rows).toEqual(plainRows)
+        const [table, plainTable] = both(
+          'uint8',
+          Array.from({ length: numBins }, (_, bin) => (bin * limit) % 2),
+        )
+        const some = fast.partitionBy(own, feature, table, rows, arena.allocate('int32', named.length))
+        expect(some).toBe(plain.partitionBy(plainBins, feature, plainTable, plainRows, plainRows))
+        expect(rows).toEqual(plainRows)
+      }),
+      { seed: 2, numRuns: 100 },
+    )
+  },
+)
 
-test('a value is in the bin of the cuts below it, a missing one in the last', () => {
+test('the bin of a value is the number of cuts below it, and missing values get the last bin', () => {
   const value = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.constant(Number.NaN), fc.float({ noNaN: true, min: -4, max: 4 }))
   fc.assert(
     fc.property(fc.array(value, { minLength: 6, maxLength: 60 }), fc.uniqueArray(fc.integer({ min: -3, max: 3 })), (values, some) => {
@@ -151,7 +154,7 @@ test('a value is in the bin of the cuts below it, a missing one in the last', ()
           f * numBins,
         )
       const n = x.length / d + 2
-      // Each by itself, and two that share a column.
+      // Three separate columns, then two features that share a column.
       for (const places of [
         [0, 256, 512],
         [257, 0, 258],
@@ -178,7 +181,7 @@ test.each([
   ['logistic', 1],
   ['softmax', 3],
   ['squared', 1],
-] as const)('gradients, hessians and loss of %s are those of the plain loop to one step of their units', (loss, outputs) => {
+] as const)('gradients, hessians and loss of %s agree with the plain loop within rounding', (loss, outputs) => {
   const run = (kernels: typeof fast, of: Scored) =>
     loss === 'softmax' ? kernels.softmax(of, outputs, units) : kernels[loss](of, loss === 'squared' ? { ...units, hessian: 1024 } : units)
   fc.assert(
@@ -208,7 +211,7 @@ test.each([
         pairs: columns.pairs[at],
       })
       const [own, twin] = [run(fast, side(0)), run(plain, side(1))]
-      // float32 has 24 bits: what is large is as exact as these.
+      // float32 has 24 bits, so large values need a relative tolerance.
       const near = (a: number, b: number) => Math.abs(a - b) <= 2 + 1e-6 * Math.abs(b)
       expect(Number.isInteger(own)).toBe(true)
       expect(Math.abs(own - twin)).toBeLessThanOrEqual(4 * rows.length + 1e-6 * twin)

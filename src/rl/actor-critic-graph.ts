@@ -5,8 +5,9 @@ import { inferenceForm } from '../nn/forms.ts'
 import type { Model } from '../nn/model.ts'
 
 /**
- * Gradients of L = Σ −log π(a_i|x_i)·A_i + c_v·½ Σ (v_i − V(x_i))² − β Σ H(π(·|x_i)) of a model with actor and critic in one output `[batch, actions + 1]`.
- * Inputs beside the model's: `action` int32, `advantage`, `value`, `valid` float32, all `[batch]`. A3C, A2C, IMPALA and SEED differ in A and v only.
+ * The gradient graph of L = Σ −log π(a_i|x_i)·A_i + c_v·½ Σ (v_i − V(x_i))² − β Σ H(π(·|x_i)), for a model that outputs actor and critic as
+ * `[batch, actions + 1]`. Its extra inputs are `action` (int32) and `advantage`, `value` and `valid` (float32), all `[batch]`. A3C, A2C,
+ * IMPALA and SEED differ only in A and v.
  */
 export function actorCriticGraph(
   model: Model,

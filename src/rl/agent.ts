@@ -1,5 +1,5 @@
 /**
- * What every system of agents is told, and what the clock of `virtual` makes of its work.
+ * The options that all reinforcement learning systems share, and the cost of their computations on `virtual`.
  * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
@@ -11,11 +11,11 @@ import { type EnvironmentReference, findEnvironment } from './environments/index
 
 type Options = Readonly<Record<string, unknown>>
 
-/** What an agent is told beside the options of its system. */
+/** The options that an agent gets besides those of its system. */
 export interface AgentOptions {
   readonly environment: EnvironmentReference
   readonly model: ModelJSON
-  /** Steps of the environment between two exams. */
+  /** The number of environment steps between two evaluations. */
   readonly evaluateEvery: number
 }
 
@@ -24,25 +24,25 @@ export function agentOptions(options: Options): AgentOptions {
   return options as unknown as AgentOptions
 }
 
-/** The network that a job names. @throws {ConfigError} for a job without one */
+/** The model in a job's options. @throws {ConfigError} if there is none */
 export function modelOf(options: Options): Model {
   const { model } = agentOptions(options)
   if (model !== undefined) return modelFromJSON(model)
   throw new ConfigError("fit: the system learns by acting, not from rows — expected train({ environment: 'cart-pole', system, … })")
 }
 
-/** The environment that a job names. */
+/** The environment in a job's options. */
 export function* environmentOf(options: Options): Task<EnvironmentSpec> {
   return (yield findEnvironment(agentOptions(options).environment)) as EnvironmentSpec
 }
 
-/** Seconds of a pass, and of each of its rows, on the clock of `virtual`: about what one core takes for two layers of 64 units. */
+/** The seconds per pass and per row on the clock of `virtual`. One core takes about this long for two layers of 64 units. */
 const pass = { call: 15e-6, row: 0.75e-6 }
 
 /**
- * A pass over `rows` states that moves the clock of `virtual`, too.
- * @param share - 1 for a forward pass, 3 with gradients and the update behind them
- * @param more - seconds that something else takes each time, such as a slow environment
+ * Wraps a pass over `rows` states so that it also advances the clock of `virtual`.
+ * @param share - The cost in forward passes: 1, or 3 with gradients and an update
+ * @param more - Extra seconds per call, for example for a slow environment
  */
 export function timed({ advance }: Pick<Site, 'advance'>, bound: Bound, rows: number, share = 1, more = 0): () => Task {
   return function* (): Task {

@@ -1,13 +1,13 @@
 import type { Rng } from '../rng.ts'
 
-/** The action with the highest of `count` scores from position `from` on. */
+/** The action with the highest of the `count` scores that start at `from`. */
 export function bestAction(scores: Float32Array, from: number, count: number): number {
   let best = 0
   for (let a = 1; a < count; a++) if (scores[from + a] > scores[from + best]) best = a
   return best
 }
 
-/** log π(a) of the softmax over `count` scores from position `from` on. */
+/** log π(a) for the softmax over the `count` scores that start at `from`. */
 export function logProbability(scores: Float32Array, from: number, count: number, action: number): number {
   const most = scores[from + bestAction(scores, from, count)]
   let sum = 0
@@ -15,7 +15,7 @@ export function logProbability(scores: Float32Array, from: number, count: number
   return scores[from + action] - most - Math.log(sum)
 }
 
-/** An action drawn from the softmax over `count` scores from position `from` on. */
+/** Samples an action from the softmax over the `count` scores that start at `from`. */
 export function drawAction(scores: Float32Array, from: number, count: number, random: Rng): number {
   let left = random.uniform()
   for (let a = 0; a < count - 1; a++) {

@@ -7,7 +7,7 @@ import { bestAction } from './choose.ts'
 import { readTransition } from './n-step.ts'
 import { valueGraph } from './value-graph.ts'
 
-/** The values of actions, `[batch, actions]`, learned from transitions with a target network (van Hasselt et al. 2016). */
+/** Double Q-learning of action values `[batch, actions]` from transitions, with a target network (van Hasselt et al. 2016). */
 export class DoubleQ {
   /** |δ| of each transition of the last batch. */
   readonly errors: F32
@@ -15,7 +15,7 @@ export class DoubleQ {
   readonly #target: Network
   readonly #width: number
   readonly #actions: number
-  /** States, and behind them what followed. */
+  /** The states of a batch, followed by their next states. */
   readonly #states: F32
   readonly #values: F32
   readonly #targetValues: F32
@@ -24,7 +24,7 @@ export class DoubleQ {
   readonly #weight: F32
   #passes: readonly (() => Task)[] = []
 
-  /** @param target - θ⁻; changes by {@link copyToTarget} alone */
+  /** @param target - θ⁻, which only {@link copyToTarget} changes */
   static *open(
     site: Pick<Site, 'advance'>,
     network: Network,
@@ -59,9 +59,9 @@ export class DoubleQ {
   }
 
   /**
-   * One update: δ = R + Γ Q⁻(x′, argmax_a Q(x′, a)) − Q(x, a), and Huber's loss of δ.
-   * @param transitions - as many as a batch has
-   * @param weights - what each of them counts
+   * One update with the Huber loss of δ = R + Γ Q⁻(x′, argmax_a Q(x′, a)) − Q(x, a).
+   * @param transitions - Returns transition i of the batch
+   * @param weights - The weight of each transition
    */
   *learn(
     transitions: (i: number) => Float32Array,
@@ -87,7 +87,7 @@ export class DoubleQ {
       const delta = reward + discount * this.#targetValues[i * actions + best] - own
       this.errors[i] = Math.abs(delta)
       this.#chosen[i * actions + action] = 1
-      // The gradient of the square of a clipped error is that of Huber's loss.
+      // The squared loss of a clipped error has the same gradient as the Huber loss.
       this.#value[i] = own + Math.max(-1, Math.min(1, delta))
       this.#weight[i] = weights[i] / batch
     }

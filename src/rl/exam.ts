@@ -8,12 +8,12 @@ import { bestAction } from './choose.ts'
 import { type EnvironmentSpec, widthOf } from './environment.ts'
 import { learned } from '../train/roles/learned.ts'
 
-/** Episodes of an exam, all at once. */
+/** The number of episodes per evaluation. They run as one batch. */
 const episodes = 100
 
 /**
- * What a policy is worth: the mean return of 100 fresh episodes, each with the best action by the network in every state. Learners take it on their way, and
- * it says when they have learned enough. It takes no time on the clock of `virtual`.
+ * Evaluates a policy by the mean return of 100 new episodes with greedy actions. Learners evaluate regularly to decide when to stop.
+ * This takes no time on the clock of `virtual`.
  */
 export class Exam {
   readonly #site: Site
@@ -40,12 +40,15 @@ export class Exam {
     this.#pass = pass
   }
 
-  /** After so many steps of the environment: whether to go on. When it is time, and at the end, it reports an exam and saves what was learned. */
+  /**
+   * Returns whether to continue after `steps` environment steps. At regular intervals and at the end, it evaluates, reports and saves the
+   * network.
+   */
   *goesOn(steps: number): Task<boolean> {
     const { options, maxSteps, firstStep, resumed, report, save, stopRequested } = this.#site
     if (steps < this.#next && steps < maxSteps && !stopRequested()) return true
     this.#next = steps + agentOptions(options).evaluateEvery
-    // What a run goes on from has been examined.
+    // The checkpoint of a resumed run was evaluated already.
     if (resumed !== undefined && steps === firstStep) return steps < maxSteps
     const mean = yield* this.score()
     report(steps, mean, { split: 'test', metric: mean })

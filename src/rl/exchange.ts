@@ -1,7 +1,8 @@
 /**
- * Letters between a learner and its actors: experience goes up, parameters come down.
+ * The messages between a learner and its actors. Actors send experience, and the learner replies with parameters.
  * @packageDocumentation
  */
+import { bytesOf } from '../memory/bytes-of.ts'
 import type { F32, U8 } from '../memory/dtype.ts'
 import type { Site, Task } from '../train/roles/role.ts'
 
@@ -9,19 +10,19 @@ type Post = Pick<Site, 'send' | 'receive' | 'poll' | 'ranksOf'>
 
 const tags = { experience: 1, parameters: 2, end: 3 } as const
 
-/** A letter of experience, for a learner. */
+/** Waits for the next message with experience. */
 export function* experience({ receive }: Post): Task<{ readonly from: number; readonly bytes: U8 }> {
   return yield* receive(tags.experience)
 }
 
-/** The same, if one has come. */
+/** Returns the next message with experience, if one has arrived. */
 export function* experienceSoFar({ poll }: Post): Task<{ readonly from: number; readonly bytes: U8 } | undefined> {
   return yield* poll(tags.experience)
 }
 
-/** Answers letters of experience with the newest parameters. */
-export function* answer({ send }: Post, senders: readonly number[], { buffer, byteOffset, byteLength }: F32): Task {
-  for (const to of senders) yield* send(to, tags.parameters, new Uint8Array(buffer, byteOffset, byteLength))
+/** Sends the newest parameters to the actors that have sent experience. */
+export function* answer({ send }: Post, senders: readonly number[], parameters: F32): Task {
+  for (const to of senders) yield* send(to, tags.parameters, bytesOf(parameters))
 }
 
 /** Tells all actors that learning is over. */
@@ -29,21 +30,21 @@ export function* dismiss({ send, ranksOf }: Post): Task {
   for (const to of ranksOf('actor')) yield* send(to, tags.end, new Uint8Array(0))
 }
 
-/** An actor's line to the learner. */
+/** An actor's connection to the learner. */
 export class LearnerLine {
   readonly #site: Post
   readonly #parameters: Float32Array
   readonly #ahead: number
   #unanswered = 0
 
-  /** @param ahead - letters that may be without an answer: how far the actor may run ahead of what the learner knows */
+  /** @param ahead - The actor waits when this many messages have no reply yet, which limits how far it runs ahead of the learner */
   constructor(site: Post, parameters: Float32Array, ahead: number) {
     this.#site = site
     this.#parameters = parameters
     this.#ahead = ahead
   }
 
-  /** Sends experience, and takes the newest parameters that there are. @returns false when learning is over */
+  /** Sends experience, and loads the newest parameters that have arrived. @returns false when learning is over */
   *tell(bytes: Uint8Array): Task<boolean> {
     const { send, receive, poll, ranksOf } = this.#site
     yield* send(ranksOf('learner')[0], tags.experience, bytes)
@@ -53,7 +54,7 @@ export class LearnerLine {
       const letter = this.#unanswered >= this.#ahead ? yield* receive(kinds) : yield* poll(kinds)
       if (letter === undefined) return true
       if (letter.tag === tags.end) return false
-      new Uint8Array(this.#parameters.buffer, this.#parameters.byteOffset, this.#parameters.byteLength).set(letter.bytes)
+      bytesOf(this.#parameters).set(letter.bytes)
       this.#unanswered--
     }
   }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { NStep, readTransition } from './n-step.ts'
 
-it('NStep begins one transition with every step, shorter ones at the end of an episode', () => {
+it('NStep makes one transition per step, with shorter ones at the end of an episode', () => {
   const [window, row] = [new NStep(3, 0.99, 1), new Float32Array(5)]
   const take = (next: number, terminated: boolean) => {
     const error = window.take(Float32Array.of(next), terminated, 10, row)
@@ -18,7 +18,7 @@ it('NStep begins one transition with every step, shorter ones at the end of an e
   const second = take(3, true)
   expect(second).toMatchObject({ state: 1, next: 3, action: 1, discount: 0 })
   expect(second.reward).toBeCloseTo(2 + 0.99 * 3, 5)
-  // The ring goes round.
+  // The ring buffer wraps around.
   window.add(Float32Array.of(7), 1, 1, 0)
   expect(take(8, true)).toMatchObject({ state: 2, action: 2 })
   expect(take(8, true)).toMatchObject({ state: 7, action: 1, reward: 1 })

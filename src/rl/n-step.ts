@@ -1,9 +1,11 @@
-/** Numbers of a transition: state, the state n steps later, the n-step return R, what the later state's value counts Γ, and the action. */
+/**
+ * The length of a transition: the state, the state n steps later, the n-step return R, the discount Γ of the later state, and the action.
+ */
 export function transitionWidth(width: number): number {
   return 2 * width + 3
 }
 
-/** Views on the numbers of a transition. */
+/** Views on the fields of a transition. */
 export function readTransition(
   row: Float32Array,
   width: number,
@@ -13,9 +15,9 @@ export function readTransition(
 }
 
 /**
- * Turns the steps of one environment into transitions over n steps, or fewer at the end of an episode: every step begins exactly one.
+ * Turns the steps of one environment into n-step transitions, or shorter ones at the end of an episode. Every step starts exactly one.
  *
- *   R = Σ_{i<k} γ^i r_{t+i},   Γ = γ^k, or 0 where the task ended,   k ≤ n
+ *   R = Σ_{i<k} γ^i r_{t+i},   Γ = γ^k, or 0 if the task ended,   k ≤ n
  */
 export class NStep {
   readonly #n: number
@@ -38,7 +40,7 @@ export class NStep {
     this.#worths = new Float64Array(n)
   }
 
-  /** A step from `state`, which is copied. @param worth - Q(x, a), as whoever acted saw it */
+  /** Adds a step from `state`, which is copied. @param worth - The actor's estimate of Q(x, a) */
   add(state: Float32Array, action: number, reward: number, worth: number): void {
     const slot = (this.#first + this.#length++) % this.#n
     this.#states.set(state, slot * this.#width)
@@ -57,9 +59,9 @@ export class NStep {
   }
 
   /**
-   * Writes the transition of the oldest step, to the state `next` that was reached by now, and forgets the step.
+   * Writes the transition from the oldest step to the current state `next`, and removes that step.
    * @param worth - max Q(next, ·)
-   * @returns |δ| = |R + Γ·worth − Q(x, a)|, the first priority
+   * @returns the initial priority |δ| = |R + Γ·worth − Q(x, a)|
    */
   take(next: Float32Array, terminated: boolean, worth: number, into: Float32Array): number {
     const [n, width] = [this.#n, this.#width]

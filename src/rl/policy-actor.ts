@@ -5,11 +5,11 @@ import { drawAction, logProbability } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import type { Unrolls } from './unrolls.ts'
 
-/** Steps E environments with a stochastic policy, one pass of its network for a step of all. */
+/** Steps E environments with a stochastic policy. One forward pass chooses the actions for all of them. */
 export class PolicyActor {
-  /** What the network reads, `[E, width]`. */
+  /** The network's input, `[E, width]`. */
   readonly state: F32
-  /** What it answers, `[E, actions + 1]`: scores before the softmax, and a value. */
+  /** The network's output, `[E, actions + 1]`: logits, and a value. */
   readonly scores: F32
   readonly #environments: readonly Environment[]
   readonly #hasEnded: boolean[]

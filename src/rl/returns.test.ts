@@ -4,7 +4,7 @@ import { nStepReturns, type Targets } from './returns.ts'
 import { Unrolls } from './unrolls.ts'
 import { vTrace } from './v-trace.ts'
 
-/** One environment's steps; a `terminal` one ends the task, a `cut` one the episode alone. */
+/** The steps of one environment. Steps in `terminal` end the task, and steps in `cut` only truncate the episode. */
 function unrollOf(rewards: readonly number[], { terminal = [] as number[], cut = [] as number[] } = {}): Unrolls {
   const unrolls = new Unrolls({ steps: rewards.length, environments: 1, width: 1 })
   for (const [t, reward] of rewards.entries()) {
@@ -43,7 +43,7 @@ describe('vTrace', () => {
     expectClose(into.advantage, [0, 0, 0, 0])
   })
 
-  it('gives the returns of n steps where the policy itself acted, ends and cuts included', () => {
+  it('equals the n-step returns on-policy, including terminated and truncated episodes', () => {
     const random = rng(3)
     const unrolls = unrollOf(
       Array.from({ length: 30 }, () => random.normal()),
@@ -58,7 +58,7 @@ describe('vTrace', () => {
   })
 })
 
-it('nStepReturns count what follows a cut, and nothing behind an end', () => {
+it('nStepReturns bootstraps after a truncation, but not after a termination', () => {
   const into = targets(4)
   nStepReturns(unrollOf([1, 2, 3], { cut: [0], terminal: [1] }), Float32Array.of(0, 10, 20, 30), 0.5, into)
   expectClose(into.value, [1 + 0.5 * 10, 2, 3 + 0.5 * 30])

@@ -1,12 +1,15 @@
 import type { Unrolls } from './unrolls.ts'
 
-/** What a learner is told of each row: what the state was worth, and how much better than expected the action was. */
+/** The learning targets of each row: the value of the state, and the advantage of the action. */
 export interface Targets {
   readonly value: Float32Array
   readonly advantage: Float32Array
 }
 
-/** Calls `visit` for every step from the last to the first, one environment after the other: row, the row behind it, and whether it is the unroll's last. */
+/**
+ * Visits the steps of each environment from last to first. `visit` gets the row, the next row, and whether it is the last step of the
+ * unroll.
+ */
 export function backwards({ count, steps, environments: E }: Unrolls, visit: (row: number, next: number, isLast: boolean) => void): void {
   for (let b = 0; b < count; b++)
     for (let e = 0; e < E; e++)
@@ -17,9 +20,9 @@ export function backwards({ count, steps, environments: E }: Unrolls, visit: (ro
 }
 
 /**
- * Returns of n steps, as many as there are until the unroll or the episode ends (Mnih et al. 2016, Algorithm S3).
+ * n-step returns up to the end of the unroll or of the episode (Mnih et al. 2016, Algorithm S3).
  *
- *   R ← r_t + γ R,  R = V(x) behind the last step, or 0 where the task ended;   A_t = R − V(x_t)
+ *   R ← r_t + γ R,  R = V(x) after the last step, or 0 if the task ended;   A_t = R − V(x_t)
  *
  * @param values - V(x) of all rows
  */

@@ -13,7 +13,7 @@ function filled(priorities: readonly number[], alpha: number, capacity = priorit
 const places = (count: number) => ({ key: new Float64Array(count), weight: new Float32Array(count) })
 
 describe('Table', () => {
-  it('draws by priority and weighs against it', () => {
+  it('samples by priority, and returns importance weights', () => {
     const table = filled([1, 2, 3, 4], 0.6)
     const [sample, drawn, weights] = [places(1000), new Float64Array(4), new Float64Array(4)]
     const random = rng(1)
@@ -28,14 +28,14 @@ describe('Table', () => {
     for (const [i, weight] of [1, 0.84674531, 0.76822936, 0.71697762].entries()) expect(weights[i]).toBeCloseTo(weight, 5)
   })
 
-  it('draws all alike with α = 0', () => {
+  it('samples uniformly with α = 0', () => {
     const sample = places(3)
     filled([1, 100, 10_000], 0).sample(sample, 1, rng(1))
     expect([...sample.key]).toEqual([0, 1, 2])
     expect([...sample.weight]).toEqual([1, 1, 1])
   })
 
-  it('writes over the oldest rows, and drops priorities that are for them', () => {
+  it('overwrites the oldest rows, and ignores later priorities for them', () => {
     const table = filled([1, 1, 1, 1, 1], 1, 3)
     table.prioritise(0, 1e9)
     table.prioritise(4, 0)
@@ -45,7 +45,7 @@ describe('Table', () => {
     expect([2, 3].map((key) => table.row(key)[0])).toEqual([2, 3])
   })
 
-  it('holds draws and insertions together', () => {
+  it('limits the ratio of samples to insertions', () => {
     const table = new Table(100, 1, 0, { samplesPerInsert: 2, minSize: 4, errorBuffer: 6 })
     const fill = (): number => {
       let inserted = 0
@@ -58,7 +58,7 @@ describe('Table', () => {
       return drawn
     }
     expect(table.canSample(1)).toBe(false)
-    // 4 to begin with, 3 more at 2 draws each.
+    // 4 rows for minSize, and 3 more at 2 samples each.
     expect([fill(), draw(), fill(), draw()]).toEqual([7, 12, 6, 12])
     expect(() => new Table(10, 1, 0, { samplesPerInsert: 8, minSize: 1, errorBuffer: 7 })).toThrow(
       /errorBuffer — expected at least 8, got 7/,
@@ -69,7 +69,7 @@ describe('Table', () => {
 it('priorities find the one success among the failures of a blind walk (Schaul et al. 2016)', () => {
   const [n, random] = [8, rng(1)]
   const gamma = 1 - 1 / n
-  /** Updates until Q is right; the replay holds every way of walking once, cut at its end. */
+  /** The number of updates until Q is correct. The buffer holds every action sequence once, up to the end of its episode. */
   const updates = (alpha: number): number => {
     const table = new Table(2 ** (n + 1), 3, alpha, freely)
     for (let way = 0; way < 2 ** n; way++)

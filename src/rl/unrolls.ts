@@ -1,11 +1,12 @@
 import type { F32, I32 } from '../memory/dtype.ts'
 
-/** How many numbers of 4 bytes a step has in each field, beside those of its observation. */
+/** The fields of a step besides its observation. Each is one 4-byte number. */
 const fields = ['action', 'reward', 'bootstrap', 'trace', 'valid', 'logProbability'] as const
 
 /**
- * B unrolls of T steps of E environments, each with the observation behind its last step: rows (b, t, e), t = 0 … T. Where an episode ended, the next row of
- * its environment is the last observation, with `valid` 0, and the row after that begins the next episode: V(x_{t+1}) always is the value of the next row.
+ * B unrolls of T steps of E environments, each with the observation after its last step: rows (b, t, e), t = 0 … T. When an episode ends,
+ * the environment's next row holds the last observation with `valid` 0, and the row after that starts the next episode. So V(x_{t+1}) is
+ * always the value of the next row.
  */
 export class Unrolls {
   readonly count: number
@@ -15,13 +16,13 @@ export class Unrolls {
   readonly state: F32
   readonly action: I32
   readonly reward: F32
-  /** b: 0 where the task ended, and its value with it. */
+  /** b: 0 if the task ended, so that the next state has no value. */
   readonly bootstrap: F32
-  /** e: 0 where the episode ended, for whatever reason. */
+  /** e: 0 if the episode ended, for any reason. */
   readonly trace: F32
-  /** 0 for rows in which nobody acted. */
+  /** 0 for rows without an action. */
   readonly valid: F32
-  /** log μ(a|x) of whoever acted. */
+  /** log μ(a|x) of the behaviour policy. */
   readonly logProbability: F32
 
   constructor({ count = 1, steps, environments, width }: { count?: number; steps: number; environments: number; width: number }) {
@@ -38,7 +39,7 @@ export class Unrolls {
     return this.count * (this.steps + 1) * this.environments
   }
 
-  /** All of it as a letter. */
+  /** Encodes all fields as one message. */
   toBytes(): Uint8Array {
     const parts = [this.state, ...fields.map((name) => this[name])]
     const bytes = new Uint8Array(parts.reduce((sum, { byteLength }) => sum + byteLength, 0))
@@ -50,7 +51,7 @@ export class Unrolls {
     return bytes
   }
 
-  /** Puts a letter with one unroll at place `b`. */
+  /** Decodes a message with one unroll into unroll `b`. */
   set(b: number, letter: Uint8Array): void {
     let at = 0
     for (const { buffer, byteLength } of [this.state, ...fields.map((name) => this[name])]) {

@@ -5,11 +5,11 @@ import { bestAction } from './choose.ts'
 import { type Environment, type EnvironmentSpec, widthOf } from './environment.ts'
 import { NStep, transitionWidth } from './n-step.ts'
 
-/** Steps E environments by the values of actions, one pass of the network for a step of all; with probability ε an action is any. */
+/** Steps E environments with an ε-greedy policy. One forward pass gives the action values for all of them. */
 export class ValueActor {
-  /** What the network reads, `[E, width]`. */
+  /** The network's input, `[E, width]`. */
   readonly state: F32
-  /** What it answers, `[E, actions]`. */
+  /** The network's output, `[E, actions]`. */
   readonly values: F32
   readonly #environments: readonly Environment[]
   readonly #windows: readonly NStep[]
@@ -23,7 +23,7 @@ export class ValueActor {
   readonly #rows: F32
   #filled = 0
 
-  /** @param settings - E, ε, γ, n, and `count` of the transitions that are handed out together */
+  /** @param settings - E, ε, γ, n, and the `count` of transitions that are returned together */
   constructor(
     spec: EnvironmentSpec,
     settings: {
@@ -45,7 +45,7 @@ export class ValueActor {
     this.#next = new Float32Array(this.#width)
     this.#count = count
     this.#rowWidth = transitionWidth(this.#width) + 1
-    // A step of an environment ends its window of n, and an episode those behind it.
+    // In one step, an environment can emit one transition from its full window, and n more if the episode ends.
     this.#rows = new Float32Array((count + environments * (n + 1)) * this.#rowWidth)
     this.#environments = Array.from({ length: environments }, () => spec.make(random))
     this.#windows = this.#environments.map(() => new NStep(n, gamma, this.#width))
@@ -53,9 +53,9 @@ export class ValueActor {
   }
 
   /**
-   * Acts until there are `count` transitions or a few more, each with its first priority |δ| behind it.
+   * Acts until there are at least `count` transitions, each followed by its initial priority |δ|.
    * @param pass - fills `values` from `state`
-   * @returns rows of `transitionWidth + 1` numbers, to be read before the next call
+   * @returns rows of `transitionWidth + 1` numbers, valid until the next call
    */
   *transitions(pass: () => Task): Task<F32> {
     this.#filled = 0

@@ -4,7 +4,10 @@ import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../gra
 import { inferenceForm } from '../nn/forms.ts'
 import type { Model } from '../nn/model.ts'
 
-/** Gradients of ½ Σ w_i (y_i − Q(x_i, a_i))²; inputs beside the model's: `chosen` `[batch, actions]` (1 at a_i), `value` y and `weight` w `[batch]`. */
+/**
+ * The gradient graph of ½ Σ w_i (y_i − Q(x_i, a_i))². Its extra inputs are `chosen` `[batch, actions]` (1 at a_i), and `value` y and
+ * `weight` w `[batch]`.
+ */
 export function valueGraph(model: Model): Graph {
   const forward = inferenceForm(model.graph)
   const builder = GraphBuilder.from(forward)

@@ -1,6 +1,7 @@
 import { settled, settledLanes, square, squareLanes, squares, squaresLanes } from './settle'
 
-// One step of Adam on four elements, and on one: moves the moments towards the gradient d; returns stepSize·m / (√v / root + ε).
+// One Adam step for four elements (`adamLanes`) or one (`adamOne`). Updates the moments with the gradient d, and returns stepSize·m / (√v /
+// root + ε).
 @inline
 export function adamLanes(
   d: v128, m: usize, v: usize, b1: v128, k1: v128, b2: v128, k2: v128, eps: v128, size: v128, correction: v128,

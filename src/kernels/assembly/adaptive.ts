@@ -1,7 +1,7 @@
 import { adamLanes, adamOne } from './adam-step'
 import { settled, settledLanes, square, squareLanes, squares, squaresLanes } from './settle'
 
-// Optimiser updates whose rates adapt to each parameter. Lane and scalar forms round alike, in the order in which plain.ts writes them.
+// Optimisers with an adaptive rate per parameter. The SIMD and scalar loops round identically, in the same order of operations as plain.ts.
 
 export function adagrad(w: usize, g: usize, a: usize, n: usize, learningRate: f32, epsilon: f32, decay: f32): void {
   const rate = f32x4.splat(learningRate)
@@ -25,7 +25,7 @@ export function adagrad(w: usize, g: usize, a: usize, n: usize, learningRate: f3
   }
 }
 
-// s: mean square; a: mean, 0 where it is not centred; v: momentum, 0 where there is none.
+// s: mean square. a: mean, or address 0 if not centred. v: momentum, or address 0 if there is none.
 export function rmsprop(
   w: usize, g: usize, s: usize, a: usize, v: usize, n: usize,
   learningRate: f32, rho: f32, keep: f32, epsilonInside: f32, epsilonOutside: f32, mu: f32, decay: f32,
@@ -78,7 +78,7 @@ export function rmsprop(
   }
 }
 
-// g becomes the direction of Adam with decoupled decay, stepSize·m / (√v / root + ε) + decay·w: what LAMB scales layer by layer.
+// Replaces g by Adam's direction with decoupled decay, stepSize·m / (√v / root + ε) + decay·w. LAMB then scales it per layer.
 export function adamDirection(
   w: usize, g: usize, m: usize, v: usize, n: usize,
   beta1: f32, keep1: f32, beta2: f32, keep2: f32, epsilon: f32, stepSize: f32, root: f32, decay: f32,
@@ -102,7 +102,7 @@ export function adamDirection(
   }
 }
 
-// Elements into [−limit, limit]; a NaN stays one.
+// Clamps the elements to [−limit, limit]. NaN stays NaN.
 export function clamp(x: usize, n: usize, limit: f32): void {
   const high = f32x4.splat(limit)
   const low = f32x4.splat(-limit)

@@ -1,6 +1,6 @@
-// Images moved and mirrored in place: what the frame leaves is filled.
+// Shifts and mirrors images in place. Uncovered pixels get the value `fill`.
 
-// moves: mirrored (0 or 1), rows down, columns right, of each image; scratch: one plane.
+// moves: for each image, mirrored (0 or 1), rows down, columns right. scratch: one plane.
 export function flipShift(images: usize, n: usize, channels: usize, height: i32, width: i32, moves: usize, fill: f32, scratch: usize): void {
   const rowBytes = (width as usize) << 2
   const planeBytes = rowBytes * (height as usize)

@@ -1,4 +1,4 @@
-// Products of the curvature of a linear model with a direction: every row is read once, and not at all where its loss does not bend.
+// Hessian-vector products of a linear model. Each row is read once, and skipped if the second derivative of its loss is 0.
 import { addAllLanes, addDense, addSparse, dotAllLanes, dotDense, dotSparse, startOf } from './linear'
 
 @inline

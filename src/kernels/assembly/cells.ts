@@ -1,50 +1,51 @@
-// Separated text into cells. A cell that is a number becomes one; any other becomes a text, kept once: a NaN whose low word is the text's number.
+// Parses delimited text into float64 cells. A number is stored as itself. Any other cell is interned as a text, and stored as a NaN whose
+// low word is the id of that text.
 
 import { decimalValue, readDecimal } from './decimal'
 import { readShortNumbers, runEnd } from './short-numbers'
 
-/** What one pass needs and leaves behind; mirrored by CellParser in kernels/cells.ts. All fields are addresses, counts or bytes. */
+/** The input and state of one pass, mirrored by CellParser in kernels/cells.ts. All fields are addresses, counts or bytes. */
 @unmanaged
 class Pass {
   at: u32
   end: u32
-  /** 1 where nothing follows the bytes up to `end`. */
+  /** 1 if the input ends at `end`. */
   isLast: u32
   delimiter: u32
   newline: u32
   quote: u32
   point: u32
   powers: u32
-  /** By column: 0 a number where it is one, 1 text, 2 not wanted. */
+  /** For each column: 0 parses numbers, 1 reads text, 2 skips the column. */
   kinds: u32
   numKinds: u32
   cells: u32
   numCells: u32
-  /** No record begins beyond. */
+  /** No new record starts after this many cells. */
   enoughCells: u32
   maxCells: u32
-  /** By record: its last cell + 1, the line in which it begins. */
+  /** For each record: its last cell + 1, and the line in which it starts. */
   records: u32
   numRecords: u32
   maxRecords: u32
   line: u32
-  /** Records to come before empty ones count; never where it is −1. */
+  /** Empty records are skipped until this many more records have been read; −1 skips them always. */
   fullRecords: u32
   texts: u32
   textBytes: u32
   maxTextBytes: u32
-  /** By text: address, bytes, hash. */
+  /** For each text: address, length in bytes, hash. */
   entries: u32
   numEntries: u32
   maxEntries: u32
   table: u32
-  /** Places of the table − 1. */
+  /** The size of the hash table − 1. */
   mask: u32
 }
 
 const nanBits: u64 = 0x7ff8000000000000
 
-/** What a call ended with: all complete records are read; the block is full; a quote is open; there is no room. */
+/** The results of a call: all complete records are read; the block is full; a quote is not closed; there is no room. */
 const needsBytes: i32 = 0
 const isFull: i32 = 1
 const isOpen: i32 = 2
@@ -53,12 +54,12 @@ const noRoom: i32 = 3
 const tab: u32 = 9
 const blank: u32 = 32
 
-/** Line ends within the text that was copied last. */
+/** The number of line ends in the text that was copied last. */
 let textLines: u32 = 0
-/** Bytes of it. */
+/** The length of that text in bytes. */
 let textLength: u32 = 0
 
-/** Reads as many whole records as there are and fit. */
+/** Reads as many complete records as fit. */
 export function readCells(pass: Pass): i32 {
   const delimiter = pass.delimiter
   const newline = pass.newline
@@ -98,7 +99,7 @@ export function readCells(pass: Pass): i32 {
           cells += count << 3
           column += count
           at = runEnd
-          // Behind a delimiter the line end is that of an empty cell.
+          // A line end right after a delimiter means one more, empty cell.
           if (load<u8>(at) == newline && load<u8>(at - 1) != delimiter) break
         }
       }
@@ -133,7 +134,7 @@ export function readCells(pass: Pass): i32 {
           next = copyText(at, pass.texts + pass.textBytes, pass.maxTextBytes - room, delimiter, newline, quote, end)
           if (next == 0) return stop(pass, start, firstLine, firstCell, noRoom)
           if (next > end) return stop(pass, start, firstLine, firstCell, isLast ? isOpen : needsBytes)
-          // A text that the end cuts short is none yet.
+          // A text that reaches `end` may continue in the next block.
           if (next == end && !isLast) return stop(pass, start, firstLine, firstCell, needsBytes)
           line += textLines
           let id: u32 = 0
@@ -175,7 +176,7 @@ function stop(pass: Pass, at: usize, line: u32, cells: usize, why: i32): i32 {
   return why
 }
 
-/** Blanks, tabs and the CR of CR LF, where they neither end a cell nor a record. Between blanks, a blank does not end a cell. */
+/** Skips spaces, tabs and the CR of CR LF, unless they end a cell or a record. If the delimiter is a space, several count as one. */
 @inline
 function skipBlanks(at: usize, delimiter: u32, newline: u32): usize {
   for (let c = load<u8>(at) as u32; c <= blank; c = load<u8>(++at)) {
@@ -190,8 +191,8 @@ function isBlankBefore(at: usize): bool {
 }
 
 /**
- * Copies the text at `at` behind the others, without quotes, and blanks around it; returns the address of what ends it, one beyond `end` where a quote is
- * open, or 0 where there is no room.
+ * Copies the text at `at` to `into`, without its quotes and surrounding spaces. Returns the address of its delimiter or line end, `end` + 1
+ * if a quote is not closed, or 0 if there is no room.
  */
 function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u32, quote: u32, end: usize): usize {
   const from = into
@@ -201,7 +202,7 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
   let c = load<u8>(at) as u32
   let kept = into
   if (c != quote && !byBlanks) {
-    // Most texts are short.
+    // Fast path for short texts.
     const bytes = v128.load(at)
     const ends = v128.or(i8x16.eq(bytes, i8x16.splat(delimiter as i8)), i8x16.eq(bytes, i8x16.splat(newline as i8)))
     const length = ctz(i8x16.bitmask(ends)) as u32
@@ -228,7 +229,7 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
       store<u8>(into++, c)
       at++
     }
-    // Whatever stands between the closing quote and the delimiter belongs to the text.
+    // Anything between the closing quote and the delimiter belongs to the text.
     c = load<u8>(++at)
     kept = into
   }
@@ -243,7 +244,9 @@ function copyText(at: usize, into: usize, room: u32, delimiter: u32, newline: u3
   return at
 }
 
-/** Number of the text that was copied last, from 1 on; 0 where there is no room. Texts begin at multiples of 8 and end with zeros. */
+/**
+ * Interns the text that was copied last. Returns its id, from 1, or 0 if there is no room. Texts are zero-padded to multiples of 8 bytes.
+ */
 function textNumber(pass: Pass): u32 {
   const length = textLength
   const words = (length + 7) >> 3
@@ -281,7 +284,7 @@ function isSame(a: usize, b: usize, words: u32): bool {
   return true
 }
 
-/** Twice as many places. */
+/** Doubles the size of the hash table. */
 function widen(pass: Pass): void {
   const mask = pass.mask * 2 + 1
   memory.fill(pass.table, 0, ((mask as usize) + 1) << 2)

@@ -1,10 +1,10 @@
-// The rows of a node by the codes of a feature. Trees of forests end in leaves of a row or two, so a node costs what its rows cost, and not what a column has
-// values: codes are put in order by lists, one for each code, and a word of bits that says which lists are not empty. Only where rows are more than codes are
-// they counted.
+// Sorts the rows of a node by the codes of a feature. Forests grow down to leaves of one or two rows, so the cost must depend on the rows
+// of the node, not on the number of codes. So rows go into one list per code, with a bit set of the non-empty lists. A histogram is used
+// only if there are more rows than codes.
 
 import { classes, codes, items, links, lists, missing, numCodes, order, records, rowsOfColumn, spare } from './growth'
 import { count } from './impurity'
-/** One row as an item. */
+/** Writes one row as an item. */
 @inline
 function put(item: usize, code: i32, i: usize): void {
   const record = records + (i << 4)
@@ -15,8 +15,8 @@ function put(item: usize, code: i32, i: usize): void {
 }
 
 /**
- * Items of 24 bytes, by rising code: code, rows, their weight, and their class (8 times) or weighted sum. Returns where they end, 0 where all have one code.
- * Few rows find their places by comparing all of them, many are counted, others are put into lists.
+ * Writes items of 24 bytes in ascending order of code: code, row count, weight, and class (times 8) or weighted sum. Returns their end, or
+ * 0 if all rows have the same code. Few rows are sorted by comparing all pairs, many by a histogram, and the rest by lists.
  */
 export function arrange(feature: i32, start: i32): usize {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
@@ -63,11 +63,11 @@ export function arrange(feature: i32, start: i32): usize {
   return item
 }
 
-/** The same of at most 32 rows: the place of a row is how many come before it. No branch depends on the values. */
+/** Sorts at most 32 rows. The position of a row is the number of smaller rows, so no branch depends on the values. */
 function rank(): usize {
   const n = count as usize
   const end = links + (n << 2)
-  // Codes and numbers of rows in one word: no two are equal. Behind them is room.
+  // Combine code and row index in one word, so that no two are equal. The array has room for loads past the end.
   for (let i: usize = 0; i < n; i++) store<i32>(links + (i << 2), (load<i32>(links + (i << 2)) << 5) | (i as i32))
   for (let four = links; four < end; four += 16) {
     const own = v128.load(four)
@@ -82,7 +82,7 @@ function rank(): usize {
   return items + n * 24
 }
 
-/** The same from a histogram, whose last cells are those of missing values. */
+/** Builds the items from a histogram, whose last cells are for missing values. */
 function tally(cells: usize, kinds: usize): usize {
   memory.fill(items, 0, cells * kinds * 24)
   const isOfClasses = classes > 0

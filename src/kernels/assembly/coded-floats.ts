@@ -1,5 +1,5 @@
-// Floats in fewer bytes: what the codecs of src/train/codecs/ write and read. n is the number of floats. The last floats, which fill no vector, are
-// treated as the others are, bit for bit.
+// Kernels that compress and decompress floats, for the codecs of src/train/compression/. n is the number of floats.
+// The last floats, which do not fill a vector, get exactly the same bits as they would in a vector.
 
 const SIGN: u32 = 0x80000000
 const MAGNITUDE: u32 = 0x7fffffff
@@ -41,14 +41,14 @@ function signBit(bits: usize, i: i32): u32 {
   return ((load<u8>(bits + (i >> 3)) as u32) >> (i & 7)) << 31
 }
 
-// The sign that each bit of a half byte stands for.
+// Expands four bits to the sign bits of four lanes.
 @inline
 function signLanes(half: u32): v128 {
   const lanes = i32x4(1, 2, 4, 8)
   return v128.and(i32x4.eq(v128.and(i32x4.splat(half), lanes), lanes), i32x4.splat(SIGN))
 }
 
-// A bit for each float, set for those below zero. Returns how many are zero.
+// Writes one bit per float, set if it is negative. Returns the number of zeros.
 export function packSigns(x: usize, n: i32, bits: usize): i32 {
   const zero = f32x4.splat(0)
   let zeros = 0
@@ -68,7 +68,7 @@ export function packSigns(x: usize, n: i32, bits: usize): i32 {
   return zeros
 }
 
-// Zeros get the sign that their random bit says.
+// Gives each zero the sign of its random bit.
 export function signZeros(x: usize, n: i32, random: usize, bits: usize): void {
   const zero = f32x4.splat(0)
   for (let i = 0; i < (n & ~7); i += 8) {
@@ -95,7 +95,7 @@ export function addSigns(bits: usize, n: i32, into: usize, mean: f32): void {
   }
 }
 
-// One of the two levels beside |x|·unit, by 16 random bits, and behind it the sign.
+// Rounds |x|·unit up or down at random, using 16 random bits. The sign is stored in the next higher bit.
 @inline
 function levelLanes(x: v128, random: v128, limit: v128, unit: v128, highest: v128): v128 {
   const size = f32x4.mul(f32x4.pmin(f32x4.abs(x), limit), unit)
@@ -106,7 +106,7 @@ function levelLanes(x: v128, random: v128, limit: v128, unit: v128, highest: v12
   return v128.or(level, v128.and(f32x4.lt(x, f32x4.splat(0)), i32x4.add(highest, i32x4.splat(1))))
 }
 
-// Four codes of so many bits, one behind the other.
+// Packs four codes of `bits` bits each.
 @inline
 function packed(codes: v128, bits: i32): u32 {
   const lanes = i32x4.mul(codes, i32x4(1, 1 << bits, 1 << (2 * bits), 1 << (3 * bits)))
@@ -125,14 +125,14 @@ function largestOf(x: usize, n: i32): f32 {
   return most
 }
 
-// Signs and levels of blocks of 512 floats. A top is the length of a block, or its largest magnitude up to `limit`.
+// Quantises blocks of 512 floats to signs and levels. The scale (`top`) of a block is its L2 norm, or its largest magnitude up to `limit`.
 export function packLevels(x: usize, n: i32, random: usize, tops: usize, into: usize, bits: i32, isLength: bool, limit: f32): void {
   const highest = (1 << (bits - 1)) - 1
   for (let start = 0; start < n; start += 512) {
     const end = min(n, start + 512)
     const from = x + (start << 2)
     const squares = sumOf(from, end - start, true)
-    // No number where a value is none, or infinite: so is all that the block decodes to.
+    // If a value is NaN or infinite, the scale is NaN, and the whole block decodes to NaN.
     let top: f32 = f32.NaN
     if (isFinite(squares)) top = isLength ? (sqrt<f64>(squares) as f32) : min<f32>(largestOf(from, end - start), limit)
     store<f32>(tops + ((start >> 9) << 2), top)
@@ -184,7 +184,8 @@ export function addLevels(tops: usize, from: usize, n: i32, into: usize, bits: i
   }
 }
 
-// A neighbouring power of two: its exponent, up with probability mantissa / 2²³ by 16 random bits, and its sign. `signs` is zero.
+// Rounds to a neighbouring power of two: up with probability mantissa / 2²³, using 16 random bits. Writes exponents and signs; `signs` must
+// be zeroed.
 export function packPowers(x: usize, n: i32, random: usize, exponents: usize, signs: usize): void {
   let i = 0
   for (; i < (n & ~3); i += 4) {
@@ -205,7 +206,7 @@ export function packPowers(x: usize, n: i32, random: usize, exponents: usize, si
   }
 }
 
-// into += ±2ᵉ; `turned` is the sign bit where it is to be taken off.
+// into += ±2ᵉ. To subtract instead, pass the sign bit as `turned`.
 export function addPowers(exponents: usize, signs: usize, n: i32, into: usize, turned: u32): void {
   let i = 0
   for (; i < (n & ~3); i += 4) {
@@ -221,8 +222,8 @@ export function addPowers(exponents: usize, signs: usize, n: i32, into: usize, t
   }
 }
 
-// How many magnitudes have each digit of `bits` bits above `shift`, among those that are `least` above it. `counts` has two tables, of which the second is scratch: neighbours
-// often have the same digit, and would wait for each other.
+// One pass of a radix select. Counts the digits of `bits` bits at `shift`, among the magnitudes whose higher bits equal those of `least`.
+// `counts` has a second table as scratch, because neighbours often have the same digit, and their increments would stall each other.
 export function countDigits(x: usize, n: i32, least: u32, shift: u32, bits: u32, counts: usize): void {
   const known = shift + bits
   const mask: u32 = (1 << bits) - 1
@@ -240,7 +241,7 @@ export function countDigits(x: usize, n: i32, least: u32, shift: u32, bits: u32,
     const magnitude = i32x4.splat(MAGNITUDE)
     const above = i32x4.splat(least >> known)
     for (; x < end; x += 4) {
-      // Few begin with the same bits.
+      // Skip four at a time, because few values have the same high bits.
       while (x + 16 <= end && !v128.any_true(i32x4.eq(i32x4.shr_u(v128.and(v128.load(x), magnitude), known), above))) x += 16
       if (x >= end) break
       const size = load<u32>(x) & MAGNITUDE
@@ -253,13 +254,13 @@ export function countDigits(x: usize, n: i32, least: u32, shift: u32, bits: u32,
   for (let at = counts; at < counts + table; at += 4) store<i32>(at, load<i32>(at) + load<i32>(at + table))
 }
 
-// Places and values of the `count` largest: all above `least`, and the first `ties` that are as large.
+// Writes the indices and values of the `count` largest magnitudes: all above `least`, and the first `ties` that equal it.
 export function keepLargest(x: usize, n: i32, count: i32, least: u32, ties: i32, places: usize, kept: usize): void {
   const below = i32x4.splat(least - 1)
   const magnitude = i32x4.splat(MAGNITUDE)
   let found = 0
   for (let i = 0; i < n && found < count; i++) {
-    // Most are none of them.
+    // Skip four at a time, because most values are smaller.
     while (i + 4 <= n && least > 0 && !v128.any_true(i32x4.gt_s(v128.and(v128.load(x + (i << 2)), magnitude), below))) i += 4
     if (i >= n) return
     const word = load<u32>(x + (i << 2))

@@ -1,6 +1,7 @@
-// Columns as codes of 16 bits: the place of a value among those of its column, by sorting all of them. Nothing is sampled.
+// Encodes a column as 16-bit codes: the position of each value among the sorted values of the column. All values are sorted, without
+// sampling.
 
-/** A word that rises with the value; missing ones (NaN) are highest. */
+/** An unsigned key with the same order as the float. Missing values (NaN) are highest. */
 @inline
 function rising(x: f32): u32 {
   if (x != x) return 0xffffffff
@@ -9,8 +10,8 @@ function rising(x: f32): u32 {
 }
 
 /**
- * Sorts `count` pairs [row, key] by key, `bits` of it at a time, with as much room behind them. `counts` has a table of 2^bits words for each time. Returns
- * where they end up.
+ * Radix-sorts `count` pairs [row, key] by key, `bits` bits per pass. Needs as much free space again after the pairs, and a table of 2^bits
+ * words per pass in `counts`. Returns the address of the sorted pairs.
  */
 @inline
 function sortPairs(pairs: usize, count: usize, counts: usize, bits: usize): usize {
@@ -53,8 +54,10 @@ function sortPairs(pairs: usize, count: usize, counts: usize, bits: usize): usiz
 }
 
 /**
- * codes[i] of the n values x, and the lowest and highest value of each code; missing ones are 4095. More than `most` different values share codes, as many rows
- * each as they can. `pairs` has room for 2 n words of 64 bits, `counts` for 6144 of 32. Returns the number of codes, as ~number where values are missing.
+ * Writes the codes of the n values x, and the lowest and highest value of each code. Missing values get 4095. With more than `most`
+ * distinct values, codes are shared so that they have about equal row counts. `pairs` needs 2n 64-bit words, and `counts` 6144 32-bit
+ * words.
+ * Returns the number of codes, or ~number if values are missing.
  */
 export function codeColumn(
   x: usize, n: i32, most: i32, codes: usize, lowest: usize, highest: usize, pairs: usize, counts: usize,
@@ -62,7 +65,7 @@ export function codeColumn(
   const count = n as usize
   for (let i: usize = 0; i < count; i++)
     store<u64>(pairs + (i << 3), ((rising(load<f32>(x + (i << 2))) as u64) << 32) | (i as u64))
-  // Few rows would wait for large tables.
+  // For few rows, large tables would take longer than the sort.
   const from = count < 2048 ? sortPairs(pairs, count, counts, 8) : sortPairs(pairs, count, counts, 11)
   let end = count
   for (; end > 0 && load<u32>(from + ((end - 1) << 3), 4) == 0xffffffff; end--)

@@ -1,8 +1,9 @@
-// Some rows as columns of float32, for a native product of matrices, and only columns that hold something there. Of images that is half of the work.
+// Transposes rows to float32 columns for a native matrix product. Columns that are all zero in these rows are left out, which halves the
+// work for images.
 
 import { Kind } from './products'
 
-// Four elements of a row as float32, 0 behind its end.
+// Four elements of a row as float32, padded with 0 after its end.
 @inline
 function four<T>(at: usize, left: usize): v128 {
   if (left < 4) {
@@ -14,7 +15,7 @@ function four<T>(at: usize, left: usize): v128 {
   return f32x4.convert_i32x4_u(i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(at))))
 }
 
-// filled [d] = bits in which `rows` rows differ from the origin.
+// Sets filled [d] to non-zero for the columns in which any of the `rows` rows differs from the origin.
 @inline
 function look<T>(row: usize, rows: usize, d: usize, origin: usize, filled: usize): void {
   memory.fill(filled, 0, ((d + 3) & ~3) << 2)
@@ -25,7 +26,7 @@ function look<T>(row: usize, rows: usize, d: usize, origin: usize, filled: usize
     }
 }
 
-// Four columns of `rows` rows `stride` bytes apart, and their sums. One that holds nothing is followed by another in its place.
+// Transposes and sums four columns of `rows` rows that are `stride` bytes apart. An empty column is overwritten by the next one.
 @inline
 function layFour<T>(
   row: usize, rows: usize, left: usize, stride: usize, origin: v128, factor: f64, sums: usize, first: usize, second: usize, third: usize, fourth: usize,
@@ -81,8 +82,8 @@ function lay<T>(from: usize, rows: usize, d: usize, origin: usize, factor: f64, 
   return columns
 }
 
-// into [columns, rows] = x − origin of so many rows, a multiple of 4; numbers [columns] = which columns they are, sums [d] += factor·(x − origin). Elements are
-// counted in what the rows hold. Returns how many columns there are.
+// into [columns, rows] = x − origin, for a multiple of 4 rows; numbers [columns] = the column indices; sums [d] += factor·(x − origin). The
+// origin is in the units of the stored rows. Returns the number of columns.
 export function layColumns(
   kind: Kind, from: usize, rows: usize, d: usize, origin: usize, factor: f64, sums: usize, numbers: usize, into: usize,
 ): usize {
@@ -90,7 +91,8 @@ export function layColumns(
   return lay<u8>(from, rows, d, origin, factor, sums, numbers, into)
 }
 
-// gram [width, width] += factor·products [last, stride], which are those of columns [0, last) with columns [first, last); on and above its diagonal.
+// Adds factor·products [last, stride] to the upper triangle of gram [width, width]. They are the products of columns [0, last) with [first,
+// last).
 export function addStrip(
   products: usize, stride: usize, first: usize, last: usize, numbers: usize, factor: f64, gram: usize, width: usize,
 ): void {

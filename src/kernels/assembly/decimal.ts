@@ -1,5 +1,6 @@
-// A decimal number in text becomes the float64 nearest to it.
-// Daniel Lemire, Number Parsing at a Gigabyte per Second, 2021: m·10^q from the top 128 bits of 5^q, which the caller lays down for q in [-64, 64].
+// Parses a decimal number to the nearest float64.
+// Daniel Lemire, Number Parsing at a Gigabyte per Second, 2021: m·10^q from the top 128 bits of 5^q, which the caller provides for q in
+// [-64, 64].
 
 /** The number that was read last. */
 export let decimalValue: f64 = 0
@@ -7,19 +8,19 @@ export let decimalValue: f64 = 0
 const smallest: i32 = -64
 const largest: i32 = 64
 
-/** Digits that were read last, and the number that they make after those before them. */
+/** The number of digits that `readDigits` read last. */
 let digits: i32 = 0
 
 /**
- * Appends the digits at `at` to `m`, eight at a time and without a branch on how many there are: guessing that wrong costs more than all else.
- * Counts them in `digits`.
+ * Appends the digits at `at` to `m`, and counts them in `digits`. Reads eight at a time and does not branch on their number, because
+ * mispredictions would cost more than everything else.
  */
 @inline
 function readDigits(at: usize, m: u64): u64 {
   const first = at
   while (true) {
     const bytes = load<u64>(at) ^ 0x3030303030303030
-    // The high bit of the first byte that is no digit; of those behind it nothing is known.
+    // Sets the high bit of the first byte that is not a digit. The bytes after it are undefined.
     const others = ((bytes + 0x7676767676767676) | bytes) & 0x8080808080808080
     if (others != 0) {
       const count = ctz(others) >> 3
@@ -43,8 +44,8 @@ function eightDigits(bytes: u64): u64 {
 }
 
 /**
- * Reads the number at `at` into `decimalValue`; returns the address behind it, or 0 where there is none, or one that takes longer to read rightly than
- * this: more than 19 digits, or an exponent beyond ±64.
+ * Reads the number at `at` into `decimalValue`, and returns the address after it. Returns 0 if there is no number, or if it needs a slower
+ * parser because it has more than 19 digits or an exponent beyond ±64.
  */
 export function readDecimal(at: usize, point: u32, powers: usize): usize {
   let c = load<u8>(at) as u32
@@ -65,7 +66,7 @@ export function readDecimal(at: usize, point: u32, powers: usize): usize {
   }
   if (length == 0) return 0
   if (length > 19) {
-    // Zeros in front do not count.
+    // Leading zeros do not count.
     let zeros = first
     for (let z = load<u8>(zeros) as u32; z == 48 || z == point; z = load<u8>(++zeros)) if (z == 48) length--
     if (length > 19) return 0
@@ -107,7 +108,7 @@ function scaled(m: u64, q: i32, powers: usize): f64 {
   const upper = (high >> 63) as i32
   let bits = high >> (upper + 9)
   let exponent = ((217706 * q) >> 16) + 63 + upper - zeros + 1023
-  // Halfway between two: to the even one.
+  // Round a tie to even.
   if (low <= 1 && q >= -4 && q <= 23 && (bits & 3) == 1 && bits << (upper + 9) == high) bits &= ~1
   bits = (bits + (bits & 1)) >> 1
   if (bits >= 1 << 53) {

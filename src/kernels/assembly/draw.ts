@@ -1,4 +1,4 @@
-// Random numbers one after the other (Vigna's xorshift64*), for what a rank draws alone and much of.
+// A sequential random generator (Vigna's xorshift64*), for a worker that needs many numbers by itself.
 
 let state: u64 = 1
 
@@ -10,17 +10,17 @@ function next(): u64 {
   return state * 0x2545f4914f6cdd1d
 }
 
-/** Begins anew; equal numbers draw alike. */
+/** Seeds the generator. */
 export function seedDraws(low: u32, high: u32): void {
   beginAt(branch(((high as u64) << 32) | (low as u64), 0))
 }
 
-/** Numbers from a place that {@link branch} has named. */
+/** Sets the state of the generator to a result of {@link branch}. */
 export function beginAt(place: u64): void {
   state = place | 1
 }
 
-/** Names the places that follow from one (Steele, Lea and Flood's splitmix64). */
+/** Derives the child state `which` from a state (Steele, Lea and Flood's splitmix64). */
 export function branch(place: u64, which: u64): u64 {
   let x = place + (which + 1) * 0x9e3779b97f4a7c15
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9
@@ -28,22 +28,25 @@ export function branch(place: u64, which: u64): u64 {
   return x ^ (x >> 31)
 }
 
-/** A place by chance. */
+/** A random state. */
 export function drawPlace(): u64 {
   return next()
 }
 
-/** From 0 to below 1. */
+/** A uniform number in [0, 1). */
 export function drawUnit(): f64 {
   return ((next() >> 11) as f64) * 1.1102230246251565e-16
 }
 
-/** From 0 to n - 1. */
+/** A uniform integer from 0 to n - 1. */
 export function drawBelow(n: i32): usize {
   return (((next() >> 32) * (n as u64)) >> 32) as usize
 }
 
-/** times[row] = how often each of n rows is drawn, float64; by `sums`, rising float64 sums of what rows weigh, where they are given (not 0). */
+/**
+ * Samples n rows with replacement, and counts them in the float64 array `times`. `sums` holds the cumulative weights, or is 0 for equal
+ * weights.
+ */
 export function drawRows(draws: i32, n: i32, sums: usize, times: usize): void {
   memory.fill(times, 0, (n as usize) << 3)
   for (let i = 0; i < draws; i++) {
@@ -64,7 +67,7 @@ export function drawRows(draws: i32, n: i32, sums: usize, times: usize): void {
   }
 }
 
-/** Numbers of the rows that weigh something; returns how many they are. */
+/** Lists the rows with a positive weight, and returns their number. */
 export function listRows(weights: usize, n: i32, into: usize): i32 {
   const start = into
   for (let row = 0; row < n; row++) {

@@ -1,14 +1,18 @@
-// Dual coordinate descent on linear support vector machines, one row after the other: its multiplier goes where the dual is least, or somewhat further.
+// Dual coordinate descent for linear SVMs. Row by row, each multiplier moves to the minimum of the dual, or a little further
+// (over-relaxation).
 import { drawBelow, seedDraws } from './draw'
 import { addDense, addSparse, dotDense, dotSparse, startOf } from './linear'
 
-/** What is kept of a row, float64 each: its multiplier, the step for a slope of 1 (0 until the row is visited), what the loss adds to the slope, and its bound, negative for the other class. */
+/**
+ * The float64 state of a row: multiplier, step for a slope of 1 (0 until the first visit), the loss's diagonal term, and bound (negative
+ * for the other class).
+ */
 const MULTIPLIER: usize = 0
 const STEP: usize = 8
 const BEND: usize = 16
 const BOUND: usize = 24
 
-/** How much further than to the least value, where the loss adds nothing. */
+/** The over-relaxation for a row whose diagonal term is 0. */
 const beyond: f64 = 0.6
 
 @inline
@@ -37,7 +41,8 @@ function sweep<T>(
     const score = load<f64>(intercept) + (starts == 0 ? dotDense<T>(x, w, d) : dotSparse<T>(named, x, entries, w))
     const slope = y * score - 1 + bend * multiplier
 
-    // A multiplier at its bound stays there while the slope leads beyond; the row is left out while it leads there more than any other leads anywhere.
+    // A multiplier at its bound stays there while the slope points outwards. If that slope exceeds `most`, the row is set aside
+    // (shrinking).
     const pressed = multiplier == 0 ? slope : multiplier == Math.abs(bound) ? -slope : 0
     if (pressed > most) {
       count--
@@ -70,9 +75,9 @@ function sweep<T>(
 }
 
 /**
- * Visits the first `count` rows of `order`, which is shuffled, and moves their multipliers and the weights w [d + 1], of which the last is the intercept: that
- * of a column whose value is the root of `share`. Rows that are pressed against a bound by more than `most` go behind the others; slopes up to `least` are left
- * alone. The largest slope is in `largest` then. Returns how many rows remain.
+ * Visits the first `count` rows of `order` in random order, and updates their multipliers and the weights w [d + 1]. The last weight is the
+ * intercept, treated as a column with the value √share. Rows that are pressed against a bound by more than `most` move to the end of
+ * `order`. Slopes up to `least` cause no update. Writes the largest slope to `largest`, and returns the number of remaining rows.
  */
 export function sweepDualFloat32(
   starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, kept: usize, w: usize, share: f64, most: f64, least: f64,

@@ -1,4 +1,4 @@
-// The loops of learners/decomposition/symmetric-eigen.ts that take n³ steps, all along rows.
+// The O(n³) loops of learners/decomposition/symmetric-eigen.ts. All run along rows.
 
 @inline
 function pairs(n: usize): usize {
@@ -51,8 +51,8 @@ function turnRow(x: usize, a: f64, p: usize, b: f64, u: usize, v: usize, factor:
   return both(sum) + value * load<f64>(v)
 }
 
-// One of Householder's steps on the lower triangle of the first n rows, in one pass over them: A ← A − puᵀ − upᵀ, which ends the step before, and
-// q ← Av/h − v·(vᵀAv/2h²), with which this one ends.
+// One Householder step on the lower triangle of the first n rows, in a single pass. It finishes the previous step with A ← A − puᵀ − upᵀ,
+// and computes q ← Av/h − v·(vᵀAv/2h²) to finish this one.
 export function reflectMatrix(a: usize, stride: usize, u: usize, p: usize, v: usize, h: f64, q: usize, n: usize): void {
   memory.fill(q, 0, n << 3)
   let row = a
@@ -73,12 +73,13 @@ export function reflectVectors(vectors: usize, stride: usize, count: usize, u: u
   for (const end = vectors + ((count * stride) << 3); vectors < end; vectors += stride << 3) take(dot(vectors, u, n) / h, u, vectors, n)
 }
 
-// x less its parts along vectors of length 1.
+// Subtracts from x its projections onto unit vectors.
 export function takeParts(x: usize, vectors: usize, count: usize, n: usize): void {
   for (const end = vectors + ((count * n) << 3); vectors < end; vectors += n << 3) take(dot(vectors, x, n), vectors, x, n)
 }
 
-// Rows j to j + 3 of A left of column j, a multiple of 4: y[0 … j) += what they are there, y[j …] = their products with x.
+// Handles rows j to j + 3 of A, left of column j (a multiple of 4). Adds their symmetric part to y[0 … j), and sets y[j …] to their
+// products with x.
 @inline
 function multiplyFour(a: usize, stride: usize, x: usize, y: usize, j: usize): void {
   const own = x + (j << 3)
@@ -113,14 +114,14 @@ function multiplyFour(a: usize, stride: usize, x: usize, y: usize, j: usize): vo
   store<f64>(into, both(s3), 24)
 }
 
-// y ← Ax, of which the lower triangle is read.
+// y ← Ax. Reads only the lower triangle of A.
 export function multiplySymmetric(a: usize, x: usize, y: usize, n: usize): void {
   memory.fill(y, 0, n << 3)
   const stride = n << 3
   for (let first: usize = 0; first < n; first += 4) {
     const isFull = first + 4 <= n
     if (isFull) multiplyFour(a + first * stride, stride, x, y, first)
-    // What is left of these rows: a small triangle, or all.
+    // The rest of these rows: a small triangle, or everything if there are fewer than four.
     for (let i = first; i < min(first + 4, n); i++) {
       const row = a + i * stride
       const own = load<f64>(x + (i << 3))

@@ -1,9 +1,9 @@
-// Element by element over one, two or three arrays of n elements. Addresses are bytes; `op` is 0 sum, 1 max, 2 min.
+// Element-wise operations on one, two or three arrays of n elements. Addresses are in bytes; `op` is 0 sum, 1 max, 2 min.
 
 const SUM = 0
 const MAX = 1
 
-// `op` is a constant wherever this is inlined, so that one branch of it is left.
+// `op` is a constant wherever this is inlined, so only one branch remains.
 @inline
 function combineLanes<T>(op: i32, a: v128, b: v128): v128 {
   if (op == SUM) return v128.add<T>(a, b)
@@ -137,7 +137,7 @@ export function scaleFloat64(alpha: f64, x: usize, n: usize): void {
   scaleOf<f64>(alpha, x, n)
 }
 
-// x = eˣ, to the last bits of float32, between 1e-38 and 3e38: e^x = 2^n·e^r with |r| ≤ ln 2 / 2 (Moshier, Cephes, expf).
+// eˣ to float32 precision, for results from 1e-38 to 3e38: e^x = 2^n·e^r with |r| ≤ ln 2 / 2 (Moshier, Cephes, expf).
 @inline
 function expLanes(x: v128): v128 {
   const inside = f32x4.min(f32x4.max(x, f32x4.splat(-87)), f32x4.splat(88))

@@ -1,17 +1,17 @@
-// The best split of a node.
+// Finds the best split of a node by impurity.
 
 import { arrange } from './code-order'
 import { beginAt, drawBelow, drawUnit } from './draw'
 import { choice, classes, codes, columns, criterion, firstColumn, highest, isExact, isRandom, items, leastLeafRows, leastLeafWeight, links, lowest, maxFeatures, missing, order, ownColumns, records, rowsOfColumn, sides, tableLength, totals } from './growth'
 import { clear, count, entropy, gini, poisson, squares, sum, weight, whole, worth, xlogx } from './impurity'
-// Its best split.
+// The best split so far.
 export let best: f64 = 0
 export let bestFeature: i32 = 0
 export let bestCode: i32 = 0
 export let bestSide: i32 = 0
 export let bestThreshold: f64 = 0
 
-/** Looks for the best split between the items of a feature; those that miss it are tried on both sides. */
+/** Searches for the best split between the items of a feature. Missing values are tried on both sides. */
 @inline
 function search(kind: i32, feature: i32, end: usize): void {
   let gap = end
@@ -25,7 +25,7 @@ function search(kind: i32, feature: i32, end: usize): void {
     if (kind < squares) clear(sides, classes)
     let item = side == 0 ? items : gap
     let stop = side == 0 ? gap : end
-    // Missing values first, where they go left.
+    // If missing values go left, they are added first.
     while (true) {
       const code = load<i32>(item)
       do {
@@ -72,7 +72,7 @@ function search(kind: i32, feature: i32, end: usize): void {
   }
 }
 
-/** Midway between what two codes stand for. */
+/** The threshold midway between the values of two codes. */
 function between(feature: i32, code: i32, next: i32): f64 {
   const below = valueOf(tableOf(highest, feature), code)
   const above = valueOf(tableOf(lowest, feature), next)
@@ -91,13 +91,13 @@ function valueOf(table: usize, code: i32): f64 {
   return isExact ? load<f64>(table + ((code as usize) << 3)) : (load<f32>(table + ((code as usize) << 2)) as f64)
 }
 
-/** A threshold, as exact as the values are. */
+/** Rounds a threshold to the precision of the values. */
 @inline
 function rounded(x: f64): f64 {
   return isExact ? x : ((x as f32) as f64)
 }
 
-/** A threshold by chance between the lowest and the highest value of the node. No branch depends on a row: half of them would be guessed wrong. */
+/** Tries a random threshold between the node's lowest and highest value. No branch depends on a row, because half would be mispredicted. */
 function draw(feature: i32, start: i32): bool {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
   const rows = order + ((start as usize) << 2)
@@ -117,7 +117,7 @@ function draw(feature: i32, start: i32): bool {
   const high = tableOf(highest, feature)
   const from = valueOf(low, first)
   const drawn = rounded(from + drawUnit() * (valueOf(high, last) - from))
-  // The last code that lies below it as a whole.
+  // Find the last code whose values are all at most the threshold.
   let code = first
   for (let beyond = last; beyond - code > 1; ) {
     const middle = (code + beyond) >> 1
@@ -127,7 +127,7 @@ function draw(feature: i32, start: i32): bool {
   const below = valueOf(high, code)
   const threshold = drawn >= below && drawn < valueOf(low, code + 1) ? drawn : below
   const side = highestCode == missing ? (drawBelow(2) as i32) : 0
-  // Missing values count as the lowest code where they go left.
+  // If missing values go left, they count as the lowest code.
   const missed = side == 1 ? -1 : missing
   let left = 0
   let w: f64 = 0
@@ -168,11 +168,11 @@ function draw(feature: i32, start: i32): bool {
   return true
 }
 
-// Columns that do not part the node, of the first 128, a bit each: nor do they part what lies below it.
+// A bit set of the first 128 columns that are constant in the node, and therefore also in its descendants.
 export let idleLow: u64 = 0
 export let idleHigh: u64 = 0
 
-/** Whether the rows of the node differ in a feature, which is then tried. */
+/** Tries the splits of a feature. Returns false if the feature is constant in the node. */
 function tryFeature(feature: i32, start: i32): bool {
   const bit = (1 as u64) << (feature & 63)
   if (feature < 128 && ((feature < 64 ? idleLow : idleHigh) & bit) != 0) return false
@@ -201,9 +201,9 @@ function swap(a: usize, b: usize): void {
 }
 
 /**
- * The best split of the node that `look` has seen, among features by chance: more than asked for where none of these differs. What is drawn depends on the
- * place of the node alone, not on what was grown before; where all features are looked at, the first of equals is taken. `low` and `high` are the idle columns
- * of the node above.
+ * Finds the best split of the node that `look` has read, among random features. It tries more than `maxFeatures` if all of those are
+ * constant. The random numbers depend only on `place`, not on earlier nodes. If all features are tried, the first wins a tie. `low` and
+ * `high` are the constant columns of the parent.
  */
 export function findSplit(start: i32, place: u64, low: u64, high: u64): bool {
   idleLow = low

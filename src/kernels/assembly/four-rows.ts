@@ -1,12 +1,12 @@
-// Rows with few zeros, four at a time: a row in each lane of a vector, so that the least score is found without looking across lanes. Scores are those of
-// lloyd.ts, from the same table; a row whose two least scores lie too close to each other is left to it.
+// Scores dense rows four at a time, one per SIMD lane, so that finding the lowest score needs no operation across lanes. The scores and the
+// table are those of lloyd.ts, which also handles rows whose two lowest scores are too close.
 //
-// p.lanes: numbers of the four rows, their centres and their margins, 16 bytes each; from 64 on the rows, [pair][row][two], as int16.
+// p.lanes: the numbers, centres and margins of the four rows, 16 bytes each; from byte 64, the rows as int16 [pair][row][two].
 
 import { HUGE, LENGTH, padded, Pass, UNIT } from './lloyd-pass'
 import { apartFloats } from './nearer'
 
-// Two columns of four rows, rounded to int16: adding 1.5·2²³ rounds to a whole number, which then stands in the low bits.
+// Rounds two columns of four rows to int16. Adding 1.5·2²³ leaves the nearest integer in the low bits.
 @inline
 function pairsOf(x: v128, y: v128, factors: v128): v128 {
   const magic = f32x4.splat(12582912)
@@ -15,7 +15,7 @@ function pairsOf(x: v128, y: v128, factors: v128): v128 {
   return v128.or(v128.and(low, i32x4.splat(0xffff)), i32x4.shl(high, 16))
 }
 
-// What is read behind the end of a row meets zeros of the table.
+// Values that are read past the end of a row are multiplied by zeros in the table.
 @inline
 function layRows(p: Pass, a: usize, b: usize, c: usize, d: usize, factors: v128): void {
   let into = p.lanes + 64
@@ -98,7 +98,7 @@ function normOf(p: Pass, i: usize): f32 {
   return load<f64>(p.survey + (i - p.first) * p.record) as f32
 }
 
-// Leaves centres and margins of the four rows. Returns the bits of those whose centre is certain.
+// Writes the centres and margins of the four rows to p.lanes. Returns a bit mask of the rows whose centre is certain.
 export function scoreFour(p: Pass, rows: usize): i32 {
   const i0 = load<u32>(p.lanes) as usize
   const i1 = load<u32>(p.lanes, 4) as usize
@@ -139,7 +139,7 @@ export function scoreFour(p: Pass, rows: usize): i32 {
   const certain = i32x4.bitmask(f32x4.gt(gap, doubt))
   if (p.margins == 0) return certain
 
-  // As keepMargin (margins.ts) does it.
+  // The same formula as keepMargin (margins.ts).
   const apart = f32x4.mul(f32x4.splat(1.001), ofFour(apartOf(p, r0, 0), apartOf(p, r1, 1), apartOf(p, r2, 2), apartOf(p, r3, 3)))
   const wide = f32x4.add(doubt, doubt)
   const more = f32x4.sub(f32x4.add(gap, gap), wide)

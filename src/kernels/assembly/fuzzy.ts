@@ -1,6 +1,6 @@
-// Fuzzy c-means: every row belongs to every centre by u_c = (1/|x − v_c|²)^s / Σ, s = 1/(m − 1), and is added to it as often as u_c^m.
+// Fuzzy c-means. A row belongs to centre c with degree u_c = (1/|x − v_c|²)^s / Σ, s = 1/(m − 1), and is added to it with weight u_c^m.
 //
-// Four rows at a time: centres and sums are then read once for four rows, and four additions run at once. Each number is added in the order of the rows.
+// Four rows are processed at a time, so that centres and sums are read once for all four. Each sum still adds the rows in order.
 
 @inline
 function wide(row: usize): v128 {
@@ -13,14 +13,14 @@ function addSquares(sum: v128, row: usize, center: v128): v128 {
   return f64x2.add(sum, f64x2.mul(apart, apart))
 }
 
-// What the lanes have summed, and the last column if their number is odd.
+// The sum of the lanes, plus the last column if d is odd.
 @inline
 function total(sum: v128, row: usize, center: usize, d: usize): f64 {
   const rest = d & 1 ? (load<f32>(row) as f64) - load<f64>(center) : 0
   return f64x2.extract_lane(sum, 0) + f64x2.extract_lane(sum, 1) + rest * rest
 }
 
-// |x − v|² of n rows; n is 1 or 4 wherever this is inlined. The distances of a row are `far` bytes behind those of the one before.
+// |x − v|² for n rows; n is 1 or 4 wherever this is inlined. The results of consecutive rows are `far` bytes apart.
 @inline
 function distances(n: usize, row: usize, center: usize, d: usize, into: usize, far: usize): void {
   const next = d << 2
@@ -76,7 +76,7 @@ function addFour(row: usize, a: f64, b: f64, c: f64, e: f64, sums: usize, d: usi
   store<f64>(sums, sum + e * (load<f32>(row + 3 * next) as f64))
 }
 
-// Turns the distances of a row into u^m times its weight, and adds these to counts. Returns what `total` is with this row.
+// Replaces a row's distances by u^m times its weight, and adds these to counts. Returns `total` plus this row's loss.
 function weigh(apartFrom: usize, k: usize, m: f64, weight: f64, counts: usize, label: usize, total: f64): f64 {
   const power = 1 / (m - 1)
   let least: f64 = Infinity
@@ -89,7 +89,7 @@ function weigh(apartFrom: usize, k: usize, m: f64, weight: f64, counts: usize, l
     }
   }
   store<i32>(label, nearest as i32)
-  // By the least distance, which may be 0: a row that lies on centres belongs to them alone.
+  // Divide by the smallest distance, which may be 0. A row that coincides with centres belongs only to them.
   let sum: f64 = 0
   for (let c: usize = 0; c < k; c++) {
     const apart = load<f64>(apartFrom + (c << 3))
@@ -109,7 +109,8 @@ function weigh(apartFrom: usize, k: usize, m: f64, weight: f64, counts: usize, l
   return total
 }
 
-// Adds rows to sums [k, d] and counts [k]; labels: the nearest centre of each; weights: of each, or 0. scratch [4, k]. Returns Σ u^m·|x − v|².
+// Adds rows to sums [k, d] and counts [k], and writes their nearest centres to labels. weights may be 0. scratch: [4, k]. Returns Σ u^m·|x
+// − v|².
 export function fuzzyRows(
   rows: usize, n: usize, d: usize, centers: usize, k: usize, m: f64, weights: usize, sums: usize, counts: usize, labels: usize, scratch: usize,
 ): f64 {

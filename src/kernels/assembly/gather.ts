@@ -1,4 +1,4 @@
-// Rows picked by number, widened to float32 and normalised.
+// Gathers rows by number, converts them to float32 and normalises them.
 
 @inline
 function normalised(quad: v128, factor: v128, offset: v128): v128 {
@@ -41,7 +41,7 @@ export function gatherWords(source: usize, rows: usize, n: usize, width: usize, 
   const bytes = width << 2
   for (const last = rows + (n << 2); rows < last; rows += 4, into += bytes) {
     const from = source + (load<u32>(rows) as usize) * bytes
-    // Most often one word, a class number.
+    // The usual case is one word, a class number.
     if (width == 1) store<i32>(into, load<i32>(from))
     else memory.copy(into, from, bytes)
   }

@@ -1,5 +1,5 @@
-// Σ [x, y]ᵀ[x, y] over rows: a block of rows is widened to float64 in scratch memory, then the upper triangle is made tile by tile (4 × 4
-// products in eight registers, each loaded value used four times), and each tile is added to the result once per block.
+// Σ [x, y]ᵀ[x, y] over rows. Each block of rows is converted to float64 in scratch memory. Then the upper triangle is computed in tiles of
+// 4 × 4 products, which fit into eight registers and use each loaded value four times. Each tile is added to the result once per block.
 
 const BLOCK: usize = 32
 

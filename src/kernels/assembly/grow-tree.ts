@@ -1,11 +1,10 @@
-// Whole trees by the impurity of their leaves, on rows of one rank. A value is a code of 16 bits: its place among the values of its column, 4095 where it is
-// missing.
+// Grows a whole tree by impurity, on the rows of one worker. Each value is a 16-bit code (codes.ts), and 4095 means missing.
 
 import { branch, drawPlace } from './draw'
 import { best, bestCode, bestFeature, bestSide, bestThreshold, findSplit, idleHigh, idleLow } from './find-split'
 import { capacity, choice, classes, codes, columns, firstColumn, frontier, gains, leastDecrease, leastLeafRows, leastLeafWeight, leastRows, leaves, maxDepth, maxLeaves, missing, nodes, numCodes, order, ownColumns, rowsOfColumn, spare, totals } from './growth'
 import { count, isPure, look, ownWorth, sum, weight } from './impurity'
-/** Puts the rows first that go left; returns how many they are. */
+/** Moves the rows that go left to the front, and returns their number. */
 function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)
   let left = order + ((start as usize) << 2)
@@ -14,7 +13,7 @@ function part(feature: i32, code: i32, side: i32, start: i32, end: i32): i32 {
     const row = load<u32>(at)
     const own = load<u16>(column + ((row as usize) << 1)) as i32
     const isLeft = (own <= code || (own == missing && side == 1)) as usize
-    // Written to both sides, counted on one: no branch to guess.
+    // Write to both sides but advance only one, so that there is no branch to mispredict.
     store<u32>(left, row)
     store<u32>(right, row)
     left += isLeft << 2
@@ -29,13 +28,13 @@ let numLeaves: i32 = 0
 let numOpen: i32 = 0
 let allWeight: f64 = 0
 
-/** Names a child; the root has no parent (-1). */
+/** Stores a child in its parent's slot. The root has slot -1. */
 @inline
 function join(slot: i32, child: i32): void {
   if (slot >= 0) store<i32>(nodes + capacity * 12 + ((slot as usize) << 2), child)
 }
 
-/** Makes a leaf of the node that `look` has seen: the weight of each class, or the mean. */
+/** Makes a leaf of the node that `look` has read. It holds the weight of each class, or the mean. */
 function close(slot: i32): void {
   join(slot, ~numLeaves)
   const outputs = max(classes, 1) as usize
@@ -45,7 +44,7 @@ function close(slot: i32): void {
   numLeaves++
 }
 
-/** A node of the rows [start, end): a leaf, or one of the frontier with its split. */
+/** Creates the node for rows [start, end). It becomes a leaf, or joins the frontier with its best split. */
 function open(start: i32, end: i32, depth: i32, slot: i32, place: u64, low: u64, high: u64): void {
   look(start, end)
   const isLeaf = isPure || depth >= maxDepth || count < leastRows || count < 2 * leastLeafRows || weight < 2 * leastLeafWeight
@@ -67,8 +66,9 @@ function open(start: i32, end: i32, depth: i32, slot: i32, place: u64, low: u64,
 }
 
 /**
- * Grows a tree on the first `rows` rows of `order`. `maxLeaves` 0: as many as there are, deepest first; else the best first. Returns its inner nodes; `nodes`
- * holds their thresholds, features (~f where missing values go left) and children, each in a block of `capacity`, and `gains` what each column has won.
+ * Grows a tree on the first `rows` rows of `order`: depth first if `maxLeaves` is 0 (no limit), and otherwise best first. Returns the
+ * number of inner nodes. `nodes` holds their thresholds, features (~f if missing values go left) and children, each in a block of
+ * `capacity`. `gains` holds the gain of each column.
  */
 export function growTree(rows: i32): i32 {
   numInner = 0
@@ -98,13 +98,13 @@ export function growTree(rows: i32): i32 {
     const gain = gains + ((feature as usize) << 3)
     store<f64>(gain, load<f64>(gain) + load<f64>(at, 32))
     const middle = part(feature, code, side, start, end)
-    // What is missing later and was not here goes with the most rows.
+    // If no row of this node has a missing value, later missing values go to the larger side.
     const isMissedLeft = side == 1 || (middle - start > end - middle && !misses(feature, start, end))
     store<i32>(nodes + (capacity << 3) + ((numInner as usize) << 2), isMissedLeft ? ~feature : feature)
     const slot = 2 * numInner++
     numOpen--
     memory.copy(at, frontier + ((numOpen as usize) << 6), 64)
-    // The larger side waits: few nodes are open at a time.
+    // Split the smaller side first, so that few nodes are open at a time.
     if (middle - start > end - middle) {
       open(start, middle, depth, slot, branch(place, 0), low, high)
       open(middle, end, depth, slot + 1, branch(place, 1), low, high)
@@ -120,7 +120,7 @@ export function growTree(rows: i32): i32 {
   return numInner
 }
 
-/** Whether any of the rows misses the feature. */
+/** Whether the feature is missing in any of the rows. */
 function misses(feature: i32, start: i32, end: i32): bool {
   if (load<i32>(numCodes + (((columns + feature) as usize) << 2)) == 0) return false
   const column = codes + (((feature as usize) * rowsOfColumn) << 1)

@@ -1,6 +1,6 @@
-// Where a tree is grown, and when to split: by the order of `Growth` in kernels/impurity.ts. Other files read what `openGrowth` has set.
+// The arrays and limits for growing a tree, in the order of `Growth` in kernels/impurity.ts. `openGrowth` sets them for the other files.
 
-/** Code of a missing value, the highest. */
+/** The code of a missing value, which is the highest code. */
 export const missing: i32 = 4095
 
 export let rowsOfColumn: usize = 0
@@ -41,10 +41,10 @@ export let leastDecrease: f64 = 0
 // Columns that splits may use.
 export let firstColumn: i32 = 0
 export let ownColumns: i32 = 0
-// Whether `lowest` and `highest` hold float64: thresholds then are as exact, otherwise they are float32 values.
+// Whether `lowest` and `highest` hold float64. Otherwise thresholds are rounded to float32.
 export let isExact: bool = false
 
-/** Takes the arrays and limits at `growth`, one float64 each. */
+/** Reads the addresses and limits at `growth`, one float64 each. */
 export function openGrowth(growth: usize): void {
   rowsOfColumn = load<f64>(growth) as usize
   columns = load<f64>(growth, 8) as i32

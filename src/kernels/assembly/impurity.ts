@@ -1,13 +1,13 @@
-// What a node weighs and is worth. Others read what `look` has seen of it.
+// The weight and impurity of a node. `look` sets the variables that the other files read.
 
 import { classes, criterion, order, records, targets, totals, weights } from './growth'
-/** Criteria: of classes, of classes, of values, of values that are counts. */
+/** The criteria: `gini` and `entropy` for classes, `squares` for values, and `poisson` for counts. */
 export const gini = 0
 export const entropy = 1
 export const squares = 2
 export const poisson = 3
 
-// The node that is looked at.
+// The current node.
 export let count: i32 = 0
 export let weight: f64 = 0
 export let sum: f64 = 0
@@ -18,7 +18,7 @@ export function xlogx(x: f64): f64 {
   return x > 0 ? x * Math.log(x) : 0
 }
 
-/** What a side is worth; the weighted impurity of a node falls by what its sides are worth more than it. */
+/** The score of one side. A split lowers the weighted impurity by the scores of its sides minus that of the node. */
 @inline
 export function worth(kind: i32, a: f64, w: f64): f64 {
   if (kind == gini || kind == squares) return (kind == gini ? a : a * a) / w
@@ -26,13 +26,13 @@ export function worth(kind: i32, a: f64, w: f64): f64 {
   return a > 0 ? a * Math.log(a / w) : -Infinity
 }
 
-/** Fills with zeros what is too short for a call. */
+/** Zeroes a range that is too short to be worth a call of memory.fill. */
 @inline
 export function clear(at: usize, numbers: usize): void {
   for (const end = at + (numbers << 3); at < end; at += 8) store<f64>(at, 0)
 }
 
-/** Reads the rows [start, end): what they weigh, by class or with their sum. */
+/** Reads the rows [start, end), and sums their weights and either their class weights or their weighted targets. */
 export function look(start: i32, end: i32): void {
   count = end - start
   weight = 0
@@ -66,7 +66,7 @@ export function look(start: i32, end: i32): void {
   isPure = present < 2
 }
 
-/** Σ t² or Σ t ln t of the classes from `at` on, or the sum of the node. */
+/** Σ t² or Σ t ln t over the class weights at `at`, or, for a regression, the sum of the node. */
 @inline
 export function whole(kind: i32, at: usize): f64 {
   if (kind >= squares) return sum
@@ -78,7 +78,7 @@ export function whole(kind: i32, at: usize): f64 {
   return a
 }
 
-/** What the node is worth that `look` has seen. */
+/** The score of the node that `look` has read. */
 export function ownWorth(): f64 {
   if (criterion == gini) return worth(gini, whole(gini, totals), weight)
   if (criterion == entropy) return worth(entropy, whole(entropy, totals), weight)

@@ -1,5 +1,5 @@
-// Products of rows with the weights of linear models, and sums of rows by slopes, in float64. Weights lie column by column of the rows, `lanes` outputs each:
-// one, or an even number. Rows are dense (`columns` is 0) or sparse.
+// The forward and backward products of linear models, in float64. Weights are `[d, lanes]`, where `lanes` is the number of outputs padded
+// to 1 or an even number. Rows are dense (`columns` is 0) or sparse.
 
 /** x . w of a dense row and one output. */
 @inline
@@ -75,7 +75,7 @@ export function startOf(starts: usize, row: usize): usize {
   return load<u32>(starts + (row << 2)) as usize
 }
 
-/** Where the outputs of an entry's column begin. */
+/** The address of the outputs for an entry's column. */
 @inline
 export function lanesOf(columns: usize, entry: usize, table: usize, stride: usize): usize {
   return table + (columns == 0 ? entry : (load<u32>(columns + (entry << 2)) as usize)) * stride
@@ -303,8 +303,8 @@ function productsOf<T>(
 }
 
 /**
- * Adds to the upper triangle of gram [size, size] the sum of h_i . [x_i, 1][x_i, 1]^T over sparse rows, of the columns that have a place (the others -1),
- * rising. `scratch` holds 12 bytes for each of `size`.
+ * Adds the sum of h_i . [x_i, 1][x_i, 1]^T over sparse rows to the upper triangle of gram [size, size]. `places` maps columns to ascending
+ * indices in gram, or to -1 to leave them out. `scratch` needs 12 * `size` bytes.
  */
 export function addProductsFloat32(
   starts: usize, columns: usize, values: usize, start: usize, end: usize, h: usize, places: usize, size: usize, gram: usize, scratch: usize,
@@ -330,8 +330,8 @@ function subtractTimes(a: f64, x: usize, y: usize, count: usize): void {
 }
 
 /**
- * The upper factor U of a symmetric matrix A = U^T U, in place of its upper triangle [n, n]. A row whose pivot has lost all but `least` of its diagonal
- * depends on those before it: it is left out, so that its unknown becomes 0. Returns the first such row, or -1.
+ * Replaces the upper triangle of a symmetric matrix A [n, n] by its Cholesky factor U, A = U^T U. A row whose pivot is at most `least`
+ * times its diagonal depends on earlier rows. It is left out, so that its unknown becomes 0. Returns the first such row, or -1.
  */
 export function factorUpper(a: usize, n: usize, least: f64, diagonal: usize): i32 {
   let first = -1
@@ -354,7 +354,7 @@ export function factorUpper(a: usize, n: usize, least: f64, diagonal: usize): i3
   return first
 }
 
-/** x = A^-1 b in place of b [n, lanes], by the factor of A. `scratch` has room for one row of it. */
+/** Replaces b [n, lanes] by A^-1 b, given the factor of A. `scratch` needs room for one row of b. */
 export function solveUpper(factor: usize, n: usize, b: usize, lanes: usize, scratch: usize): void {
   const stride = lanes << 3
   for (let i: usize = 0; i < n; i++) {

@@ -1,4 +1,4 @@
-// What one pass of lloyd.ts keeps in its scratch memory, and the table of centres that it scores rows with.
+// The state of one pass of lloyd.ts in scratch memory, and the table of centres for scoring rows.
 
 import { recordBytes } from './survey'
 
@@ -7,41 +7,41 @@ export class Pass {
   centers: usize
   sums: usize
   counts: usize
-  labels: usize // 0: not wanted
+  labels: usize // 0: do not write labels
   k: usize
   d: usize
-  vectors: usize // of four centres
+  vectors: usize // number of SIMD vectors, with four centres each
   chunk: usize // vectors per run over a row
   table: usize // transposed centres, int16 pairs
   bias: usize // b_c, float32, padded with +∞
   scores: usize
   shuffles: usize // see compaction in lloyd.ts
-  values: usize // pairs of a row that are not zero, widened to two int16
-  places: usize // and which pairs they are, uint16
-  tail: usize // floats: which elements of a partial last block of eight belong to the row
+  values: usize // the non-zero pairs of a row, as two int16 each
+  places: usize // the indices of those pairs, uint16
+  tail: usize // for floats: mask of the row's elements in its partial last block of eight
   lanes: usize // four rows at a time: see four-rows.ts
-  rowScores: usize // theirs, [centre][row]
-  survey: usize // what survey.ts found of the rows from number `first` on
+  rowScores: usize // the scores of those four rows, [centre][row]
+  survey: usize // the records of survey.ts, starting at row `first`
   first: usize
-  record: usize // bytes of it a row
-  partial: usize // bytes: uint16 sums
+  record: usize // bytes per record
+  partial: usize // for rows of bytes: uint16 sums
   partialCounts: usize
   scale: f64
-  step: f64 // what one unit of an int16 centre value is worth
+  step: f64 // the scale of the int16 centre values
   slope: f64 // error bound of a score: slope·|x| + offset
   offset: f64
-  before: f64 // 2 m·S − n|m|² of what the caller had summed already
-  margins: usize // by row from `first` on: see margins.ts; 0: none are kept
-  losses: usize // by centre: what a margin has lost since
-  changed: u32 // rows that have another centre than before
+  before: f64 // 2 m·S − n|m|² for the sums that the caller passed in
+  margins: usize // for each row from `first`: see margins.ts; 0: margins are not kept
+  losses: usize // for each centre: how much margins have shrunk since the last pass
+  changed: u32 // number of rows whose centre has changed
   isStale: bool // the records of the survey were overwritten, so a row is surveyed again when it is scored
 }
 
-// Of float32.
+// The largest float32.
 export const HUGE: f32 = 3.4028234663852886e38
 // 2⁻²⁴: half a unit in the last place of a float32 between 1 and 2.
 export const UNIT: f64 = 1.0 / 16777216.0
-// Float rows are scaled to this Euclidean length: one half per cent below int16's limit, for the rounding of the length itself.
+// Float rows are scaled to this Euclidean length. It is 0.5% below the limit of int16, to allow for rounding of the length.
 export const LENGTH: f64 = 32600
 // More vectors in one run would not stay in 16 registers.
 const LONGEST_RUN: usize = 7
@@ -57,14 +57,14 @@ export function padded(d: usize): usize {
   return (d + 15) & ~15
 }
 
-// Vectors of centres, in runs of about equal length.
+// Divides the vectors of centres into runs of about equal length.
 export function cutRuns(p: Pass): void {
   p.vectors = (p.k + 3) >> 2
   const runs = (p.vectors + LONGEST_RUN - 1) / LONGEST_RUN
   p.chunk = (p.vectors + runs - 1) / runs
 }
 
-// Lays the parts out behind one another; lloydScratchBytes (kernels/scratch.ts) is the sum of the same sizes.
+// Places the arrays one after another. lloydScratchBytes (kernels/scratch.ts) must add up the same sizes.
 export function layOut(p: Pass, scratch: usize): void {
   const width = padded(p.d)
   p.table = scratch + 256
@@ -111,7 +111,7 @@ function byteShuffles(shuffles: usize): void {
   }
 }
 
-// The same for the 16 masks of four pairs of 32 bits, then the places 0–3 in that order as four uint16.
+// The shuffles for the 16 masks of four 32-bit pairs, followed by the indices 0–3 in the same order, as four uint16.
 function floatShuffles(shuffles: usize): void {
   memory.fill(shuffles, 0, 512)
   for (let mask = 0; mask < 16; mask++) {
@@ -127,13 +127,13 @@ function floatShuffles(shuffles: usize): void {
   }
 }
 
-// What lists of float rows are made with.
+// Prepares the tables for compacting float rows into lists.
 export function prepareLists(p: Pass): void {
   floatShuffles(p.shuffles)
   for (let j: usize = 0; j < 8; j++) store<i32>(p.tail + (j << 2), j < (p.d & 7) ? -1 : 0)
 }
 
-// Two values of a centre less the mean; the one behind the last is 0.
+// Two values of a centre minus the mean. A value past the end is 0.
 @inline
 function pairFromMean(m: usize, isLast: bool, inverse: f64, mean: usize): v128 {
   if (isLast) return f64x2.replace_lane(f64x2.splat(0), 0, (load<f32>(m) as f64) * inverse - load<f64>(mean))
@@ -179,7 +179,7 @@ function fillTable(p: Pass, mean: usize, range: f64): f64 {
     const first = (vector / p.chunk) * p.chunk
     const stride = min<usize>(p.chunk, p.vectors - first) << 4
     let into = p.table + ((first * pairs) << 4) + ((vector - first) << 4)
-    // What stands in place of centres that are not there is never chosen: their bias is ∞.
+    // Padding centres are never chosen, because their bias is ∞.
     const m0 = centreAt(p, vector << 2)
     const m1 = centreAt(p, (vector << 2) + 1)
     const m2 = centreAt(p, (vector << 2) + 2)
@@ -210,7 +210,7 @@ function fillTable(p: Pass, mean: usize, range: f64): f64 {
   return sqrt(max(f64x2.extract_lane(worst, 0), f64x2.extract_lane(worst, 1)))
 }
 
-// Table, biases and error bounds of the centres, which are counted from `mean`.
+// Computes the table, biases and error bounds of the centres, relative to `mean`.
 export function tabulate(p: Pass, mean: usize, bytes: bool): void {
   const inverse = 1 / p.scale
   let most = f64x2.splat(0)
@@ -239,7 +239,7 @@ export function tabulate(p: Pass, mean: usize, bytes: bool): void {
 
   const largest = max(f64x2.extract_lane(most, 0), f64x2.extract_lane(most, 1))
 
-  // No sum of products may leave int32: its size is at most the product of the two lengths, rounding included.
+  // No dot product may overflow int32. It is at most the product of the two lengths, including rounding.
   const root = sqrt(p.d as f64)
   const rowLength = bytes ? 255 * root : LENGTH * 1.005 + root
   const range = longest > 0 ? min(32766 / largest, (2147483000 / rowLength - root) / longest) : 1

@@ -1,16 +1,17 @@
-// One pass of Lloyd's step: nearest centre, sums, counts and the sum of least squared distances.
+// One pass of Lloyd's algorithm: nearest centres, sums, counts and the sum of the squared distances.
 //
-// Filter, then decide. Row x, centres m_c, their mean g, t_c = m_c − g. The least of |x − m_c|² is the least score
+// A fast filter finds candidates, and an exact test decides. For row x, centres m_c with mean g, and t_c = m_c − g, the nearest centre has
+// the lowest score
 //     s_c = b_c − x·t_c,   b_c = (|m_c|² − |g|²) / 2 = t_c·(t_c + 2g) / 2.
-// x·t_c is computed with int16 values (eight products an instruction), and |its error| ≤ |x|·|e_t| + |e_x|·(|t_c| + |e_t|) by Cauchy and
-// Schwarz, where e_t and e_x are the rounding errors of t_c and x (e_x = 0 for bytes). Where two scores are closer than the bound allows,
-// the candidates' distances are computed again in float64: labels are those of float64 arithmetic.
+// x·t_c is computed in int16, with eight products per instruction. By Cauchy–Schwarz, its error is at most |x|·|e_t| + |e_x|·(|t_c| +
+// |e_t|), where e_t and e_x are the rounding errors of t_c and x (e_x = 0 for bytes). If two scores are within this bound, their distances
+// are computed again in float64. So the labels are those of float64 arithmetic.
 //
-// Zero elements of a row add nothing, so the pairs of elements that are not both zero are first compacted into a list (images, counts and
-// one-hot columns are mostly zeros); which blocks of a row have any, the survey says. The table of centres is transposed: for each pair, the
-// values of four centres in one vector, so that a product updates four scores at once and nothing is summed across lanes.
+// Images, counts and one-hot columns are mostly zeros, so each row is first compacted into a list of its non-zero pairs of elements. The
+// survey marks the blocks that have any. The table of centres is transposed: for each pair, one vector holds four centres. So one product
+// updates four scores, and nothing is summed across lanes.
 //
-// Σ least |x − m|² = Σ|x|² − 2 Σ_c m_c·S_c + Σ_c n_c |m_c|² from the sums S_c and counts n_c, in float64.
+// Σ min |x − m|² = Σ|x|² − 2 Σ_c m_c·S_c + Σ_c n_c |m_c|² from the sums S_c and counts n_c, in float64.
 
 import { scoreFour } from './four-rows'
 import { centreTerms, HUGE, LENGTH, padded, Pass, UNIT } from './lloyd-pass'
@@ -20,7 +21,7 @@ import { surveyBytes, surveyFloats, surveyFullRow } from './survey'
 
 export { lloydPrepare } from './lloyd-pass'
 
-// 257 · 255 = 65535: so many rows of bytes fit into uint16 sums.
+// 257 · 255 = 65535, so this many rows of bytes fit into uint16 sums.
 const FULL: u32 = 257
 
 @inline
@@ -35,7 +36,7 @@ function score(sum: v128, bias: usize, scores: usize, unit: v128, least: v128): 
   return f32x4.pmin(least, value)
 }
 
-// Scores of n vectors of centres from the row's list; n is a constant wherever this is inlined. Returns the lanes' least.
+// Scores n vectors of centres against the row's list; n is a constant wherever this is inlined. Returns the minimum of each lane.
 @inline
 function run(n: usize, p: Pass, count: usize, first: usize, unit: v128, least: v128): v128 {
   const table = p.table + ((first * padded(p.d)) << 3)
@@ -89,7 +90,7 @@ export function scoreAll(p: Pass, count: usize, unit: f32): f32 {
   return f32x4.extract_lane(f32x4.pmin(least, v128.shuffle<i32>(least, least, 1, 0, 3, 2)), 0)
 }
 
-// The only centre whose score is not above the threshold, or −1 when there are several (or none: a row or centre is not finite).
+// The only centre whose score is at most the threshold. Returns −1 if there are several, or none because a row or centre is not finite.
 @inline
 function onlyCandidate(p: Pass, threshold: f32): i32 {
   const limit = f32x4.splat(threshold)
@@ -129,7 +130,7 @@ export function squaredDistance(p: Pass, row: usize, bytes: bool, c: usize): f64
   return s0 + s1
 }
 
-// Decides among the candidates (all centres when no score is a candidate) in float64.
+// Chooses among the candidates in float64, or among all centres if there is no candidate.
 function decide(p: Pass, row: usize, bytes: bool, threshold: f32): usize {
   let none = true
   for (let c: usize = 0; c < p.k; c++) none = none && !(load<f32>(p.scores + (c << 2)) <= threshold)
@@ -153,7 +154,7 @@ function choose(p: Pass, row: usize, bytes: bool, least: f32, length: f64): usiz
   return only >= 0 ? (only as usize) : decide(p, row, bytes, threshold)
 }
 
-// Appends the pairs of 16 bytes that are not zero to the list; returns how many.
+// Appends the non-zero pairs of 16 bytes to the list, and returns their number.
 @inline
 function compactBytes(p: Pass, x: v128, places: v128, count: usize): usize {
   const mask = (i16x8.bitmask(i16x8.eq(x, i16x8.splat(0))) ^ 0xff) as usize
@@ -239,11 +240,11 @@ export function lloydBytes(scratch: usize, rows: usize, start: usize, end: usize
   }
 }
 
-// Eight elements times factor, rounded to int16; the pairs that are not zero go to the list. Returns how many.
-// places: the number of the first pair, in each of four 16-bit lanes.
+// Scales eight elements, rounds them to int16, and appends the non-zero pairs to the list. Returns their number.
+// places: the index of the first pair, repeated in four 16-bit lanes.
 @inline
 function compactFloats(p: Pass, first: v128, second: v128, factor: v128, places: u64, count: usize): usize {
-  // Adding 1.5·2²³ rounds to a whole number, which then stands in the low bits.
+  // Adding 1.5·2²³ leaves the nearest integer in the low bits.
   const magic = f32x4.splat(12582912)
   const low = i32x4.sub(f32x4.add(f32x4.mul(first, factor), magic), magic)
   const high = i32x4.sub(f32x4.add(f32x4.mul(second, factor), magic), magic)
@@ -254,7 +255,7 @@ function compactFloats(p: Pass, first: v128, second: v128, factor: v128, places:
   return popcnt(mask)
 }
 
-// The row's list: its values times factor. Returns how many pairs it has.
+// Builds the list of a row's values times factor. Returns the number of pairs.
 @inline
 export function listFloats(p: Pass, row: usize, record: usize, factor: f32): usize {
   const whole = p.d >> 3
@@ -265,7 +266,7 @@ export function listFloats(p: Pass, row: usize, record: usize, factor: f32): usi
       const block = first + (ctz(bits) as usize)
       let low = v128.load(row + (block << 5))
       let high = v128.load(row + (block << 5), 16)
-      // Behind a row stands the next one, or the slack of the segment.
+      // Mask the elements past the end, which belong to the next row or to the slack of the segment.
       if (block == whole) {
         low = v128.and(low, v128.load(p.tail))
         high = v128.and(high, v128.load(p.tail, 16))
@@ -276,7 +277,7 @@ export function listFloats(p: Pass, row: usize, record: usize, factor: f32): usi
   return count
 }
 
-// Lengths whose square float32 cannot hold well (among them NaN and ∞) are left to float64.
+// Rows whose squared length is outside the safe range of float32, including NaN and ∞, are handled in float64.
 @inline
 export function canBeListed(norm: f64): bool {
   return norm == 0 || (norm > 1e-30 && norm < 1e37)
@@ -288,7 +289,7 @@ function addFour(sums: usize, from: usize): void {
   v128.store(sums, f64x2.add(v128.load(sums, 16), f64x2.promote_low_f32x4(v128.load64_zero(from, 8))), 16)
 }
 
-// Row i has the centre c: its label, and the sums that it moves between.
+// Assigns row i to centre c: sets its label, and moves it between the sums.
 function settle(p: Pass, i: usize, row: usize, record: usize, c: usize): void {
   const before = relabel(p, i, c)
   if (before == (c as i32)) return
@@ -339,7 +340,7 @@ function lookAt(p: Pass, i: usize, row: usize, record: usize): void {
   settle(p, i, row, record, c)
 }
 
-// The rows whose numbers stand in p.lanes.
+// Assigns the four rows whose numbers are in p.lanes.
 function lookAtFour(p: Pass, rows: usize): void {
   const certain = scoreFour(p, rows)
   for (let lane: usize = 0; lane < 4; lane++) {
@@ -355,7 +356,7 @@ function lookAtFour(p: Pass, rows: usize): void {
   }
 }
 
-// Whether more than half of the pairs of a row have a value: the others are like it, and lists would spare them nothing.
+// Whether more than half of a row's pairs are non-zero. The other rows are assumed to be similar, so lists would not help.
 @inline
 function isFull(p: Pass, row: usize, record: usize): bool {
   const norm = load<f64>(record)
@@ -385,7 +386,7 @@ export function lloydFloats(scratch: usize, rows: usize, start: usize, end: usiz
   }
 }
 
-// Rows that have got another centre, where margins are kept.
+// The number of rows whose centre has changed, if margins are kept.
 export function lloydChanged(scratch: usize): u32 {
   return changetype<Pass>(scratch).changed
 }

@@ -1,7 +1,8 @@
-// Gradients and hessians of losses, four rows at a time, as whole numbers: [hessian, gradient], two words a row. The losses that they return are sums of
-// whole numbers too, so neither depends on the order of the rows, nor on how many ranks hold them. Weights at 0 mean that there are none.
+// Computes the hessians and gradients of losses as integers, four rows at a time: [hessian, gradient], two words per row. The returned
+// losses are sums of integers too, so no result depends on the order of the rows or on the number of workers. Address 0 for `weights` means
+// no weights.
 
-/** Added to a small number, it leaves the nearest whole one in the last bits. */
+/** Adding this to a small number leaves the nearest integer in the low bits. */
 const ROUNDING: f32 = 12582912
 
 /** e^x for x from -87 to 88 (Cephes). */
@@ -46,7 +47,7 @@ function log4(x: v128): v128 {
   return f32x4.add(f32x4.add(r, y), f32x4.mul(e, f32x4.splat(0.69314718)))
 }
 
-/** Rounded to whole numbers. */
+/** Rounds to int32. */
 @inline
 function whole(x: v128): v128 {
   return i32x4.trunc_sat_f32x4_s(f32x4.nearest(x))
@@ -59,7 +60,7 @@ function storePairs(at: usize, h: v128, g: v128): void {
   v128.store(at, v128.shuffle<i32>(h, g, 2, 6, 3, 7), 16)
 }
 
-/** The whole numbers of the first `left` of four rows, added to a sum: exact up to 2^53. */
+/** Adds the first `left` of four integers to a sum, which is exact up to 2^53. */
 @inline
 function addWhole(sum: v128, values: v128, left: i32): v128 {
   const kept = v128.and(values, i32x4.gt_s(i32x4.splat(left), i32x4(0, 1, 2, 3)))
@@ -78,8 +79,9 @@ function weightOf(weights: usize, row: i32): v128 {
 }
 
 /**
- * Two classes, p = 1/(1 + e^-F): pairs[i] = w * (4 * unit * p(1 - p), unit * (p - y)). Returns the sum of w * lossUnit * (ln(1 + e^F) - yF). Writes up to
- * three pairs behind the last.
+ * Two classes, p = 1/(1 + e^-F): pairs[i] = w * (4 * unit * p(1 - p), unit * (p - y)). Returns the sum of w * lossUnit * (ln(1 + e^F) -
+ * yF).
+ * Writes up to three pairs past the end.
  */
 export function logisticPairs(
   scores: usize, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize,
@@ -91,7 +93,7 @@ export function logisticPairs(
     const w = weightOf(weights, row)
     const F = v128.load(scores + ((row as usize) << 2))
     const y = f32x4.convert_i32x4_s(v128.load(targets + ((row as usize) << 2)))
-    // The exponent is never positive: nothing overflows, and p keeps its digits on both sides.
+    // The exponent is never positive, so nothing overflows, and p stays precise near both 0 and 1.
     const t = exp4(f32x4.neg(f32x4.abs(F)))
     const near = f32x4.div(one, f32x4.add(one, t))
     const far = f32x4.mul(t, near)
@@ -106,8 +108,8 @@ export function logisticPairs(
 }
 
 /**
- * K classes, p = softmax F: pairs[k, i] = w * (4 * unit * p_k(1 - p_k), unit * (p_k - [y = k])). Scores and pairs lie class by class, `stride` rows each, a
- * multiple of 4. Returns the sum of w * lossUnit * -ln p_y.
+ * K classes, p = softmax F: pairs[k, i] = w * (4 * unit * p_k(1 - p_k), unit * (p_k - [y = k])). Scores and pairs are stored class by
+ * class, with `stride` rows each, a multiple of 4. Returns the sum of w * lossUnit * -ln p_y.
  */
 export function softmaxPairs(
   scores: usize, stride: usize, classes: i32, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize,
@@ -126,7 +128,7 @@ export function softmaxPairs(
     for (let k = 0; k < classes; k++) {
       const F = f32x4.sub(v128.load(first + (((k as usize) * stride) << 2)), most)
       const e = exp4(F)
-      // Kept where the pairs of this class will stand.
+      // Store e temporarily in the place of this class's pairs.
       v128.store(into + (((k as usize) * stride) << 3), e)
       sum = f32x4.add(sum, e)
       own = f32x4.add(own, v128.and(F, i32x4.eq(y, i32x4.splat(k))))
@@ -146,8 +148,8 @@ export function softmaxPairs(
 }
 
 /**
- * Squared error of residuals r = F - y: pairs[i] = w * (hessianUnit, unit * r). Returns the sum of w * lossUnit * r^2, whole numbers of float64: its range is
- * not known beforehand.
+ * Squared error of residuals r = F - y: pairs[i] = w * (hessianUnit, unit * r). Returns the sum of w * lossUnit * r^2. Its terms are
+ * rounded to integers in float64, because their range is not known in advance.
  */
 export function squaredPairs(
   residuals: usize, weights: usize, count: i32, unit: f32, hessianUnit: f32, lossUnit: f64, pairs: usize,
@@ -165,18 +167,18 @@ export function squaredPairs(
   return total(loss)
 }
 
-/** The first two products as whole numbers. */
+/** The first two products, rounded to integers. */
 @inline
 function squares(a: v128, b: v128, unit: f64): v128 {
   return f64x2.nearest(f64x2.mul(f64x2.splat(unit), f64x2.mul(f64x2.promote_low_f32x4(a), f64x2.promote_low_f32x4(b))))
 }
 
-/** Every row has the hessian w * unit: a split then looks at gradients alone, as if values were learned. */
+/** Sets every row's hessian to w * unit, so that splits depend only on the gradients, as in a regression. */
 export function evenHessians(weights: usize, count: usize, unit: f32, pairs: usize): void {
   for (let i: usize = 0; i < count; i++) store<i32>(pairs + (i << 3), nearest(load<f32>(weights + (i << 2)) * unit) as i32)
 }
 
-/** Sum of the hessians unit * w * p(1 - p) of the rows named, whole numbers, from their gradients unit * w * (p - y). */
+/** Sums the rounded hessians unit * w * p(1 - p) of the listed rows, which it derives from their gradients unit * w * (p - y). */
 export function hessianOfRows(rows: usize, count: usize, weights: usize, unit: f64, pairs: usize): f64 {
   let sum: f64 = 0
   for (const end = rows + (count << 2); rows < end; rows += 4) {

@@ -1,9 +1,10 @@
-// From pass to pass a row may keep its margin: how much farther the second centre is than its own. No centre can change that by more than it moves, so as
-// long as the margin covers the moves of both, the row stays where it is and is not looked at (Hamerly, Making k-means even faster, SDM 2010).
+// Each row can keep a margin between passes: how much further its second-nearest centre is than its own. A centre changes that by at most
+// the distance it moves. While the margin exceeds the moves of both centres, the row keeps its centre and is skipped (Hamerly, Making
+// k-means even faster, SDM 2010).
 
 import { HUGE, Pass } from './lloyd-pass'
 
-// Whether the margin of row i covers how far the centres have moved: it has the centre that it had.
+// Whether row i keeps its centre, because its margin exceeds the moves of the centres.
 @inline
 export function stays(p: Pass, i: usize): bool {
   if (p.margins == 0) return false
@@ -12,12 +13,13 @@ export function stays(p: Pass, i: usize): bool {
   const at = p.margins + ((i - p.first) << 2)
   const left = load<f32>(at) - load<f32>(p.losses + (label << 2))
   if (!(left > 0)) return false
-  // Rounded down.
+  // Round down.
   store<f32>(at, left * 0.999999)
   return true
 }
 
-// Margin of a row that was scored: from the difference of the two least squares, and the sum of the distances. `apart` is |x − m_c|² in float32.
+// Stores a scored row's margin: the difference of the two smallest squared distances, divided by the sum of the distances. `apart` is |x −
+// m_c|² in float32.
 export function keepMargin(p: Pass, i: usize, c: usize, apart: f64, length: f64): void {
   const own = load<f32>(p.scores + (c << 2))
   store<f32>(p.scores + (c << 2), HUGE)
@@ -35,7 +37,7 @@ export function keepMargin(p: Pass, i: usize, c: usize, apart: f64, length: f64)
   store<f32>(p.margins + ((i - p.first) << 2), margin == margin ? (margin as f32) : 0)
 }
 
-// A row leaves a centre (sign −1) or comes to it (1).
+// Removes a row from a centre's sums (sign −1), or adds it (sign 1).
 @inline
 export function moveFloats(p: Pass, row: usize, c: usize, sign: f64): void {
   const s = f64x2.splat(sign)
@@ -55,7 +57,7 @@ export function moveBytes(p: Pass, row: usize, c: usize, sign: f64): void {
   store<f64>(p.counts + (c << 3), load<f64>(p.counts + (c << 3)) + sign)
 }
 
-// The centre of row i before this pass, −1 where it had none; it gets the new one.
+// Sets the label of row i. Returns its previous centre, or −1 if it had none.
 @inline
 export function relabel(p: Pass, i: usize, c: usize): i32 {
   if (p.labels == 0) return -1

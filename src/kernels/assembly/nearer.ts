@@ -1,5 +1,5 @@
-// D² of k-means++: squared distances of rows to one centre, kept where they are less than what is known. Four float32 lanes a row, summed in
-// float64; a row's value does not depend on which rows are looked at together.
+// D² of k-means++: lowers each row's known squared distance to that from one new centre. Each row uses four float32 lanes, which are summed
+// in float64. So its result does not depend on which rows are processed together.
 
 @inline
 function lanes(sum: v128): f64 {
@@ -31,7 +31,7 @@ export function apartFloats(x: usize, c: usize, d: u32): f64 {
   return value
 }
 
-/** |x − c|² of a row of bytes, each worth value·scale. */
+/** |x − c|² of a row of bytes, which are multiplied by `scale`. */
 @inline
 export function apartBytes(x: usize, scale: f32, c: usize, d: u32): f64 {
   const factor = f32x4.splat(scale)
@@ -51,7 +51,7 @@ export function apartBytes(x: usize, scale: f32, c: usize, d: u32): f64 {
   return value
 }
 
-/** Rows of float32. Returns the sum of what is kept. */
+/** For rows of float32. Returns the sum of the updated distances. */
 export function nearerFloats(rows: usize, start: u32, end: u32, center: usize, d: u32, distances: usize): f64 {
   let total: f64 = 0
   for (let row = start; row < end; row++) {
@@ -60,7 +60,7 @@ export function nearerFloats(rows: usize, start: u32, end: u32, center: usize, d
   return total
 }
 
-/** Rows of bytes, each worth value·scale. Returns the sum of what is kept. */
+/** For rows of bytes, which are multiplied by `scale`. Returns the sum of the updated distances. */
 export function nearerBytes(rows: usize, scale: f32, start: u32, end: u32, center: usize, d: u32, distances: usize): f64 {
   let total: f64 = 0
   for (let row = start; row < end; row++) {

@@ -1,13 +1,13 @@
-// The nearest of many rows for each of many others. Filter, then decide, as lloyd.ts does it for the nearest centre: some rows at a time stand in
-// a table, every question scores them all with int16 products, and the distances of those that may be among its nearest are taken in float64.
+// k-nearest-neighbour search with the filter of lloyd.ts. A block of reference rows forms a table, and every query scores all of them with
+// int16 products. Only the rows that may be among its nearest get an exact distance in float64.
 //
-// With g the mean of all rows, |x − m|²/2 = score(m) + |x − g|²/2: scores of all tables compare.
+// With g the mean of all rows, |x − m|²/2 = score(m) + |x − g|²/2, so scores from different tables are comparable.
 
 import { canBeListed, listFloats, scoreAll, squaredDistance } from './lloyd'
 import { cutRuns, layOut, LENGTH, Pass, prepareLists, tabulate, UNIT } from './lloyd-pass'
 import { recordBytes } from './survey'
 
-// `count` rows into the table; without scores every distance is taken.
+// Builds the table from `count` rows. If `scores` is false, the search computes every distance exactly.
 export function neighbourTable(scratch: usize, rows: usize, count: usize, d: usize, mean: usize, scores: bool): void {
   const p = changetype<Pass>(scratch)
   p.centers = rows
@@ -37,7 +37,7 @@ function farness(p: Pass, row: usize, c: usize, power: f64): f64 {
   return sum
 }
 
-// Puts a distance among the k least, behind those that are equal; returns the largest of them.
+// Inserts a distance among the k smallest, after any equal ones. Returns the largest of the k.
 @inline
 function insert(distances: usize, places: usize, k: usize, distance: f64, place: i32): f64 {
   let at = k - 1
@@ -50,14 +50,15 @@ function insert(distances: usize, places: usize, k: usize, distance: f64, place:
   return load<f64>(distances + ((k - 1) << 3))
 }
 
-// A score that float32 does not round below the limit.
+// Converts a limit to float32, rounding up.
 @inline
 function atMost(limit: f64): v128 {
   return f32x4.splat((limit + abs(limit) * 4 * UNIT + 1e-30) as f32)
 }
 
-// Asks the table about `count` rows. first: number of its first row; own: of the first that is asked for, none of which answers for itself.
-// records: their survey; apart: |x − g|²; distances and places: [count, k].
+// Searches the table for `count` queries. first: the number of the table's first row. own: the number of the first query, so that no query
+// finds itself.
+// records: the survey of the queries; apart: |x − g|²; distances and places: [count, k].
 export function neighbourSearch(
   scratch: usize, rows: usize, count: usize, first: i32, own: i32, records: usize, apart: usize, k: usize, power: f64, distances: usize, places: usize,
 ): void {

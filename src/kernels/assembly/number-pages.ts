@@ -1,14 +1,14 @@
-// Pages of numbers in a Parquet file become cells: plain values, or numbers of entries of a dictionary.
+// Decodes numeric pages of a Parquet file into cells. A page has plain values, or indices into a dictionary.
 
-/** Runs of small numbers, repeated or packed into bits; mirrored, like NumberPage, by NumberPages in kernels/number-pages.ts. */
+/** Run-length or bit-packed integers. Like NumberPage, it is mirrored by NumberPages in kernels/number-pages.ts. */
 @unmanaged
 class Runs {
-  /** The next run, and where they all end. */
+  /** The address of the next run, and the end of all runs. */
   next: u32
   end: u32
-  /** Bits of a number. */
+  /** Bits per integer. */
   width: u32
-  /** Of the current run: numbers left, where its bits begin or 0, and the next bit or the number that is repeated. */
+  /** The current run: remaining integers, the address of its bits (0 for a repeated value), and the next bit or the repeated value. */
   left: u32
   bits: u32
   place: u32
@@ -16,14 +16,14 @@ class Runs {
 
 @unmanaged
 class NumberPage {
-  /** 1 where a value is there, 0 where it is missing. */
+  /** Definition levels: 1 for a value, 0 for a missing value. */
   levels: Runs
-  /** Numbers of dictionary entries. */
+  /** Indices into the dictionary. */
   entries: Runs
-  /** Plain values, of which numbers stand for some; or 0 where the page has plain values itself. */
+  /** The address of the dictionary, or 0 if the page has plain values. */
   dictionary: u32
   numEntries: u32
-  /** The next plain value, and where they end. */
+  /** The address of the next plain value, and their end. */
   at: u32
   end: u32
   /** 0 float32, 1 float64, 2 int32, 3 uint32, 4 int64. */
@@ -31,10 +31,10 @@ class NumberPage {
 }
 
 const mostPlaces: u32 = 512
-/** Numbers of entries, unpacked. */
+/** The unpacked indices. */
 const places = memory.data(2048, 16)
 
-/** Writes the next `count` values. False where the page is damaged. */
+/** Writes the next `count` values. Returns false if the page is damaged. */
 export function readNumbers(page: NumberPage, into: usize, count: u32): bool {
   if (page.type == 0) return readValues<f32>(page, into, count)
   if (page.type == 1) return readValues<f64>(page, into, count)
@@ -67,7 +67,7 @@ function readValues<T>(page: NumberPage, into: usize, count: u32): bool {
 
 let fetched: u32 = 0
 
-/** Brings a dictionary into the processor's cache: in order that takes less time than entry by entry. */
+/** Prefetches a dictionary into the cache, because reading it in order is faster than entry by entry. */
 function fetch(at: usize, sizeBytes: usize): void {
   let sum: u32 = 0
   for (const end = at + sizeBytes; at < end; at += 64) sum += load<u32>(at)
@@ -125,7 +125,7 @@ function readEntries<T>(page: NumberPage, into: usize, count: u32): bool {
   return true
 }
 
-/** Writes the next numbers of a packed run to `places`, and returns the largest. */
+/** Unpacks the next indices of a bit-packed run to `places`, and returns the largest. */
 function unpackPlaces(runs: Runs, count: u32): u32 {
   const bits = runs.bits as usize
   const width = runs.width
@@ -134,7 +134,7 @@ function unpackPlaces(runs: Runs, count: u32): u32 {
   let bit = runs.place as usize
   let place = places
   let largest: u32 = 0
-  // As many as one load holds, whatever bit they begin with.
+  // For these widths, one 64-bit load holds four indices at any bit offset.
   if (width <= 14 || width == 16) {
     const second = width as u64
     const third = second << 1
@@ -161,7 +161,7 @@ function unpackPlaces(runs: Runs, count: u32): u32 {
   return largest
 }
 
-/** Writes the values at `places`: in a loop of its own, so that the processor has many loads from the dictionary under way. */
+/** Writes the dictionary values for `places`. This is a separate loop, so that many loads can be in flight at once. */
 function lookUp<T>(dictionary: usize, count: u32, into: usize): void {
   const end = places + (count << 2)
   let place = places
@@ -188,7 +188,7 @@ function readPlain<T>(page: NumberPage, into: usize, count: u32): bool {
   return true
 }
 
-/** Whatever NaN it is: its low word is the number of no text. */
+/** Reads a value. NaNs are made canonical, so that their low word is not mistaken for the id of a text. */
 @inline
 function cellOf<T>(at: usize): f64 {
   const value = load<T>(at) as f64

@@ -1,6 +1,6 @@
 // Splits lists of row numbers in two, and keeps the order on both sides.
 
-/** Of four rows, which of them come first where bit k of the number says whether row k does: 4 * row, a byte each. */
+/** For each 4-bit mask of rows, the byte offsets (4 * row) of the selected rows, one byte each. */
 const firstOfFour = memory.data<u32>([
   0x00000000, 0x00000000, 0x00000004, 0x00000400, 0x00000008, 0x00000800, 0x00000804, 0x00080400,
   0x0000000c, 0x00000c00, 0x00000c04, 0x000c0400, 0x00000c08, 0x000c0800, 0x000c0804, 0x0c080400,
@@ -37,8 +37,8 @@ export function listBySign(weights: usize, count: usize, rows: usize, spare: usi
 }
 
 /**
- * Rows that go left first, in order, then the others, in order; returns how many the first are. `spare` holds `count` words. Bin 255 is that of missing
- * values: with `turn` 1 it comes round to 0 and goes left, with 0 it goes right. The bins of neighbouring rows are `step` bytes apart.
+ * A stable partition: rows that go left come first. Returns their number. `spare` holds `count` words. Bin 255 is for missing values: with
+ * `turn` 1 it wraps around to 0 and goes left, and with 0 it goes right. The bins of neighbouring rows are `step` bytes apart.
  */
 export function partitionRows(column: usize, step: usize, limit: u32, turn: u32, rows: usize, count: usize, spare: usize): usize {
   if (step == 1) return partitionColumn(column, limit, turn, rows, count, spare)
@@ -69,7 +69,7 @@ function partitionBins(areCollected: bool, column: usize, limit: u32, turn: u32,
   const last = limit + turn
   const lasts = i8x16.splat(last as i8)
   const turns = i8x16.splat(turn as i8)
-  // Four at a time, without a branch to mispredict: all are written on both sides, and those count that belong there.
+  // Process four rows at a time without a branch: write all to both sides, and advance each side by its own rows.
   for (const end = rows + ((count & ~3) << 2); at < end; at += 16) {
     const four = v128.load(at)
     const own = areCollected ? v128.load32_zero(column + ((at - rows) >> 2)) : binsOfFour(column, four)
@@ -92,7 +92,7 @@ function partitionBins(areCollected: bool, column: usize, limit: u32, turn: u32,
   return (left - rows) >> 2
 }
 
-/** The same by a table of 256 bytes: 1 for bins that go left. */
+/** Like `partitionRows`, with a table of 256 bytes that has 1 for the bins that go left. */
 export function partitionByTable(column: usize, step: usize, table: usize, rows: usize, count: usize, spare: usize): usize {
   let left = rows
   let right = spare

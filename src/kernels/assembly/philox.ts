@@ -21,7 +21,7 @@ function fourBlocks(key0: u32, key1: u32, counter0: u32, counter1: u32, block: u
     const high0 = i64x2.extmul_high_i32x4_u(c0, m0)
     const low1 = i64x2.extmul_low_i32x4_u(c2, m1)
     const high1 = i64x2.extmul_high_i32x4_u(c2, m1)
-    // The low halves are multiplied again rather than shuffled out: shuffles are what the processor's ports run out of.
+    // Compute the low halves with another multiplication, because shuffles are the bottleneck of the processor.
     const next1 = i32x4.mul(c2, m1)
     const next3 = i32x4.mul(c0, m0)
     c0 = v128.xor(v128.xor(v128.shuffle<i32>(low1, high1, 1, 3, 5, 7), c1), k0)
@@ -41,7 +41,7 @@ function fourBlocks(key0: u32, key1: u32, counter0: u32, counter1: u32, block: u
   v128.store(into, v128.shuffle<i64>(c, d, 1, 3), 48)
 }
 
-// Word j of the stream through the blocks of one row, one at a time: ends that are no whole group of four blocks.
+// Word j of a row's stream. This scalar form handles the ends that do not fill four blocks.
 function word(key0: u32, key1: u32, counter0: u32, counter1: u32, j: u32, counter3: u32): u32 {
   let c0 = counter0
   let c1 = counter1
@@ -69,7 +69,7 @@ export function philox(seed: u32, stream: u32, rowLow: u32, rowHigh: u32, first:
   for (; into < end; into += 4, j++) store<u32>(into, word(seed, stream, rowLow, rowHigh, j, 0))
 }
 
-// Unsigned words below `threshold` keep; four words become four mask values in place.
+// Replaces four random words by mask values: `value` if the unsigned word is below `threshold`, and otherwise 0.
 @inline
 function maskLanes(into: usize, threshold: v128, value: v128): void {
   v128.store(into, v128.and(i32x4.lt_u(v128.load(into), threshold), value))

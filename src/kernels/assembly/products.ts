@@ -1,10 +1,11 @@
-// Products of rows that may be mostly zeros, in float64. Rows are of any kind that data sets store; an element is worth value·scale − origin of its column.
+// Products of rows that may be mostly zeros, in float64. Rows can have any type that datasets store; an element means value·scale − origin
+// of its column.
 //
-// scatter: Σ w·xxᵀ. 64 rows at a time are laid out as tiles of four columns, [tile][row][column], with a bit for each row of a tile that is not all
-// zeros: a pair of tiles meets only the rows that both have. 4 × 4 products stand in eight registers.
+// scatter: Σ w·xxᵀ. Blocks of 64 rows are laid out as tiles of four columns, [tile][row][column], with a bit for each non-zero row of a
+// tile. Two tiles are multiplied only over the rows that both have. The 4 × 4 products fit into eight registers.
 //
-// power: Σ w·x(x·W + b)ᵀ, a covariance times a thin matrix without the covariance; multiply: x·W + b. A row becomes a list of its values that are
-// not zero, and each takes as many products as W has columns.
+// power: Σ w·x(x·W + b)ᵀ, a covariance times a thin matrix, without forming the covariance. multiply: x·W + b. Both turn a row into a list
+// of its non-zero values, and multiply each with one row of W.
 
 const BLOCK: usize = 64
 
@@ -67,7 +68,10 @@ function widen<T>(rows: usize, start: usize, count: usize, d: usize, scale: f64,
   }
 }
 
-/** Four columns times four others, over the rows whose bits are set, `step` bytes apart: added to a tile of a matrix whose rows take `stride` bytes. */
+/**
+ * Adds the products of four columns with four others to a tile of `gram`, whose rows take `stride` bytes. Uses the rows in `bits`, which
+ * are `step` bytes apart.
+ */
 export function addTile(left: usize, right: usize, bits: u64, step: usize, gram: usize, stride: usize): void {
   let a0 = f64x2.splat(0)
   let a1 = a0
@@ -107,7 +111,8 @@ export function addTile(left: usize, right: usize, bits: u64, step: usize, gram:
   addPair(gram + 16, d1)
 }
 
-// gram [width, width], width a multiple of four: tiles on and above the diagonal are added to. scratch: 64·width values and width/4 masks.
+// Adds to the tiles on and above the diagonal of gram [width, width]; width is a multiple of four. scratch: 64·width values and width/4
+// masks.
 export function scatter(
   kind: Kind, rows: usize, start: usize, end: usize, d: usize, scale: f64, origin: usize, weights: usize, gram: usize, sums: usize, scratch: usize,
 ): void {
@@ -132,7 +137,7 @@ export function scatter(
   }
 }
 
-// A row as pairs of a place, as bytes into a matrix whose rows take `stride`, and a value. Returns their end.
+// Lists a row's non-zero values, each with the byte offset of its row in a matrix with `stride` bytes per row. Returns the end of the list.
 @inline
 function listDense<T>(row: usize, d: usize, scale: f64, origin: usize, stride: usize, list: usize): usize {
   for (let j: usize = 0, at: usize = 0; j < d; j++, at += stride) {
@@ -264,7 +269,8 @@ function addOne(x: f64, weight: f64, sum: usize, square: usize): void {
   store<f64>(square, load<f64>(square) + weight * x * x)
 }
 
-// sums and squares [classes, d] += Σ w·x and Σ w·x² of the rows of each class; counts [classes] += Σ w. Without classes all rows are of the first.
+// sums and squares [classes, d] += Σ w·x and Σ w·x² over the rows of each class; counts [classes] += Σ w. If `classes` is 0, all rows are
+// in class 0.
 export function moments(
   kind: Kind, values: usize, starts: usize, columns: usize, start: usize, end: usize, d: usize, scale: f64, origin: usize,
   weights: usize, classes: usize, counts: usize, sums: usize, squares: usize,

@@ -1,11 +1,13 @@
-// The regressions of alternating least squares: each group of ratings on the factors of the other side, in float64.
+// The regressions of alternating least squares, in float64. Each group of ratings is regressed on the factors of the other side.
 import { factorUpper, solveUpper } from './linear'
 import { addTile } from './products'
 
-/** Ratings whose factors are widened at a time. */
+/** Number of ratings whose factors are converted to float64 at a time. */
 const ATONCE: usize = 64
 
-/** gram [stride, stride] += sum of c . x x^T over up to 64 rows [count, stride], of tiles on and above the diagonal; `scaled` rows are c . x. */
+/**
+ * Adds the sum of c . x x^T over up to 64 rows [count, stride] to the upper tiles of gram [stride, stride]. `scaled` holds the rows c . x.
+ */
 function addProducts(rows: usize, scaled: usize, count: usize, stride: usize, gram: usize): void {
   const bytes = stride << 3
   const all = u64.MAX_VALUE >> ((64 - count) as u64)
@@ -14,9 +16,10 @@ function addProducts(rows: usize, scaled: usize, count: usize, stride: usize, gr
 }
 
 /**
- * Puts the answers of groups [first, end) into rows of `into`, float32 [groups, n] as `from`; n - 1 factors and a bias. An entry is a row of `from`, what it
- * counts and what it is to explain, less its bias where there are biases. `base` [stride, stride] is added to the products of each, `ridge` to their diagonal:
- * once, or for all that the entries count. `scratch`: (2 . 64 + stride + 1) . stride + n . n + 2 . n float64.
+ * Solves groups [first, end) into the rows of `into`. Like `from`, it is float32 [groups, n], with n - 1 factors and a bias. Each entry has
+ * a row of `from` (`other`), a weight (`counts`) and a target (`aims`), from which that row's bias is subtracted if `hasBias`. `base`
+ * [stride, stride] is added to each Gram matrix. `ridge` is added to its diagonal, times the total weight if `hasBias`.
+ * `scratch`: (2 . 64 + stride + 1) . stride + n . n + 2 . n float64.
  */
 export function regressGroups(
   starts: usize, other: usize, counts: usize, aims: usize, first: usize, end: usize, from: usize, into: usize, n: usize, hasBias: bool, base: usize,
@@ -103,8 +106,8 @@ function addScaled(into: usize, factor: f32, x: usize, bytes: usize): void {
 }
 
 /**
- * into = (base + ridge) x + Σ c (v . x) v over the entries of a group; where it `isAimed`, what is missing from that to Σ c a v. Vectors are float32, with
- * zeros behind the factors.
+ * into = (base + ridge) x + Σ c (v . x) v over the entries of a group. If `isAimed`, writes the residual instead: Σ c a v minus that.
+ * Vectors are float32, padded with zeros after the factors.
  */
 function applyGroup(
   x: usize, into: usize, isAimed: bool, entry: usize, last: usize, other: usize, counts: usize, aims: usize, from: usize, n: usize, base: usize, ridge: f32, bytes: usize,
@@ -113,7 +116,7 @@ function applyGroup(
   const f = n - 1
   for (let j: usize = 0; j < f; j++) store<f32>(into + (j << 2), sign * (dot(base + j * bytes, x, bytes) + ridge * load<f32>(x + (j << 2))))
   const s = f32x4.splat(sign)
-  // Four at once: sums that wait for each other would take most of the time.
+  // Process four entries at once, because a single chain of dependent additions would dominate the time.
   for (; entry + 4 <= last; entry += 4) {
     const at = other + (entry << 2)
     const v0 = from + (((load<u32>(at) as usize) * n) << 2)
@@ -151,13 +154,14 @@ function applyGroup(
     const c = load<f32>(counts + (entry << 2))
     addScaled(into, c * ((isAimed ? load<f32>(aims + (entry << 2)) : 0) + sign * dot(v, x, bytes)), v, bytes)
   }
-  // What stands behind the factors of the other side does not count.
+  // Clear the padding, which has picked up the values after the other side's factors.
   for (let j = f << 2; j < bytes; j += 4) store<f32>(into + j, 0)
 }
 
 /**
- * Takes the answers of groups [first, end) of implicit ratings, float32 [groups, n], some steps nearer to those of `regressGroups`, by conjugate gradients:
- * time grows with the factors and not with their square. `base` [f, stride] in float32, padded as vectors are; `scratch`: 4 . stride float32.
+ * Takes `steps` conjugate gradient steps towards the result of `regressGroups`, for groups [first, end) of implicit ratings, float32
+ * [groups, n]. The time grows linearly with the factors instead of quadratically. `base` is float32 [f, stride], padded like the vectors.
+ * `scratch`: 4 . stride float32.
  */
 export function approachGroups(
   starts: usize, other: usize, counts: usize, aims: usize, first: usize, end: usize, from: usize, into: usize, n: usize, steps: u32, base: usize,
@@ -186,7 +190,7 @@ export function approachGroups(
     for (let step: u32 = 0; step < steps && square > 1e-20; step++) {
       applyGroup(way, product, false, entry, last, other, counts, aims, from, n, base, ridge, bytes)
       const bend = dot(way, product, bytes)
-      // What is left is rounding, along ways that nothing speaks for.
+      // Stop if the direction has almost no curvature, because only rounding errors remain.
       if (!(bend > 1e-6 * trace * dot(way, way, bytes))) break
       const length = square / bend
       addScaled(x, length, way, bytes)
@@ -201,7 +205,7 @@ export function approachGroups(
   }
 }
 
-/** Sum of w . (what an entry is to explain - what the factors and biases make of it)^2 over groups [first, end) of `into`. Weights at 0 are all 1. */
+/** The sum of w . (target - prediction)^2 over the entries of groups [first, end) of `into`. Address 0 for `weights` means all 1. */
 export function squaresOfGroups(
   starts: usize, other: usize, aims: usize, weights: usize, first: usize, end: usize, from: usize, into: usize, n: usize, isImplicit: bool,
 ): f64 {

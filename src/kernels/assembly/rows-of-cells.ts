@@ -1,25 +1,25 @@
-// Cells of a table become rows of features: numbers as they are, texts by what they stand for.
+// Converts the cells of a table to rows of features. Numbers are copied, and texts are replaced by the numbers that they represent.
 
-/** What one pass needs and leaves behind; mirrored by CellBlock in kernels/cell-block.ts. Addresses and counts. */
+/** The input and state of one pass, mirrored by CellBlock in kernels/cell-block.ts. Fields are addresses and counts. */
 @unmanaged
 class RowPass {
-  /** Cell with which the first record begins. */
+  /** The first cell of the first record. */
   cells: u32
   /** Cells from one record to the next. */
   step: u32
   numRecords: u32
-  /** Cells of the features within a record. */
+  /** The index of each feature's cell within a record. */
   places: u32
   width: u32
-  /** By feature, the largest number that float32 need not keep. */
+  /** For each feature, the magnitude up to which rounding to float32 is not checked. */
   limits: u32
-  /** By number of a text and feature, the complement of the number that it stands for; 0 where that is not known. */
+  /** For each text id and feature, the bitwise complement of the number that the text represents, or 0 if it is not known. */
   meanings: u32
   numMeanings: u32
-  /** Numbers that stand for a missing value. */
+  /** Numbers that mark a missing value. */
   gaps: u32
   numGaps: u32
-  /** By record, how many values are missing. */
+  /** The number of missing values in each record. */
   missing: u32
   rows: u32
   isDouble: u32
@@ -28,7 +28,7 @@ class RowPass {
   feature: u32
 }
 
-/** Goes on until the records end, or at a cell that somebody has to judge: 1. */
+/** Converts records until their end, and returns 0. Returns 1 at a cell that the caller must handle. */
 export function rowsOfCells(pass: RowPass): i32 {
   if (pass.step == 1 && (pass.isDouble | pass.numGaps | pass.record | pass.feature) == 0 && areSmallNumbers(pass)) {
     stop(pass, pass.numRecords, 0)
@@ -46,7 +46,7 @@ export function rowsOfCells(pass: RowPass): i32 {
     while (i < width) {
       const place = load<u32>(places + (i << 2))
       const cell = record + (place << 3)
-      // Four at once, where they are small numbers.
+      // Convert four cells at once if they are small numbers.
       if (i + 4 <= width && !hasGaps) {
         const others = places + (i << 2)
         const a = v128.load_lane<u64>(record + (load<u32>(others, 4) << 3), v128.load64_zero(cell), 1)
@@ -85,7 +85,7 @@ export function rowsOfCells(pass: RowPass): i32 {
   return 0
 }
 
-/** Whether columns hold nothing but small numbers. Then their float32 rows are made, four columns of two records at a time. */
+/** Converts the columns to float32 rows, four columns of two records at a time. Returns false unless all cells are small numbers. */
 function areSmallNumbers(pass: RowPass): bool {
   const numRecords = pass.numRecords
   const rowBytes = pass.width << 2
@@ -98,7 +98,7 @@ function areSmallNumbers(pass: RowPass): bool {
     let b = columnAt(pass, i + 1)
     let c = columnAt(pass, i + 2)
     let d = columnAt(pass, i + 3)
-    // Behind the last record there is room for another.
+    // There is room for one more record after the last.
     for (let r: u32 = 0; r < numRecords; r += 2) {
       const ofA = v128.load(a)
       const ofB = v128.load(b)
@@ -142,7 +142,7 @@ function stop(pass: RowPass, record: u32, feature: u32): i32 {
   return 1
 }
 
-/** Whether a number is not finite, or a whole one that float32 rounds. */
+/** Whether a number is infinite, or an integer that float32 would round. */
 function isDoubtful(value: f64): bool {
   return abs(value) == Infinity || (trunc(value) == value && (value as f32 as f64) != value)
 }

@@ -1,9 +1,9 @@
-// Rows of a table by number, as the gradients of embeddings have them: rows are few, numbers may repeat.
+// Updates single rows of an embedding table. A step uses few rows, and their numbers may repeat.
 
 import { adagrad } from './adaptive'
 import { sgd } from './update'
 
-// Stops at a number that is no row of the table; returns how many it added.
+// Stops at a row number outside the table. Returns the number of rows that it added.
 export function addRows(values: usize, rows: usize, n: usize, width: usize, into: usize, numRows: u32): usize {
   const bytes = width << 2
   const whole = bytes & ~15
@@ -19,7 +19,7 @@ export function addRows(values: usize, rows: usize, n: usize, width: usize, into
   return (rows - first) >> 2
 }
 
-// In place of memory.fill, whose call costs more than a row.
+// Replaces memory.fill, whose call costs more than clearing a row.
 @inline
 function clear(at: usize, bytes: usize): void {
   const end = at + bytes
@@ -32,7 +32,7 @@ export function clearRows(rows: usize, n: usize, width: usize, into: usize): voi
   for (const last = rows + (n << 2); rows < last; rows += 4) clear(into + (load<u32>(rows) as usize) * bytes, bytes)
 }
 
-// A row's gradient is zero once it was applied, and a rule leaves all as it is at zero: the second time changes nothing.
+// A repeated row number does no harm: the row's gradient is cleared after the update, and a zero gradient changes nothing.
 
 export function sgdRows(w: usize, g: usize, rows: usize, n: usize, width: usize, learningRate: f32): void {
   const bytes = width << 2

@@ -1,5 +1,6 @@
-// Averages that only decay, as the momentum of a unit that no longer learns, end at zero. Otherwise they would stay subnormal numbers for ever, for which
-// processors take thirty times as long. Averages of squares end at the least number instead: steps are divided by their roots, also where ε is 0. A NaN stays one.
+// Flushes tiny averages to zero, such as the momentum of a unit that no longer learns. Otherwise they would stay subnormal for ever, and
+// processors take thirty times as long for those. Averages of squares are raised to `least` instead, because steps are divided by their
+// roots even if ε is 0. NaN stays NaN.
 
 const least: f32 = 7.888609052210118e-31
 const root: f32 = 8.881784197001252e-16
@@ -14,7 +15,7 @@ export function settled(x: f32): f32 {
   return abs<f32>(x) < least ? 0 : x
 }
 
-// At least so much, or zero.
+// Raises non-zero values to at least `to`.
 @inline
 function raisedLanes(x: v128, to: f32): v128 {
   return v128.andnot(f32x4.pmax(x, f32x4.splat(to)), f32x4.eq(x, f32x4.splat(0)))

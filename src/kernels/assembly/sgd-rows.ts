@@ -1,6 +1,7 @@
-// Stochastic gradient descent on linear models, one row after the other. The weights are `scale` times what is stored, so that all shrink at once.
+// Stochastic gradient descent for linear models, row by row. The weights are `scale` times the stored values, so that decay takes one
+// multiplication.
 
-/** Words of the settings, float64 each. */
+/** Byte offsets of the settings, which are float64. */
 const LOSS: usize = 0
 const EPSILON: usize = 8
 const ALPHA: usize = 16
@@ -11,7 +12,7 @@ const POWER: usize = 48
 const FIRST: usize = 56
 const AVERAGE_FROM: usize = 64
 
-/** Words of the state: what one output remembers between rows. */
+/** Byte offsets of the state that one output keeps between rows. */
 const SCALE: usize = 0
 const INTERCEPT: usize = 8
 const STEP: usize = 16
@@ -23,7 +24,7 @@ const AVERAGE_INTERCEPT: usize = 56
 
 let lossHere: f64 = 0
 
-/** Slope of the loss at a score p; the loss itself is in `lossHere`. Classes are 1 and -1. */
+/** Returns the derivative of the loss at score p, and stores the loss in `lossHere`. Classes are 1 and -1. */
 function slopeAt(kind: i32, p: f64, y: f64, epsilon: f64): f64 {
   const z = p * y
   const off = p - y
@@ -61,7 +62,7 @@ function slopeAt(kind: i32, p: f64, y: f64, epsilon: f64): f64 {
   }
 }
 
-/** The weights by themselves: their scale becomes 1. `w` holds the weights, what the penalty has taken of each, and their averages, d each. */
+/** Multiplies the scale into the weights, so that it becomes 1. `w` holds d weights, d sums of the applied L1 penalty, and d averages. */
 function settleWeights(state: usize, w: usize, d: usize): void {
   const scale = load<f64>(state, SCALE)
   const a = load<f64>(state, AVERAGE_A)
@@ -129,7 +130,7 @@ function visitRows<T>(
       }
     if (load<f64>(settings, HAS_INTERCEPT) != 0) store<f64>(state, load<f64>(state, INTERCEPT) + change, INTERCEPT)
     if (from > 0 && from <= step) {
-      // Bottou: the average is a sum of two vectors, of which a row changes only its own columns.
+      // Bottou: the average is a sum of two vectors, so a row changes only its own columns.
       const so = step - from + 1
       const a = load<f64>(state, AVERAGE_A)
       for (let e: usize = 0; e < entries; e++) {
@@ -143,7 +144,7 @@ function visitRows<T>(
       store<f64>(state, mean + (load<f64>(state, INTERCEPT) - mean) / so, AVERAGE_INTERCEPT)
     }
     if (share > 0) {
-      // Tsuruoka, Tsujii, Ananiadou 2009: what the penalty should have taken by now, less what it has.
+      // Tsuruoka, Tsujii, Ananiadou 2009: apply the cumulative L1 penalty minus the part that was already applied.
       const due = load<f64>(state, SHRUNK) + share * rate * alpha
       store<f64>(state, due, SHRUNK)
       for (let e: usize = 0; e < entries; e++) {
@@ -162,7 +163,7 @@ function visitRows<T>(
   return total
 }
 
-/** Visits `count` rows as `order` names them; returns the sum of their losses, each before its step. */
+/** Visits `count` rows in the given `order`. Returns the sum of their losses, each measured before its step. */
 export function visitRowsFloat32(
   starts: usize, columns: usize, values: usize, d: usize, order: usize, count: usize, targets: usize, weights: usize, positive: f64,
   settings: usize, state: usize, w: usize,

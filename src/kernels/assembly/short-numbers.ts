@@ -1,27 +1,27 @@
 /*
- * Runs of short numbers, which most cells of most tables are, in two loops: one lays the digits of each behind one another, one makes numbers of two at a
- * time. No branch depends on how many digits there are. Each loop is short, and vectors that stay the same lie in memory, so that the processor has
- * several cells in hand: that counts more than the number of instructions.
+ * Parses runs of short numbers, the most common cells, in two loops. The first collects the digits of each cell, and the second converts
+ * two cells at a time. No branch depends on the number of digits. Each loop is short and loads its constants from memory, so that the
+ * processor can overlap several cells. That matters more than the number of instructions.
  */
 
 const most: u32 = 64
-/** Digits by cell, the last one in byte 15. */
+/** The digits of each cell, with the last one in byte 15. */
 const digits = memory.data(1024, 16)
-/** What these have to be divided by. */
+/** The divisor of each cell. */
 const scales = memory.data(512, 16)
-/** 1, then 10^0 to 10^14; then the same below 0. */
+/** 1, then 10^0 to 10^14; then their negatives. */
 const powers = memory.data(256, 16)
-/** By length and place of the point: what moves digits to the end of a vector, without the point. */
+/** For each length and position of the point, the shuffle that moves the digits to the end of a vector, without the point. */
 const moves = memory.data(4096, 16)
-/** Delimiter, line end, point, zero, and what carries bytes beyond 9 over 127, sixteen times each. */
+/** Sixteen copies each of the delimiter, line end, point and zero, and of the offset that pushes bytes above 9 over 127. */
 const constants = memory.data(80, 16)
 
-/** Where the run that was read last ends: the next cell, or what ends the record. */
+/** The end of the last run: the next cell, or the line end. */
 export let runEnd: usize = 0
 
 /**
- * Reads cells at `at` into `cells` as long as `kinds` are 0 and each has fewer than 16 bytes that are nothing but digits with a minus or a point. Returns
- * how many there were; one more may have been written to.
+ * Reads cells at `at` into `cells` while `kinds` is 0 and each cell has fewer than 16 bytes of digits, with an optional minus and point.
+ * Returns their number. One more cell may be overwritten.
  */
 export function readShortNumbers(at: usize, cells: usize, kinds: usize, delimiter: u32, newline: u32, point: u32): u32 {
   if (load<f64>(powers) == 0) prepare()
@@ -80,7 +80,7 @@ function prepare(): void {
       const count = length - ((whole < length) as u32)
       for (let i: u32 = 0; i < 16; i++) {
         const from = i + count - 16
-        // What comes from nowhere is 0. A point alone stays, because it is no number.
+        // Bytes without a source become 0. A single point is kept, so that it is rejected as a number.
         store<u8>(into + i, count == 0 ? 0 : i + count < 16 ? 0x80 : from + ((from >= whole) as u32))
       }
     }

@@ -1,4 +1,4 @@
-// Losses of linear models, row by row in float64: scores become the slopes of the loss, times the weight of the row.
+// The losses of linear models, row by row in float64. Scores are replaced by the derivative of the loss (the slope) times the row weight.
 
 const SQUARED = 0
 const LOGISTIC = 1
@@ -11,7 +11,7 @@ const EPSILON = 6
 let slope: f64 = 0
 let curvature: f64 = 0
 
-/** max(0, u), or its square, with its slope and curvature in u. Rounded where it bends: over `bend`, a parabola. */
+/** max(0, u) or its square; also sets `slope` and `curvature`. The kink is smoothed by a parabola of width `bend`. */
 @inline
 function above(u: f64, isSquared: bool, bend: f64): f64 {
   slope = 0
@@ -31,7 +31,7 @@ function above(u: f64, isSquared: bool, bend: f64): f64 {
   return 0.5 * u * slope
 }
 
-/** The loss of one score, its slope and its curvature. `y` is 1 or -1 for classes. */
+/** Returns the loss of one score, and sets `slope` and `curvature`. `y` is 1 or -1 for classes. */
 @inline
 function lossOf(kind: i32, z: f64, y: f64, epsilon: f64, bend: f64): f64 {
   if (kind == SQUARED) {
@@ -58,7 +58,7 @@ function lossOf(kind: i32, z: f64, y: f64, epsilon: f64, bend: f64): f64 {
   return loss
 }
 
-/** Softmax of a row: its slopes in place of its scores, not yet weighted; the curvature of each by itself. */
+/** The softmax loss of a row. Replaces its scores by the unweighted slopes, and writes the diagonal of the Hessian to `curvatures`. */
 @inline
 function softmaxRow(scores: usize, outputs: i32, own: i32, curvatures: usize): f64 {
   let most = load<f64>(scores)
@@ -82,9 +82,14 @@ function softmaxRow(scores: usize, outputs: i32, own: i32, curvatures: usize): f
 }
 
 /**
- * Slopes of a loss in place of scores [count, lanes], to which `offsets` [lanes] are added first; `sums` [lanes] gets the sum of the slopes. And its curvatures [count, lanes] where these are asked for (0: not), each times the weight of its row
- * (0: all 1). With more than one output, the rows of class k count `classWeights` [outputs] times as much for output k (0: all 1). Targets are values or class numbers; with one output class 1 stands against class 0, with more each against all others. Returns the sum of
- * the losses.
+ * Adds `offsets` [lanes] to scores [count, lanes], and replaces them by the weighted slopes of the loss. Adds the slopes to `sums` [lanes],
+ * and returns the sum of the losses. Targets are values or class numbers. With one output, class 1 is the positive class; with more, it is
+ * one-vs-rest.
+ *
+ * These arguments may be address 0:
+ * - `curvatures` [count, lanes] receives the weighted second derivatives.
+ * - `weights` holds the row weights.
+ * - `classWeights` [outputs] multiplies the weight of the rows of class k for output k.
  */
 export function linearSlopes(
   kind: i32, scores: usize, offsets: usize, sums: usize, lanes: usize, outputs: i32, targets: usize, weights: usize, classWeights: usize, count: usize, curvatures: usize, epsilon: f64, bend: f64,

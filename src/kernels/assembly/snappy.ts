@@ -1,10 +1,10 @@
-// Google, Snappy compressed format description, 2011: literals, and copies of what came before.
+// Snappy decompression: literals, and copies of earlier output (Google, Snappy compressed format description, 2011).
 
-/** Unpacks the bytes from `at` to `end`. False where they do not give `length` bytes. 16 bytes beyond may be written to. */
+/** Decompresses the bytes from `at` to `end`. Returns false unless they give `length` bytes. May write 16 bytes past the end. */
 export function unpackSnappy(at: usize, end: usize, into: usize, length: u32): bool {
   const start = into
   const limit = into + length
-  // Their number comes first, and is known.
+  // Skip the uncompressed length, which the caller knows.
   while (at < end && load<u8>(at++) > 127) {}
   while (at < end) {
     const tag = load<u8>(at++) as u32

@@ -1,5 +1,5 @@
-// What does not change about a row from pass to pass, in a record of its own: |x|² in float64, then words of 64 bits that say which blocks of
-// the row are not all zeros (blocks of eight floats, or of sixteen bytes).
+// Computes a record of each row's properties that do not change between passes: |x|² in float64, then a bit set of its non-zero blocks in
+// 64-bit words. A block has eight floats or sixteen bytes.
 
 // Bytes of one row's record; surveyBytes (kernels/scratch.ts) has the same rule.
 @inline
@@ -71,7 +71,7 @@ export function surveyFloats(rows: usize, start: usize, end: usize, d: usize, re
   return total
 }
 
-// The same of rows of bytes, whose squares are exact (a lane of them holds rows of up to half a million elements).
+// Like `surveyFloats`, for rows of bytes. Their squares are exact for rows of up to half a million elements.
 export function surveyBytes(rows: usize, start: usize, end: usize, d: usize, records: usize): f64 {
   let total: f64 = 0
   let at = rows + start * d
@@ -108,7 +108,7 @@ export function surveyBytes(rows: usize, start: usize, end: usize, d: usize, rec
         bit = 1
       }
     }
-    // Bytes need half as many words as floats; nothing is in the others.
+    // Rows of bytes need half as many words as rows of floats, so clear the rest.
     for (; records < record + recordBytes(d); records += 8) store<u64>(records, 0)
     const wide = i64x2.add(i64x2.extend_low_i32x4_u(sum), i64x2.extend_high_i32x4_u(sum))
     const norm = (i64x2.extract_lane(wide, 0) + i64x2.extract_lane(wide, 1) + rest) as f64

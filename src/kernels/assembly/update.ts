@@ -1,7 +1,7 @@
 import { adamLanes, adamOne } from './adam-step'
 import { settled, settledLanes } from './settle'
 
-// Optimiser updates on float32 parameters. Lane and scalar forms round alike, in the order in which plain.ts writes them.
+// Optimiser updates on float32 parameters. The SIMD and scalar loops round identically, in the same order of operations as plain.ts.
 
 export function sgd(w: usize, g: usize, n: usize, learningRate: f32, decay: f32): void {
   const rate = f32x4.splat(learningRate)

@@ -8,7 +8,7 @@ function moved(start: readonly number[], actions: readonly number[]): Float64Arr
   return state
 }
 
-/** Steps from a state until the pole falls. */
+/** The number of steps from a fixed state until the pole falls. */
 function stepsOf(policy: (step: number) => number): number {
   const state = Float64Array.of(0.01, -0.02, 0.03, 0.04)
   for (let step = 0; ; step++) {
@@ -23,7 +23,7 @@ describe('CartPole', () => {
     [[0.01, -0.02, 0.03, 0.04], 2, [0.00528921965794, -0.0208684980147, 0.0376399044755, 0.0591817067564]],
     [[0.01, -0.02, 0.03, 0.04], 10, [-0.0140178186174, -0.0268407016001, 0.0784775845361, 0.191445587374]],
     [[1.2, -0.7, 0.15, 1.3], 1, [1.186, -0.8966732864342, 0.176, 1.6356320970904]],
-  ])('moves from %j as the reference does in %i steps to the left and right in turns', (start, steps, expected) => {
+  ])('follows the reference from %j for %i steps that alternate left and right', (start, steps, expected) => {
     const state = moved(
       start,
       Array.from({ length: steps }, (_, t) => t % 2),
@@ -39,7 +39,7 @@ describe('CartPole', () => {
     expect(hasFallen(gone)).toBe(true)
   })
 
-  it('lasts 22 steps with actions by chance, and is cut after 500', () => {
+  it('lasts 22 steps on average with random actions, and is truncated after 500', () => {
     const [random, state] = [rng(1), new Float32Array(4)]
     const environment = cartPole.make(random)
     let steps = 0
@@ -48,7 +48,7 @@ describe('CartPole', () => {
       do steps += environment.step(random.integer(2), state)
       while (!environment.terminated && !environment.truncated)
     }
-    // 22.14 ± 0.17 in the reference, and as much here.
+    // The reference gives 22.14 ± 0.17, and this sample has the same uncertainty.
     expect(Math.abs(steps / 5000 - 22.14)).toBeLessThan(0.7)
 
     environment.reset(state)

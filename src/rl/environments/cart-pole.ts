@@ -5,7 +5,7 @@ const [gravity, cartMass, poleMass, halfLength, force, seconds] = [9.8, 1, 0.1, 
 const total = cartMass + poleMass
 const limit = { position: 2.4, angle: (12 * 2 * Math.PI) / 360, steps: 500 }
 
-/** [x, ẋ, θ, θ̇] after 20 ms of a push to the left (0) or right (1), by Euler with the old velocities. */
+/** Advances [x, ẋ, θ, θ̇] by 20 ms of a push to the left (0) or right (1), with an explicit Euler step. */
 export function moveCart(state: Float64Array, action: number): void {
   const [x, v, angle, spin] = state as unknown as [number, number, number, number]
   const [sin, cos] = [Math.sin(angle), Math.cos(angle)]
@@ -49,7 +49,7 @@ class CartPole implements Environment {
   }
 }
 
-/** A pole on a cart (Barto, Sutton, Anderson 1983) as Gymnasium's CartPole-v1 has it: reward 1 a step, at most 500 steps. */
+/** A pole on a cart (Barto, Sutton, Anderson 1983), as in Gymnasium's CartPole-v1: reward 1 per step, for at most 500 steps. */
 export const cartPole: EnvironmentSpec = {
   id: 'cart-pole',
   observation: [4],

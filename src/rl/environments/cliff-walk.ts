@@ -1,9 +1,9 @@
 import type { Environment, EnvironmentSpec } from '../environment.ts'
 
-/** Right steps to the goal, and what leaving is worth. */
+/** The number of correct steps to the goal, and the reward for leaving. */
 const [length, leave] = [3, 0.25] as const
 
-/** One of three actions goes on, and which one changes from place to place; one leaves; the other falls. */
+/** Of the three actions, one advances, one falls and one leaves. Which of the first two advances alternates with the position. */
 class CliffWalk implements Environment {
   terminated = false
   readonly truncated = false
@@ -31,8 +31,8 @@ class CliffWalk implements Environment {
 }
 
 /**
- * A walk along a cliff (after Schaul et al. 2016) that one may leave early. Whoever judges the way by the steps of somebody clumsy leaves at once, with 0.25:
- * three right steps in a row are worth 1, but by chance they hardly ever happen.
+ * A walk along a cliff (after Schaul et al. 2016). Three correct steps in a row earn 1, and leaving early earns 0.25.
+ * Random actions rarely reach the goal, so a learner that evaluates the walk by a poor policy's steps leaves at once.
  */
 export const cliffWalk: EnvironmentSpec = {
   id: 'cliff-walk',

@@ -19,7 +19,7 @@ export function isEnvironmentSpec(value: unknown): value is EnvironmentSpec {
   return typeof id === 'string' && Array.isArray(observation) && Number.isInteger(actions) && typeof make === 'function'
 }
 
-/** The environment that a job names. @throws {ConfigError} when there is none */
+/** Resolves the environment of a job. @throws {ConfigError} if it does not exist */
 export async function findEnvironment(reference: EnvironmentReference | undefined): Promise<EnvironmentSpec> {
   const found = typeof reference === 'object' ? await exportedBy(reference) : environments[reference ?? '']
   if (isEnvironmentSpec(found)) return found
