@@ -5,5 +5,4 @@ export const features: Readonly<Record<string, Partial<TrainSpec>>>
 export function networkFor(system: string, feature: string): Partial<TrainSpec>
 export function trainWith(feature: string, more?: Partial<TrainSpec>): Promise<TrainRun>
 export const spreadSystems: readonly AnySystem[]
-export const page: string
-export function pageOf(takes: (system: string, feature: string) => boolean): string
+export const refusedFile: string

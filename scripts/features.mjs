@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// What a network or its recipe may have that a way of spreading must be able to carry. Writes docs/features.md, which says who takes what;
-// tests/systems/features.test.ts finds out that what is taken is right, and that the page is.
+// Finds out which features of a network or its optimiser each system refuses, and writes them to features.json for the pages of the systems.
+// tests/systems/features.test.ts checks that the accepted features train correctly, and that features.json is up to date.
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { data, nn, optim, train } from '../dist/index.js'
@@ -24,7 +24,7 @@ const table = () =>
     return nn.reshape(nn.dense(nn.relu(nn.dense(found, 8, { name: 'd1' })), 1, { name: 'd2' }), [])
   })
 
-/** Changes to a plain run, by what they bring in. */
+/** The options that add each feature to a plain run. */
 export const features = {
   'clipped norm': { gradClipNorm: 0.3 },
   LARS: { optimizer: optim.lars({ learningRate: 1, trust: 0.01 }) },
@@ -64,14 +64,14 @@ const numbered = (between = (x) => x) =>
 const numbers = new Int32Array(2400).map((_, at) => (at * at + 7 * (at >> 2)) % 40)
 const ofTable = data.fromArrays({ features: numbers, shape: [600, 4], target: numbers.filter((_, at) => at % 4 === 0).map((id) => id % 3) })
 
-/** Rows and a network for systems that share something else than dense layers. */
+/** Datasets and networks for the systems that split other layers than dense ones. */
 const others = {
   oyama: { data: rings, network: images },
   ono: { data: waveforms, network: recurrent },
   p3: { data: ofTable, network: numbered },
 }
 
-/** Nothing where any network will do, nor where words take the place of what the system shares. */
+/** The network that a system needs for a feature. Empty if the default fits, or if the feature is an embedding model that only p3 splits. */
 export function networkFor(system, feature) {
   const { data, network } = others[system] ?? {}
   if (network === undefined || (feature === 'embeddings' && system !== 'p3')) return {}
@@ -80,7 +80,7 @@ export function networkFor(system, feature) {
   return { data, model: feature === 'frozen layers' ? nn.freeze(network(), ['d1.*']) : network(), loss: 'cross-entropy' }
 }
 
-/** Trains with one of them. @throws {ConfigError} in one line before the start, where the system does not take it */
+/** Trains with one feature. @throws {ConfigError} before the start if the system refuses the feature */
 export function trainWith(feature, more = {}) {
   return train({
     model: deep(),
@@ -97,46 +97,27 @@ export function trainWith(feature, more = {}) {
   })
 }
 
-/** Systems that spread a network's steps. */
+/** The systems that run a Program for a network on several workers. */
 export const spreadSystems = Object.values(systems).filter(({ kind, id }) => kind === 'deep' && id !== 'solo')
 
-export const page = at('docs/features.md')
+/** The file that lists the refused features of each system. */
+export const refusedFile = at('scripts/features.json')
 
-/** @param {(system: string, feature: string) => boolean} takes */
-export function pageOf(takes) {
-  const names = Object.keys(features)
-  const row = (cells) => `| ${cells.join(' | ')} |`
-  const rows = spreadSystems.map(({ id }) => row([`[${id}](systems/${id}.md)`, ...names.map((name) => (takes(id, name) ? 'yes' : ''))]))
-  return `# What the systems for networks take
-
-Written by \`npm run docs\`; do not edit.
-
-What is not taken is refused in one line before the start, which says what to take instead.
-
-${[row(['', ...names]), row(['---', ...names.map(() => '---')]), ...rows].join('\n')}
-`
+async function refusedBy(system) {
+  const refused = []
+  for (const name of Object.keys(features)) {
+    const oneStep = { system, workers: 2, until: { steps: 1 }, evaluateEvery: 1, ...networkFor(system, name) }
+    await trainWith(name, oneStep).catch((error) => {
+      if (error.code !== 'CONFIG') throw error
+      refused.push(name)
+    })
+  }
+  return refused
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const taken = new Set()
-  for (const { id } of spreadSystems) {
-    for (const name of Object.keys(features)) {
-      const isTaken = await trainWith(name, {
-        system: id,
-        workers: 2,
-        until: { steps: 1 },
-        evaluateEvery: 1,
-        ...networkFor(id, name),
-      }).then(
-        () => true,
-        () => false,
-      )
-      if (isTaken) taken.add(`${id} ${name}`)
-    }
-  }
-  writeFileSync(
-    page,
-    pageOf((id, name) => taken.has(`${id} ${name}`)),
-  )
+  const lines = []
+  for (const { id } of spreadSystems) lines.push(`  "${id}": ${JSON.stringify(await refusedBy(id)).replaceAll('","', '", "')}`)
+  writeFileSync(refusedFile, `{\n${lines.join(',\n')}\n}\n`)
   process.exit()
 }

@@ -96,14 +96,14 @@ function benchFor(
   return {
     async run(trial) {
       const { fabric = 'threads', workers = 2, network } = trial
-      const ranks = workers === 1 ? '1 rank' : `${workers} workers on ${fabric}`
-      const workload = begin(trial, network ? `${ranks}, links of ${linkText(network)}` : ranks)
+      const setup = workers === 1 ? '1 worker' : `${workers} workers on ${fabric}`
+      const workload = begin(trial, network ? `${setup}, links of ${linkText(network)}` : setup)
       return runWhole(workload, optionsOf(system, trial), signal ? { signal } : {}, await dataOf(workload, trial.rows))
     },
     async simulate(trial) {
       const network = { ...lan, ...trial.network }
-      const ranks = trial.workers === 1 ? '1 simulated worker' : `${trial.workers} simulated workers`
-      const id = begin(trial, `${ranks}, links of ${linkText(network)}`)
+      const setup = trial.workers === 1 ? '1 simulated worker' : `${trial.workers} simulated workers`
+      const id = begin(trial, `${setup}, links of ${linkText(network)}`)
       return simulated(system, trial, id, network, await dataOf(id, trial.rows))
     },
   }

@@ -1,14 +1,14 @@
-/** What a system for networks takes, it takes rightly: it learns what one process learns, where it says so; else it refuses in one line before the start. */
+/** A system either trains correctly with a feature, or refuses it with a one-line error before the start. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { TrainRun } from '../../dist/index.js'
 import { resolveOptions, systems } from '../../dist/systems/index.js'
-import { features, networkFor, page, pageOf, spreadSystems, trainWith } from '../../scripts/features.mjs'
+import { features, networkFor, refusedFile, spreadSystems, trainWith } from '../../scripts/features.mjs'
 import { distance } from './small-run.ts'
 
 const taken = new Set<string>()
 const workers = 2
-/** In how many parts batch norm sees a batch. */
+/** The number of parts of the global batch that batch norm normalises separately. */
 const partsOf = (id: string): number => {
   const { microBatches, portions = 1, parts = 1 } = resolveOptions(systems[id]!, {}) as Record<string, number | undefined>
   const areShared = systems[id]!.family === 'model-parallel' && !['ono', 'p3'].includes(id)
@@ -18,7 +18,7 @@ const partsOf = (id: string): number => {
 it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) => [id, feature] as const)))(
   '%s: %s',
   async (system, feature) => {
-    // Where few rows are normalised, differences in the last bits soon grow.
+    // Batch norm over few rows amplifies rounding errors quickly, so this run is shorter.
     const length = feature === 'batch norm' ? { until: { steps: 10 }, evaluateEvery: 10 } : {}
     const given = { ...length, ...networkFor(system, feature) }
     const many = await trainWith(feature, { system, workers, ...given }).catch((error: unknown) => error)
@@ -36,6 +36,7 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
   },
 )
 
-it('the page that says so is up to date', () => {
-  expect(readFileSync(page, 'utf8')).toBe(pageOf((system, feature) => taken.has(`${system} ${feature}`)))
+it('features.json lists exactly the refused features', () => {
+  const refused = spreadSystems.map(({ id }) => [id, Object.keys(features).filter((feature) => !taken.has(`${id} ${feature}`))])
+  expect(JSON.parse(readFileSync(refusedFile, 'utf8'))).toEqual(Object.fromEntries(refused))
 })

@@ -37,7 +37,7 @@ export const nbSums = defineRoleSystem({
   rung: '1e-9',
   maxStaleness: '0',
   evaluates: 'the mean log-probability of a row in its class',
-  bytesPerStep: 'c(d + p(d+1))·8·2(p−1)/p, once',
+  bytesPerStep: 'c(d + p(d+1))·8·2(p−1)/p for c classes, once',
   faultOutcome: 2,
   workloads: ['bayes/mnist', 'bayes/waveform'],
   deviations: ['Each worker computes variances about its own means, and these are then merged.'],

@@ -39,7 +39,7 @@ export const fcmDist = defineRoleSystem({
   takesWeights: true,
   takesSparse: true,
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     fuzziness: option.number({ default: 2, min: 1.001, doc: 'm; near 1, each row belongs to a single cluster' }),
     tol: option.number({ default: 1e-4, min: 0, doc: 'stop when no centre moves farther than this' }),
   },

@@ -39,7 +39,7 @@ export const kmLloyd = defineStatisticSystem({
   tuning:
     'More workers help as long as rows per worker × k × d is much larger than the k(d+1) numbers of the all-reduce. Raise `tol` to stop earlier.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tol: option.number({
       default: 1e-4,
       min: 0,

@@ -39,7 +39,7 @@ export const kmLsp2p = defineRoleSystem({
   tuning:
     'If workers end with different centres, choose a denser graph with `links`. Neighbourhoods then overlap more, but every step sends more.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, a worker stops when no centre moves farther than this' }),
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),
   },

@@ -37,7 +37,7 @@ export const kmMinibatch = defineRoleSystem({
   takesPasses: 'ordered',
   epochsPerStep: () => 0,
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     batchRows: option.integer({ default: 1024, min: 1, doc: 'size of the global batch' }),
     patience: option.integer({
       default: 10,

@@ -37,7 +37,7 @@ export const kmUsp2p = defineRoleSystem({
   deviations: ['The length of a walk is 10·ln N; the paper estimates it from the network.'],
   tuning: 'Raise `sample` if the inertia jumps from step to step. Communication grows with it.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tolerance: option.number({
       default: 0.1,
       min: 0,

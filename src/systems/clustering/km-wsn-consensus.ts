@@ -37,7 +37,7 @@ export const kmWsnConsensus = defineRoleSystem({
   deviations: ['Links are undirected. The paper also treats directed networks.'],
   tuning: 'Raise `epsilon` to save rounds of averaging. Workers may then disagree about rows that lie between two clusters.',
   options: {
-    k: option.integer({ default: 8, min: 1, doc: 'number of clusters' }),
+    k: option.integer({ default: 8, min: 1, doc: 'k, number of clusters' }),
     tolerance: option.number({ default: 1e-3, min: 0, doc: 'γ, stop when no centre moves farther than this' }),
     epsilon: option.number({ default: 1e-6, min: 1e-12, doc: 'ε, relative difference below which workers agree on an average' }),
     links: option.choice(['scale-free', 'ring', 'full'], { default: 'scale-free', doc: 'topology of the network' }),

@@ -47,7 +47,7 @@ export const knnSearch = defineRoleSystem({
   rung: 'bit',
   maxStaleness: '0',
   evaluates: 'the predictions of the neighbours: accuracy for classes, R² for values',
-  bytesPerStep: 'q·k·12·(p−1)/p, once',
+  bytesPerStep: 'q·k·12·(p−1)/p for q queries, once',
   faultOutcome: 2,
   workloads: ['knn/mnist', 'knn/waveform'],
   deviations: ['The search is exhaustive. Products in 16 bits rule out most pairs, so few exact distances are needed.'],
