@@ -25,6 +25,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['km-lloyd', 'km-lloyd'],
     maxSteps: 20,
     systemOptions: { k: 50, tol: 0, untilMaxSteps: true },
+    quickTest: { rows: 1000, steps: 20, score: 25_000 },
     source: 'Lloyd 1982',
   },
   {
@@ -36,6 +37,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['km-lloyd', 'km-lloyd'],
     maxSteps: 50,
     systemOptions: { k: 5 },
+    quickTest: { rows: 1000, steps: 20, score: 16_000 },
     source: 'Lloyd 1982',
   },
   {
@@ -58,6 +60,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['lin-ols', 'lin-ols'],
     maxSteps: 100,
     systemOptions: {},
+    quickTest: { rows: 1000, score: 0.6 },
     source: 'Gauss 1823',
   },
   {
@@ -69,6 +72,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['lin-lbfgs', 'lin-lbfgs'],
     maxSteps: 100,
     systemOptions: {},
+    quickTest: { rows: 600, steps: 40, score: 0.6 },
     source: 'Breiman et al. 1984',
   },
   {
@@ -102,6 +106,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['pca-dist', 'la-rsvd'],
     maxSteps: 5,
     systemOptions: { components: 3 },
+    quickTest: { rows: 600, steps: 4, score: 0.5 },
     source: 'Pearson 1901',
   },
   {
@@ -124,6 +129,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['nb-sums', 'nb-sums'],
     maxSteps: 1,
     systemOptions: {},
+    quickTest: { rows: 600, steps: 4, score: -60 },
     source: 'Maron 1961',
   },
   {
@@ -146,6 +152,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['knn-search', 'knn-search'],
     maxSteps: 1,
     systemOptions: {},
+    quickTest: { rows: 600, steps: 4, score: 0.7 },
     source: 'Cover, Hart 1967',
   },
   {
@@ -157,6 +164,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['boost-lo-dist', 'boost-lo-dist'],
     maxSteps: 60,
     systemOptions: {},
+    quickTest: { rows: 600, steps: 8, score: 0.6 },
     source: 'Lazarevic, Obradovic 2002',
   },
   {
@@ -190,6 +198,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['rf-dist', 'rf-dist'],
     maxSteps: 100,
     systemOptions: { features: 4 },
+    quickTest: { rows: 600, steps: 8, score: 0.4 },
     source: 'Breiman 2001',
   },
   {
@@ -201,6 +210,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['svm-dpsvm', 'svm-dpsvm'],
     maxSteps: 40,
     systemOptions: {},
+    quickTest: { rows: 300, steps: 8, score: 0 },
     source: 'Breiman 1996',
   },
   {
@@ -223,6 +233,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['mf-nomad', 'mf-nomad'],
     maxSteps: 20,
     systemOptions: { factors: 20, rate: 0.02, slowing: 0.01, decay: 0.08 },
+    quickTest: { rows: 20_000, steps: 8, score: 1.1 },
     source: 'Koren, Bell, Volinsky 2009',
   },
   {
@@ -234,6 +245,7 @@ export const classicalWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['automl-asha', 'automl-asha'],
     maxSteps: 200,
     systemOptions: {},
+    quickTest: { rows: 400, steps: 12, score: 1, systemOptions: { trials: 6, rungs: 2 } },
     source: 'Breiman et al. 1984',
   },
 ]

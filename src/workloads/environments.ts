@@ -15,6 +15,7 @@ export const agentWorkloads: readonly AgentWorkload[] = [
     maxSteps: 200_000,
     until: 475,
     systemOptions: {},
+    quickTest: { steps: 600 },
     source: 'Barto, Sutton, Anderson 1983; CartPole-v1',
   },
   {

@@ -32,6 +32,7 @@ export const tableWorkloads: readonly DeepWorkload[] = [
     model: () => mlp([21, 64, 3]),
     recipe: { optimizer: waveformSgd, schedule: schedule.cosine(), globalBatchSize: 64 },
     epochs: 10,
+    quickTest: { rows: 600, steps: 60, score: 0.7 },
     source: 'Breiman et al. 1984',
   },
   {

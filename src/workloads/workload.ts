@@ -19,6 +19,15 @@ interface WorkloadBase {
   readonly dataOptions: LoadArguments
   /** The ids of the default systems: for one worker, and for several. */
   readonly defaultSystems: readonly [string, string]
+  /** A run of about a second, with which the tests check every system that lists this workload. Each system needs one workload that has it. */
+  readonly quickTest?: {
+    readonly rows?: number
+    readonly steps?: number
+    /** The score that a system must beat in this run. Agents have none, because they need longer. */
+    readonly score?: number
+    readonly systemOptions?: Readonly<Record<string, unknown>>
+  }
+  /** The publication that describes the model or the dataset. */
   readonly source: string
 }
 

@@ -1,5 +1,6 @@
 import { rng } from '../../src/rng.ts'
 import { type AnySystem, systems } from '../../dist/systems/index.js'
+import { workloads as listed } from '../../dist/index.js'
 
 /** The failures that a trial can cause. */
 export const failures = ['Ctrl-C', 'SIGTERM', 'SIGKILL', 'a killed rank', 'a killed mpirun', 'a second run', 'a damaged file'] as const
@@ -38,13 +39,22 @@ const workloads: Readonly<Record<string, readonly string[]>> = {
   'rl/cart-pole': ['--steps', '4000'],
 }
 
+/** A workload from the table above, or else one with a `quickTest`, and the flags that set its length. */
+function workloadFor(system: AnySystem): readonly [string, readonly string[]] {
+  const tuned = Object.entries(workloads).find(([id]) => system.workloads.includes(id))
+  if (tuned) return tuned
+  const id = system.workloads.find((each) => listed[each]?.quickTest) as string
+  const { rows, steps } = listed[id]?.quickTest ?? {}
+  return [id, [...(rows ? ['--rows', `${rows}`] : []), ...(steps ? ['--steps', `${steps}`] : [])]]
+}
+
 /** Draws a trial. It is the same on every machine, but the speed of the disturbed run varies. */
 export function drawTrial(seed: number, fabrics: readonly string[]): Trial {
   const { uniform, integer } = rng(seed)
   const pick = <T>(from: readonly T[]): T => from[integer(from.length)] as T
   const system = pick(Object.values(systems))
   const fabric = pick(system.fabrics.filter((each) => fabrics.includes(each)))
-  const workload = Object.keys(workloads).find((id) => system.workloads.includes(id)) as string
+  const [workload, length] = workloadFor(system)
   const workers = system.id === 'solo' ? '1' : '2'
   const hasProcesses = fabric === 'mpi' || fabric === 'hybrid'
   const failure = pick(failures.filter((each) => hasProcesses || !each.startsWith('a killed')))
@@ -57,7 +67,7 @@ export function drawTrial(seed: number, fabrics: readonly string[]): Trial {
     args: [
       'run',
       ...spread,
-      ...(system.kind === 'deep' ? ofPrograms : (workloads[workload] as readonly string[])),
+      ...(system.kind === 'deep' ? ofPrograms : length),
       '--checkpoint-every-seconds',
       '0.2',
       '--timeout-ms',

@@ -2,13 +2,13 @@ import type { Workload } from '../../workloads/workload.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
 
-/** `tutti workloads [id]`: model × data × recipe. */
+/** `tutti workloads [id]` lists the workloads, or describes one. */
 export const addWorkloads: AddCommand = (program, { output }) => {
   program
     .command('workloads')
-    .summary('what there is to learn: model, data and recipe')
+    .summary('list workloads')
     .description(
-      'Lists the workloads: a model or learner, the data it learns from and the recipe it is run by. With an id, shows the recipe.',
+      'Lists the workloads. A workload is a model, a dataset and hyperparameters under one id. With an id, shows its hyperparameters.',
     )
     .argument('[id]', 'a workload, such as lenet-5/mnist')
     .option('--json', 'print one JSON document')
@@ -17,7 +17,7 @@ export const addWorkloads: AddCommand = (program, { output }) => {
       const { findWorkload, workloads } = await import('../../workloads/index.ts')
       if (id === undefined) {
         const all = Object.values(workloads)
-        output.result(all.map(withoutCode), () => `${formatWorkloads(all)}\n\ntutti workloads ID shows the recipe.`)
+        output.result(all.map(withoutCode), () => `${formatWorkloads(all)}\n\ntutti workloads ID shows the hyperparameters.`)
         return
       }
       const workload = findWorkload(id)
@@ -25,7 +25,7 @@ export const addWorkloads: AddCommand = (program, { output }) => {
     })
 }
 
-function withoutCode(workload: Workload): Record<string, unknown> {
+function withoutCode({ quickTest: _, ...workload }: Workload): Record<string, unknown> {
   return Object.fromEntries(Object.entries(workload).filter(([, value]) => typeof value !== 'function'))
 }
 
@@ -54,7 +54,7 @@ function formatWorkload(workload: Workload): string {
   if (workload.kind === 'deep') {
     const { kind, ...rates } = workload.recipe.optimizer
     facts.push(
-      ['batch', `${workload.recipe.globalBatchSize} ${workload.recipe.globalBatchSize === 1 ? 'row' : 'rows'} of all ranks`],
+      ['batch', `${workload.recipe.globalBatchSize} ${workload.recipe.globalBatchSize === 1 ? 'row' : 'rows'} for all workers together`],
       ['optimiser', [kind, ...describe(rates)].join(', ')],
       ['schedule', workload.recipe.schedule.kind],
     )
