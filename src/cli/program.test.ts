@@ -6,7 +6,7 @@ import { createProgram } from './program.ts'
 import { tutti } from '../../tests/cli/run-command.ts'
 
 describe('the command line', () => {
-  it('shows help for newcomers without arguments and for every command, on standard output', async () => {
+  it('prints help on standard output without arguments, and for every command', async () => {
     const all = await tutti()
     expect(all).toMatchObject({ exitCode: 0, stderr: '' })
     expect(all.stdout).toContain('Examples:')
@@ -29,7 +29,7 @@ describe('the command line', () => {
   it.each([
     [['systms'], "unknown command 'systms' — did you mean systems?"],
     [['doctor', '--jsn'], "unknown option '--jsn' — did you mean --json?"],
-    [['bench', 'x', '--rounds', '2'], "option '--rounds <n>': expected a whole number of at least 3, got '2'"],
+    [['bench', 'x', '--rounds', '2'], "option '--rounds <n>': expected an integer of at least 3, got '2'"],
     [['bench', 'x', '--rounds'], "option '--rounds <n>' argument missing"],
     [['exec'], "missing required argument 'script'"],
     [['exec', 'no-such-script.ts'], 'module: no such file — expected a .ts or .js file, got no-such-script.ts'],
@@ -71,14 +71,14 @@ describe('the command line', () => {
 })
 
 describe('data', () => {
-  it('lists real and generated sets with their place', async () => {
+  it('lists real and generated datasets with their locations', async () => {
     const rows = JSON.parse((await tutti('data', 'list', '--json')).stdout) as { id: string; place: string; rows: number }[]
     expect(rows.find((row) => row.id === 'mnist')).toMatchObject({ rows: 60_000, testRows: 10_000 })
     expect(rows.find((row) => row.id === 'waveform-21')).toMatchObject({ place: 'generated' })
     expect((await tutti('data')).stdout).toMatch(/^blobs .* generated$/m)
   })
 
-  it('shows what is in one', async () => {
+  it('describes a dataset', async () => {
     const shown = JSON.parse((await tutti('data', 'show', 'spirals', '--json')).stdout) as Record<string, unknown>
     expect(shown).toMatchObject({ name: 'spirals', features: 'float32 [6000, 2]', classes: ['0', '1'] })
     const [first = 0, second = 0] = shown['rowsPerClass'] as number[]
@@ -145,14 +145,14 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
     expect(stopped).toMatchObject({ exitCode: 130, stdout: expect.stringMatching(/^copy +ms/m) })
   })
 
-  it('says what is wrong with a file that is no benchmark', async () => {
+  it('rejects a file that is not a benchmark', async () => {
     const file = await write('other.ts', 'export const value = 1')
     const { exitCode, stderr } = await tutti('bench', file)
     expect(exitCode).toBe(2)
     expect(stderr).toContain('expected an export run(context), got value')
   })
 
-  it('says what a script has thrown in one line, without a stack unless asked for', async () => {
+  it('prints the error of a script in one line, with a stack only on request', async () => {
     const file = await write('throws.ts', "throw new TypeError('boom\\nsecond line')")
     const failed = await tutti('exec', file)
     expect(failed.exitCode).toBe(1)
@@ -161,7 +161,7 @@ export async function run({ log, quick }: { log(line: string): void; quick: bool
     expect((await tutti('exec', file)).stderr).toMatch(/throws\.ts|throws\.[0-9a-f]{16}\.mjs/)
   })
 
-  it('hands a script its own arguments', async () => {
+  it('passes arguments to a script', async () => {
     const argv = process.argv
     const file = await write('script.ts', 'export {}\n;(globalThis as Record<string, unknown>)["seen"] = process.argv.slice(2)')
     expect((await tutti('exec', file, '--epochs', '3', '--json')).exitCode).toBe(0)

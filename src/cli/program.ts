@@ -47,13 +47,13 @@ Examples:
   tutti compare                                   solo, parallel, distributed and hybrid on real data, with a report
   tutti run --system bsp --workload lenet-5/mnist --fabric threads --workers 2
   tutti run --system km-lloyd --workload kmeans/mnist --fabric mpi --workers 2 --steps 20
-  tutti systems                                   what there is to run; tutti systems bsp tells more about one
-  tutti doctor                                    what this machine has and lacks
+  tutti systems                                   list the systems; tutti systems bsp describes one
+  tutti doctor                                    check the installation
 
 Exit codes: 0 done, 1 the run failed, 2 wrong usage or bad input, 130 interrupted (\`tutti run --resume\` continues a run).
-Environment: TUTTI_DATA folders with data sets, TUTTI_DEBUG=1 stacks of errors.`
+Environment: TUTTI_DATA lists folders with datasets. TUTTI_DEBUG=1 prints the stacks of errors.`
 
-/** Where the command line writes and how it ends the process; the defaults are the process's own. */
+/** The output streams of the command line, and its way to exit. */
 export interface CliEnvironment {
   readonly stdout: TextSink
   readonly stderr: TextSink
@@ -62,9 +62,9 @@ export interface CliEnvironment {
 }
 
 /**
- * Runs one command to its end.
- * @param args - without the interpreter and the script
- * @returns the exit code; never throws.
+ * Runs one command.
+ * @param args - The arguments after the interpreter and the script
+ * @returns the exit code; never throws
  */
 export async function runCli(args: readonly string[], environment: CliEnvironment): Promise<number> {
   const output = new Output(environment.stdout, environment.stderr, asksForJson(args))
@@ -88,7 +88,7 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
 export function createProgram(context: CommandContext): Command {
   const { output } = context
   const program = new Command('tutti')
-    .description('Parallel and distributed machine learning: train, compare, and see what each way of spreading the work costs.')
+    .description('Train machine learning models on all cores or on a cluster, and compare systems for distributed training.')
     .version(packageVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
     .helpCommand('help [command]', 'show the help of a command')
@@ -102,7 +102,7 @@ export function createProgram(context: CommandContext): Command {
   return program
 }
 
-/** Whether standard output is to carry one JSON document. Looked up before parsing, because an error of parsing is printed as JSON, too. */
+/** Whether `--json` was given. This is checked before parsing, because parse errors are printed as JSON, too. */
 export function asksForJson(args: readonly string[]): boolean {
   const end = args.indexOf('--')
   return (end < 0 ? args : args.slice(0, end)).includes('--json') && args[0] !== 'exec'
@@ -110,7 +110,7 @@ export function asksForJson(args: readonly string[]): boolean {
 
 function reportFailure(thrown: unknown, output: Output): number {
   const exitCode = exitCodeOf(thrown)
-  // `--help` and `--version` end by an exception that has already printed what was wanted.
+  // commander throws after it has printed the text for `--help` or `--version`.
   if (exitCode === exitCodes.done) return exitCode
   output.note(`tutti: ${failureLine(thrown)}`)
   if (process.env['TUTTI_DEBUG'] === '1') output.note(debugText(thrown))

@@ -20,30 +20,30 @@ interface BenchOptions {
   readonly quick?: true
 }
 
-/** `tutti bench NAME`: ours against a peer in the same run. */
+/** `tutti bench NAME` measures tutti and a baseline in the same run. */
 export const addBench: AddCommand = (program, { output }) => {
   program
     .command('bench')
-    .summary('measure ours against a peer, in the same run')
+    .summary('benchmark tutti against another library')
     .description(
-      'Runs benchmarks/NAME/main.ts of the working directory or of this clone. Rounds of ours and of the peer are interleaved; ratio is the ' +
-        'median of the ratios within a round, above 1 where ours is better. Without a name, lists what there is. After Ctrl-C, the next call ' +
-        'continues with the rows that are missing.',
+      'Runs benchmarks/NAME/main.ts from the working directory or from this clone. Rounds of tutti and of the baseline alternate. The ratio is the ' +
+        'median over the rounds; above 1, tutti is better. Without a name, lists the benchmarks. After Ctrl-C, the next call ' +
+        'measures only the missing rows.',
     )
     .argument('[name]', 'a folder of benchmarks/, or the path of a benchmark file')
     .option(
       '--rounds <n>',
-      'rounds per case, at least 3 (default: the benchmark decides)',
+      'rounds per case, at least 3 (default: set by the benchmark)',
       argument((text) => parseInteger(text, { min: 3 })),
     )
-    .option('--quick', 'fewer iterations: for a first look, not for reporting')
+    .option('--quick', 'use fewer iterations; good for a first look, but not for reporting')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti bench models --quick\n  tutti bench allreduce --rounds 21 --json > allreduce.json')
     .action(async (name: string | undefined, options: BenchOptions) => {
       const folders = benchmarkFolders()
       const names = [...new Set(folders.flatMap(benchmarksIn))]
       if (name === undefined) {
-        output.result(names, () => names.join('\n') || 'no benchmarks here (they lie in benchmarks/ of a clone)')
+        output.result(names, () => names.join('\n') || 'no benchmarks here (they are in benchmarks/ of a clone)')
         return
       }
       const file = findBenchmark(name, folders, names)
@@ -62,20 +62,20 @@ export const addBench: AddCommand = (program, { output }) => {
       }
       if (unfinished.kept.length > 0)
         output.note(
-          `going on with ${unfinished.kept.length} rows of a measurement that was interrupted (remove ${unfinished.file} to begin anew)`,
+          `resuming an interrupted benchmark with ${unfinished.kept.length} finished rows (remove ${unfinished.file} to start again)`,
         )
       const rows: BenchRow[] = []
       let failure: unknown
       try {
         for await (const row of await benchmark.run(context)) {
           rows.push(row)
-          // Those that are still to come again stay, too.
+          // Keeps the saved rows that the benchmark has not yet returned again.
           const later = unfinished.kept.filter((kept) => !rows.some((each) => nameOf(each) === nameOf(kept)))
           unfinished.write([...rows, ...later])
         }
         unfinished.remove()
       } catch (error) {
-        // What was measured before is reported first.
+        // The finished rows are printed before the error.
         failure = error
         if (rows.length === 0) throw error
       }
@@ -97,7 +97,7 @@ function nameOf({ case: title, unit, peerName }: BenchRow): string {
   return [title, unit, peerName].join()
 }
 
-/** What an interrupted measurement had finished. */
+/** The file with the finished rows of an interrupted benchmark. */
 function unfinishedRows(name: string, options: BenchOptions) {
   const file = join(cacheFolder(), 'bench', `${name.replaceAll(/[^\w-]+/g, '-')}${options.quick ? '-quick' : ''}.json`)
   return {
@@ -108,7 +108,7 @@ function unfinishedRows(name: string, options: BenchOptions) {
   }
 }
 
-/** Load below which figures count, as a share of the cores. */
+/** The highest load, as a fraction of the cores, at which the machine counts as quiet. */
 const quietLoad = 0.3
 
 function benchmarkFolders(): string[] {
@@ -129,13 +129,13 @@ function findBenchmark(name: string, folders: readonly string[], names: readonly
   const hint =
     didYouMean(name, names) ||
     (names.length === 0 ? ' — there are none here (they come with a clone)' : ` — expected one of ${names.join(', ')}`)
-  throw new ConfigError(`bench: no benchmark '${name}'${hint}`)
+  throw new ConfigError(`bench: unknown benchmark '${name}'${hint}`)
 }
 
 function requireBenchmark(file: string, module: Readonly<Record<string, unknown>>): Benchmark {
   if (typeof module['run'] === 'function') return module as unknown as Benchmark
   throw new ConfigError(
-    `bench: ${file} is no benchmark — expected an export run(context), got ${Object.keys(module).join(', ') || 'no exports'}`,
+    `bench: ${file} is not a benchmark — expected an export run(context), got ${Object.keys(module).join(', ') || 'no exports'}`,
   )
 }
 

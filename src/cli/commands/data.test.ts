@@ -18,7 +18,7 @@ afterAll(async () => {
   await rm(join(file, '..'), { recursive: true, force: true })
 })
 
-it('names the flag that leaves out lists and objects, which then works', async () => {
+it('tutti data show suggests --ignore for lists and objects, and then reads the file', async () => {
   const { exitCode, stderr } = await tutti('data', 'show', file)
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/column 1 \(tags\) holds lists or objects .* --ignore tags,at\)\n$/)])
   const shown = JSON.parse((await tutti('data', 'show', file, '--ignore', 'tags,at', '--json')).stdout)

@@ -12,46 +12,43 @@ import { readUserFile } from '../files/read-table.ts'
 import { addOptions, type ReadingSettings, readingOptions, refuseForListed } from '../options/run-options.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
 
-/** `tutti data list | show ID|FILE | fetch ID`: the data sets, where they lie, what is in them, and in files of one's own. */
+/** `tutti data list | show ID|FILE | fetch ID` lists, describes and downloads datasets. `show` also describes the user's files. */
 export const addData: AddCommand = (program, context) => {
   const data = program
     .command('data')
-    .summary('data sets: list, show, fetch')
+    .summary('list, describe and download datasets')
     .description(
-      'Data sets by id: real ones are looked for in TUTTI_DATA (folders separated as in PATH), ./data, ../shared/data and the cache; ' +
-        'generated ones are made when they are needed.',
+      'Lists, describes and downloads datasets. Looks in TUTTI_DATA (folders separated as in PATH), ./data, ../shared/data and the cache. ' +
+        'Generates synthetic datasets on demand.',
     )
     .addHelpText('after', '\nExamples:\n  tutti data list\n  tutti data show mnist\n  tutti data show my.csv\n  tutti data fetch mnist')
   data
     .command('list', { isDefault: true })
-    .description('all data sets, and where they are')
+    .description('list all datasets and their locations')
     .allowExcessArguments()
     .option('--json', 'print one JSON document')
     .action((_options: unknown, { args: [word] }: Command) => {
       if (word === undefined) return list(context)
-      throw new ConfigError(`data: there is no '${word}' — expected list, show or fetch${didYouMean(word, ['list', 'show', 'fetch'])}`)
+      throw new ConfigError(`data: unknown command '${word}' — expected list, show or fetch${didYouMean(word, ['list', 'show', 'fetch'])}`)
     })
   const showing = data
     .command('show')
-    .description('what is in one: rows, shape, classes, checksum, files; of a table the columns, what they hold and what was assumed')
+    .description('describe a dataset: rows, shape, classes, checksum and files; for a table, also its columns and how they were read')
     .argument('<id|file>', "a dataset such as mnist, a file such as my.csv, a folder of parts, or a pattern such as 'sales/*.parquet'")
-    .option(
-      '--target <column>',
-      'which column of a file is the target, by name or number from 0 (default: the last; none: a column like the others)',
-    )
+    .option('--target <column>', 'target column of a file: name, number from 0, or none (default: the last column)')
     .option('--json', 'print one JSON document')
   addOptions(showing, readingOptions).action((id: string, flags: ShowFlags) => show(id, flags, context))
   data
     .command('fetch')
-    .description('downloads one into the cache, unless it is there, and checks it')
-    .argument('<id>', 'a data set, such as mnist')
+    .description('download a dataset into the cache if it is missing, and verify it')
+    .argument('<id>', 'a dataset, such as mnist')
     .option('--json', 'print one JSON document')
     .action((id: string) => fetchData(id, context))
 }
 
 type ShowFlags = ReadingSettings & { readonly target?: string }
 
-/** Imported when it is needed. */
+/** These modules are imported late, so that `--help` is fast. */
 const dataLayer = () => import('../../data/index.ts')
 const columnLayer = () => import('../files/column-facts.ts')
 
@@ -59,7 +56,7 @@ async function list({ output }: CommandContext): Promise<void> {
   const listed = await listDatasets()
   output.result(listed, () =>
     formatTable(listed, [
-      { title: 'data set', value: (row) => row.id },
+      { title: 'dataset', value: (row) => row.id },
       { title: 'what', value: (row) => row.title },
       { title: 'task', value: (row) => row.task },
       { title: 'rows', value: (row) => formatCount(row.rows), align: 'right' },
@@ -123,9 +120,7 @@ async function requireId(text: string): Promise<DatasetId> {
   const { datasetIds } = await dataLayer()
   const id = datasetIds.find((known) => known === text)
   if (id === undefined)
-    throw new ConfigError(
-      `data: there is no data set '${text}'${didYouMean(text, datasetIds) || ` — expected one of ${datasetIds.join(', ')}`}`,
-    )
+    throw new ConfigError(`data: unknown dataset '${text}'${didYouMean(text, datasetIds) || ` — expected one of ${datasetIds.join(', ')}`}`)
   return id
 }
 
@@ -144,7 +139,7 @@ async function describe(dataset: Dataset, paths: readonly (string | undefined)[]
   }
 }
 
-/** Classes with their rows; of a vocabulary how many there are. */
+/** The classes and their row counts. For a large vocabulary, only its size. */
 async function describeClasses(classes: readonly string[], target: NonNullable<Dataset['target']>): Promise<Record<string, unknown>> {
   if (target.shape.length > 1) return { classes: classes.length > 100 ? `${formatCount(classes.length)} of a vocabulary` : classes }
   const { storedValues } = await import('../../data/disk/blocks.ts')

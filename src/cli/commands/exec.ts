@@ -5,17 +5,17 @@ import { ConfigError, TuttiError } from '../../errors.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { ScriptError } from '../terminal/failure.ts'
 
-/** `tutti exec script.ts`: a script of the user's, alone or as rank 0 of a job that mpirun or Slurm started. */
+/** `tutti exec script.ts` runs the user's script, alone or as rank 0 of a job that mpirun or Slurm started. */
 export const addExec: AddCommand = (program) => {
   program
     .command('exec')
-    .summary('run a script of yours, also under mpirun or Slurm')
+    .summary('run your script, also under mpirun or Slurm')
     .description(
-      'Runs a TypeScript or JavaScript file that imports tutti. Under mpirun or srun, rank 0 runs the script and all other ranks serve what ' +
-        'it trains, fits or compares with fabric "mpi"; the script runs once.',
+      'Runs a TypeScript or JavaScript file that imports tutti. Under mpirun or srun, only rank 0 runs the script. The other processes are ' +
+        'the workers of its runs on the fabric "mpi".',
     )
     .argument('<script>', 'a .ts or .js file')
-    .argument('[args...]', 'what the script finds in process.argv')
+    .argument('[args...]', 'arguments for the script, in process.argv')
     .passThroughOptions()
     .allowUnknownOption()
     .addHelpText(
@@ -31,13 +31,13 @@ export const addExec: AddCommand = (program) => {
           `exec: srun has not connected its ${tasks} tasks, so each would run the whole script — expected srun --mpi=pmix (or mpirun in its place; to run a script once for each task, start it with node)`,
         )
       }
-      // The other processes never see the script: they serve what it launches, and load rank modules from its folder only.
+      // The other processes never run the script. They execute the jobs that it launches, and load worker code only from its folder.
       if (startedByMpi()) await withResidentWorld(() => runScript(script), [new URL('.', pathToFileURL(resolve(script)))])
       else await runScript(script)
     })
 }
 
-/** What the script itself throws is said with its place in the user's file. */
+/** Adds the file and line to errors that the script itself throws. */
 async function runScript(script: string): Promise<void> {
   process.setSourceMapsEnabled(true)
   try {

@@ -39,7 +39,7 @@ describe('tutti export', () => {
     for (const { name, shape } of model.parameters) expect(tensors[name]).toEqual({ shape, values: values[name] })
   })
 
-  it('names them as PyTorch does', async () => {
+  it('uses the tensor names of PyTorch with --names hugging-face', async () => {
     const normed = nn.model('normed', { x: [4] }, ({ x }) => nn.dense(nn.layerNorm(x, { name: 'norm' }), 2, { name: 'fc' }))
     const own = Object.fromEntries(normed.parameters.map((spec) => [spec.name, new Float32Array(parameterLength(spec)).fill(0.5)]))
     const [source, target] = [join(home, 'normed.onnx'), join(home, 'normed.safetensors')]
@@ -58,7 +58,7 @@ describe('tutti export', () => {
     expect(importOnnx(await readFile(target)).values).toEqual(values)
   })
 
-  it('refuses a run without a model, a foreign file, a folder that is a file, its own source and names beside .onnx', async () => {
+  it('rejects a run without a model, an invalid file, an invalid folder, its own source, and --names for .onnx', async () => {
     await mkdir(join(home, 'unfinished'))
     await writeFile(join(home, 'foreign.onnx'), 'no model')
     const target = join(home, 'x.onnx')

@@ -15,19 +15,19 @@ interface ExportOptions {
 const formats = ['.onnx', '.safetensors'] as const
 type Format = (typeof formats)[number]
 
-/** `tutti export`: a trained network as ONNX (the inference model) or safetensors (the parameters alone). */
+/** `tutti export` saves a trained network as ONNX (the inference model) or safetensors (only the parameters). */
 export const addExport: AddCommand = (program, { output }) => {
   program
     .command('export')
-    .summary('a trained network as ONNX or safetensors')
+    .summary('save a network as ONNX or safetensors')
     .description(
-      'Writes the network of a finished run, or of an .onnx file, as .onnx (inference model, standard operators of opset 17, any number of ' +
-        'rows, runs anywhere) or .safetensors (parameters by name, readable by PyTorch). The ending of --output decides.',
+      'Saves the network of a finished run or of an .onnx file. The extension of --output selects the format: .onnx (standard operators of ' +
+        'opset 17, any batch size, for any ONNX runtime) or .safetensors (parameters by name, readable by PyTorch).',
     )
-    .argument('<from>', 'folder of a run, such as runs/2026-01-31-lenet-5, or an .onnx file')
+    .argument('<from>', 'a run folder, such as runs/2026-01-31-lenet-5, or an .onnx file')
     .requiredOption('-o, --output <file>', 'file to write: .onnx or .safetensors')
     .addOption(
-      new Option('--names <naming>', "names of safetensors: ours, or those of PyTorch's modules")
+      new Option('--names <naming>', "tensor names in safetensors: those of tutti, or those of PyTorch's modules")
         .choices(['tutti', 'hugging-face'])
         .default('tutti'),
     )
@@ -66,6 +66,6 @@ async function convert(source: string, format: Format, names: TensorNaming): Pro
   const { encodeSafetensors } = await import('../../train/checkpoint/safetensors.ts')
   const { namedTensors } = await import('../../nn/tensor-names.ts')
   const tensors = namedTensors(model, values, names) as Parameters<typeof encodeSafetensors>[0]
-  // PyTorch's loader asks for the format that the tensors came from: theirs are laid out as ours.
+  // PyTorch's loader requires the field `format`. Its tensors have the same layout as tutti's.
   return { bytes: encodeSafetensors(tensors, { format: 'pt', model: model.name }), parameters }
 }

@@ -19,7 +19,7 @@ afterEach(async () => {
 })
 
 describe('tutti import', () => {
-  it('writes a file of ours, frozen in part and with another head', async () => {
+  it('writes a trainable file with frozen parameters and a new last layer', async () => {
     const target = join(home, 'mine.onnx')
     const args = ['--freeze', 'stem.*', '--freeze', 'features.0.*', '--classes', '10']
     const { exitCode, stdout, stderr } = await tutti('import', golden('residual-20'), '-o', target, ...args)
@@ -37,7 +37,7 @@ describe('tutti import', () => {
     for (const name of frozen) expect(values[name]).toEqual(source.values[name])
   })
 
-  it('says what it wrote as JSON', async () => {
+  it('prints the result as JSON', async () => {
     const target = join(home, 'mlp.onnx')
     const { stdout } = await tutti('import', golden('mlp'), '-o', target, '--name', 'small', '--json')
     const parameters = 6 * 16 + 16 + 16 * 8 + 8 + 8 * 3 + 3
@@ -45,7 +45,7 @@ describe('tutti import', () => {
     expect(loadModel(target).model.name).toBe('small')
   })
 
-  it('refuses what cannot be, in one line', async () => {
+  it('rejects bad input in one line', async () => {
     const broken = join(home, 'broken.onnx')
     await writeFile(broken, 'no model')
     await copyFile(golden('mlp'), join(home, 'mlp.onnx'))

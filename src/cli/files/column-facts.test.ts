@@ -4,13 +4,13 @@ import { makeDataset } from '../../data/make-dataset.ts'
 import { sparseFeatures } from '../../data/sparse.ts'
 import { columnFacts, numbersAsClasses } from './column-facts.ts'
 
-test('the zeros of sparse rows count', () => {
+test('columnFacts counts the zeros of sparse rows', () => {
   const rows = { starts: Int32Array.of(0, 2, 3), columns: Int32Array.of(0, 1, 1), values: Float32Array.of(4, 1, 3) }
   const dataset = makeDataset({ name: 'rows', features: sparseFeatures(rows, 3, 'rows'), normalize: { scale: 1, shift: 0 } })
   expect(columnFacts(dataset).map(({ range }) => range!.join())).toEqual(['0,2,4', '1,2,3', '0,0,0'])
 })
 
-test('many numbers that are learned as classes are told, unless somebody has asked for that', () => {
+test('numbersAsClasses warns of many numeric classes, unless --task was given', () => {
   const rows = (classes: readonly string[]) =>
     fromArrays({
       features: new Float32Array(classes.length),

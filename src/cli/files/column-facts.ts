@@ -7,22 +7,22 @@ import { formatCount } from '../terminal/format.ts'
 import { formatTable } from '../terminal/table.ts'
 import { withTableFlags } from '../options/table-flags.ts'
 
-/** What a column of a table holds. */
+/** A summary of one column of a table. */
 export interface ColumnFacts {
   readonly name: string
-  /** `id`: it only tells rows apart, and is not learned. */
+  /** `words` are categories. An `id` column only identifies rows, so it is not a feature. */
   readonly kind: 'numbers' | 'words' | 'id' | 'target'
   readonly missing: number
   /** Smallest, mean and largest number. */
   readonly range?: readonly [least: number, mean: number, most: number]
-  /** How many different words there are, and the most frequent ones with their rows. */
+  /** The number of categories, and the most frequent ones with their row counts. */
   readonly words?: number
   readonly frequent?: readonly (readonly [word: string, rows: number])[]
 }
 
-/** Words that are shown of each column. */
+/** The number of categories that are shown per column. */
 const shownWords = 4
-/** Columns that are shown to people. */
+/** The maximum number of columns in the printed table. */
 const shownColumns = 60
 
 /** Columns of a table, the target last. */
@@ -80,14 +80,17 @@ function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFac
   return { words: codes.length, frequent: codes.slice(0, shownWords).map((code) => [words[code]!, counts[code]!]) }
 }
 
-/** What a reader assumed, with the flag of `tutti run` for the option that it names. Ids are said apart: see {@link leftOut}. */
+/** The assumptions of a reader, with flags instead of library options. {@link leftOut} reports ID columns separately. */
 export function assumptions({ assumed = [] }: Dataset): string[] {
   return assumed
     .filter(({ kind }) => kind !== 'id')
     .map(({ text }) => withTableFlags(text).replace(/: label names another, or 'none'$/, ' (--target names another)'))
 }
 
-/** What people find a column by: without a name in the file, by its number there, which `--target` takes, too. Programs call it `x0`, `x1`, … by its place. */
+/**
+ * Maps column names to those that the user knows. Without a header, the library's `x0`, `x1`, … become the column numbers of the file, as
+ * for `--target`.
+ */
 export function namesInFile({ featureNames, columnNumbers = [] }: Dataset): (name: string) => string {
   const numbered = new Map(featureNames ? [] : columnNumbers.map((number, at) => [`x${at}`, `column ${number}`]))
   return (name) => numbered.get(name) ?? name
@@ -95,15 +98,15 @@ export function namesInFile({ featureNames, columnNumbers = [] }: Dataset): (nam
 
 const manyRows = 100_000
 
-/** What is said of columns that are not learned, or undefined where there are none. */
+/** The note about ID columns that are not used as features. Undefined if there are none. */
 export function leftOut(names: readonly string[], dataset: Dataset): string | undefined {
   const ids = names.map(namesInFile(dataset))
   if (ids.length === 0) return undefined
   const advice = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
-  return `left out of learning, because ${ids.length === 1 ? 'it only tells' : 'they only tell'} the rows apart: ${ids.join(', ')}${advice}`
+  return `not used as ${ids.length === 1 ? 'a feature, because it only identifies' : 'features, because they only identify'} the rows: ${ids.join(', ')}${advice}`
 }
 
-/** The columns of a data set as a table for people. */
+/** Formats the columns of a dataset as a table. */
 export function formatColumns(columns: readonly ColumnFacts[], dataset: Dataset): string {
   const shown = columns.length > shownColumns ? [...columns.slice(0, shownColumns - 1), columns.at(-1)!] : columns
   const more = columns.length > shown.length ? `\n… and ${formatCount(columns.length - shown.length)} more columns (--json has all)` : ''
@@ -131,15 +134,15 @@ function cut(text: string): string {
   return plain.length > 30 ? `${plain.slice(0, 29)}…` : plain
 }
 
-/** More classes than this are told where they are numbers: they may be meant as such. */
+/** With more numeric classes than this, the user may have meant regression, and gets a note. */
 const mostExpected = 10
 
-/** Whether a class is called by a number. */
+/** Whether the name of a class is a number. */
 export function isNumber(name: string): boolean {
   return name !== '' && !Number.isNaN(Number(name))
 }
 
-/** Says that numbers of the target are learned as classes, where nobody has asked for that and they may be values. */
+/** Warns if many numbers in the target are treated as classes, unless `--task` was given. */
 export function numbersAsClasses(
   { features, classes = [], targetName = 'the target' }: Dataset,
   task: 'classes' | 'values' | undefined,

@@ -3,7 +3,7 @@ import { formatBytes, formatCount } from '../terminal/format.ts'
 import type { Output } from '../terminal/output.ts'
 import { createProgress } from '../terminal/progress.ts'
 
-/** Shows the phases of loading a data set (download, verify, read, generate) one after the other on one bar, while `load` runs. */
+/** Shows the phases of loading a dataset (download, verify, read, generate) on one bar while `load` runs. */
 export async function showLoading<T>(
   output: Output,
   name: string,

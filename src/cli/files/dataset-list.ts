@@ -1,9 +1,9 @@
 import { dirname } from 'node:path'
 
-/** `to fetch`: not here, but an address is known; `missing`: has to be put into a data folder. */
+/** `to fetch`: not installed, but can be downloaded. `missing`: the user must copy it into a data folder. */
 export type DatasetPlace = 'generated' | 'found' | 'to fetch' | 'missing'
 
-/** One data set of the registry and where it is. */
+/** A dataset of the registry, and its location. */
 export interface ListedDataset {
   readonly id: string
   readonly title: string
@@ -15,7 +15,7 @@ export interface ListedDataset {
   readonly folder?: string
 }
 
-/** Every data set with its place, as `tutti data list --json` prints it. */
+/** All datasets, as `tutti data list --json` prints them. */
 export async function listDatasets(): Promise<ListedDataset[]> {
   const { datasetIds, registry, whereIs } = await import('../../data/index.ts')
   return Promise.all(

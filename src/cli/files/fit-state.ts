@@ -7,7 +7,7 @@ import { replaceFile, writeFailure } from '../../records/replace-file.ts'
 /** The file in a run folder that lets `tutti fit --resume` continue. It is removed when the command has finished. */
 export const fitStateFile = 'fit.json'
 
-/** How far `tutti fit` has come. */
+/** The progress of an unfinished `tutti fit`. */
 export interface FitState<Flags> {
   readonly flags: Flags
   /** Present once the first model is saved: the seconds that it took, and the fingerprint of its rows. */
@@ -33,7 +33,7 @@ export function readFitState<Flags>(dir: string): FitState<Flags> {
   throw new CheckpointError(`resume: ${dir} cannot be resumed — expected the folder of an unfinished \`tutti fit\`, got ${got}`, { dir })
 }
 
-/** The options with which a fit writes to `dir`, and continues from the checkpoint there if it has one. */
+/** The options for a fit that writes to `dir`, and resumes from the checkpoint there if there is one. */
 export function continueIn(dir: string): { readonly out: string; readonly resume?: string; readonly overwrite?: boolean } {
   return existsSync(join(dir, 'checkpoint', 'latest.json')) ? { out: dir, resume: dir } : { out: dir, overwrite: true }
 }

@@ -6,14 +6,14 @@ import { readSummary } from '../../records/run-folder.ts'
 import { settingsFile } from './record-folder.ts'
 
 /**
- * The model file that an argument names: an .onnx file, or the one in the folder of a finished run.
- * @param command - Named in errors
- * @param names - What a folder is looked through for, in this order
- * @throws {ConfigError} when there is nothing; {@link DataError} when the folder holds no model.
+ * Finds the model file that an argument names: the file itself, or the model in a run folder.
+ * @param command - The start of error messages
+ * @param names - The file names to look for in a folder, in this order
+ * @throws {ConfigError} if the path does not exist; {@link DataError} if the folder contains no model
  */
 export async function findModelFile(command: string, from: string, names: readonly string[] = ['model.onnx']): Promise<string> {
   const found = await stat(from).catch(() => undefined)
-  if (found === undefined) throw new ConfigError(`${command}: there is no ${from} — expected the folder of a run or an .onnx file`)
+  if (found === undefined) throw new ConfigError(`${command}: ${from} does not exist — expected a run folder or an .onnx file`)
   if (found.isFile()) return resolve(from)
   for (const name of names) {
     const model = join(resolve(from), name)
@@ -26,22 +26,22 @@ export async function findModelFile(command: string, from: string, names: readon
     : existsSync(best)
       ? `the run has failed, but its best model is there: use ${best}`
       : readSummary(from)?.status === 'done'
-        ? 'this run kept none: tutti fit keeps what estimators learn'
+        ? 'this run saved no model; use tutti fit to save an estimator'
         : existsSync(join(from, settingsFile))
           ? `resume an unfinished run with tutti run --resume ${from}`
-          : 'this one was not finished: learn it once more'
+          : 'this run did not finish; run it again'
   throw new DataError(
     `${command}: ${from} holds no ${names.join(' or ')} — expected the folder of a run that has learned a model (${mend})`,
   )
 }
 
-/** @throws {ConfigError} when the file that a command would write is the one that it reads */
+/** @throws {ConfigError} if a command would overwrite the file that it reads */
 export function requireOtherFile(command: string, source: string, target: string): void {
   let written = resolve(target)
   try {
     written = realpathSync(written)
   } catch {
-    // It is not there yet.
+    // The target does not exist yet.
   }
   if (written === realpathSync(source))
     throw new ConfigError(`${command}: ${target} is the file that is read — expected another one for --output, got the same`)

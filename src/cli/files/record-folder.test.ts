@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { requireFreeRunFolder, settingsFile } from './record-folder.ts'
 
-it('a run that has not ended can go on where tutti run knows how it was started, and has saved something', () => {
+it('requireFreeRunFolder suggests --resume only for an unfinished run with settings and a checkpoint', () => {
   const dir = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   expect(() => requireFreeRunFolder(dir)).not.toThrow()
   writeFileSync(join(dir, 'config.json'), '{}')

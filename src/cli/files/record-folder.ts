@@ -4,30 +4,34 @@ import { ConfigError } from '../../errors.ts'
 import { readSummary } from '../../records/run-folder.ts'
 import { fitStateFile } from './fit-state.ts'
 
-/** What `tutti run` was asked for, beside the record: only such a run can go on. */
+/** The file in a run folder with the settings of `tutti run`. `--resume` needs it. */
 export const settingsFile = 'command.json'
 
 /**
- * That a run may write its record into a folder that was named.
- * @throws {ConfigError} where another run has left its record, whether it has ended or not
+ * Checks that a run may write to a folder.
+ * @throws {ConfigError} if the folder contains the record of another run, finished or not
  */
 export function requireFreeRunFolder(dir: string): void {
   if (!existsSync(join(dir, 'config.json'))) return
   const { status, steps } = readSummary(dir) ?? {}
-  // It failed before it had learned anything.
+  // A run that failed before its first step left nothing worth keeping.
   if (status === 'failed' && steps === 0) return
-  const what = status === 'done' ? 'a finished run' : 'a run that has not ended'
+  const what = status === 'done' ? 'a finished run' : 'an unfinished run'
   const canGoOn = status !== 'done' && existsSync(join(dir, settingsFile)) && existsSync(join(dir, 'checkpoint', 'latest.json'))
-  const goOn = canGoOn ? `tutti run --resume ${dir}, ` : existsSync(join(dir, fitStateFile)) ? `tutti fit --resume ${dir}, ` : ''
-  throw taken(`run: ${dir} is the record of ${what}`, `${goOn}another folder, or --force to write over it`)
+  const goOn = canGoOn
+    ? `resume it with tutti run --resume ${dir}, `
+    : existsSync(join(dir, fitStateFile))
+      ? `resume it with tutti fit --resume ${dir}, `
+      : ''
+  throw taken(`run: ${dir} contains ${what}`, `${goOn}choose another --out, or overwrite it with --force`)
 }
 
-/** As {@link requireFreeRunFolder}, of a comparison. */
+/** Like {@link requireFreeRunFolder}, for a comparison. */
 export function requireFreeComparisonFolder(dir: string): void {
   if (existsSync(join(dir, 'results.json')))
-    throw taken(`compare: ${dir} holds the report of a comparison`, 'another folder, or --force to write over it')
+    throw taken(`compare: ${dir} contains the report of a comparison`, 'choose another --out, or overwrite it with --force')
 }
 
 function taken(what: string, mend: string): ConfigError {
-  return new ConfigError(`${what} — expected a folder without one (${mend})`)
+  return new ConfigError(`${what} — expected a new folder (${mend})`)
 }

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { lockFolder } from '../../records/folder-lock.ts'
 
 /**
- * Removes the record of a run that was killed before it had finished a step, so that its folder is free.
- * @throws {ConfigError} if another run writes there
+ * Removes the record of a run that was killed before its first step, so that its folder is free.
+ * @throws {ConfigError} if another run is writing there
  */
 export function forgetUnbegunRun(dir: string): void {
   const config = join(dir, 'config.json')

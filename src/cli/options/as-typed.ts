@@ -6,8 +6,8 @@ import { runOptions } from './run-options.ts'
 const flags = new Set([...runOptions.map(({ name }) => name), ...otherFlags.keys()])
 
 /**
- * An error of the library in the spelling of the command line: `globalBatchSize` is typed `--global-batch-size`, and `localSteps` of a system
- * `--set local-steps=8`. Words in quotes, paths and code stay as they are.
+ * Replaces option names in a library error with flags: `globalBatchSize` becomes `--global-batch-size`, and the system option `localSteps`
+ * becomes `--set local-steps=8`. Quoted text, paths and code are not changed.
  */
 export function asTyped(thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError && thrown.isUsage)) return thrown

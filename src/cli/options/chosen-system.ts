@@ -8,15 +8,15 @@ import type { AnySystem } from '../../systems/define.ts'
 import type { Output } from '../terminal/output.ts'
 import { showLongWork } from '../terminal/progress.ts'
 
-/** @throws {ConfigError} for a workload that is no network; undefined is a table, which one learns */
+/** Undefined means `--data`, which always trains a network. @throws {ConfigError} if the workload is not a network */
 export function requirePlannable(workload: AnyWorkload | undefined): asserts workload is DeepWorkload | undefined {
   if (workload !== undefined && workload.kind !== 'deep')
     throw new ConfigError(
-      `plan: ${workload.id} is no network — expected the workload of one, such as lenet-5/mnist (others run with ${workload.defaultSystems[1]})`,
+      `plan: ${workload.id} is not a network — expected a workload such as lenet-5/mnist (run this one with ${workload.defaultSystems[1]})`,
     )
 }
 
-/** The system that `--system auto` stands for; says which it is, and why. */
+/** Chooses the system for `--system auto`, and prints the reason. */
 export async function chosenSystem(workload: AnyWorkload, options: WorkloadOptions, data: Dataset, output: Output): Promise<AnySystem> {
   requirePlannable(workload)
   const { chooseSystem } = await import('../../run/plan/choose-system.ts')
@@ -30,14 +30,14 @@ export async function chosenSystem(workload: AnyWorkload, options: WorkloadOptio
 
 type OnProgress = NonNullable<PlanOptions['onProgress']>
 
-/** Shows how far parts of steps are measured; says where that is worth little. */
+/** Shows the progress of the measurements, and warns if the machine is too busy for them. */
 export async function showMeasuring<T>(output: Output, work: (onProgress: OnProgress) => Promise<T>): Promise<T> {
   const { isBusy } = await import('../../runtime/choice/measured.ts')
   const busy = isBusy()
-  return showLongWork(output, { title: 'measuring this machine', unit: 'parts of steps' }, (onProgress) =>
+  return showLongWork(output, { title: 'measuring this machine', unit: 'operations' }, (onProgress) =>
     work((event) => {
       if (busy && event.done === 0 && !output.json)
-        output.note('the machine is busy with other work: what is measured now may be slower than it is, and is not kept')
+        output.note('the machine is busy with other work, so the measurements may be too slow, and are not cached')
       onProgress(event)
     }),
   )

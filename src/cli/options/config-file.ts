@@ -6,9 +6,9 @@ import { didYouMean } from '../../nearest-name.ts'
 import { camelCase } from '../terminal/parse.ts'
 
 /**
- * Options from a file: JSON, or a module (`.ts`, `.js`) whose default export is an object or a function that returns one. Keys are the
- * library's names; kebab-case is taken too. What the command line says wins.
- * @throws {ConfigError} CONFIG with file, and line and column where JSON is broken.
+ * Reads options from a JSON file, or from a module (`.ts`, `.js`) whose default export is an object or a function that returns one. Keys
+ * may be in camelCase or kebab-case.
+ * @throws {ConfigError} naming the file, and the position of a JSON syntax error
  */
 export async function loadConfigFile(file: string): Promise<Readonly<Record<string, unknown>>> {
   const value = extname(file) === '.json' ? await readJson(file) : await readModule(file)
@@ -18,7 +18,7 @@ export async function loadConfigFile(file: string): Promise<Readonly<Record<stri
   return Object.fromEntries(Object.entries(value).map(([key, entry]) => [camelCase(key), entry]))
 }
 
-/** Refuses names that nobody reads. @param where - `config: run.json` or `--set`. */
+/** Rejects unknown option names. @param where - The start of the error message, such as `config: run.json` or `--set` */
 export function requireKnownKeys(given: Iterable<string>, known: readonly string[], where: string): void {
   for (const key of given) {
     if (known.includes(key)) continue

@@ -8,8 +8,8 @@ import { ConfigError, DataError } from '../../errors.ts'
 const longestList = 160
 
 /**
- * The shell expands a pattern without quotes to many arguments. This turns the files after `--data` or `data show` into one pattern again.
- * @throws {ConfigError} if no short pattern stands for exactly these files
+ * The shell expands an unquoted pattern to many arguments. This turns the files after `--data` or `data show` into one pattern again.
+ * @throws {ConfigError} if no short pattern matches exactly these files
  */
 export function joinParts(args: readonly string[]): readonly string[] {
   const isShow = args[0] === 'data' && args[1] === 'show'

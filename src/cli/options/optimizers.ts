@@ -1,6 +1,6 @@
 import { optim } from '../../nn/optim.ts'
 
-/** Optimisers by the names that the command line has for them. */
+/** The optimisers, by their names on the command line. */
 export const optimizers = {
   sgd: optim.sgd,
   adam: optim.adam,

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import { parseHosts, parseSchedule } from './parse-experiment.ts'
 
-describe('hosts', () => {
-  it('are what the fabric takes', () => {
+describe('parseHosts', () => {
+  it('returns hosts in the format of the fabric', () => {
     expect(parseHosts('a, b:8,c:*')).toEqual(['a', 'b:8', 'c:*'])
   })
 
-  it.each(['a:0', 'a:b', 'a:8:9', ''])('refuses %j', (text) => {
+  it.each(['a:0', 'a:b', 'a:8:9', ''])('rejects %j', (text) => {
     expect(() => parseHosts(text)).toThrow(/expected/)
   })
 })
 
-describe('schedules', () => {
+describe('parseSchedule', () => {
   it.each([
     ['polynomial', { kind: 'polynomial', power: 1 }],
     ['polynomial:0.5', { kind: 'polynomial', power: 0.5 }],
@@ -21,7 +21,7 @@ describe('schedules', () => {
     expect(parseSchedule(text)).toEqual(spec)
   })
 
-  it('refuses others, saying what there is', () => {
+  it('rejects other text, and lists the schedules', () => {
     expect(() => parseSchedule('inverse-sqrt')).toThrow("polynomial[:POWER] or inverse-sqrt:STEPS, got 'inverse-sqrt'")
   })
 })

@@ -1,5 +1,5 @@
 /**
- * Values that describe an experiment rather than a number: networks, faults, schedules, partitions, hosts.
+ * Parsers for flags with their own notation: networks, faults, schedules, partitions and hosts.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -10,7 +10,7 @@ import { didYouMean } from '../../nearest-name.ts'
 import type { PartitionSpec } from '../../train/job/job.ts'
 import { parseBytes, parseInteger, parseList, parseNumber, parseOneOf } from '../terminal/parse.ts'
 
-/** Named networks: delay of a message one way, bytes a second each way and host. */
+/** Named networks. The latency is one-way, and the bandwidth is per host and direction. */
 export const networkProfiles = {
   lan: { latencyMs: 0.2, bandwidthBytesPerS: 125e6 },
   '10gbit': { latencyMs: 0.05, bandwidthBytesPerS: 1.25e9 },
@@ -31,7 +31,7 @@ export function parseNetwork(text: string): LinkShape {
   return { latencyMs: parseNumber(delay.slice(0, -2), { min: 0 }), bandwidthBytesPerS: parseBytes(bandwidth) }
 }
 
-/** A network as {@link parseNetwork} takes it. */
+/** Formats a network so that {@link parseNetwork} can read it. */
 export function networkText({ latencyMs = 0, bandwidthBytesPerS = Number.POSITIVE_INFINITY }: LinkShape): string {
   const named = Object.entries(networkProfiles).find(
     ([, profile]) => profile.latencyMs === latencyMs && profile.bandwidthBytesPerS === bandwidthBytesPerS,
@@ -77,7 +77,7 @@ export function parsePartition(text: string): PartitionSpec {
   throw new ConfigError(`expected shared, iid, contiguous, by-label, dirichlet:ALPHA or by-group:COLUMN, got '${text}'`)
 }
 
-/** Hosts as the fabric takes them: `a:8,b:8`, `a:*`. */
+/** Parses hosts such as `a:8,b:8` or `a:*`. */
 export function parseHosts(text: string): string[] {
   const hosts = parseList(text)
   checkHosts(hosts)

@@ -1,6 +1,6 @@
 /**
- * The options of `tutti run` and `tutti compare`, once: each row names the library's option, how its text is read and what it does. The
- * same rows read configuration files, so that a file and a flag can never mean different things.
+ * The flags of `tutti run`, `plan` and `compare`. Most take their help and parser from the declaration of the library option (see
+ * `flags-of.ts`). Configuration files are read with the same rows, so a key and its flag always mean the same.
  * @packageDocumentation
  */
 import { type Command, Option } from 'commander'
@@ -29,11 +29,11 @@ import {
 } from '../terminal/parse.ts'
 import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } from './parse-experiment.ts'
 
-/** One option. */
+/** One flag. */
 export interface RunOption {
-  /** Name in the library, in configuration files and (in kebab-case) on the command line. */
+  /** The key in configuration files. The flag is the same name in kebab-case. */
   readonly name: string
-  /** What stands for the value in the help; absent for switches. */
+  /** The placeholder for the value in the help. Absent for switches. */
   readonly value?: string
   readonly doc: string
   parse(text: string): unknown
@@ -43,17 +43,16 @@ export interface RunOption {
   readonly group: string
 }
 
-/** Values of options by their library name, as far as they were given: plain data. */
+/** The parsed values of the flags that were given, by name. They are plain data. */
 export type Settings = Readonly<Record<string, unknown>>
 
 const positive = (text: string): number => parseInteger(text, { min: 1 })
-/** @throws {ConfigError} for anything else */
 function parseClipping(text: string): number | 'none' {
   if (text === 'none') return text
   if (Number(text) > 0 && Number(text) < Number.POSITIVE_INFINITY) return Number(text)
   throw new ConfigError(`expected none or a number above 0, got '${text}'`)
 }
-/** @throws {ConfigError} for a number so small that its unit must have been forgotten */
+/** @throws {ConfigError} if the number is so small that the user must have forgotten its unit */
 function parseMemory(text: string): number {
   const bytes = parseBytes(text)
   if (bytes >= 100_000) return bytes
@@ -206,37 +205,37 @@ const training = ofTrain({
 
 type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
-/** What `tutti run` was told. */
+/** The settings of `tutti run`. */
 export type RunSettings = ValuesOf<typeof rows & typeof reading & typeof spreading & typeof budget & typeof training>
 
-/** What is told about training and ending, by `run` and `compare` alike. */
+/** The settings for training and stopping, which `run` and `compare` share. */
 export type TrainingSettings = ValuesOf<typeof budget & typeof training>
 
-/** Options that only networks have. */
+/** The names of the training flags. */
 export const trainingNames = Object.keys(training) as readonly (keyof typeof training)[]
 
-/** How work is spread, under the names of the library. */
+/** The flags for workers and fabric, as library options. */
 export const spreadOf = (settings: Settings) => inLibrary(spreading, settings)
-/** Options of training that the library has, under its names. */
+/** The training flags that are also library options. */
 export const trainingOf = (settings: Settings) => inLibrary(training, settings)
-/** What holds for all runs of a comparison, under the names of the library. */
+/** The flags that apply to all runs of a comparison, as library options. */
 export const limitsOf = (settings: Settings) => inLibrary(limits, settings)
 
 const tableOf = (group: string, entries: Readonly<Record<string, Omit<RunOption, 'name' | 'group'>>>): RunOption[] =>
   Object.entries(entries).map(([name, entry]) => ({ name, group, ...entry }))
 
-/** How a table of one's own is read, whichever command takes it. */
-export const readingOptions: readonly RunOption[] = tableOf('How a table is read:', reading)
+/** The flags for reading the user's table, in every command that reads one. */
+export const readingOptions: readonly RunOption[] = tableOf('Reading a table:', reading)
 
-/** What {@link readingOptions} were told. */
+/** The settings of {@link readingOptions}. */
 export type ReadingSettings = ValuesOf<typeof reading>
 
-/** @throws {ConfigError} naming those of some options that were given, because they say something of a file of one's own */
+/** Rejects flags that apply only to the user's own files. @throws {ConfigError} naming those that were given */
 export function refuseForListed(where: string, settings: Settings, options = readingOptions): void {
   const given = options.filter(({ name }) => settings[name] !== undefined).map(({ name }) => `--${kebabCase(name)}`)
   if (given.length === 0) return
   throw new ConfigError(
-    `${where}: ${given.join(', ')} ${given.length > 1 ? 'are' : 'is'} for files of yours — expected one, such as my.csv`,
+    `${where}: ${given.join(', ')} ${given.length > 1 ? 'apply' : 'applies'} only to your own files — expected a file, such as my.csv`,
   )
 }
 
@@ -244,12 +243,12 @@ export function refuseForListed(where: string, settings: Settings, options = rea
 export const runOptions: readonly RunOption[] = [
   ...tableOf('What to run:', rows),
   ...readingOptions,
-  ...tableOf('How to spread it:', spreading),
-  ...tableOf('When to end:', budget),
-  ...tableOf('Training of networks, over the recipe of the workload:', training),
+  ...tableOf('Workers and fabric:', spreading),
+  ...tableOf('When to stop:', budget),
+  ...tableOf('Training of networks (overrides the workload):', training),
 ]
 
-/** What `tutti plan` was told. */
+/** The settings of `tutti plan`. */
 export type PlanSettings = Pick<
   RunSettings,
   'workload' | 'rows' | 'workers' | 'fabric' | 'network' | 'globalBatchSize' | 'microBatches' | 'intraOpThreads' | 'driver' | 'backend'
@@ -262,7 +261,7 @@ export const planOptions: readonly RunOption[] = [
     rows: rows.rows,
   }),
   ...tableOf(
-    'What there is:',
+    'Workers and fabric:',
     ofTrain({
       workers: { default: 'the cores of this machine, at least 2' },
       network: {
@@ -272,7 +271,7 @@ export const planOptions: readonly RunOption[] = [
       fabric: { ...fabric, doc: `list only systems that run on this fabric: ${fabricNames.join(', ')}` },
     }),
   ),
-  ...tableOf('Training, over the recipe of the workload:', {
+  ...tableOf('Training (overrides the workload):', {
     globalBatchSize: training.globalBatchSize,
     microBatches: training.microBatches,
     intraOpThreads: training.intraOpThreads,
@@ -283,7 +282,7 @@ export const planOptions: readonly RunOption[] = [
 
 const ofCompare = flagsOf<CompareSpec>(compareSpec)
 
-/** Lists where `run` has one value. */
+/** These flags take lists, where `run` takes one value. */
 const compared = ofCompare({
   systems: { value: 'a,b', takes: 'ids from `tutti systems`, or your own files', parse: parseListOf(String) },
   workloads: { value: 'a,b', takes: 'ids from `tutti workloads`', default: 'a preset', parse: parseListOf(String) },
@@ -302,15 +301,15 @@ const limits = {
   mpirunArg: spreading.mpirunArg,
 }
 
-/** What `tutti compare` was told. */
+/** The settings of `tutti compare`. */
 export type CompareSettings = ValuesOf<typeof compared & typeof limits & typeof budget & typeof training & Pick<typeof rows, 'set'>>
 
 /** Options of `tutti compare`. */
 export const compareOptions: readonly RunOption[] = [
   ...tableOf('What to compare:', { ...compared, set: rows.set }),
-  ...tableOf('How to spread it:', limits),
-  ...tableOf('When to end:', budget),
-  ...tableOf('Training of networks, over the recipes of the workloads:', training),
+  ...tableOf('Workers and fabric:', limits),
+  ...tableOf('When to stop:', budget),
+  ...tableOf('Training of networks (overrides the workloads):', training),
 ]
 
 /** Adds the options to a command, under their headings. */
@@ -324,19 +323,19 @@ export function addOptions(command: Command, options: readonly RunOption[]): Com
   return command
 }
 
-/** Picks what commander parsed, under the names of the rows. */
+/** Picks the given options from the values that commander parsed. */
 export function settingsOf(parsed: Readonly<Record<string, unknown>>, options: readonly RunOption[]): Settings {
   return Object.fromEntries(options.flatMap(({ name }) => (parsed[name] === undefined ? [] : [[name, parsed[name]]])))
 }
 
 /**
- * One set of settings over another. `epochs` and `steps` are one question: an answer replaces the other's.
- * @throws {ConfigError} when `later` has both
+ * Merges two sets of settings; `later` wins. `epochs` and `steps` exclude each other, so either one in `later` removes the other.
+ * @throws {ConfigError} if `later` has both
  */
 export function settingsOver<T extends Settings>(earlier: T, later: T): T {
   const { epochs, steps } = later
   if (epochs !== undefined && steps !== undefined)
-    throw new ConfigError(`--epochs, --steps: a run ends by one of them — expected --epochs or --steps, got ${epochs} and ${steps}`)
+    throw new ConfigError(`--epochs, --steps: these flags exclude each other — expected --epochs or --steps, got ${epochs} and ${steps}`)
   const replaced = epochs !== undefined ? 'steps' : steps !== undefined ? 'epochs' : undefined
   return { ...Object.fromEntries(Object.entries(earlier).filter(([name]) => name !== replaced)), ...later } as T
 }
@@ -363,7 +362,7 @@ function readValue(option: RunOption, value: unknown, file: string): unknown {
   }
 }
 
-/** Values of a file are numbers, words and lists of them, written as on the command line. */
+/** Converts a value of a configuration file to the text that the flag would have. */
 function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(textOf).join(',')
   if (isRecord(value)) {

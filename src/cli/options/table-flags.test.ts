@@ -20,7 +20,7 @@ it.each([
   expect(withTableFlags(said)).toBe(typed)
 })
 
-it('leaves what is no error of ours alone', () => {
+it('withTableFlagsIn changes only usage errors of tutti', () => {
   const other = new RangeError('categorical: [0]')
   expect(withTableFlagsIn(other)).toBe(other)
   expect(withTableFlagsIn(new DataError('name it in categorical', { line: 3 }))).toMatchObject({

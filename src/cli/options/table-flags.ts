@@ -2,7 +2,7 @@ import { errorFromJSON, TuttiError } from '../../errors.ts'
 import { flagOf } from '../terminal/output.ts'
 
 /**
- * What a reader says of a table, with its options as they are typed: `numeric: ['price']` is `--numeric price`, `dates: 'day' or 'month'` is
+ * Replaces reader options in a message with flags: `numeric: ['price']` becomes `--numeric price`, and `dates: 'day' or 'month'` becomes
  * `--dates day or month`.
  */
 export function withTableFlags(text: string): string {
@@ -21,15 +21,15 @@ export function withTableFlags(text: string): string {
     .replaceAll(/(?<= )(categorical|missingValues)(?=[ ,]|$)/g, flagOf)
 }
 
-/** The same of an error of a reader. */
+/** Applies {@link withTableFlags} to the message of a reader's error. */
 export function withTableFlagsIn(thrown: unknown): unknown {
   if (!(thrown instanceof TuttiError && thrown.isUsage)) return thrown
   const { code, message, details } = thrown
   return Object.defineProperty(errorFromJSON({ code, message: withTableFlags(message), details }), 'cause', { value: thrown })
 }
 
-/** A name in a list with commas. */
+/** Quotes a name for a comma-separated list, if necessary. */
 const cell = (name: string): string => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name)
 
-/** A text as shells take it for one argument. */
+/** Quotes a text as one shell argument, if necessary. */
 const argument = (text: string): string => (/^[\p{L}\p{N}_.,:%+@/-]+$/u.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`)

@@ -1,11 +1,11 @@
 import type { AnySystem } from '../../systems/define.ts'
 
-/** Whether `--system` names a file of the user's rather than an id. */
+/** Whether `--system` is a file name instead of an id. */
 export function isSystemFile(text: string): boolean {
   return /\.[mc]?[jt]s$/.test(text) || text.startsWith('.') || text.startsWith('/')
 }
 
-/** The system that an id or a file of the user's names. @throws {ConfigError} when there is none */
+/** Finds a system by id, or loads it from the user's file. @throws {ConfigError} if there is none */
 export async function systemNamed(text: string): Promise<AnySystem> {
   if (isSystemFile(text)) return (await import('../../user-code/load-system.ts')).loadSystem(text)
   return (await import('../../systems/index.ts')).findSystem(text)

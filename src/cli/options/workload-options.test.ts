@@ -5,7 +5,7 @@ import { trainOverrides } from './workload-options.ts'
 
 const images = workloads['vgg-a-n/cifar10'] as DeepWorkload
 
-test('an optimiser comes with its usual options, and takes those that are given', () => {
+test('trainOverrides gives an optimiser its defaults, and applies the flags', () => {
   expect(trainOverrides({ optimizer: 'adamw', weightDecay: 0.1 }, images)?.optimizer).toMatchObject({
     kind: 'adam',
     decoupled: true,
@@ -19,11 +19,11 @@ test('an optimiser comes with its usual options, and takes those that are given'
   })
   expect(() => trainOverrides({ optimizer: 'lars' }, images)).toThrow(/lars has no usual rate — expected --learning-rate/)
   expect(() => trainOverrides({ optimizer: 'adamw', momentum: 0.5 }, images)).toThrow(/--momentum: adamw has no such option/)
-  // That of the recipe is meant as it stands there.
+  // Without a learning rate, the workload's optimiser of the same kind is used unchanged.
   expect(trainOverrides({ optimizer: 'sgd' }, images)?.optimizer).toEqual(images.recipe.optimizer)
 })
 
-test('none lets gradients be as long as they are, whatever the recipe says', () => {
+test('--grad-clip-norm none turns off the clipping of the workload', () => {
   expect(images.recipe.gradClipNorm).toBe(5)
   expect({ ...images.recipe, ...trainOverrides({ gradClipNorm: 'none' }, images) }.gradClipNorm).toBeUndefined()
   expect(trainOverrides({ gradClipNorm: 2 }, images)).toEqual({ gradClipNorm: 2 })

@@ -7,7 +7,7 @@ import { type OptimizerName, optimizers } from './optimizers.ts'
 import { flagOf } from '../terminal/output.ts'
 import { type RunSettings, spreadOf, type TrainingSettings, trainingNames, trainingOf } from './run-options.ts'
 
-/** Settings of `tutti run` → options of `runWorkload`. @throws {ConfigError} for an option that the workload does not have. */
+/** Converts the settings of `tutti run` to options of `runWorkload`. @throws {ConfigError} for a flag that the workload does not accept */
 export function workloadOptions(settings: RunSettings, workload: AnyWorkload): WorkloadOptions {
   const { seed, rows, set } = settings
   return {
@@ -22,7 +22,7 @@ export function workloadOptions(settings: RunSettings, workload: AnyWorkload): W
   }
 }
 
-/** When to end, or undefined for the recipe's budget. */
+/** When to stop. Undefined means the workload's default. */
 export function untilOf({ epochs, steps, until }: TrainingSettings, workload: AnyWorkload): WorkloadOptions['until'] {
   requireTaken(workload, { 'until.epochs': epochs, 'until.metric': until })
   if (until !== undefined && workload.kind !== 'statistic') {
@@ -35,7 +35,7 @@ export function untilOf({ epochs, steps, until }: TrainingSettings, workload: An
   return Object.keys(chosen).length === 0 ? undefined : chosen
 }
 
-/** Options of `train` over the recipe of a workload, or undefined when none was given. */
+/** The options of `train` that override the workload. Undefined if no training flag was given. */
 export function trainOverrides(settings: TrainingSettings, workload: AnyWorkload): WorkloadOptions['train'] {
   const given = present(Object.fromEntries(trainingNames.map((name) => [name, settings[name]])))
   if (Object.keys(given).length === 0) return undefined
@@ -53,16 +53,19 @@ export function trainOverrides(settings: TrainingSettings, workload: AnyWorkload
     schedule: warmup === undefined ? shape : schedule.warmup(warmup, base),
     earlyStopping: patience === undefined ? undefined : { patience },
   })
-  // Undefined, and there: it takes the place of that of the recipe.
+  // An explicit undefined overrides the clipping of the workload.
   return settings.gradClipNorm === 'none' ? { ...options, gradClipNorm: undefined } : options
 }
 
-/** An optimiser as the library makes it when it is told no more; where it has no usual rate and none is given, that of the recipe, if it is one of this kind. */
+/**
+ * An optimiser with its default options. sgd and lars have no default learning rate, so they need the flag, unless the workload uses the
+ * same optimiser.
+ */
 function usualOptimizer(name: OptimizerName, learningRate: number | undefined, ofRecipe: OptimizerSpec): OptimizerSpec {
   if (name !== 'sgd' && name !== 'lars') return optimizers[name]()
   if (learningRate === undefined && ofRecipe.kind === name) return ofRecipe
   if (learningRate === undefined)
-    throw new ConfigError(`--optimizer: ${name} has no usual rate — expected --learning-rate as well, such as 0.01`)
+    throw new ConfigError(`--optimizer: ${name} has no default learning rate — expected --learning-rate, such as 0.01`)
   return optimizers[name]({ learningRate })
 }
 
@@ -76,17 +79,20 @@ function changedOptimizer(
   return { ...optimizer, ...changes }
 }
 
-/** @param given - By the library's names. @throws {ConfigError} naming the flags of those that the workload does not have */
+/**
+ * @param given - The values by their library names
+ * @throws {ConfigError} naming the flags that the workload does not accept
+ */
 function requireTaken(workload: AnyWorkload, given: Readonly<Record<string, unknown>>): void {
   const foreign = Object.keys(given).filter((name) => given[name] !== undefined && !takes(workload, name))
   if (foreign.length === 0) return
-  const how = workload.kind === 'agent' ? 'is learned by acting' : 'is no network'
+  const how = workload.kind === 'agent' ? 'trains an agent' : 'is not a network'
   throw new ConfigError(
-    `${foreign.map(flagOf).join(', ')}: does not apply — ${workload.id} ${how}: --steps says how long, --set has the options of the system`,
+    `${foreign.map(flagOf).join(', ')}: does not apply — ${workload.id} ${how} (use --steps for its length, and --set for options of the system)`,
   )
 }
 
-/** An object without its undefined fields, as `exactOptionalPropertyTypes` wants it. */
+/** Removes the undefined fields of an object, as `exactOptionalPropertyTypes` requires. */
 export function present<T extends object>(values: T): { [K in keyof T]: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]: Exclude<T[K], undefined>

@@ -7,13 +7,13 @@ const learningCommands: ReadonlySet<string | undefined> = new Set(['run', 'fit',
 export interface GuardedOutput {
   write(text: string): void
   readonly isTTY: boolean
-  /** The exit code of a command that ended with `exitCode`: a result that could not be printed is a failure. */
+  /** Turns a successful `exitCode` into a failure if the result could not be printed. */
   exitCodeAfter(exitCode: number): number
 }
 
 /**
- * Writes to standard output and error until one of them is gone: its reader has seen enough (`| head`), its disk is full, or the terminal was closed. None of that may
- * end a command before it has saved what it learned.
+ * Handles errors of standard output and standard error: a closed pipe (`| head`), a full disk or a closed terminal. None of these may stop
+ * a command before it has saved its model.
  */
 export function guardOutput(command: string | undefined): GuardedOutput {
   const writeResult = process.stdout.write.bind(process.stdout)

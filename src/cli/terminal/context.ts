@@ -2,12 +2,12 @@ import type { Command } from 'commander'
 import type { Interrupts } from './interrupts.ts'
 import type { Output } from './output.ts'
 
-/** What every command is given besides its arguments. */
+/** The services that every command receives. */
 export interface CommandContext {
   readonly output: Output
-  /** Ctrl-C, for commands that would lose something. */
+  /** Handles Ctrl-C, for commands that have something to save. */
   interrupts(): Interrupts
-  /** The exit code of a command that ends without throwing; 0 unless this was called. */
+  /** Sets the exit code of a command that does not throw (default: 0). */
   endWith(exitCode: number): void
 }
 

@@ -1,10 +1,10 @@
 /**
- * How a command ends: one line for people, one exit code for scripts.
+ * Converts an error to one line for the user, and to an exit code for scripts.
  *
  *   0    done
- *   1    the run failed (a rank was lost, a native part broke, an internal error)
- *   2    wrong usage or bad input: the line says what, where and how to mend it
- *   130  interrupted; `tutti run --resume` continues a run
+ *   1    the run failed (a lost worker, a native error, an internal error)
+ *   2    wrong usage or bad input; the line explains how to fix it
+ *   130  interrupted; `tutti run --resume` resumes a run
  * @packageDocumentation
  */
 import { CommanderError } from 'commander'
@@ -13,24 +13,24 @@ import { AbortError, MemoryError, TuttiError } from '../../errors.ts'
 /** Exit codes of every command. */
 export const exitCodes = { done: 0, failed: 1, usage: 2, interrupted: 130 } as const
 
-/** What a script of the user's has thrown. */
+/** An error that the user's script threw. */
 export class ScriptError extends Error {}
 
-/** The exit code that belongs to something thrown. */
+/** The exit code for a thrown value. */
 export function exitCodeOf(thrown: unknown): number {
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.done : exitCodes.usage
   if (thrown instanceof AbortError || isAbort(thrown)) return exitCodes.interrupted
   return thrown instanceof TuttiError && thrown.isUsage ? exitCodes.usage : exitCodes.failed
 }
 
-/** What went wrong in one line without a stack. `TUTTI_DEBUG=1` adds the stack ({@link debugText}). */
+/** Describes an error in one line, without a stack. `TUTTI_DEBUG=1` adds the stack ({@link debugText}). */
 export function failureLine(thrown: unknown): string {
   if (thrown instanceof CommanderError) return oneLine(commanderMessage(thrown))
   if (thrown instanceof MemoryError) return oneLine(thrown.message.replaceAll(/\bthe option (memory|rows|fabric)\b/g, '--$1'))
   if (thrown instanceof TuttiError || thrown instanceof ScriptError) return oneLine(thrown.message)
   if (isAbort(thrown)) return 'interrupted'
   const { code, message } = thrown as { code?: unknown; message?: unknown }
-  // Errors of the operating system carry their cause and their file in the message; ours to blame are all others.
+  // Errors of the operating system name their cause and their file. Any other error is a bug in tutti.
   if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) return oneLine(String(message))
   return `internal error: ${oneLine(String(message ?? thrown))} (TUTTI_DEBUG=1 shows where)`
 }
@@ -43,7 +43,7 @@ export function debugText(thrown: unknown): string {
   return `${thrown.stack ?? thrown.message}${details}${cause}`
 }
 
-/** The same for `--json`. */
+/** Describes an error for `--json`. */
 export function failureJson(thrown: unknown): { error: { code: string; message: string; details?: unknown } } {
   if (thrown instanceof TuttiError) return { error: thrown.toJSON() }
   const code = thrown instanceof CommanderError ? 'USAGE' : isAbort(thrown) ? 'ABORT' : 'INTERNAL'
@@ -54,13 +54,13 @@ function isAbort(thrown: unknown): boolean {
   return thrown instanceof Error && thrown.name === 'AbortError'
 }
 
-/** Where commander only says that something is missing or unknown, this says who tells what there is. */
+/** commander's errors that only report something missing or unknown. They get a hint to use `--help`. */
 const askHelp = new Set(['missingArgument', 'missingMandatoryOptionValue', 'unknownCommand', 'unknownOption', 'excessArguments'])
 
 /** commander: `error: option '--workers <n>' argument 'x' is invalid. expected …, got 'x'` → `option --workers <n>: expected …, got 'x'`. */
 function commanderMessage(error: CommanderError): string {
   const isAsked = !error.message.includes('Did you mean') && askHelp.has(error.code.replace('commander.', ''))
-  const hint = isAsked ? ' (--help behind the command lists what it takes)' : ''
+  const hint = isAsked ? ' (add --help to the command to see its options)' : ''
   return `${error.message}${hint}`
     .replace(/^error: /, '')
     .replace(/ argument '[^']*' is invalid\. (expected )/, ': $1')

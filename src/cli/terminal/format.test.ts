@@ -15,7 +15,7 @@ describe('units', () => {
     [119.6, '2 min 00 s'],
     [3599.7, '1 h 00 min'],
     [7800, '2 h 10 min'],
-  ])('%d seconds are %s', (seconds, text) => {
+  ])('formatSeconds(%d) is %s', (seconds, text) => {
     expect(formatSeconds(seconds)).toBe(text)
   })
 
@@ -29,7 +29,7 @@ describe('units', () => {
     [999_999, '999,999'],
     [1_200_000, '1.20 M'],
     [2e9, '2.00 G'],
-  ])('%d things are %s', (count, text) => {
+  ])('formatCount(%d) is %s', (count, text) => {
     expect(formatCount(count)).toBe(text)
   })
 
@@ -61,7 +61,7 @@ describe('formatTable', () => {
     expect(text).toBe(['system    µs', '──────  ────', 'solo    1.50', 'bsp        –'].join('\n'))
   })
 
-  it('breaks the widest texts where there is no room', () => {
+  it('wraps the widest columns if the table is too wide', () => {
     const rows = [{ name: 'solo', title: 'one worker by itself' }]
     const columns = [
       { title: 'system', value: (row: (typeof rows)[0]) => row.name },
@@ -76,7 +76,7 @@ describe('formatTable', () => {
     expect(formatTable(rows, columns, 5).split('\n')[0]).toBe('system  what')
   })
 
-  it('hangs what does not fit into a line under its column', () => {
+  it('formatFacts wraps long texts with a hanging indent', () => {
     const words = Array.from({ length: 60 }, (_, i) => `word${i}`)
     const lines = formatFacts([
       ['a', words.join(' ')],

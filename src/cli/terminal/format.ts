@@ -20,7 +20,7 @@ export function formatSeconds(seconds: number): string {
   return `${Math.floor(whole / 3600)} h ${two(Math.floor((whole % 3600) / 60))} min`
 }
 
-/** Time on the train clock, which is made up on `virtual`: `3.10 s (simulated)`. */
+/** Formats training time, which is simulated on `virtual`: `3.10 s (simulated)`. */
 export function formatTrainTime(seconds: number, isSimulated = false): string {
   return `${formatSeconds(seconds)}${isSimulated ? ' (simulated)' : ''}`
 }
@@ -58,7 +58,7 @@ export function formatRatio(ratio: number): string {
   return ratio !== 0 && Math.abs(ratio) < 0.1 ? String(Number(ratio.toPrecision(2))) : ratio.toFixed(2)
 }
 
-/** Half the distance of the quartiles as a share of the median: `±4.2 %`, from 100 % on as a multiple, `±1.3x`. */
+/** Formats half the interquartile range, relative to the median: `±4.2 %`, or `±1.3x` from 100 % upwards. */
 export function formatSpread(share: number): string {
   return share < 1 ? `±${(share * 100).toFixed(1)} %` : `±${share.toFixed(share < 10 ? 1 : 0)}x`
 }

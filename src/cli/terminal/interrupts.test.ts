@@ -9,7 +9,7 @@ function outputTo(lines: string[]): Output {
 }
 
 describe('watchInterrupts', () => {
-  it('asks for a stop on the first signal and ends on the second', () => {
+  it('aborts on the first signal, and exits on the second', () => {
     const lines: string[] = []
     const codes: number[] = []
     const emitter = new EventEmitter()
@@ -25,7 +25,7 @@ describe('watchInterrupts', () => {
     expect(codes).toEqual([130])
   })
 
-  it('ends a command that has nothing to save and does not end by itself', async () => {
+  it('exits if a command has nothing to save and does not stop by itself', async () => {
     const lines: string[] = []
     const emitter = new EventEmitter()
     const ended = new Promise((resolve) => watchInterrupts(outputTo(lines), resolve, emitter).listen())
@@ -34,7 +34,7 @@ describe('watchInterrupts', () => {
     expect(lines.at(-1)).toBe('tutti: interrupted\n')
   })
 
-  it('leaves signals to the system before it listens and once it is closed', async () => {
+  it('installs no handlers before listen or after close', async () => {
     const emitter = new EventEmitter()
     const interrupts = watchInterrupts(outputTo([]), () => {}, emitter)
     expect(emitter.eventNames()).toEqual([])
@@ -46,7 +46,7 @@ describe('watchInterrupts', () => {
     expect(emitter.eventNames()).toEqual([])
   })
 
-  it('hears a signal that came while the thread was busy', async () => {
+  it('handles a signal that arrived while the thread was busy', async () => {
     const lines: string[] = []
     using interrupts = watchInterrupts(outputTo(lines), () => {}).listen()
     process.kill(process.pid, 'SIGINT')

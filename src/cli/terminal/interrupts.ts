@@ -3,25 +3,25 @@ import { exitCodes } from './failure.ts'
 import type { Output } from './output.ts'
 
 /**
- * Ctrl-C, SIGTERM and SIGHUP. They end the process at once, as the system does, whatever it is computing. Only a command that would lose something, or leave processes
- * behind, listens to them.
+ * Handles Ctrl-C, SIGTERM and SIGHUP. By default they end the process at once. A command listens to them only if it has something to save,
+ * or processes to stop.
  */
 export interface Interrupts {
   /** Aborted by the first interrupt after {@link listen}. */
   readonly signal: AbortSignal
   /**
-   * From now on the first interrupt only aborts `signal`. May be called again when there is more to save.
+   * After this call, the first interrupt only aborts `signal`. Call it again if there is more to save.
    * @param saving - What the command then saves, such as "a checkpoint". Without it, the process ends within a second
    */
   listen(saving?: string): this
-  /** Hears interrupts that came while this thread was busy. After that, an interrupt ends the process at once. Idempotent. */
+  /** Handles interrupts that arrived while this thread was busy. Later interrupts end the process at once. Idempotent. */
   close(): Promise<void>
   [Symbol.dispose](): void
 }
 
-/** A command that has nothing to save may take this long to end what it has started, in ms; `again` if its thread was busy until then. */
+/** The time that a command with nothing to save gets to stop its workers, in ms. It gets `again` more if its thread was busy. */
 const endingMs = { first: 700, again: 200 } as const
-/** A timer that is later than this had to wait for a busy thread, in ms. */
+/** If a timer is late by more than this, in ms, the thread was busy. */
 const busyMs = 50
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -62,13 +62,13 @@ export function watchInterrupts(output: Output, endNow: (exitCode: number) => vo
     signal: controller.signal,
     listen(what) {
       saving = what
-      // Listening anew would lose a signal that came while the thread was busy.
+      // Replacing the listener would lose a signal that arrived while the thread was busy.
       for (const signal of signals) if (!emitter.listeners(signal).includes(onSignal)) emitter.on(signal, onSignal)
       return this
     },
     async close() {
       clearTimeout(late)
-      // Signals are delivered between two turns of the event loop: without listeners by then, they would be lost.
+      // Signals are delivered between turns of the event loop, so the listeners must stay for two more turns.
       await setImmediate()
       await setImmediate()
       ignore()

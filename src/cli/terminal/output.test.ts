@@ -11,7 +11,7 @@ function printedBy(print: (output: Output) => void, isTTY: boolean): string {
 describe('Output', () => {
   const name = 'red\x1b[31m\x07\nnext'
 
-  it('shows control characters from files as blanks', () => {
+  it('replaces control characters from files with spaces', () => {
     expect(printedBy((output) => output.note(name), false)).toBe('red [31m \nnext\n')
     expect(printedBy((output) => output.result({}, () => name), false)).toBe('red [31m \nnext\n')
     expect(printedBy((output) => output.print(name), true)).toBe('red [31m \nnext\n')

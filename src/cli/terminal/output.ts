@@ -9,8 +9,8 @@ export interface TextSink {
 }
 
 /**
- * The only way to print. Results go to standard output, everything that is said on the way to standard error. With `json`, standard
- * output gets exactly one JSON document: {@link Output.result} writes it, {@link Output.print} is silent.
+ * All commands print through this class. Results go to standard output, and notes to standard error. With `json`, standard output gets
+ * exactly one JSON document: {@link Output.result} writes it, and {@link Output.print} does nothing.
  */
 export class Output {
   readonly stdout: TextSink
@@ -24,12 +24,12 @@ export class Output {
     this.json = json
   }
 
-  /** A line of the result. A terminal gets it without control characters, a file or another program as it is. */
+  /** Prints a line of the result. Control characters are removed for a terminal, but not for a file or a pipe. */
   print(text: string): void {
     if (!this.json) this.stdout.write(`${this.stdout.isTTY === true ? shownLines(text) : text}\n`)
   }
 
-  /** A line about what is going on; never part of the result. */
+  /** Prints a note on standard error. */
   note(text: string): void {
     this.stderr.write(`${shownLines(text)}\n`)
   }
@@ -47,10 +47,10 @@ export class Output {
   }
 }
 
-/** Names of columns and classes come from files: a terminal must show them, not obey them. */
+/** Names of columns and classes come from files, so they must not be able to send control codes to the terminal. */
 const shownLines = (text: string): string => text.split('\n').map(shownText).join('\n')
 
-/** JSON has neither infinities nor NaN nor typed arrays: the first become their names, the last plain arrays. */
+/** JSON has no infinities, NaN or typed arrays. Such numbers become strings, and typed arrays become plain arrays. */
 function replaceSpecial(_key: string, value: unknown): unknown {
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (ArrayBuffer.isView(value) && !(value instanceof DataView)) return Array.from(value as unknown as ArrayLike<number>)
@@ -65,7 +65,7 @@ export const otherFlags: ReadonlyMap<string, string> = new Map([
   ['earlyStopping', '--patience'],
 ])
 
-/** `--global-batch-size` of `globalBatchSize`, as messages name an option. */
+/** The flag of a library option, such as `--global-batch-size` for `globalBatchSize`. */
 export function flagOf(option: string): string {
   return otherFlags.get(option) ?? `--${kebabCase(option)}`
 }

@@ -21,7 +21,7 @@ describe('values of the command line', () => {
   it('reads numbers within their limits', () => {
     expect(parseInteger('8', { min: 1 })).toBe(8)
     expect(parseNumber('1e-3')).toBe(0.001)
-    expect(() => parseInteger('0', { min: 1 })).toThrow("expected a whole number of at least 1, got '0'")
+    expect(() => parseInteger('0', { min: 1 })).toThrow("expected an integer of at least 1, got '0'")
     expect(() => parseInteger('2.5')).toThrow(ConfigError)
     expect(() => parseInteger('')).toThrow(ConfigError)
     expect(() => parseNumber('2', { min: 0, max: 1 })).toThrow("expected a number from 0 to 1, got '2'")
@@ -50,12 +50,12 @@ describe('values of the command line', () => {
     expect(parseBytes(text)).toBe(expected)
   })
 
-  it.each(['', 'k', '-1k', '0', '1kk', '10q'])('refuses the count %j', (text) => {
+  it.each(['', 'k', '-1k', '0', '1kk', '10q'])('rejects the count %j', (text) => {
     expect(() => parseSize(text)).toThrow(ConfigError)
   })
 
-  it('says of what is too large how large it may be', () => {
-    expect(() => parseInteger('99999999999999999999', { min: 1 })).toThrow('expected a whole number of at most 9007199254740991, got')
+  it('names the limit for a value that is too large', () => {
+    expect(() => parseInteger('99999999999999999999', { min: 1 })).toThrow('expected an integer of at most 9007199254740991, got')
     expect(() => parseSize('99999999G')).toThrow("expected a count of at most 9000000G, got '99999999G'")
   })
 
@@ -74,7 +74,7 @@ describe('values of the command line', () => {
     expect(() => parseOneOf(['threads', 'mpi'])('tcp')).toThrow("expected threads | mpi, got 'tcp'")
   })
 
-  it('turns names back and forth without loss', () => {
+  it('converts between camelCase and kebab-case without loss', () => {
     const name = fc.stringMatching(/^[a-z]+([A-Z][a-z]*)*$/)
     fc.assert(
       fc.property(name, (camel) => {

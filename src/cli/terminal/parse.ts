@@ -1,6 +1,6 @@
 /**
- * Text of the command line → values of the library. Every parser throws {@link ConfigError} with `expected …, got …`; commander's
- * options use them through {@link argument}, configuration files and `--set` directly.
+ * Parsers for the values of flags. Each throws a {@link ConfigError} with `expected …, got …`. commander calls them through
+ * {@link argument}; configuration files and `--set` call them directly.
  * @packageDocumentation
  */
 import { InvalidArgumentError } from 'commander'
@@ -15,11 +15,11 @@ export interface NumberLimits {
   readonly below?: number
 }
 
-/** A whole number; `1_000` and `1,000` are not taken, `10k` is {@link parseSize}'s. */
+/** An integer without separators such as `1,000`. For `10k`, use {@link parseSize}. */
 export function parseInteger(text: string, limits: NumberLimits = {}): number {
   const value = /^[+-]?\d+$/.test(text.trim()) ? Number(text) : Number.NaN
-  if (value > Number.MAX_SAFE_INTEGER) fail(`a whole number of at most ${limits.max ?? Number.MAX_SAFE_INTEGER}`, text)
-  if (!Number.isSafeInteger(value) || !within(value, limits)) fail(`a whole number${describeLimits(limits)}`, text)
+  if (value > Number.MAX_SAFE_INTEGER) fail(`an integer of at most ${limits.max ?? Number.MAX_SAFE_INTEGER}`, text)
+  if (!Number.isSafeInteger(value) || !within(value, limits)) fail(`an integer${describeLimits(limits)}`, text)
   return value
 }
 
@@ -50,7 +50,7 @@ export function parseListOf<T>(parse: (part: string) => T): (text: string) => T[
   return (text) => parseList(text).map(parse)
 }
 
-/** Names as the cells of a CSV line: quotes keep a comma that is part of one. */
+/** A list of names in CSV notation, so that a quoted name may contain a comma. */
 export function parseCells(text: string): string[] {
   const cells = Array.from(text.matchAll(/"((?:[^"]|"")+)"|[^\s,][^,]*/g), ([all, quoted]) => quoted?.replaceAll('""', '"') ?? all.trim())
   return cells.length > 0 ? cells : fail('names separated by commas, such as a,b', text)
@@ -78,7 +78,9 @@ export function parseUntil(text: string): { metric: string; value: number } {
   return { metric: camelCase(metric), value: parseNumber(value) }
 }
 
-/** `key=value` of `--set`: the key in kebab-case or camelCase, the value as JSON where it is JSON and as text elsewhere. */
+/**
+ * `key=value` of `--set`. The key may be in kebab-case or camelCase. The value is parsed as JSON if possible, and is a string otherwise.
+ */
 export function parseSetting(text: string): [key: string, value: unknown] {
   const [key, value] = splitPair(text, 'key=value, such as local-steps=8')
   try {
@@ -98,7 +100,7 @@ export function kebabCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
-/** One of a closed set of words. */
+/** One of the given strings. */
 export function parseOneOf<const T extends string>(words: readonly T[]): (text: string) => T {
   return (text) => words.find((word) => word === text) ?? fail(words.join(' | '), text)
 }

@@ -22,7 +22,7 @@ describe('progress without a terminal', () => {
     expect(lines.at(-1)).toContain('100 % (1,000 of 1,000 steps)')
   })
 
-  it('says nothing when the whole takes a moment', () => {
+  it('prints nothing for very short work', () => {
     const { lines, output } = collect(false)
     let clock = 0
     const progress = createProgress(output, { title: 'read', total: 100, unit: 'rows', now: () => clock })
@@ -33,7 +33,7 @@ describe('progress without a terminal', () => {
     expect(lines).toEqual([])
   })
 
-  it('says how far it is when the end is unknown', () => {
+  it('prints the count if the total is unknown', () => {
     const { lines, output } = collect(false)
     let clock = 0
     const progress = createProgress(output, { title: 'fetch', total: 0, unit: 'bytes', now: () => clock })
@@ -43,7 +43,7 @@ describe('progress without a terminal', () => {
     expect(lines).toEqual(['fetch: 2,000 bytes after 11.0 s\n'])
   })
 
-  it('is silent beside --json', () => {
+  it('prints nothing with --json', () => {
     const { lines, output } = collect(false, true)
     const progress = createProgress(output, { title: 'train', total: 1, unit: 'steps' })
     progress.update(1)
@@ -54,7 +54,7 @@ describe('progress without a terminal', () => {
 })
 
 describe('progress on a terminal', () => {
-  it('draws a bar with its state, prints notes on lines of their own, and ends once', () => {
+  it('draws a bar, prints notes on separate lines, and ends once', () => {
     const { lines, output } = collect(true)
     const progress = createProgress(output, { title: 'train', total: 10, unit: 'steps' })
     progress.update(5, 'loss 0.5')
@@ -66,7 +66,7 @@ describe('progress on a terminal', () => {
     expect(text).toContain('train')
     expect(text).toContain('epoch 1: 97.1 %\n')
     expect(text).toContain('loss 0.2')
-    // Going back to where the bar began would write over the notes.
+    // Restoring the cursor to the start of the bar would overwrite the notes.
     for (const place of ['\x1b7', '\x1b8']) expect(text).not.toContain(place)
     expect(text.match(/10\/10 steps/g)?.length).toBeGreaterThanOrEqual(1)
   })

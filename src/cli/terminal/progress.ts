@@ -2,13 +2,13 @@ import cliProgress from 'cli-progress'
 import { formatCount, formatSeconds } from './format.ts'
 import type { Output, TextSink } from './output.ts'
 
-/** How far something has come. Every method may be called at any rate; what is shown is throttled. */
+/** A progress display. Its output is throttled, so its methods may be called at any rate. */
 export interface Progress {
-  /** `done` of `total` units; `text` is what else is worth seeing (loss, metric). A new total replaces the earlier one. */
+  /** Shows `done` of `total` units, with an optional `text` such as the loss. A new total replaces the earlier one. */
   update(done: number, text?: string, total?: number): void
   /** Prints a line above the bar. */
   note(line: string): void
-  /** Ends it; the last state stays visible. Idempotent. */
+  /** Ends the display, and leaves its last state visible. Idempotent. */
   close(): void
   [Symbol.dispose](): void
 }
@@ -16,23 +16,23 @@ export interface Progress {
 /** Options of {@link createProgress}. */
 export interface ProgressOptions {
   readonly title: string
-  /** Units to do; 0 while unknown, Infinity where nobody can know. */
+  /** The number of units: 0 if it is not known yet, Infinity if there is no limit. */
   readonly total: number
-  /** What is counted: `steps`, `bytes`, `runs`. */
+  /** The name of the unit, such as `steps`, `bytes` or `runs`. */
   readonly unit: string
-  /** What lines say of the time, for what has a clock of its own (default: since the start). */
+  /** Formats the elapsed time, for work with its own clock (default: the time since the start). */
   readonly elapsed?: () => string
   /** Clock in ms, for tests. Default `performance.now`. */
   readonly now?: () => number
 }
 
-/** A bar on a terminal; elsewhere a line every tenth of the way, at most one in {@link linePauseMs}; nothing at all beside `--json`. */
+/** On a terminal, shows a bar. Otherwise prints a line after every tenth, at most one per {@link linePauseMs}, or nothing with `--json`. */
 export function createProgress(output: Output, options: ProgressOptions): Progress {
   if (output.stderr.isTTY === true) return new BarProgress(output, options)
   return output.json ? silent : new LineProgress(output, options)
 }
 
-/** Shows how far `work` is once it has taken a second: what takes a moment needs no bar. */
+/** Shows the progress of `work`, but only if it takes more than a second. */
 export async function showLongWork<T>(
   output: Output,
   options: Pick<ProgressOptions, 'title' | 'unit'>,
@@ -51,14 +51,14 @@ export async function showLongWork<T>(
   }
 }
 
-/** Shortest time between two lines where there is no terminal. */
+/** The minimum time between two lines without a terminal, in ms. */
 export const linePauseMs = 2_000
 
 class BarProgress implements Progress {
   readonly #bar: cliProgress.SingleBar
   readonly #output: Output
   readonly #now: () => number
-  /** What was done when it first said so: by an earlier run, or while things were set up. */
+  /** The first update. The rate is measured from here, because earlier units belong to a previous run or to the setup. */
   #first: { readonly done: number; readonly ms: number } | undefined
   #closed = false
 
@@ -117,8 +117,8 @@ class BarProgress implements Progress {
 }
 
 /**
- * A bar goes back to where it began when it ends: what was noted meanwhile stands there. Without the two signs for that it ends where it
- * is.
+ * When a bar ends, it restores the cursor to where it began, which would overwrite the notes. So this drops the codes that save and restore
+ * the cursor.
  */
 function withoutPlaces(sink: TextSink): NodeJS.WritableStream {
   const write = (text: string): unknown => text === '\x1b7' || text === '\x1b8' || sink.write(text)
@@ -148,7 +148,7 @@ class LineProgress implements Progress {
     const now = this.#now()
     const tenth = total > 0 ? Math.floor((10 * done) / total) : 0
     const isDue = total > 0 ? tenth > this.#shownTenth : now - this.#shownMs >= 5 * linePauseMs
-    // The end is worth a line only where the beginning was: what takes a moment is not reported at all.
+    // The last line is printed only after an earlier one, so that very short work prints nothing.
     const isEnd = total > 0 && done >= total && this.#shownMs > this.#startedMs
     if (!isDue || (now - this.#shownMs < linePauseMs && !isEnd)) return
     this.#shownTenth = tenth

@@ -3,20 +3,20 @@ export interface Column<Row> {
   readonly title: string
   /** Text of the cell; undefined is shown as `–`. */
   readonly value: (row: Row) => string | undefined
-  /** Text that takes the place of this cell and of all after it. */
+  /** Text that replaces this cell and all following cells. */
   readonly rest?: (row: Row) => string | undefined
-  /** Numbers are easier to compare with their ends in line. Default left. */
+  /** Use `right` for numbers (default: `left`). */
   readonly align?: 'left' | 'right'
 }
 
-/** Columns of the terminal; without one, lines may have any length. */
+/** The width of the terminal. Infinite if there is none. */
 function terminalWidth(): number {
   return process.stdout.isTTY ? process.stdout.columns || Number.POSITIVE_INFINITY : Number.POSITIVE_INFINITY
 }
 
 /**
- * A plain-text table: head, rule, one line a row, two blanks between columns, no trailing blanks. Where that is too wide, the widest texts are broken.
- * @param most - Columns that there is room for (default: those of the terminal)
+ * Formats a plain-text table with a header, a rule and two spaces between columns. If it is too wide, the widest columns are wrapped.
+ * @param most - The maximum width, in characters (default: the width of the terminal)
  */
 export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], most = terminalWidth()): string {
   const ends = rows.map((row) => columns.findIndex((column) => column.rest?.(row) !== undefined))
@@ -37,7 +37,7 @@ export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<
   return [head, rule, ...lines].join('\n')
 }
 
-/** Widths of columns with these texts: what is too much is taken from the widest, as long as its words stay whole. */
+/** Computes the column widths. Shrinks the widest columns until the table fits, but never splits a word. */
 function narrowed(texts: readonly (readonly string[])[], most: number): number[] {
   const widths = texts.map((column) => Math.max(...column.map(width)))
   const least = texts.map((column) => Math.max(...column.flatMap((text) => text.split(/\s+/).map(width))))
@@ -60,10 +60,10 @@ export function formatFacts(facts: readonly (readonly [title: string, text: stri
     .join('\n')
 }
 
-/** Widest line of running text. */
+/** The maximum width of running text. */
 const lineWidth = 110
 
-/** Breaks running text at blanks. A word longer than a line stays whole. */
+/** Wraps text at spaces. A word that is longer than a line is not split. */
 export function wrapText(text: string, columns = Math.min(lineWidth, terminalWidth())): string {
   const lines: string[] = []
   for (const word of text.split(/\s+/)) {

@@ -1,6 +1,6 @@
 /**
- * The entry of a process that measures the claims of one system: `node claims-process.js SYSTEM`. Planning and simulating keep a thread busy for seconds, and a busy
- * thread hears no Ctrl-C, so the command itself only waits and prints.
+ * A process that measures the claims of one system: `node claims-process.js SYSTEM`. Planning and simulating block a thread for seconds,
+ * and a blocked thread cannot handle Ctrl-C. So the command runs them here, and itself only waits and prints.
  * @packageDocumentation
  */
 import { measureClaims } from '../../../claims/claims.ts'
@@ -11,7 +11,7 @@ import { systemNamed } from '../../options/user-system.ts'
 
 const say = (message: FromClaims): Promise<void> => new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()))
 
-// Ctrl-C reaches every process of the terminal. The command decides, and then disconnects.
+// Ctrl-C reaches every process of the terminal. The command handles it, and stops this process by disconnecting.
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
 process.on('disconnect', () => exitNow(1))
 try {

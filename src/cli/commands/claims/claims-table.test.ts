@@ -22,7 +22,7 @@ const found = (system: string, measured: string): MeasuredClaim => ({
   seconds: 1,
 })
 
-it('replaces the rows of what is measured again, and keeps all others', () => {
+it('ClaimsTable replaces the rows of a system that is measured again, and keeps all others', () => {
   const file = join(home, 'claims.md')
   const first = new ClaimsTable(file)
   first.write('natc', [found('natc', '1 byte'), found('natc', '2 bytes')])
@@ -35,7 +35,7 @@ it('replaces the rows of what is measured again, and keeps all others', () => {
   ])
 })
 
-it('leaves a file alone that is no such table', () => {
+it('ClaimsTable rejects a file that is not a table of claims', () => {
   const file = join(home, 'notes.md')
   writeFileSync(file, '# Notes\n')
   expect(() => new ClaimsTable(file)).toThrow(/notes.md is something else — expected a table that --out wrote/)

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import type { MeasuredClaim } from '../../../claims/claims.ts'
 import { ConfigError } from '../../../errors.ts'
 
-/** How a claim came out, in one or two words. */
+/** The label of each outcome. */
 export const outcomes: Readonly<Record<MeasuredClaim['outcome'], string>> = {
   holds: 'holds',
   fails: 'FAILS',
@@ -16,12 +16,12 @@ const note = 'Written by `tutti claims --out FILE`; do not edit.'
 const titles = '| system | claim | measured | expected | on | outcome |'
 const firstCell = /^\| ([^ |]+) \|/
 
-/** A Markdown table of claims in a file. Systems that are measured again get new rows, those of all others stay. */
+/** A file with a Markdown table of claims. Writing a system replaces its rows, and keeps those of all others. */
 export class ClaimsTable {
   readonly #file: string
   readonly #rows = new Map<string, readonly string[]>()
 
-  /** @throws {ConfigError} when the file is there and holds something else */
+  /** @throws {ConfigError} if the file exists and contains something else */
   constructor(file: string) {
     this.#file = file
     if (!existsSync(file)) return
@@ -43,7 +43,7 @@ export class ClaimsTable {
       '',
       note,
       '',
-      'What the papers claim, measured here at a small scale.',
+      'The claims of the papers, measured here at a small scale.',
       '',
       titles,
       '| --- | --- | --- | --- | --- | --- |',

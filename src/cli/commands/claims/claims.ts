@@ -12,23 +12,23 @@ interface ClaimsOptions {
   readonly out?: string
 }
 
-/** `tutti claims [id …]`: what papers claim, measured here. */
+/** `tutti claims [id …]` checks the claims of the papers on this machine. */
 export const addClaims: AddCommand = (program, { output, interrupts, endWith }) => {
   program
     .command('claims')
-    .summary('what the papers claim, measured on this machine')
+    .summary('check the claims of the papers')
     .description(
-      'Measures the claims of a system’s paper, scaled to this machine: what was claimed, the baseline, what was measured and on what, and whether it ' +
-        'holds. Without an id, of every system: that takes about half an hour. Ctrl-C ends it at once; what was found by then is printed.',
+      'Checks the claims of a system’s paper at the scale of this machine. Prints each claim, its baseline, the measurement and whether it ' +
+        'holds. Without an id, checks every system, which takes about half an hour. Ctrl-C stops at once and prints the results so far.',
     )
-    .argument('[id...]', 'systems, such as natc, or files of your own')
-    .option('--out <file>', 'also write a Markdown table; what it holds of other systems stays')
+    .argument('[id...]', 'ids such as natc, or your own files')
+    .option('--out <file>', 'also write a Markdown table; existing rows of other systems are kept')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti claims gpipe\n  tutti claims natc detsgrad --json\n  tutti claims --out claims.md')
     .action(async (ids: readonly string[], { out }: ClaimsOptions) => {
       const chosen = await systemsOf(ids)
       const table = out === undefined ? undefined : new ClaimsTable(out)
-      using stop = interrupts().listen('what was found so far')
+      using stop = interrupts().listen('the results so far')
       const started = performance.now()
       const total = chosen.reduce((sum, { claims }) => sum + claims.length, 0)
       const all: MeasuredClaim[] = []
@@ -59,7 +59,7 @@ async function systemsOf(ids: readonly string[]): Promise<readonly AnySystem[]> 
   return Promise.all(ids.map(systemNamed))
 }
 
-/** `12 hold, 1 fail (hvd), 3 quoted`. */
+/** Counts the outcomes: `12 hold, 1 fail (hvd), 3 quoted`. */
 function summaryOf(claims: readonly MeasuredClaim[]): string {
   const words = { holds: 'hold', fails: 'fail', quoted: 'quoted', missing: 'not measured', broken: 'broken' }
   const parts = Object.entries(words).flatMap(([outcome, word]) => {

@@ -3,18 +3,18 @@ import { on, once } from 'node:events'
 import type { MeasuredClaim } from '../../../claims/claims.ts'
 import { type ErrorJSON, errorFromJSON, RankFailedError } from '../../../errors.ts'
 
-/** From the process that measures. */
+/** A message from the process that measures. */
 export type FromClaims =
   | { readonly type: 'trial'; readonly what: string }
   | { readonly type: 'claim'; readonly claim: MeasuredClaim }
   | { readonly type: 'end'; readonly error?: ErrorJSON }
 
-/** The process may take this long to end what it has started, in ms. */
+/** The time that the process gets to stop its workers, in ms. */
 const endingMs = 500
 
 /**
  * Measures the claims of a system in another process, one after another.
- * @param system - id or file, as typed
+ * @param system - An id or a file, as on the command line
  * @throws {AbortError} as soon as `signal` is aborted
  */
 export async function* measuredClaims(
@@ -24,7 +24,7 @@ export async function* measuredClaims(
   signal.throwIfAborted()
   const child = fork(new URL('./claims-process.js', import.meta.url), [system], {
     execArgv: [],
-    // Measured numbers need not be finite, which JSON cannot say.
+    // JSON cannot represent NaN and infinities, which measurements may contain.
     serialization: 'advanced',
     stdio: ['ignore', 2, 2, 'ipc'],
   })
@@ -41,7 +41,7 @@ export async function* measuredClaims(
   }
 }
 
-/** Ends the process with all that it has started: it does that itself, unless its thread is busy. */
+/** Asks the process to stop its workers and exit. Kills it if it is too busy to do so. */
 async function end(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null || child.pid === undefined) return
   const ended = once(child, 'exit')

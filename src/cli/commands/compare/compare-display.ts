@@ -6,14 +6,14 @@ import { formatMetric, formatTrainTime } from '../../terminal/format.ts'
 import type { Output } from '../../terminal/output.ts'
 import { createProgress, type Progress } from '../../terminal/progress.ts'
 
-/** Shows a comparison while it goes on: a bar for the run at work, a line for every run that has ended. */
+/** Shows the progress of a comparison: a bar for the current run, and a line for each finished run. */
 export class CompareDisplay implements Disposable {
   readonly #output: Output
   readonly #scoreOf: (one: CompareCase) => string
   #progress: Progress | undefined
   #seconds = 0
 
-  /** @param scoreOf - what the learning steps of a case report (default: a loss). */
+  /** @param scoreOf - The name of the value that the steps of a case report (default: `loss`) */
   constructor(output: Output, scoreOf: (one: CompareCase) => string = () => 'loss') {
     this.#output = output
     this.#scoreOf = scoreOf
@@ -67,7 +67,7 @@ export class CompareDisplay implements Disposable {
   }
 }
 
-/** `lenet-5/mnist · bsp · mpi ×2 · 10,000 rows`, and that a worker is lost on purpose. */
+/** For example, `lenet-5/mnist · bsp · mpi ×2 · 10,000 rows`. Mentions injected faults, too. */
 export function caseTitle({ workload, system, fabric, workers, rows, faults }: CompareCase): string {
   const spread = workers === 1 ? 'solo' : `${fabric} ×${workers}`
   const size = rows === undefined ? '' : ` · ${rows.toLocaleString('en-US')} rows`
@@ -81,7 +81,7 @@ function endText(record: RunRecord): string {
   const loss = rankLoss(record)
   if (loss?.injected) {
     const who = `rank ${loss.ranks.join(', ')} was lost`
-    if (loss.level === 3) return `${who} and the run went on to its end`
+    if (loss.level === 3) return `${who} and the run continued to its end`
     return `${who} at step ${loss.step}; ${loss.level === 2 ? 'resumable' : 'not resumable'}`
   }
   if (summary.status === 'failed') return `failed: ${summary.error?.message ?? 'no reason given'}`

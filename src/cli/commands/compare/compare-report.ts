@@ -11,17 +11,17 @@ interface TableRow {
   readonly rows: number
   readonly metric: string
   readonly cell: ResultsDocument['cases'][number]['cells'][number]
-  /** Words instead of figures: a run that was made to lose a worker is not compared. */
+  /** Text that replaces the figures of a run with an injected fault, because such a run is not compared. */
   readonly loss?: string
 }
 
-/** Where the report is. */
+/** The files of the report. */
 export interface ReportPaths {
   readonly reportPath: string
   readonly resultsPath: string
 }
 
-/** The final table, the verdicts over all cases, what was left out, and where the report is. */
+/** Formats the table of results, the overall verdicts, the skipped runs and the paths of the report. */
 export function formatComparison(results: ResultsDocument, paths: ReportPaths, skipped: readonly Skipped[] = []): string {
   const runs = new Map(results.rows.map((row) => [row.id, row]))
   const rows = results.cases.flatMap(({ workload, rows: numRows, metric, cells }) =>
@@ -61,7 +61,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
     { title: 'CPU', value: (row) => row.cell.cpuSeconds && formatSeconds(row.cell.cpuSeconds.median), align: 'right' },
     { title: 'memory', value: (row) => row.cell.peakBytesPerHost && formatBytes(row.cell.peakBytesPerHost.median), align: 'right' },
   ])
-  const notes = rows.some(({ cell }) => cell.paradigm === 'virtual') ? ['~ simulated: the clock of virtual ranks, no measurement'] : []
+  const notes = rows.some(({ cell }) => cell.paradigm === 'virtual') ? ['~ simulated time on the virtual fabric, not a measurement'] : []
   const factsOf = (overall: ResultsDocument['overall']) =>
     formatFacts(overall.map(({ dimension, sentence }) => [dimensionTitles[dimension], sentence]))
   const between = results.systems.map(
@@ -83,7 +83,7 @@ function resultOf({ cell, metric }: TableRow): string | undefined {
 
 /** `rank 1 lost on purpose at step 48; resumable`. */
 function lossText({ ranks, step, level }: NonNullable<RunRow['loss']>): string {
-  const end = { 3: 'went on', 2: 'resumable', 1: 'not resumable', 0: 'end unknown' }[level]
+  const end = { 3: 'continued', 2: 'resumable', 1: 'not resumable', 0: 'end unknown' }[level]
   return `rank ${ranks.join(', ')} lost on purpose${level === 3 ? '' : ` at step ${step}`}; ${end}`
 }
 
@@ -91,13 +91,13 @@ function simulated({ cell }: TableRow, text: string | undefined): string | undef
   return text !== undefined && cell.paradigm === 'virtual' ? `~${text}` : text
 }
 
-/** Every way of running that was left out, once with each reason. */
+/** Lists each combination of a skipped paradigm and its reason once. */
 function leftOut(skipped: readonly Skipped[]): (readonly [string, string])[] {
   const texts = new Set(skipped.map(({ paradigm, reason }) => `${paradigm}: ${reason}`))
   return [...texts].map((text, i) => [i === 0 ? 'left out' : '', text] as const)
 }
 
-/** Relative to the working folder where the file lies in it. */
+/** A relative path if the file is inside the working directory. */
 function shortPath(path: string): string {
   const short = relative('', path)
   return short.startsWith('..') ? path : short

@@ -18,19 +18,17 @@ Examples:
 
 Writes one record per run, report.html (opens from disk, needs no network) and results.json.`
 
-/** `tutti compare`: workloads × systems × fabrics × workers × rows, with a report. */
+/** `tutti compare` runs every combination of workloads, systems, fabrics, workers and rows, and writes a report. */
 export const addCompare: AddCommand = (program, context) => {
   const command = program
     .command('compare')
-    .summary('compare ways of spreading the work, with a report')
-    .description(
-      'Runs every combination of the lists, one after another, and says what each way costs: solo, parallel, distributed and hybrid side by side.',
-    )
+    .summary('compare systems and write a report')
+    .description('Runs every combination of the listed systems, fabrics and workers. Compares their speed, accuracy and communication.')
   addOptions(command, compareOptions)
     .optionsGroup('Record and output:')
-    .option('--config <file>', 'options from a JSON file or a module; flags win')
-    .option('--out <dir>', 'folder for records and report (default runs/TIME-compare)')
-    .option('--force', 'write over the report that --out holds')
+    .option('--config <file>', 'read options from a JSON file or a module; flags override them')
+    .option('--out <dir>', 'folder for the records and the report (default: runs/TIME-compare)')
+    .option('--force', 'overwrite the report in --out')
     .option('--json', 'print one JSON document: results.json')
     .addHelpText('after', examples)
     .action(async (flags: CompareFlags) => {
@@ -51,7 +49,7 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   const out = flags.out ?? api.defaultRunFolder('compare', new Date())
   using stop = interrupts()
   const spec = await api.planComparison(settings, output)
-  // Not before: one that was at work there may have ended meanwhile.
+  // The folder is checked only now, because another comparison may have finished there in the meantime.
   if (flags.force !== true) requireFreeComparisonFolder(out)
   using display = new CompareDisplay(output, api.scoreOf)
   const command = ['tutti', ...process.argv.slice(2)].join(' ')
@@ -65,12 +63,12 @@ async function runCompare(flags: CompareFlags, { output, interrupts, endWith }: 
   display.close()
   const { reportPath, resultsPath, results } = await comparison.write(out, { command })
   output.result(results, () => formatComparison(results, { reportPath, resultsPath }, comparison.skipped))
-  // A run that was made to fail says what it was made for.
+  // A run with an injected fault is expected to fail.
   const failed = comparison.records.some(({ summary, config }) => summary.status === 'failed' && config.options.faults === undefined)
   if (failed) endWith(exitCodes.failed)
 }
 
-/** The error that ended a comparison, naming the report over the runs before it. */
+/** Writes the report of the finished runs, and adds its path to the error that stopped the comparison. */
 async function withReportSoFar(error: unknown, soFar: Comparison | undefined, to: { out: string; command: string }): Promise<unknown> {
   if (soFar === undefined || !(error instanceof TuttiError)) return error
   const { reportPath } = await soFar.write(to.out, { command: to.command })
@@ -80,7 +78,7 @@ async function withReportSoFar(error: unknown, soFar: Comparison | undefined, to
   return named
 }
 
-/** Imported when it is needed. */
+/** These modules are imported late, so that `--help` is fast. */
 async function apiLayer() {
   const { compare, comparisonSoFar } = await import('../../../compare/compare.ts')
   const { defaultRunFolder } = await import('../../../run/launch/run-job.ts')

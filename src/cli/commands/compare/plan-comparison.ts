@@ -13,8 +13,8 @@ import { type CompareSettings, limitsOf } from '../../options/run-options.ts'
 import { present, trainOverrides, untilOf } from '../../options/workload-options.ts'
 
 /**
- * Settings of `tutti compare` → a spec. Without workloads it is the preset, cut to what this machine has: no MPI, no distributed runs;
- * MNIST neither here nor to be fetched, generated waveforms instead, said in one line.
+ * Converts the flags of `tutti compare` into a spec. Without workloads and systems, uses the preset and adapts it to this machine: without
+ * MPI it skips the distributed runs, and without MNIST it uses generated data.
  */
 export async function planComparison(settings: CompareSettings, output: Output): Promise<CompareSpec> {
   const { systems: named, workloads, fabrics, workers, rows, repeat, set } = settings
@@ -24,7 +24,7 @@ export async function planComparison(settings: CompareSettings, output: Output):
     const lists = present({ fabrics, workers, rows })
     const [name] = Object.keys(lists)
     if (name !== undefined)
-      throw new ConfigError(`compare: --${name} needs --workloads (tutti workloads lists them); without lists the preset runs`)
+      throw new ConfigError(`compare: --${name} does not apply to the preset — expected --workloads, too (see tutti workloads)`)
     return { ...common, ...(await presetCases(settings, output)) }
   }
   const chosen = (workloads ?? homesOf(systems ?? [])).map(findWorkload)
@@ -47,7 +47,7 @@ async function presetCases(settings: CompareSettings, output: Output): Promise<P
   }
 }
 
-/** Looks for MNIST and fetches it where it is not; its rows are loaded again by the runs, which finds them checked. */
+/** Whether MNIST is available. Downloads it if necessary. The runs load it again, but need not verify it again. */
 async function hasMnist(output: Output): Promise<boolean> {
   try {
     await showLoading(output, 'mnist', (onProgress) => load('mnist', { onProgress }))
@@ -55,27 +55,30 @@ async function hasMnist(output: Output): Promise<boolean> {
   } catch (error) {
     if (!(error instanceof DataError)) throw error
     output.note(
-      'MNIST is neither here nor could it be fetched: the preset uses generated waveforms and blobs (tutti data fetch mnist says why)',
+      'MNIST was not found and could not be downloaded, so the preset uses generated waveforms and blobs (tutti data fetch mnist shows why)',
     )
     return false
   }
 }
 
-/** Systems by id, and by file where a name is one. */
+/** Finds or loads systems by id or by file name. */
 async function systemsOf(names: readonly string[]): Promise<AnySystem[]> {
   const systems: AnySystem[] = []
   for (const name of names) systems.push(await systemNamed(name))
   return systems
 }
 
-/** Workloads at which the systems are at home, when only systems were named. */
+/** The default workloads of the systems. */
 function homesOf(systems: readonly AnySystem[]): string[] {
   const homeless = systems.find((system) => system.workloads.length === 0)
-  if (homeless) throw new ConfigError(`compare: ${homeless.id} names no workload — expected --workloads (tutti workloads lists them)`)
+  if (homeless) throw new ConfigError(`compare: ${homeless.id} has no default workload — expected --workloads (see tutti workloads)`)
   return [...new Set(systems.flatMap((system) => system.workloads.slice(0, 1)))]
 }
 
-/** One set of options for all: what depends on the recipes of networks must come out the same for each. Others take what they have of it. */
+/**
+ * One set of training options for all workloads. Options that modify a network's hyperparameters must give the same result for every
+ * network.
+ */
 function commonTraining(settings: CompareSettings, workloads: readonly Workload[]): Pick<CompareSpec, 'until' | 'train'> {
   const deep = workloads.filter((workload) => workload.kind === 'deep')
   const [first, ...others] = (deep.length > 0 ? deep : workloads).map((workload) =>
@@ -83,7 +86,7 @@ function commonTraining(settings: CompareSettings, workloads: readonly Workload[
   )
   if (others.some((one) => JSON.stringify(one) !== JSON.stringify(first))) {
     throw new ConfigError(
-      'compare: the recipes of the workloads differ in what is changed — expected one network, or --learning-rate and --schedule left out',
+      'compare: the flags give different hyperparameters for each workload — expected one network, or no --learning-rate and --schedule',
     )
   }
   return first ?? {}

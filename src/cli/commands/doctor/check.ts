@@ -5,14 +5,14 @@ import { spawnSync } from 'node:child_process'
 /** One line of `tutti doctor`. */
 export interface Check {
   readonly name: string
-  /** `ok`: there and working. `missing`: optional, not there. `problem`: needed and not working; the command then ends with 1. */
+  /** `ok`: installed and working. `missing`: optional and not installed. `problem`: required and not working, which gives exit code 1. */
   readonly status: 'ok' | 'missing' | 'problem'
   readonly detail: string
-  /** How to mend it; always there unless the status is `ok`. */
+  /** How to fix it. Always present unless the status is `ok`. */
   readonly mend?: string
 }
 
-/** Where a program lies, by PATH. */
+/** Finds the first of these programs on the PATH. */
 export function findProgram(...names: readonly string[]): string | undefined {
   const endings = process.platform === 'win32' ? ['.exe', '.cmd', ''] : ['']
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '')
@@ -25,13 +25,13 @@ export function findProgram(...names: readonly string[]): string | undefined {
   return undefined
 }
 
-/** What a program prints on standard output, or undefined when it cannot be run, fails, or takes longer than `timeoutMs`. */
+/** The standard output of a program. Undefined if it cannot be run, fails, or takes longer than `timeoutMs`. */
 export function outputOf(command: string, args: readonly string[], timeoutMs = 10_000): string | undefined {
   const result = spawnSync(command, args, { encoding: 'utf8', timeout: timeoutMs, stdio: ['ignore', 'pipe', 'pipe'] })
   return result.status === 0 ? result.stdout.trim() : undefined
 }
 
-/** How to install Debian packages from here: with sudo unless root, or where else to look on other systems. */
+/** The command that installs a package on this operating system. */
 export function installHint(debian: string, brew?: string): string {
   if (process.platform === 'darwin') return brew === undefined ? 'not available on macOS' : `brew install ${brew}`
   if (process.platform === 'win32') return 'not available on Windows'

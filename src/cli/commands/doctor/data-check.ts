@@ -1,7 +1,7 @@
 import { listDatasets } from '../../files/dataset-list.ts'
 import type { Check } from './check.ts'
 
-/** Which real data sets are here and where; MNIST decides, because the examples use it. */
+/** Reports which real datasets are installed. The status depends on MNIST, because the examples use it. */
 export async function dataCheck(): Promise<Check> {
   const name = 'data sets'
   const listed = await listDatasets()

@@ -5,13 +5,13 @@ import { formatFacts } from '../../terminal/table.ts'
 
 const marks: Readonly<Record<Check['status'], string>> = { ok: '✓', missing: '–', problem: '✗' }
 
-/** `tutti doctor`: what this machine has, and how to mend what is missing. */
+/** `tutti doctor` checks the installation, and shows how to fix it. */
 export const addDoctor: AddCommand = (program, { output, endWith }) => {
   program
     .command('doctor')
-    .summary('what this machine has, and how to mend what is missing')
+    .summary('check the installation, and show how to fix it')
     .description(
-      'Shows processor, memory, native parts, MPI, data and tools. ✓ is there, – is optional and missing, ✗ is needed and missing (exit code 1).',
+      'Checks the processor, memory, native libraries, MPI, datasets and tools. ✓ works, – is optional and missing, ✗ is required and missing (exit code 1).',
     )
     .option('--json', 'print one JSON document')
     .action(async () => {
@@ -36,5 +36,5 @@ async function allChecks(): Promise<Check[]> {
 function formatChecks(checks: readonly Check[]): string {
   const facts = formatFacts(checks.map((check) => [`${marks[check.status]} ${check.name}`, check.detail]))
   const repairs = checks.filter((check) => check.mend !== undefined).map((check) => [check.name, check.mend!] as const)
-  return repairs.length === 0 ? facts : `${facts}\n\nTo mend it:\n${formatFacts(repairs)}`
+  return repairs.length === 0 ? facts : `${facts}\n\nTo fix it:\n${formatFacts(repairs)}`
 }

@@ -4,7 +4,7 @@ import { type Check, installHint } from './check.ts'
 import { installOnnxruntime, loadOnnxruntime, nativeFolder } from '../../../runtime/ort-package.ts'
 import { koffiCheck } from './package-checks.ts'
 
-/** The native parts: koffi, ONNX Runtime and our kernels, without which nothing runs; oneDNN and Open MPI, which are optional. */
+/** Checks the native parts. koffi, ONNX Runtime and the kernels are required. oneDNN and Open MPI are optional. */
 export async function nativeChecks(): Promise<Check[]> {
   const koffi = await koffiCheck()
   if (koffi.status === 'ok') return [onnxruntimeCheck(), kernelsCheck(), await onednnCheck(), await mpiCheck(), koffi]
@@ -28,7 +28,7 @@ function onnxruntimeCheck(): Check {
   }
 }
 
-/** CUDA and TensorRT lie beside the library as files of their own once they are installed. */
+/** Providers such as CUDA and TensorRT are installed as separate files next to the library. */
 function hasProvider(name: string): boolean {
   return readdirSync(nativeFolder()).some((file) => file.includes(`providers_${name}`))
 }
@@ -59,7 +59,7 @@ async function onednnCheck(): Promise<Check> {
     name,
     status: 'missing',
     detail: `everything runs on ONNX Runtime: ${library.problem}`,
-    mend: installHint('libdnnl3.6 (or libdnnl3, libdnnl2: what the release has)', 'onednn'),
+    mend: installHint('libdnnl3.6 (or libdnnl3 or libdnnl2, depending on the release)', 'onednn'),
   }
 }
 
@@ -72,6 +72,9 @@ async function mpiCheck(): Promise<Check> {
     name,
     status: 'missing',
     detail: `--fabric mpi and hybrid cannot run: ${mpiProblem}`,
-    mend: mpirun && libmpi ? 'put the bin of one first on PATH, its lib on LD_LIBRARY_PATH' : installHint('openmpi-bin', 'open-mpi'),
+    mend:
+      mpirun && libmpi
+        ? 'put the bin folder of one Open MPI installation first on PATH, and its lib folder on LD_LIBRARY_PATH'
+        : installHint('openmpi-bin', 'open-mpi'),
   }
 }

@@ -1,6 +1,6 @@
 import { type Check, findProgram, installHint, outputOf } from './check.ts'
 
-/** What tests, benchmarks and reports use beside the library. All of it is optional. */
+/** Checks the optional tools that tests, benchmarks and reports use. */
 export function toolChecks(): Check[] {
   return [namespaceCheck(), chromiumCheck(), peersCheck(), compilerCheck()]
 }
@@ -8,15 +8,15 @@ export function toolChecks(): Check[] {
 function namespaceCheck(): Check {
   const name = 'network namespaces'
   if (process.platform !== 'linux')
-    return { name, status: 'missing', detail: 'only on Linux: limited networks are modelled', mend: 'nothing to do' }
+    return { name, status: 'missing', detail: 'only on Linux: slow networks are simulated instead', mend: 'nothing to do' }
   if (findProgram('ip') === undefined) return { name, status: 'missing', detail: 'no ip command', mend: installHint('iproute2') }
   if (findProgram('unshare') !== undefined && outputOf('unshare', ['--net', 'true']) !== undefined) {
-    return { name, status: 'ok', detail: 'may be made: several hosts with limited links on this machine' }
+    return { name, status: 'ok', detail: 'allowed: this machine can emulate several hosts with slow links' }
   }
   return {
     name,
     status: 'missing',
-    detail: 'may not be made: tests with several hosts are skipped',
+    detail: 'not allowed: tests with several hosts are skipped',
     mend: 'run as root, or give the container CAP_SYS_ADMIN',
   }
 }
@@ -48,13 +48,13 @@ function peersCheck(): Check {
     return {
       name,
       status: 'missing',
-      detail: 'no python3: tutti bench measures without a peer',
+      detail: 'no python3: tutti bench measures without a baseline',
       mend: `${installHint('python3 python3-pip', 'python')}, then ${mend}`,
     }
   const isComplete = found.includes('torch') && found.includes('scikit-learn')
   return isComplete
     ? { name, status: 'ok', detail: found }
-    : { name, status: 'missing', detail: `${found || 'none installed'}: some benchmarks measure without a peer`, mend }
+    : { name, status: 'missing', detail: `${found || 'none installed'}: some benchmarks measure without a baseline`, mend }
 }
 
 function compilerCheck(): Check {
@@ -64,7 +64,7 @@ function compilerCheck(): Check {
     return {
       name,
       status: 'missing',
-      detail: 'not found: tutti bench allreduce measures without its C peer',
+      detail: 'not found: tutti bench allreduce measures without its C baseline',
       mend: installHint('gcc libc6-dev', 'gcc'),
     }
   return { name, status: 'ok', detail: found }

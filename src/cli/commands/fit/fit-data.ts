@@ -8,7 +8,7 @@ import type { Output } from '../../terminal/output.ts'
 import { noteAssumptions, readUserFile } from '../../files/read-table.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 
-/** Loads the rows of `tutti fit`. @param needsNoTarget - Without `--target`, all columns of a file are learned. */
+/** Loads the dataset of `tutti fit`. @param needsNoTarget - If true, all columns of a file are features unless `--target` is given */
 export async function loadForFit(
   from: string,
   settings: RunSettings,
@@ -36,14 +36,14 @@ export async function loadForFit(
   return data
 }
 
-/** Of a listed data set `--target` and `--task` may say what is so. @throws {ConfigError} for anything else */
+/** For a built-in dataset, `--target` and `--task` must match the dataset. @throws {ConfigError} if they do not */
 function requireSettled({ name, targetName = 'settled', classes }: Dataset, settings: RunSettings): void {
   const settled = { target: targetName, task: classes ? 'classes' : 'values' }
   for (const option of ['target', 'task'] as const) {
     const [given, is] = [settings[option], settled[option]]
     if (given === undefined || given === is) continue
     const why = `the ${option} of ${name} is ${is}`
-    throw new ConfigError(`fit: --${option} ${given} is for files of yours: ${why} — expected one, such as my.csv`)
+    throw new ConfigError(`fit: --${option} ${given} applies only to your own files, and ${why} — expected a file, such as my.csv`)
   }
 }
 
@@ -59,7 +59,9 @@ export async function heldOut(data: Dataset, task: string, share: number, seed: 
 /** Sparse rows up to this size are treated like any other table. Scaling makes them dense. */
 const smallSparse = { columns: 1000, values: 2 ** 24 } as const
 
-/** Whether the columns are preprocessed and ranked. @param factor - How many times as many rows there are, if these are a sample */
+/**
+ * Whether the columns are preprocessed and ranked. @param factor - If `features` is a sample: all rows divided by the rows of the sample
+ */
 export function isTable({ features }: Dataset, factor = 1): boolean {
   const [rows = 0, width = 0] = features.shape
   if (features.shape.length !== 2 || features.dtype === 'int32') return false

@@ -10,14 +10,14 @@ export function estimatorClasses(id: string): (typeof estimators)[string] {
   const answers = (row: object): boolean => Object.values(row).some(({ prototype }: { prototype: object }) => 'predict' in prototype)
   const classes = estimators[id]
   if (classes === undefined || !answers(classes)) {
-    // Those that answer nothing give rows other columns.
+    // Estimators without `predict` are transformers.
     const ids = Object.keys(estimators).filter((other) => answers(estimators[other]!))
-    throw new ConfigError(`--estimator: there is no ${id}${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
+    throw new ConfigError(`--estimator: unknown estimator '${id}'${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
   }
   return classes
 }
 
-/** The estimator that learns the target of the data. @throws {ConfigError} if the id or the options do not fit the target */
+/** Creates the estimator that suits the target of the data. @throws {ConfigError} if the id or the options do not suit the target */
 export function chooseEstimator(
   id: string,
   data: Dataset,
@@ -43,7 +43,7 @@ export function chooseEstimator(
   return { estimator: new Estimator(options) as AnyEstimator, task }
 }
 
-/** Whether an estimator can be made with these options. */
+/** Whether the constructor of an estimator accepts these options. */
 function takes(Estimator: new (options: object) => unknown, options: object): boolean {
   try {
     return new Estimator(options) !== undefined

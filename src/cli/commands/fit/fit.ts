@@ -29,8 +29,8 @@ Examples:
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
 
-Words, gaps and scales are prepared as the estimator takes them, and that is kept with the model.
-The scores are those of a model that has not seen the held-out rows. The saved model is then fitted again, with the same options, on all rows.`
+Categories, missing values and scales are preprocessed as the estimator needs. The preprocessing is saved with the model.
+The scores come from a model that has not seen the held-out rows. The saved model is then fitted again on all rows, with the same options.`
 
 interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly estimator: string
@@ -44,39 +44,39 @@ interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly force?: boolean
 }
 
-const ofRun = runOptions.filter(({ name, group }) => name === 'seed' || group === 'How to spread it:')
+const ofRun = runOptions.filter(({ name, group }) => name === 'seed' || group === 'Workers and fabric:')
 
 /** Options that `tutti run` has, too. */
 const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'rows'].includes(name)), ...readingOptions, ...ofRun]
 
-/** `tutti fit`: an estimator learns a table. */
+/** `tutti fit` fits an estimator to a table. */
 export const addFit: AddCommand = (program, context) => {
   const command = program
     .command('fit')
     .summary('fit an estimator to a table')
     .description('Fits an estimator to a table. Prints its score on held-out rows and the feature importances, and saves the model.')
-    .option('--estimator <id>', 'random-forest, logistic-regression, k-means, …: a wrong one lists all')
-    .option('--data <file|id>', "a table of yours, such as my.csv or 'parts/*.parquet', or a dataset of `tutti data`")
+    .option('--estimator <id>', 'random-forest, logistic-regression, k-means, …; an unknown id lists all')
+    .option('--data <file|id>', "your table, such as my.csv or 'parts/*.parquet', or an id from `tutti data`")
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
     .option(
       '--test <share>',
-      'share of the rows that is held out and scored, where the data set has no test rows',
+      'fraction of the rows to hold out for scoring, unless the dataset has test rows',
       argument((text) => parseNumber(text, { min: 0, max: 0.9 })),
       0.2,
     )
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
   addOptions(command, shared)
     .optionsGroup('Record and output:')
-    .option('--resume <dir>', 'continue an interrupted fit, with the options that it was started with')
-    .option('--out <dir>', 'folder for the record and the model (default runs/TIME-ESTIMATOR-DATA)')
-    .option('--save <file>', 'write the model there, too: .onnx for other programs, or .safetensors')
-    .option('--force', 'write over the record that --out holds')
+    .option('--resume <dir>', 'resume the fit in this folder, with its original options')
+    .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-ESTIMATOR-DATA)')
+    .option('--save <file>', 'also save the model to this file: .onnx for other programs, or .safetensors')
+    .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action((flags: FitFlags) => run(startOf(flags, command), context))
 }
 
-/** The flags of a new fit, or the state of the one to resume. Only the options that say how it runs may change then. */
+/** The flags of a new fit, or the state of the fit to resume. On resuming, only flags for the workers and the output may change. */
 function startOf(flags: FitFlags, command: Command): FitState<FitFlags> {
   const { resume } = flags
   if (resume === undefined) {
@@ -116,7 +116,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   const id = flags.estimator
   const classes = estimatorClasses(id)
   if (flags.save !== undefined && !/\.(onnx|safetensors)$/i.test(flags.save))
-    throw new ConfigError(`--save: the form is told by the name — expected a file that ends in .onnx or .safetensors, got ${flags.save}`)
+    throw new ConfigError(`--save: unknown format — expected a file that ends in .onnx or .safetensors, got ${flags.save}`)
   if (flags.save !== undefined) requireWritable(flags.save)
   const name = nameOfData(flags.data)
   const dir = flags.resume ?? flags.out ?? defaultRunFolder(`${id}-${name}`, new Date())
@@ -133,7 +133,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   })
   const { estimator, task } = chooseEstimator(id, data, flags.set, settings.seed)
   const pipeline = new Pipeline<AnyEstimator>(isTable(data) ? ['auto', estimator] : [estimator])
-  // Large data takes long enough to say what happens, and to wait for a checkpoint after Ctrl-C.
+  // With large data, the command reports its phases, and waits for a checkpoint after Ctrl-C.
   const isLarge = lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
   const [rows, test] = await heldOut(data, task, flags.test, settings.seed ?? 1)
@@ -141,7 +141,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
     throw new CheckpointError(
       `resume: the data has changed since ${dir} was written — expected the same rows, got others (start a new fit)`,
     )
-  // The test rows that come with a data set stay unseen, so that they can judge the saved model, too.
+  // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const isSplit = test !== undefined && data.test === undefined
   const title = `${id} ×${workers}`
   using display = new RunDisplay(output, {
@@ -163,7 +163,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
       display.onEvent(event)
     },
   }
-  // Some estimators write no record, so that the folder may be used for the first time when they have learned.
+  // Some estimators write no record. The folder is created now, so that an unusable path fails before the fit.
   new RunFolder(dir)
   const refitDir = join(dir, 'refit-checkpoint')
   if (!fitted) rmSync(refitDir, { recursive: true, force: true })
@@ -179,7 +179,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   display.close()
   file.save(model)
   writeFitState(dir, { flags: portable(flags), fitted: { seconds, rows: fingerprintOf(data) } })
-  // The scores can be computed again from the saved model, so an interrupt may now end the command at once, without another word.
+  // The scores can be computed again from the saved model, so Ctrl-C may now end the command at once.
   if (!output.json) output.note(`saved ${file.path}, fitted on ${formatCount(rows.rows)} rows; scoring it`)
   await stop.close()
   if (stop.signal.aborted)
@@ -190,7 +190,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   const importances =
     task === 'nothing' || !isTable(data)
       ? []
-      : await showLongWork(output, { title: 'what matters', unit: 'columns' }, (onProgress) =>
+      : await showLongWork(output, { title: 'feature importances', unit: 'columns' }, (onProgress) =>
           permutationImportance(model, test ?? rows, { onProgress }),
         )
   const nameOf = namesInFile(data)
@@ -216,7 +216,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
       })
       file.save(final)
     } catch (error) {
-      // The model that was scored is saved: it is what the command has to show.
+      // The model that was scored is already saved, so the command still prints its result.
       failure = afterScoring(error, file.path, rows.rows)
       if (isLarge) output.note(`continue with: tutti fit --resume ${dir}`)
     }
@@ -257,7 +257,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
       .filter(Boolean)
       .join('\n\n'),
   )
-  // Last: not every estimator has an ONNX form, and what it is worth has been said by then.
+  // This comes last, because some estimators cannot be saved as ONNX, and the scores should be printed anyway.
   const copy = flags.save === undefined ? undefined : new FittedFile(flags.save)
   if (copy) {
     copy.save(final)
@@ -267,7 +267,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   if (failure !== undefined) throw failure
 }
 
-/** Adds to the error of an interrupt or of a lost worker how to continue, if there is a checkpoint. */
+/** After an interrupt or a lost worker, adds the command that resumes the fit, if there is a checkpoint. */
 function withResumeHint(error: unknown, dir: string): unknown {
   const hint = `continue with: tutti fit --resume ${dir}`
   const { code, message, details } = errorToJSON(error)
@@ -276,7 +276,7 @@ function withResumeHint(error: unknown, dir: string): unknown {
   return code === 'PEER_LOST' ? errorFromJSON({ code, message: `${message}; ${hint}`, details }) : error
 }
 
-/** What the error of the second fit says: the model of the first one is there. */
+/** Adds to an error of the second fit that the model of the first fit is saved. */
 function afterScoring(error: unknown, path: string, rows: number): TuttiError {
   const kept = `${path} is the model that was scored, fitted on ${formatCount(rows)} rows`
   if (exitCodeOf(error) === exitCodes.interrupted) return new AbortError(`interrupted while fitting all rows; ${kept}`)
@@ -284,7 +284,7 @@ function afterScoring(error: unknown, path: string, rows: number): TuttiError {
   return Object.assign(errorFromJSON({ code, message: `the fit on all rows failed: ${message}; ${kept}`, details }), { cause: error })
 }
 
-/** Writes into the record how many rows the saved model has learned from: the record itself is of the fit that was scored. */
+/** Adds the number of rows of the saved model to the record. The rest of the record describes the fit that was scored. */
 function noteModelRows(dir: string, modelRows: number, output: Output): void {
   const unwritten = writeFailure(() => new RunFolder(dir).addOptions({ modelRows }))
   if (unwritten) output.note(unwritten.message)

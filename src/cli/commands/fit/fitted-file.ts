@@ -1,7 +1,10 @@
 import { StorageError } from '../../../errors.ts'
 import { saveSomewhere } from '../../../records/save-somewhere.ts'
 
-/** The file of a fitted model. If it cannot be written where it belongs, it is written to another folder, and {@link requireSaved} says so at the end. */
+/**
+ * The file of a fitted model. If it cannot be written, the model is saved in another folder, and {@link requireSaved} reports this at the
+ * end.
+ */
 export class FittedFile {
   readonly #wanted: string
   #error: StorageError | undefined
@@ -19,7 +22,7 @@ export class FittedFile {
     this.path = rescued?.path ?? this.path
   }
 
-  /** @throws {StorageError} that says where the files are instead */
+  /** @throws {StorageError} with the paths at which the files were saved instead */
   static requireSaved(files: readonly FittedFile[]): void {
     const errors = files.flatMap((file) => file.#error ?? [])
     if (errors[0]) throw new StorageError(errors.map(({ message }) => message).join('; '), { ...errors[0].details })

@@ -12,7 +12,7 @@ import { replaceFile, writeFailure } from '../../../records/replace-file.ts'
 import { formatCount } from '../../terminal/format.ts'
 import type { Output } from '../../terminal/output.ts'
 
-/** What there is to say of answers: for people, as data, and of classes as a picture. */
+/** The scores of a model as text and as data. For classes, also the confusion matrix as an image. */
 export interface Judgement {
   readonly text: string
   readonly facts: object
@@ -101,11 +101,11 @@ export function draw(dir: string, confusion: string | undefined, found: readonly
   })
 }
 
-/** Columns that are shown to people. */
+/** The maximum number of columns in the printed importances. */
 const shownColumns = 10
 const barLength = 30
 
-/** The columns that matter most, with a bar for each. */
+/** Formats the most important columns, with a bar for each. */
 export function importanceText(importances: readonly Importance[]): string {
   const shown = importances.slice(0, shownColumns).filter(({ importance }) => importance >= 5e-5)
   const [most] = shown

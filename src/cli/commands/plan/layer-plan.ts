@@ -12,14 +12,14 @@ const machineColumn: Column<LayerShare> = {
   value: ({ machine }) => machine && `${machine.name}, $${formatNumber(machine.dollarsPerHour)} an hour`,
 }
 
-/** How costs of a step are said, by their unit. */
+/** How to format the cost of a step in each unit. */
 const costs: Readonly<Record<PlannedLayers['unit'], { readonly text: (cost: number) => string; readonly per: string }>> = {
   bytes: { text: formatBytes, per: 'a step from all of them' },
   seconds: { text: formatSeconds, per: 'a step' },
   dollars: { text: (cost) => `$${formatNumber(1e6 * cost)}`, per: 'for a million steps' },
 }
 
-/** What a planner chose, layer by layer, and what runs it. */
+/** Formats the choice of a planner layer by layer, with the command that runs it. */
 export function formatLayers(plan: PlannedLayers, workload: string, command: string | undefined): string {
   const { planner, workers, assumed, layers, cost, rowsOnlyCost, unit, speedup } = plan
   const { text, per } = costs[unit]
@@ -30,18 +30,18 @@ export function formatLayers(plan: PlannedLayers, workload: string, command: str
       `${workload} by ${planner}: ${text(cost)} ${per}, against ${text(rowsOnlyCost)} where ${workers} workers share rows alone; ${speedup.toFixed(2)} times as fast as that`,
     ),
     wrapText(
-      `A worker is taken for a core of its own, with ${formatCount(operationsPerS)} operations a second; a link carries ${formatBytes(bandwidthBytesPerS)} a second${delay}.`,
+      `Assumes one core per worker, with ${formatCount(operationsPerS)} operations per second, and links with ${formatBytes(bandwidthBytesPerS)} per second${delay}.`,
     ),
     '',
     formatTable(layers, layers.some(({ machine }) => machine) ? [...columns, machineColumn] : columns),
     '',
     ...(layers.some(({ machine }) => machine)
-      ? [wrapText('Machines and their prices are rough guesses; planners.spreadLayers takes others.'), '']
+      ? [wrapText('The machines and their prices are rough estimates. Pass your own to planners.spreadLayers.'), '']
       : []),
     command ??
       wrapText(
         isOnOne(layers)
-          ? 'One machine is best: others would cost more than they bring.'
+          ? 'One machine is best: more would cost more than they save.'
           : 'No system trains this network in this way; tutti plan without --planner compares those that train it.',
       ),
   ].join('\n')

@@ -24,29 +24,29 @@ Examples:
 const plannerOption: RunOption = {
   name: 'planner',
   value: 'name',
-  doc: `instead of comparing systems, spread the network layer by layer as a published planner does: ${plannerNames.join(', ')}`,
+  doc: `instead of comparing systems, assign the layers to workers with a published planner: ${plannerNames.join(', ')}`,
   parse: parseOneOf(plannerNames),
   group: 'What to plan:',
 }
 
-/** What is asked beside the settings that `tutti run` has too. */
+/** The flags that `tutti run` does not have. */
 interface Asked {
   readonly all: boolean
   readonly planner: PlannerName | undefined
 }
 
-/** `tutti plan`: every way to spread a training, and what it will cost. */
+/** `tutti plan` predicts the cost of training a network with each system. */
 export const addPlan: AddCommand = (program, context) => {
   const command = program
     .command('plan')
-    .summary('which way of spreading a network is best here, and what it will cost')
+    .summary('find the fastest system for a network')
     .description(
-      'Predicts what a step takes with every system for networks, without training anything: parts of steps are measured on this machine once, then the ' +
-        'systems run on virtual clocks. Systems that learn what one worker learns come first; a step of the others may be worth less.',
+      'Predicts the time of a step for every system, without training. Measures the operations of a step once on this machine, and then ' +
+        'simulates the systems. Systems that learn the same as one worker come first. The others may need more steps.',
     )
   addOptions(command, [...planOptions, plannerOption])
     .optionsGroup('Output:')
-    .option('--all', 'all systems, and why others cannot train this')
+    .option('--all', 'list all systems, and why some cannot train this network')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action(async (parsed: Readonly<Record<string, unknown>>) => {
@@ -87,7 +87,7 @@ function commandFor(system: string, { network, ...settings }: PlanSettings, syst
   return ['tutti run', ...options.map(([name, value]) => `${flagOf(name)} ${String(value)}`), ...own].join(' ')
 }
 
-/** Ways that are shown of each kind, unless all are asked for. */
+/** The number of systems in each table, unless `--all` is given. */
 const shownWays = 5
 
 const columns: readonly Column<Way>[] = [

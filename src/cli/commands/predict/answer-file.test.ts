@@ -34,7 +34,7 @@ describe('the file of predict --output', () => {
     expect(files()).toEqual(['answers.csv', 'rows.csv', 'same.onnx'])
   })
 
-  it('stays as it was when a later row is wrong, or there is none', async () => {
+  it('is unchanged if a later row is invalid, or if there are no rows', async () => {
     for (const text of ['a\n1\n2\nthree\n', 'a\n']) {
       await writeFile(rows, text)
       expect((await tutti('predict', model, rows, '-o', target, '--batch-size', '1')).exitCode).toBe(2)
@@ -43,7 +43,7 @@ describe('the file of predict --output', () => {
     }
   })
 
-  it('stays as it was after Ctrl-C', async () => {
+  it('is unchanged after Ctrl-C', async () => {
     await writeFile(rows, `a\n${'1\n'.repeat(5000)}`)
     const before = process.listenerCount('SIGINT')
     const ended = tutti('predict', model, rows, '-o', target, '--batch-size', '1')
@@ -56,7 +56,7 @@ describe('the file of predict --output', () => {
     expect(files()).toEqual(['answers.csv', 'rows.csv', 'same.onnx'])
   })
 
-  it('is the one that a link refers to', async () => {
+  it('is the target of a symbolic link, which is kept', async () => {
     const link = join(home, 'link.csv')
     await symlink(target, link)
     expect((await tutti('predict', model, rows, '-o', link)).exitCode).toBe(0)

@@ -2,7 +2,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { Replacement, requireWritable, writeError } from '../../../records/replace-file.ts'
 
-/** The file of `--output`. Without `finish`, an older file stays as it was. */
+/** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
   write(text: string): Promise<void>
   finish(): Promise<void>
@@ -16,7 +16,7 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
   requireWritable(path)
   const isThere = existsSync(path)
   if (isThere && !statSync(path).isFile()) return openDevice(path)
-  // A link stays, and the file that it refers to is replaced.
+  // A symbolic link is kept, and its target is replaced.
   const file = new Replacement(isThere ? realpathSync(path) : path)
   return {
     write: async (text) => file.write(Buffer.from(text)),

@@ -3,24 +3,27 @@ import type { Dataset } from '../../../data/dataset.ts'
 import type { Answer } from './answers.ts'
 import type { InputWidth } from './row-blocks.ts'
 
-/** What is asked of the answers. */
+/** The flags that control the predictions. */
 export interface Asked {
-  /** Rows that are computed at once. */
+  /** The number of rows that are computed at once. */
   readonly batchSize: number
-  /** Most likely classes of each row. */
+  /** The number of most likely classes per row. */
   readonly top: number
-  /** Values, whatever the model is. */
+  /** Return the raw outputs, even for a classifier. */
   readonly values?: boolean
 }
 
-/** A model at work on the rows of files: a network or an estimator. */
+/** An open model that predicts the rows of files: a network or an estimator. */
 export interface Answering extends AsyncDisposable {
   readonly name: string
-  /** What it knows of raw rows. */
+  /** The columns and the preprocessing that the model was trained with. */
   readonly table: ModelTable
-  /** False for a model that does not say which words it has seen (default true). */
+  /** False if the model does not list its categories (default: true). */
   readonly knowsWords?: boolean
   readonly input: InputWidth
-  /** @param rows - Raw rows, or elements row after row. @throws {DataError} naming the row of a fault */
+  /**
+   * @param rows - Raw rows, or their elements in row-major order
+   * @throws {DataError} naming the invalid row
+   */
   answer(rows: Dataset | ArrayLike<number>, count: number): Promise<readonly Answer[]>
 }

@@ -1,20 +1,22 @@
 import { probabilitiesOf, type Scores } from '../../../nn/scores.ts'
 import type { KeptRow } from './kept-columns.ts'
 
-/** What is said of one row: the most likely classes with their probabilities, or the values of the model; and by what the row is known again. */
+/**
+ * The prediction for one row: the most likely classes with their probabilities, or the output values. `kept` has the columns of `--keep`.
+ */
 export type Answer = { readonly kept?: KeptRow } & (
   | { readonly classes: readonly { readonly class: number | string; readonly probability?: number }[] }
   | { readonly values: readonly number[] }
 )
 
-/** The `top` most likely classes of a row of scores, by their names where they have some; of equal ones the first. */
+/** The `top` most likely classes for a row of scores, by name if there are names. Ties go to the first class. */
 export function mostLikely(row: ArrayLike<number>, scores: Scores, top: number, names?: readonly (number | string)[]): Answer {
   const probabilities = probabilitiesOf(row, scores)
   const order = probabilities.map((_, k) => k).sort((a, b) => (probabilities[b] as number) - (probabilities[a] as number) || a - b)
   return { classes: order.slice(0, top).map((k) => ({ class: names?.[k] ?? k, probability: probabilities[k] as number })) }
 }
 
-/** `7,0.998231`, or `0.25,-1.5`: one line of text. */
+/** Formats a prediction as one CSV line, such as `7,0.998231` or `0.25,-1.5`. */
 export function answerText(answer: Answer): string {
   const cells =
     'values' in answer
@@ -26,10 +28,10 @@ export function answerText(answer: Answer): string {
   return [...Object.values(answer.kept ?? {}).map(cellText), ...cells].join(',')
 }
 
-/** What a spreadsheet would compute: a sign with something behind it that is no number. Signs alone, such as the classes + and -, are text anyway. */
+/** Text that a spreadsheet would run as a formula. A sign alone, such as the class + or -, is harmless. */
 const formula = /^[=+\-@\t\r].*[\p{L}\p{N}]/su
 
-/** A class as a cell of a table. An apostrophe keeps a spreadsheet from computing it. */
+/** Formats a class as a CSV cell. An apostrophe stops a spreadsheet from running it as a formula. */
 export function cellText(name: number | string): string {
   const text = typeof name === 'string' && formula.test(name) && !Number.isFinite(Number(name)) ? `'${name}` : String(name)
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
@@ -47,7 +49,7 @@ export function answerColumns(answer: Answer): string {
   return [...Object.keys(answer.kept ?? {}).map(cellText), ...cells].join(',')
 }
 
-/** The values of a row, each as the shortest decimal number (of six digits or more) that is this float32: nine digits tell all of them apart. */
+/** Rounds each value to the shortest decimal, of 6 to 9 digits, that converts back to the same float32. */
 export function valuesOf(row: Float32Array | Float64Array): Answer {
   return { values: Array.from(row, shortest) }
 }

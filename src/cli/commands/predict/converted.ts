@@ -5,13 +5,13 @@ import { ColumnTransformer } from '../../../preprocessing/column-transformer.ts'
 import type { Answering, Asked } from './answering.ts'
 import { type Answer, mostLikely, valuesOf } from './answers.ts'
 
-/** An ONNX file of another program that is no network of ours, such as a forest of scikit-learn's converter. */
+/** Opens an ONNX file from another program that is not a network, such as a forest converted from scikit-learn. */
 export function openConverted(path: string, { top, values: asValues }: Asked): Answering {
   const model = OnnxModel.read(path)
   const { inputs, columns, classes_: names } = model
   if (names.length > 0 && top > names.length)
-    throw new ConfigError(`predict: there are not so many classes — expected --top up to ${names.length}, got ${top}`)
-  // Columns by their names, as they stand in a file.
+    throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${names.length}, got ${top}`)
+  // This preprocessing changes nothing. It only selects the columns of a file by name.
   const parts = [{ name: 'all', columns: columns.map((_, at) => at), steps: [] }]
   const plain = { format: 'tutti-preparation', version: 1, sparseThreshold: 0, isNamed: true, dtype: 'float64', columns, parts } as const
   return {

@@ -5,13 +5,13 @@ import { Transformer } from '../../../preprocessing/transformer.ts'
 import type { Answering, Asked } from './answering.ts'
 import { type Answer, mostLikely } from './answers.ts'
 
-/** What only classifiers have. */
+/** The members that only classifiers have. */
 interface Classifying {
   readonly classes_: readonly (number | string)[]
   predictProba?(rows: unknown): Float64Array | Promise<Float64Array>
 }
 
-/** A fitted estimator, or a pipeline that ends in one, from its file. */
+/** Opens the file of a fitted estimator or pipeline. */
 export function openEstimator(path: string, { top, values: asValues }: Asked): Answering {
   const model = loadEstimator(path)
   const [first] = model instanceof Pipeline ? model.steps_ : [model]
@@ -20,7 +20,7 @@ export function openEstimator(path: string, { top, values: asValues }: Asked): A
   const classifier = 'classes_' in last ? (last as unknown as Classifying) : undefined
   const names = classifier?.classes_
   if (names && top > names.length)
-    throw new ConfigError(`predict: there are not so many classes — expected --top up to ${names.length}, got ${top}`)
+    throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${names.length}, got ${top}`)
   let hasProbabilities = classifier !== undefined && 'predictProba' in classifier
   return {
     name: last.constructor.name,
@@ -40,7 +40,7 @@ export function openEstimator(path: string, { top, values: asValues }: Asked): A
       const found = Array.from(await model.predict(x))
       return found.map((value): Answer => {
         if (!names || asValues === true) return { values: [value] }
-        // Labels that are numbers are answered as they are, others by their places.
+        // `predict` returns numeric labels directly, and the index of any other label.
         return { classes: [{ class: typeof names[0] === 'number' ? value : names[value]! }] }
       })
     },
@@ -48,7 +48,7 @@ export function openEstimator(path: string, { top, values: asValues }: Asked): A
   }
 }
 
-/** Undefined where the options of the estimator leave it without, as a hinge loss does. */
+/** Undefined if the estimator has no probabilities with its options, such as a hinge loss. */
 async function probabilitiesOf(model: Required<Classifying>, rows: Dataset): Promise<Float64Array | undefined> {
   try {
     return await model.predictProba(rows)

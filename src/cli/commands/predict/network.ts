@@ -6,7 +6,7 @@ import { scoresOf } from '../../../nn/scores.ts'
 import type { Answering, Asked } from './answering.ts'
 import { type Answer, mostLikely, valuesOf } from './answers.ts'
 
-/** A trained network, from its file. */
+/** Opens the file of a trained network. */
 export async function openNetwork(path: string, asked: Asked): Promise<Answering> {
   const trained = loadModel(path)
   const input = onlyInput(trained.model)
@@ -21,7 +21,7 @@ export async function openNetwork(path: string, asked: Asked): Promise<Answering
   }
 }
 
-/** What says of rows of scores what is asked. */
+/** Returns a function that converts rows of scores to the requested predictions. */
 function answererOf(
   { model, classes }: TrainedModel,
   { shape }: Predictor,
@@ -30,9 +30,9 @@ function answererOf(
   const width = shape.reduce((product, extent) => product * extent, 1)
   const isClassifier = asValues !== true && shape.length === 1 && width > 1
   if (isClassifier && top > width)
-    throw new ConfigError(`predict: there are not so many classes — expected --top up to ${width}, got ${top}`)
+    throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${width}, got ${top}`)
   const scores = scoresOf(model)
-  // Classes that are called by their numbers are numbers.
+  // Classes named 0, 1, 2, … are printed as numbers.
   const names = classes?.every((name, number) => name === String(number)) ? undefined : classes
   return (all, count) =>
     Array.from({ length: count }, (_, i) => {

@@ -10,7 +10,7 @@ import * as data from '../../../data/index.ts'
 import * as nn from '../../../nn/index.ts'
 import { ColumnTransformer, OneHotEncoder, StandardScaler } from '../../../preprocessing/index.ts'
 
-/** Two scores of two features: the features themselves. */
+/** A model whose two scores are its two features. */
 const identity = nn.mlp([2, 2], 'identity')
 const values = { [identity.parameters[0]!.name]: Float32Array.of(1, 0, 0, 1), [identity.parameters[1]!.name]: Float32Array.of(0, 0) }
 
@@ -35,7 +35,7 @@ async function csv(name: string, text: string): Promise<string> {
 }
 
 describe('tutti predict', () => {
-  it('prints class and probability of every row of a table with names and a label', async () => {
+  it('prints the class and probability of every row of a table with a header and a label', async () => {
     const path = await csv('rows.csv', 'a,kind,b\n0,x,0\n1,y,0\n-1,x,2\n')
     const { exitCode, stdout, stderr } = await tutti('predict', model, path, '--label', 'kind', '--batch-size', '2')
     expect(stderr).toBe('')
@@ -64,7 +64,7 @@ describe('tutti predict', () => {
     expect((await tutti('predict', model, path, '--values', '--scale', '2', '--shift', '1')).stdout).toBe('3,1\n-1,5.5\n')
   })
 
-  it('writes a table of its own, of any number of blocks', async () => {
+  it('writes a CSV file with -o, over several blocks', async () => {
     const rows = Array.from({ length: 1000 }, (_, i) => `${i % 7},${3}`)
     const [path, target] = [await csv('many.csv', `${rows.join('\n')}\n`), join(home, 'out.csv')]
     const { stdout } = await tutti('predict', model, path, '-o', target, '--batch-size', '64', '--json')
@@ -77,7 +77,7 @@ describe('tutti predict', () => {
     })
   })
 
-  it('reads images, with their own scale, and gives JSON', async () => {
+  it('reads and scales images, and prints JSON', async () => {
     const path = join(home, 'images-idx3-ubyte.gz')
     await writeFile(path, gzipSync(Uint8Array.of(0, 0, 8, 3, 0, 0, 0, 3, 0, 0, 0, 1, 0, 0, 0, 2, 255, 0, 0, 51, 255, 255)))
     const { stdout } = await tutti('predict', model, path, '--json')
@@ -87,14 +87,14 @@ describe('tutti predict', () => {
     expect(predictions[1].classes[0].probability).toBeCloseTo(1 / (1 + Math.exp(-0.2)), 5)
   })
 
-  it('takes the probabilities of a model that ends in a softmax as they are', async () => {
+  it('applies no second softmax to a model that ends in one', async () => {
     const own = nn.model('soft', { x: [2] }, ({ x }) => nn.softmax(x))
     const file = join(home, 'soft.onnx')
     new TrainedModel(own, {}).save(file)
     expect((await tutti('predict', file, await csv('one.csv', '1,0\n'))).stdout).toBe('0,0.731059\n')
   })
 
-  it('refuses what does not fit, in one line', async () => {
+  it('rejects bad input in one line', async () => {
     const wide = await csv('wide.csv', 'a,b,c\n1,2,3\n')
     const text = await csv('text.csv', 'a,b\n1,2\n1,two\n')
     const short = await csv('short.csv', '1,2\n3\n')
@@ -115,7 +115,7 @@ describe('tutti predict', () => {
     }
   })
 
-  it('names the row whose number is none of the table, before the model runs', async () => {
+  it('names the row with a token outside the embedding table, before the model runs', async () => {
     const words = nn.model('words', { tokens: { shape: [2], dtype: 'int32' } }, ({ tokens }) =>
       nn.flatten(nn.embedding(tokens, 5, 1, { name: 'words' })),
     )
@@ -138,7 +138,7 @@ describe('tutti predict', () => {
     }
   })
 
-  describe('of a table', () => {
+  describe('with a model that was trained on a table', () => {
     const people = [
       { job: 'cook', age: 20, income: 10 },
       { job: 'clerk', age: 40, income: 20 },
@@ -157,28 +157,28 @@ describe('tutti predict', () => {
       new TrainedModel(choice, weights, { preparation: prepare, classes: ['=1+1', 'a, "b"'] }).save(table)
     })
 
-    it('finds columns by name, takes raw words, and gives names of classes that stay text', async () => {
+    it('finds columns by name, accepts raw categories, and prints class names as text', async () => {
       const path = await csv('raw.csv', 'name,age,job\nAda,40,cook\nBob,20,clerk\nCy,30,pilot\n')
       const { stdout, stderr } = await tutti('predict', table, path)
       expect(stderr).toBe(
-        "1 of 3 rows have what the training did not, and are predicted as if no known category applied: job has the new category 'pilot'\n",
+        "1 of 3 rows have values that did not occur in training, and are predicted as if no known category applied: job has the new category 'pilot'\n",
       )
       expect(stdout).toBe(`'=1+1,0.982014\n"a, ""b""",0.999665\n'=1+1,0.5\n`)
       const { predictions } = JSON.parse((await tutti('predict', table, path, '--json')).stdout)
       expect(predictions[0].classes[0].class).toBe('=1+1')
     })
 
-    it('counts rows with words, or gaps, that the training did not have, and names some', async () => {
+    it('counts rows with unseen categories or missing values, and names some', async () => {
       const jobs = ['cook', 'a', 'b', 'c', 'd', 'a', 'NA']
       const path = await csv('new.csv', `job,age\n${jobs.map((job) => `${job},30`).join('\n')}\n`)
       expect((await tutti('predict', table, path)).stderr).toBe(
-        "6 of 7 rows have what the training did not, and are predicted as if no known category applied: job has the new categories 'a', 'b', 'c' and 1 more; job is empty\n",
+        "6 of 7 rows have values that did not occur in training, and are predicted as if no known category applied: job has the new categories 'a', 'b', 'c' and 1 more; job is empty\n",
       )
       expect((await tutti('predict', table, await csv('gap.csv', 'job,age\n,30\n'))).stderr).toMatch(/^1 of 1 rows have .*: job is empty$/m)
       expect((await tutti('predict', table, await csv('known.csv', 'job,age\ncook,\n'))).stderr).toBe('')
     })
 
-    it('refuses a number in a column of dates, which could be a day of Excel or milliseconds', async () => {
+    it('rejects a number in a column of dates, because it could be an Excel day or milliseconds', async () => {
       const days = Array.from({ length: 9 }, (_, i) => `2024-01-0${i + 1},${i}`)
       const dated = await data.readCsv(await csv('days.csv', `day,y\n${days.join('\n')}\n`), { label: 'y' })
       const preparation = new StandardScaler().fit(dated)
@@ -188,14 +188,14 @@ describe('tutti predict', () => {
       expect((await tutti('predict', table, await csv('new.csv', 'day\n2024-01-05\n'))).stdout).toBe('0\n')
       const { stderr } = await tutti('predict', table, await csv('serial.csv', 'day\n2024-01-05\n45292\n'))
       expect(stderr).toMatch(
-        /line 3: column 0 \(day\) cannot be read — expected a date such as 2024-12-31, got '45292' \(mend the line\)\n$/,
+        /line 3: column 0 \(day\) cannot be read — expected a date such as 2024-12-31, got '45292' \(fix the line\)\n$/,
       )
       expect((await tutti('predict', table, await csv('new.json', '[{"day":1704067200000}]'))).stderr).toBe(
         'tutti: predict: column day of new.json does not fit — expected a date such as 2024-12-31, as in training, got numbers (save the column as dates)\n',
       )
     })
 
-    it('leaves out lists and objects that the model does not ask for', async () => {
+    it('ignores lists and objects that the model does not use', async () => {
       const people = [
         { tags: ['a'], job: 'cook', age: 40 },
         { tags: [], job: 'clerk', at: { x: 1 }, age: 20 },
@@ -206,13 +206,13 @@ describe('tutti predict', () => {
       expect((await tutti('predict', table, wrong)).stderr).toMatch(/column 0 \(job\) holds lists or objects/)
     })
 
-    it('says how it reads a number with two meanings, and takes the other one by --decimal', async () => {
+    it('reports how it reads an ambiguous number, and obeys --decimal', async () => {
       const path = await csv('new.csv', 'job;age\ncook;1.040\n')
       expect((await tutti('predict', table, path)).stderr).toBe('new.csv: 1.040 is read as 1.04: --decimal , reads it as 1040\n')
       expect((await tutti('predict', table, path, '--decimal', ',')).stderr).toBe('')
     })
 
-    it('puts columns in front that are to be kept, letter for letter, whatever the format', async () => {
+    it('copies the columns of --keep unchanged, in every format', async () => {
       const path = await csv('ids.csv', ',age,job,note\n007,40,cook,=1+1\n008,20,clerk,"a, b"\n')
       const target = join(home, 'out.csv')
       await tutti('predict', table, path, '--keep', 'note', '--keep', '0', '--keep', 'age', '-o', target)
@@ -226,25 +226,25 @@ describe('tutti predict', () => {
       expect((await tutti('predict', table, path, '--keep', 'xyz')).stderr).toMatch(
         /^tutti: csv: there is no column 'xyz' — expected one of .*, got 'xyz' \(columns are counted from 0\)\n$/,
       )
-      // A model that knows no columns takes all but these.
+      // A model without column names uses all other columns.
       const plain = await csv('plain.csv', 'id,a,b,kind\nx,1,0,u\n')
       expect((await tutti('predict', model, plain, '--label', 'kind', '--keep', 'id', '--keep', 'kind')).stdout).toBe('x,u,0,0.731059\n')
     })
 
-    it('points at the column that the training left out, where predictions are written without it', async () => {
+    it('suggests --keep for an ID column if the predictions are written without it', async () => {
       const known = prepare.clone().fit(people.map((row, id) => ({ ...row, id })))
       new TrainedModel(choice, weights, { preparation: known, classes: ['a', 'b'] }).save(table)
       const path = await csv('ids.csv', 'id,age,job\n7,40,cook\n')
       const { stderr } = await tutti('predict', table, path, '-o', join(home, 'out.csv'))
-      expect(stderr).toBe('--keep id would put that column in front, by which rows are found again\n')
+      expect(stderr).toBe('--keep id would put that column in front, to identify the rows\n')
     })
 
-    it('needs no value in the column that is no feature', async () => {
+    it('accepts missing values in the label column', async () => {
       const path = await csv('open.csv', 'job,age,income\ncook,40,\nclerk,20,\n')
       expect((await tutti('predict', table, path, '--label', 'income')).stdout.split('\n')).toHaveLength(3)
     })
 
-    it('answers every row, also one without any value', async () => {
+    it('predicts every row, even an empty one', async () => {
       const path = await csv('gaps.csv', 'job,age\ncook,40\n\n,\ncook,20\n')
       const { stdout } = await tutti('predict', table, path)
       expect(stdout.split('\n')).toHaveLength(4)
@@ -253,16 +253,16 @@ describe('tutti predict', () => {
       expect((await tutti('predict', model, numbers)).stderr).toMatch(/gaps\.csv line 3: column 0 is no number/)
     })
 
-    it('names column, word and line of what does not fit', async () => {
+    it('names the column, text and line of an invalid value', async () => {
       const [old, less] = [await csv('old.csv', 'job,age\ncook,30\ncook,old\n'), await csv('less.csv', 'job\ncook\n')]
       expect((await tutti('predict', table, old)).stderr).toMatch(
-        /old\.csv line 3: column 1 \(age\) is not a number — expected a number, got 'old' \(mend the line, or list the text in --missing-values\)\n$/,
+        /old\.csv line 3: column 1 \(age\) is not a number — expected a number, got 'old' \(fix the line, or list the text in --missing-values\)\n$/,
       )
       expect((await tutti('predict', table, old, '--missing-values', 'old')).stdout.trim().split('\n')).toHaveLength(2)
       expect((await tutti('predict', table, less)).stderr).toMatch(/less\.csv lacks column age — expected job, age, got job/)
     })
 
-    it('takes a file without names by the places of its columns, and asks about one too many', async () => {
+    it('matches columns by position without a header, and rejects one column too many', async () => {
       const path = await csv('bare.csv', '10,cook,40,x\n10,clerk,20,y\n')
       const byPlace = new ColumnTransformer([
         ['all', new StandardScaler(), [2]],
@@ -274,12 +274,12 @@ describe('tutti predict', () => {
       ])
       new TrainedModel(choice, weights, { preparation: known, classes: ['a', 'b'] }).save(table)
       expect((await tutti('predict', table, path)).stderr).toContain(
-        'bare.csv has a column more than was learned — expected 3, got 4 (if one is the label, --label leaves it out: last, first, or its number from 0)',
+        'bare.csv has one more column than the training data — expected 3, got 4 (if one is the label, ignore it with --label: last, first, or its number from 0)',
       )
       expect((await tutti('predict', table, path, '--label', 'last')).stdout).toBe('a,0.982014\nb,0.999665\n')
     })
 
-    it('finds columns that have one name, as a model knows them', async () => {
+    it('matches columns with duplicate names as in training', async () => {
       const rows = data.fromArrays({
         features: [
           [20, 1],
@@ -293,7 +293,7 @@ describe('tutti predict', () => {
       )
     })
 
-    it('scales rows as data.standardise did for the training', async () => {
+    it('scales rows as data.standardise did in training', async () => {
       const raw = data.fromArrays({ features: [[20], [40]], featureNames: ['age'] })
       const one = nn.mlp([1, 1], 'one')
       const known = tableOfRows(data.standardise(raw))

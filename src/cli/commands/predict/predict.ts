@@ -29,42 +29,42 @@ interface PredictOptions {
   readonly shift?: number
 }
 
-/** `tutti predict`: what a trained network says of the rows of files. */
+/** `tutti predict` predicts the rows of files with a trained model. */
 export const addPredict: AddCommand = (program, context) => {
   program
     .command('predict')
-    .summary('what a trained network says of the rows of files')
+    .summary('predict with a trained model')
     .description(
-      'Prints one prediction a line: the most likely class and its probability where the network gives several scores a row, else its values. ' +
-        'Files are tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images, or CIFAR batches. ' +
-        'A model that learned from a table finds its columns by their names, and takes them as they are.',
+      'Prints one prediction per row: the most likely class with its probability, or the predicted values. ' +
+        'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
+        'A model that was trained on a table finds its columns by name, and accepts raw values.',
     )
-    .argument('<model>', 'folder of a run, such as runs/2026-01-31-lenet-5, or an .onnx file')
+    .argument('<model>', 'a run folder, such as runs/2026-01-31-lenet-5, or an .onnx file')
     .argument('<files...>', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
-    .option('-o, --output <file>', 'write the predictions there, as CSV with a header')
+    .option('-o, --output <file>', 'write the predictions to this file, as CSV with a header')
     .option(
       '--keep <column>',
-      'column of the files that goes in front of the predictions, such as an id: its name, or its number from 0; may be repeated',
+      'column to copy in front of the predictions, such as an id: name, or number from 0; may be repeated',
       repeatable(String),
     )
     .option(
       '--batch-size <n>',
-      'rows that are computed at once',
+      'rows to compute at once',
       argument((text) => parseInteger(text, { min: 1 })),
       256,
     )
     .option(
       '--top <k>',
-      'most likely classes of each row',
+      'number of most likely classes per row',
       argument((text) => parseInteger(text, { min: 1 })),
       1,
     )
-    .option('--values', 'print the values of the network, whatever it is')
-    .option('--label <column>', 'column of CSV files that is no feature: first, last, its name, or its number from 0')
-    .option('--no-header', 'the first line of CSV files is a row (default: seen from the file)')
-    .option('--delimiter <character>', 'between the fields of CSV files (default: seen from the file)')
-    .option('--decimal <.|,>', 'what stands before a fraction in CSV files (default: seen from the file)', argument(parseOneOf(['.', ','])))
-    .option('--missing-values <a,b>', 'fields of tables that stand for a missing value, beside those of the training', argument(parseCells))
+    .option('--values', 'print the raw outputs, even for a classifier')
+    .option('--label <column>', 'column of CSV files to ignore: first, last, a name, or a number from 0')
+    .option('--no-header', 'CSV files have no header (default: detected)')
+    .option('--delimiter <character>', 'field separator of CSV files (default: detected)')
+    .option('--decimal <.|,>', 'decimal separator of CSV files (default: detected)', argument(parseOneOf(['.', ','])))
+    .option('--missing-values <a,b>', 'texts that mean a missing value, in addition to those from training', argument(parseCells))
     .option(
       '--index-base <0|1>',
       'number of the first column of LIBSVM files (default: 0 if the file has an index 0, otherwise 1)',
@@ -72,7 +72,7 @@ export const addPredict: AddCommand = (program, context) => {
     )
     .option(
       '--scale <x>',
-      'inputs are value·scale + shift (default: as the format says, bytes of images / 255)',
+      'inputs are value·scale + shift (default: set by the format; image bytes are divided by 255)',
       argument((text) => parseNumber(text)),
     )
     .option(
@@ -90,7 +90,7 @@ export const addPredict: AddCommand = (program, context) => {
     .action((from: string, files: string[], options: PredictOptions) => run(from, files, options, context))
 }
 
-/** Imported when they are needed. */
+/** These modules are imported late, so that `--help` is fast. */
 const parts = {
   network: () => import('./network.ts'),
   converted: () => import('./converted.ts'),
@@ -163,14 +163,14 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   if (unseen?.note !== undefined) output.note(unseen.note)
   if (sink !== undefined) {
     const id = keep || !table.preparation ? undefined : await idColumn(files[0]!, table.preparation.fitted, rowOptions(options))
-    if (id !== undefined) output.note(`--keep ${id} would put that column in front, by which rows are found again`)
+    if (id !== undefined) output.note(`--keep ${id} would put that column in front, to identify the rows`)
     await sink.finish()
     const result = { model: model.name, rows, file: resolve(options.output as string) }
     output.result(result, () => `${options.output}: ${formatCount(rows)} predictions`)
   } else if (output.json) output.result({ model: model.name, rows, predictions }, () => '')
 }
 
-/** Whatever a file holds: an estimator, a network, or a model of another program that is none. */
+/** Opens an estimator, a network, or another kind of ONNX model, depending on the file. */
 async function openModel(source: string, options: PredictOptions): Promise<Answering> {
   if (/\.safetensors$/i.test(source)) return (await parts.estimator()).openEstimator(source, options)
   if ((await parts.kind()).isEstimator(source)) return (await parts.converted()).openConverted(source, options)
@@ -187,7 +187,7 @@ async function openModel(source: string, options: PredictOptions): Promise<Answe
   }
 }
 
-/** A fault in a block's row as one of the file's. */
+/** Converts the row number in an error from the block to the file. */
 function inFile(error: unknown, file: string, rowsBefore: number): unknown {
   if (!(error instanceof DataError) || typeof error.details['row'] !== 'number') return error
   const row = rowsBefore + error.details['row']
@@ -196,7 +196,7 @@ function inFile(error: unknown, file: string, rowsBefore: number): unknown {
   return new DataError(message, { ...error.details, row, file })
 }
 
-/** A model that knows no columns takes all of them but these. */
+/** A model without column names uses all columns except these. */
 function notFeatures({ keep, label }: PredictOptions): Pick<RowOptions, 'ignore'> {
   return keep ? { ignore: keep.filter((column) => column !== label) } : {}
 }

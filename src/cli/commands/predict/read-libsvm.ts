@@ -6,7 +6,10 @@ import type { LibsvmOptions } from '../../../data/readers/libsvm.ts'
 import { readLibsvm } from '../../../data/readers/read-file.ts'
 import { DataError } from '../../../errors.ts'
 
-/** Reads LIBSVM rows with as many columns as the model has. A model does not know how its columns were numbered, so a guess is noted. */
+/**
+ * Reads LIBSVM rows with as many columns as the model has. The model does not record whether its columns were numbered from 0 or 1, so a
+ * guess is reported.
+ */
 export async function readForModel(
   path: string,
   options: LibsvmOptions & { readonly dims: number },

@@ -12,16 +12,16 @@ import { ShapeError } from '../../../errors.ts'
 import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 
-/** Rows as the model takes them, one block after the other. */
+/** One block of input rows for the model. */
 export interface Rows {
   readonly count: number
-  /** Row after row, used again for the next block; or a dataset, whose rows may be sparse. */
+  /** Elements in row-major order, in an array that the next block reuses. Or a dataset, whose rows may be sparse. */
   readonly values: ArrayLike<number> | Dataset
 }
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions {
-  /** What turns an element into the model's input: value·scale + shift (default what the file's format says: bytes of images / 255). */
+  /** The model's input is value·scale + shift (default: set by the format; image bytes are divided by 255). */
   readonly scale?: number
   readonly shift?: number
   /** The number of the first column of a LIBSVM file. */
@@ -32,7 +32,7 @@ export interface RowOptions extends CsvRowOptions {
 export interface InputWidth {
   readonly name: string
   readonly width: number
-  /** Element kind in which rows are read (default `float32`). */
+  /** The element type for reading rows (default: `float32`). */
   readonly dtype?: 'float32' | 'float64'
 }
 
@@ -41,13 +41,13 @@ const textFile = /\.(csv|tsv|tab|data|txt|dat)(\.(gz|zst|zip))?$/i
 /** Whether a file or its parts are separated text, which is read line by line. */
 export async function isSeparatedText(path: string): Promise<boolean> {
   if (partFiles(path)) return 'delimiter' in (await findReader(path)).options
-  // The reader of text reports what is wrong with a file.
+  // If the format cannot be detected, the CSV reader reports what is wrong with the file.
   return textFile.test(path) && (await findReader(path).catch(() => undefined))?.id !== 'libsvm'
 }
 
 /**
- * The rows of a file in blocks: separated text line by line, other large files through a scratch file.
- * @throws {ShapeError} when a row has another number of elements than the model takes
+ * Reads a file in blocks: separated text line by line, and other large files through a scratch file.
+ * @throws {ShapeError} if a row does not have the width of the model's input
  */
 export async function* rowBlocks(
   path: string,
@@ -89,7 +89,7 @@ export async function* rowBlocks(
   }
 }
 
-/** The same for a table of text whose numbers float32 would round. */
+/** Reads separated text as float64, for numbers that float32 would round. */
 async function* exactBlocks(
   path: string,
   input: InputWidth,
@@ -107,7 +107,7 @@ async function* exactBlocks(
   }
 }
 
-/** @throws {ShapeError} when rows have another number of elements than the model takes */
+/** @throws {ShapeError} if the rows do not have the width of the model's input */
 function requireWidth(path: string, { shape }: Dataset['features'], { name, width }: InputWidth): void {
   const [, ...ofRow] = shape
   const got = ofRow.reduce((product, extent) => product * extent, 1)

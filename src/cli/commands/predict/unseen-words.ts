@@ -4,10 +4,10 @@ import { applySteps, type Fitted } from '../../../preprocessing/fitted.ts'
 import { type ColumnInfo, matchColumns, tableOf } from '../../../preprocessing/table.ts'
 import { formatCount } from '../../terminal/format.ts'
 
-/** Words of each column that are named. */
+/** The number of new categories that the note names per column. */
 const namedWords = 3
 
-/** Finds categories and missing values that no training row had, so that the model does not use them. */
+/** Finds categories and missing values that did not occur in training, because the model cannot use them. */
 export class UnseenWords {
   readonly #fitted: Fitted
   readonly #used: ReadonlySet<number>
@@ -23,7 +23,7 @@ export class UnseenWords {
     this.#used = new Set(fitted.parts.flatMap(({ columns }) => columns))
   }
 
-  /** Looks through some rows that have been answered. */
+  /** Scans a block of rows that have been predicted. */
   add(rows: Dataset): void {
     const table = matchColumns(tableOf(rows), this.#fitted, this.#used)
     const isUnseen = new Uint8Array(rows.rows)
@@ -43,7 +43,7 @@ export class UnseenWords {
         }
         continue
       }
-      // New words are numbered behind those of the training.
+      // New categories get codes after those from training.
       for (const [i, at] of columns.entries()) {
         const known = this.#fitted.columns[at]!.words?.length ?? Number.POSITIVE_INFINITY
         for (const [row, value] of read[i]!.values.entries()) if (value >= known) note(read[i]!, value, row)
@@ -53,7 +53,7 @@ export class UnseenWords {
     for (const unseen of isUnseen) this.#unseenRows += unseen
   }
 
-  /** One line, or undefined where the training had seen everything. */
+  /** A one-line warning, or undefined if nothing was new. */
   get note(): string | undefined {
     if (this.#unseenRows === 0) return undefined
     const categories = [...this.#words].map(([name, words]) => {
@@ -62,6 +62,6 @@ export class UnseenWords {
     })
     const columns = [...categories, ...Array.from(this.#gaps, (name) => `${name} is empty`)]
     const rows = `${formatCount(this.#unseenRows)} of ${formatCount(this.#rows)} rows`
-    return `${rows} have what the training did not, and are predicted as if no known category applied: ${columns.join('; ')}`
+    return `${rows} have values that did not occur in training, and are predicted as if no known category applied: ${columns.join('; ')}`
   }
 }

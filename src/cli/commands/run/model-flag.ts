@@ -23,7 +23,7 @@ export async function modelOf(text = defaultModel): Promise<TrainSpec['model']> 
   }
   if (!/\.[mc]?[jt]s$/.test(text))
     throw new ConfigError(
-      `--model: there is no model ${text} — expected ${defaultModel} (hidden units), or a file of yours such as ./my-model.ts`,
+      `--model: unknown model '${text}' — expected hidden layer sizes such as ${defaultModel}, or your own file such as ./my-model.ts`,
     )
   const { importUserModule } = await import('../../../user-code/user-module.ts')
   const exported = await importUserModule(text)

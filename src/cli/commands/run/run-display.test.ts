@@ -34,8 +34,8 @@ function shown(options: Partial<RunDisplayOptions>, events: readonly RunEvent[])
   return lines.filter((line) => line.startsWith('epoch'))
 }
 
-describe('a run while it goes on', () => {
-  it('prints about twenty evaluations of many, the last one among them, and all of few', () => {
+describe('RunDisplay', () => {
+  it('prints at most about twenty evaluations, including the last', () => {
     const many = shown(
       {},
       Array.from({ length: 500 }, (_, i) => evaluation(2 * (i + 1))),
@@ -46,21 +46,21 @@ describe('a run while it goes on', () => {
     expect(shown({}, few)).toHaveLength(8)
   })
 
-  it('announces what is left of a run that goes on', () => {
+  it('announces the remaining steps of a resumed run', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'bsp ×1', metricName: 'accuracy', stepsDone: 400 })
     display.onEvent({ type: 'preflight', preflight: { ...preflight, expectedSeconds: 100 } })
     expect(lines[0]).toMatch(/600 more steps · about 60.0 s/)
   })
 
-  it('announces once what learns several times', () => {
+  it('announces an estimator that fits several times only once', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'k-means ×1', metricName: 'score' })
     for (let start = 0; start < 3; start++) display.onEvent({ type: 'preflight', preflight })
     expect(lines.filter((line) => line.startsWith('1 rank'))).toHaveLength(1)
   })
 
-  it('tells the time by one clock, that of the training', () => {
+  it('shows the training time, not the wall-clock time', () => {
     let now = 0
     using _ = vi.spyOn(performance, 'now').mockImplementation(() => now)
     const { lines, output } = collect()
@@ -72,7 +72,7 @@ describe('a run while it goes on', () => {
     expect(lines.slice(1)).toEqual(['epoch 5: accuracy 90.00 % after 50.0 s', 'bsp ×1: 51 % (510 of 1,000 steps) after 51.0 s, loss 0.500'])
   })
 
-  it('names the step where next to nothing of an epoch has passed', () => {
+  it('shows the step instead of a tiny fraction of an epoch', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'bsp ×1', metricName: 'accuracy' })
     display.onEvent({ type: 'preflight', preflight: { ...preflight, steps: 3 } })
@@ -80,20 +80,20 @@ describe('a run while it goes on', () => {
     expect(lines.at(-1)).toBe('step 3: accuracy 90.00 % after 300 ms')
   })
 
-  it('warns of more ranks than cores', () => {
+  it('warns if there are more workers than cores', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'bsp ×64', metricName: 'accuracy', cores: 2 })
     display.onEvent({ type: 'preflight', preflight: { ...preflight, ranks: 64, expectedSeconds: 90 } })
     expect(lines.at(-1)).toBe('64 ranks take turns on 2 cores: not faster than --workers 2, about 90.0 s or more')
   })
 
-  it('says that virtual time is simulated', () => {
+  it('marks virtual time as simulated', () => {
     expect(shown({ simulated: true }, [evaluation(1000)])).toEqual(['epoch 10: accuracy 90.00 % after 1 min 40 s (simulated)'])
   })
 })
 
-describe('what a run was', () => {
-  it('gives the simulated clock of virtual ranks a line of its own', () => {
+describe('formatRun', () => {
+  it('prints the simulated time of the virtual fabric on its own line', () => {
     const text = formatRun(summarizeRun(syntheticRecord({ paradigm: 'virtual' })), undefined)
     expect(text).toMatch(/^simulated +[\d.]+ s for 1,404 steps, [\d,]+ rows\/s: the clock of virtual, no measurement$/m)
     expect(text).not.toMatch(/^throughput/m)
@@ -101,13 +101,13 @@ describe('what a run was', () => {
   })
 })
 
-describe('a run that ended before its last step', () => {
-  it('says how many steps it might have taken', () => {
+describe('formatRun for a run that stopped early', () => {
+  it('prints the maximum number of steps', () => {
     expect(formatRun(summarizeRun(syntheticRecord()), undefined, 2000)).toMatch(/^time .* for 1,404 of at most 2,000 steps/m)
   })
 })
 
-describe('a model that was better before its end', () => {
+describe('adviceForOverfitting', () => {
   const { config } = syntheticRecord()
   const advice = (...scores: readonly number[]) =>
     adviceForOverfitting({
@@ -123,15 +123,15 @@ describe('a model that was better before its end', () => {
         metric,
       })),
     })
-  it('gets advice, unless the difference is small', () => {
+  it('gives advice if the score got worse, unless the difference is small', () => {
     expect(advice(0.8, 0.9, 0.85)).toMatch(/^the model got worse: accuracy was 90\.00 % at step 2 and is 85\.00 % now \(--keep-best /)
     expect(advice(0.8, 0.9, 0.89)).toBeUndefined()
     expect(advice()).toBeUndefined()
   })
 })
 
-describe('a comparison while it goes on', () => {
-  it('says that a worker is lost on purpose, and what steps of a statistic report', () => {
+describe('CompareDisplay', () => {
+  it('mentions an injected fault, and names the score of a classical system', () => {
     const { lines, output } = collect()
     using display = new CompareDisplay(output, () => 'inertia')
     const record = defaultComparison().find((one) => one.config.id === 'lost-parallel')

@@ -6,32 +6,32 @@ import { createProgress, type Progress } from '../../terminal/progress.ts'
 
 type StepEvent = Extract<RunEvent, { type: 'step' }>
 
-/** What a display is told about the run. */
+/** Options of {@link RunDisplay}. */
 export interface RunDisplayOptions {
-  /** What stands before the bar. */
+  /** The text in front of the bar. */
   readonly title: string
-  /** What to say at the start, in place of ranks and memory. */
+  /** Replaces the first line, which otherwise shows the workers and the memory. */
   readonly announcement?: string
-  /** What evaluations measure. */
+  /** The name of the metric of evaluations. */
   readonly metricName: string
-  /** What steps report (default `loss`). */
+  /** The name of the value that steps report (default: `loss`). */
   readonly scoreName?: string
-  /** What is learned from (default `rows`). */
+  /** The unit of the throughput (default: `rows`). */
   readonly samples?: string
-  /** The clock is that of `virtual`: times and rates are no measurements. */
+  /** True on `virtual`, where times and rates are simulated. */
   readonly simulated?: boolean
-  /** Cores that all ranks share; absent where they have others, or a clock of their own. */
+  /** The cores that all workers share. Absent for workers on other hosts, and on `virtual`. */
   readonly cores?: number | undefined
-  /** Of an earlier run that this one goes on from. */
+  /** The steps that a resumed run has already done. */
   readonly stepsDone?: number
-  /** If a second run follows: how many times as many rows it has. Its memory is announced, unless it has to train in passes. */
+  /** If a second run follows: its rows divided by those of this run. The display announces its memory, unless it has to train in passes. */
   readonly growth?: number
 }
 
-/** Most lines of evaluations; the bar shows those between. */
+/** The maximum number of lines for evaluations. The bar shows the others. */
 const maxScoreLines = 20
 
-/** Shows one run while it goes on: the preflight line, a bar over its steps with the loss, up to twenty lines of evaluations. */
+/** Shows the progress of a run: a first line with its resources, a bar with the steps and the loss, and up to twenty evaluations. */
 export class RunDisplay implements Disposable {
   readonly #output: Output
   readonly #options: RunDisplayOptions
@@ -39,7 +39,7 @@ export class RunDisplay implements Disposable {
   #first: StepEvent | undefined
   #totalSteps = 0
   #shownStep = -1
-  /** On the train clock, as everything that is said of the run. */
+  /** The training time so far. All times in the display use this clock. */
   #seconds = 0
 
   constructor(output: Output, options: RunDisplayOptions) {
@@ -53,7 +53,7 @@ export class RunDisplay implements Disposable {
         this.#output.note(event.reason)
         return
       case 'preflight':
-        // Some estimators learn several times, and keep the best.
+        // Some estimators fit several times and keep the best result. Only the first fit is announced.
         if (!this.#output.json && this.#progress === undefined) {
           const { announcement, cores, stepsDone = 0, growth = 1 } = this.#options
           const left = whatIsLeft(grown(event.preflight, growth), stepsDone)
@@ -70,7 +70,7 @@ export class RunDisplay implements Disposable {
         })
         return
       case 'step':
-        // The rate of this process: a resumed run counts from where it went on.
+        // The rate is measured from the first step of this process, which matters for a resumed run.
         this.#first ??= event
         this.#seconds = event.time
         this.#progress?.update(event.step, stepText(event, this.#first, this.#options), event.steps < anySteps ? event.steps : undefined)
@@ -100,7 +100,7 @@ export class RunDisplay implements Disposable {
     const { metricName, simulated } = this.#options
     this.#seconds = time
     const score = `${metricName} ${formatMetric(metricName, metric)}`
-    // Learners that see all rows in every step score every step: the bar shows it, a line for each would bury everything else.
+    // Full-batch systems score every step. A line for each would flood the terminal, so only the bar shows the score.
     if (epoch === step || !this.#isDue(step)) {
       this.#progress?.update(step, score)
       return
@@ -111,7 +111,7 @@ export class RunDisplay implements Disposable {
     this.#progress?.note(`${at}: ${of}${score} after ${formatTrainTime(time, simulated)}`)
   }
 
-  /** One step in each twentieth of the run, with all its splits. */
+  /** Selects one step in each twentieth of the run. All evaluations of that step are printed. */
   #isDue(step: number): boolean {
     const part = (at: number): number => Math.floor((maxScoreLines * at) / Math.max(1, this.#totalSteps))
     return step === this.#shownStep || part(step) > part(this.#shownStep)
@@ -128,7 +128,7 @@ function grown(preflight: Preflight, factor: number): Preflight {
   return memoryBytes <= limitBytes ? { ...preflight, memoryBytes } : preflight
 }
 
-/** Of a run that goes on. */
+/** Reduces the steps and the expected time by the part that a resumed run has done. */
 function whatIsLeft(preflight: Preflight, stepsDone: number): Preflight {
   const { steps, expectedSeconds = 0 } = preflight
   if (steps >= anySteps) return preflight
@@ -136,29 +136,29 @@ function whatIsLeft(preflight: Preflight, stepsDone: number): Preflight {
   return { ...preflight, steps: left, expectedSeconds: (expectedSeconds * left) / Math.max(1, steps) }
 }
 
-/** Ranks, threads, memory needed and free, bytes per step, expected time: all in one line. */
+/** One line with the workers, threads, needed and free memory, bytes per step and expected time. */
 export function preflightLine(
   { ranks, threads, memoryBytes, freeBytes, limitBytes = Infinity, bytesPerStep, steps, expectedSeconds = 0 }: Preflight,
   goesOn = false,
 ): string {
   const parts = [
     `${ranks} ${ranks === 1 ? 'rank' : 'ranks'}, ${threads} ${threads === 1 ? 'thread' : 'threads'}`,
-    // An agent's rows come into being as it acts.
+    // An agent has no dataset, so its memory is not estimated.
     ...(memoryBytes === 0
       ? []
       : [
           `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}`,
         ]),
-    // What roles tell each other is known once they have.
+    // The traffic of a system with roles is not known in advance.
     ...(bytesPerStep === 0 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per rank and step`]),
     ...(steps >= anySteps ? [] : [`${steps.toLocaleString('en-US')} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),
-    // Of shorter runs the start is most, which nobody can foretell.
+    // Shorter runs consist mostly of start-up time, which cannot be predicted.
     ...(expectedSeconds < 1 ? [] : [`about ${formatSeconds(expectedSeconds)}`]),
   ]
   return parts.join(' · ')
 }
 
-/** What to expect where ranks wait for each other's cores. */
+/** The warning for more workers than cores. */
 export function crowdedLine({ ranks, expectedSeconds }: Preflight, cores: number): string {
   const time = (expectedSeconds ?? 0) < 1 ? '' : `, about ${formatSeconds(expectedSeconds ?? 0)} or more`
   return `${ranks} ranks take turns on ${cores} ${cores === 1 ? 'core' : 'cores'}: not faster than --workers ${cores}${time}`

@@ -1,18 +1,18 @@
 import { errorFromJSON, TuttiError } from '../../../errors.ts'
 import type { RunRecord } from '../../../records/record.ts'
 
-/** Codes of runs that were given up, though they could have continued. */
+/** The error codes of runs that ended because a worker was lost or timed out. */
 const ofLostWorkers: ReadonlySet<string> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT'])
 
-/** What a command knows of a run that has failed. */
+/** The facts about a failed run that its error lacks. */
 export interface FailedRun {
   readonly dir: string
-  /** The run continued another one, whose checkpoint is still there. */
+  /** Whether the run was resumed, so that an earlier checkpoint exists. */
   readonly isResumed: boolean
   readonly keepBest: boolean
 }
 
-/** Adds to the error of a run what is saved and how to continue, or why nothing is saved. */
+/** Adds to the error of a run how to resume it, or why nothing was saved. */
 export function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: FailedRun): unknown {
   const record = (error as { record?: RunRecord }).record
   if (!(error instanceof TuttiError) || record === undefined) return error
@@ -21,7 +21,7 @@ export function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: Fa
   const notes = [message]
   if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
-    notes.push(`go on with: tutti run --resume ${dir}`)
+    notes.push(`resume with: tutti run --resume ${dir}`)
   else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
   const hinted = errorFromJSON({ code, message: notes.join('; '), details })
   hinted.cause = error

@@ -3,7 +3,7 @@ import type { RunRecord } from '../../../records/record.ts'
 import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../terminal/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
 
-/** What a run was and what it cost, for people; `mostSteps` are those that it might have taken, `best` the score that was kept. */
+/** Formats the result and the cost of a run. `mostSteps` is its step limit, and `best` is the score that `keepBest` saved. */
 export function formatRun(
   row: RunRow,
   dir: string | undefined,
@@ -11,13 +11,13 @@ export function formatRun(
   best?: { readonly step: number; readonly metric: number },
 ): string {
   const { metricName, finalMetric, finalLoss } = row
-  // Statistics have no batches, and no loss besides their score.
+  // Classical systems have no batches, and no loss besides their score.
   const score =
     finalMetric === undefined
       ? undefined
       : `${formatMetric(metricName, finalMetric)}${finalLoss === undefined || row.globalBatchSize === undefined || metricName === 'loss' ? '' : ` (loss ${formatNumber(finalLoss)})`}`
   const simulated = row.paradigm === 'virtual'
-  // Agents have no rows: what they learn from are their steps.
+  // Agents have no rows, so their throughput is in steps.
   const rate = `${formatNumber(row.samplesPerSecond)} ${row.rows === 0 ? 'steps' : 'rows'}/s`
   const steps = row.steps < mostSteps ? `${formatCount(row.steps)} of at most ${formatCount(mostSteps)}` : formatCount(row.steps)
   const training = `${formatSeconds(row.trainSeconds)} for ${steps} ${Math.max(row.steps, mostSteps) === 1 ? 'step' : 'steps'}`
@@ -27,7 +27,7 @@ export function formatRun(
     ['spread', `${row.workers} ${row.workers === 1 ? 'rank' : 'ranks'} on ${row.fabric} (${row.paradigm})`],
     [metricName, score],
     ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
-    // Virtual ranks have a clock of their own: what a step costs there is an assumption, not a measurement.
+    // On `virtual`, the time of a step is assumed, not measured.
     ...(simulated
       ? [
           ['simulated', `${training}, ${rate}: the clock of ${row.fabric}, no measurement`] as const,
@@ -42,7 +42,7 @@ export function formatRun(
   return formatFacts(facts.filter((fact): fact is readonly [string, string] => fact[1] !== undefined))
 }
 
-/** A best score that the last one misses by less than this share was chance. */
+/** If the last score is within this fraction of the best, the difference counts as noise. */
 const chance = 0.02
 
 /** Advice for a run whose model was better before its end. Undefined if it was not. */

@@ -51,27 +51,25 @@ Examples:
   tutti run --data people.csv --target income
   tutti run --resume runs/2026-01-31T10-00-00-bsp-lenet-5-mnist
 
-With --data, ${100 * testShare} % of the rows are held out and scored. mlp:${units} learns the others with adam, at a rate of ${learningRate} that falls as a
-cosine, in about ${steps} steps and ${epochs.least} to ${epochs.most} epochs; a step takes a ${batches}th of the rows, from ${batchRows.least} to ${batchRows.most}. --model and the options of
-training change that.
+With --data, ${100 * testShare} % of the rows are held out for scoring. The default model is mlp:${units}, trained with adam at a learning rate of ${learningRate}
+and a cosine schedule. It runs for about ${steps} steps, but ${epochs.least} to ${epochs.most} epochs. A batch has 1/${batches} of the rows, but ${batchRows.least} to ${batchRows.most}.
+Change these with --model and the training flags.
 
-A configuration file holds the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
-Ctrl-C stops at a step on which all ranks agree, writes a checkpoint and ends with code 130; --resume goes on from there.`
+A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
+Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
 
-/** `tutti run`: one workload with one system on one fabric. */
+/** `tutti run` trains one workload with one system on one fabric. */
 export const addRun: AddCommand = (program, context) => {
   const command = program
     .command('run')
-    .summary('run a workload with one system')
-    .description(
-      'Trains or fits a workload with a system, spread over workers, and writes a record: metrics, traffic, times per rank, trace, model.',
-    )
+    .summary('train a workload with one system')
+    .description('Trains a workload with one system. Writes the metrics, the traffic, a timeline and the model to a run folder.')
   addOptions(command, runOptions)
     .optionsGroup('Record and output:')
-    .option('--config <file>', 'options from a JSON file or a module; flags win')
-    .option('--resume <dir>', 'go on with an interrupted run, with the options that it was started with')
-    .option('--out <dir>', 'folder for the record (default runs/TIME-SYSTEM-WORKLOAD)')
-    .option('--force', 'write over the record that --out holds')
+    .option('--config <file>', 'read options from a JSON file or a module; flags override them')
+    .option('--resume <dir>', 'resume the run in this folder, with its original options')
+    .option('--out <dir>', 'the run folder (default: runs/TIME-SYSTEM-WORKLOAD)')
+    .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action(async (parsed: RunFlags) => {
@@ -128,11 +126,11 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     if (event.type === 'preflight') stop.listen()
     else if (event.type !== 'chosen') stop.listen('a checkpoint at the next common step')
     hasStepped ||= event.type === 'step'
-    // Ranks may refuse the checkpoint that they are to go on from, or have nothing left to do: it stays with the options that fit it.
+    // A resumed run may reject its checkpoint, or have nothing left to do. So the saved settings are replaced only after a new step.
     const hasBegun = goesOn ? 'step' in event && event.step > resumedAt : event.type !== 'lost'
     if (hasBegun && !isRemembered) {
       const unwritten = writeFailure(() => rememberSettings(dir, isAutomatic ? { ...settings, system: known.id } : settings))
-      // A resumed run has the settings of its first part.
+      // A resumed run still has the settings of its first part, so this failure is not fatal.
       if (unwritten && goesOn) output.note(unwritten.message)
       else if (unwritten) throw new ConfigError(unwritten.message, { ...unwritten.details })
     }
@@ -155,15 +153,15 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
   if (advice !== undefined) output.note(advice)
   if (isUnrecorded) {
-    output.note(`make room, then complete the record with: tutti run --resume ${dir}`)
+    output.note(`free some disk space, then complete the record with: tutti run --resume ${dir}`)
     endWith(exitCodes.failed)
   }
   if (record.summary.status === 'interrupted') {
-    output.note(`interrupted at step ${record.summary.steps}; go on with: tutti run --resume ${dir}`)
+    output.note(`interrupted at step ${record.summary.steps}; resume with: tutti run --resume ${dir}`)
     endWith(exitCodes.interrupted)
   } else if (flags.resume !== undefined && !hasStepped) {
     output.note(
-      `the run had ended after ${record.summary.steps} steps: nothing was left to do (more --steps go on with it, and another --until or --patience where it ended by that)`,
+      `the run had ended after ${record.summary.steps} steps: nothing was left to do (to continue it, raise --steps, or the --until or --patience that stopped it)`,
     )
   }
 }
@@ -194,26 +192,24 @@ async function loadTable(api: Api, settings: RunSettings, output: Output, check:
   return { workload, data }
 }
 
-/** Flags over the configuration file over what the resumed run was started with. */
+/** Flags override the configuration file, which overrides the settings of a resumed run. */
 async function gatherSettings(flags: RunFlags): Promise<RunSettings> {
   const resumed = flags.resume === undefined ? {} : recallSettings(flags.resume)
   const fromFile = flags.config === undefined ? {} : settingsOfFile(await loadConfigFile(flags.config), runOptions, flags.config)
   const settings: RunSettings = [fromFile, settingsOf(flags, runOptions)].reduce<RunSettings>(settingsOver, resumed)
   const { system, workload, data } = settings
   if (system === undefined && workload === undefined && data === undefined) {
-    throw new ConfigError(
-      'run: nothing to run — expected --workload (tutti workloads lists them), --system (tutti systems), or --data (a file of yours)',
-    )
+    throw new ConfigError('run: nothing to run — expected --workload, --system or --data (see tutti workloads and tutti systems)')
   }
   if (data !== undefined && workload !== undefined)
-    throw new ConfigError(`run: one thing is learned at a time — expected --data or --workload, got ${data} and ${workload}`)
+    throw new ConfigError(`run: --data and --workload exclude each other — expected --data or --workload, got ${data} and ${workload}`)
   if (data === undefined) refuseForListed('run', settings, ownOptions)
   return settings
 }
 
 const ownOptions = [...runOptions.filter(({ name }) => ['target', 'task', 'model'].includes(name)), ...readingOptions]
 
-/** Kept beside the record, so that `--resume` needs no other option. The folder has been made by then. */
+/** Saves the settings in the run folder, which must exist, so that `--resume` needs no other flag. */
 function rememberSettings(dir: string, settings: RunSettings): void {
   const { system, data, model } = settings
   const absolute = {
@@ -235,24 +231,24 @@ function recallSettings(dir: string): RunSettings {
       dir,
     })
   }
-  // A fault that was injected has happened.
+  // An injected fault has already happened, so it is not repeated.
   const { fault: _, ...settings } = remembered as RunSettings
   return settings
 }
 
-/** Of the last checkpoint. A run that ended before its first has none, which is said when it is read in earnest. */
+/** The step of the last checkpoint, or −1 if there is none. The run itself reports a missing checkpoint. */
 function stepIn(checkpoint: string): number {
   return existsSync(join(checkpoint, 'latest.json')) ? readManifest(checkpoint).step : -1
 }
 
-/** The workload that a system is run on when none is named. */
+/** The default workload of a system. */
 function homeOf(system: AnySystem | undefined): string {
   const home = system?.workloads[0]
   if (home !== undefined) return home
-  throw new ConfigError(`run: ${system?.id ?? automatic} names no workload — expected --workload (tutti workloads lists them)`)
+  throw new ConfigError(`run: ${system?.id ?? automatic} has no default workload — expected --workload (see tutti workloads)`)
 }
 
-/** Imported when it is needed. */
+/** These modules are imported late, so that `--help` is fast. */
 async function apiLayer() {
   const running = await import('../../../workloads/run.ts')
   const { findWorkload } = await import('../../../workloads/index.ts')
