@@ -34,7 +34,7 @@ describe('the command line', () => {
     [['exec'], "missing required argument 'script'"],
     [['exec', 'no-such-script.ts'], 'module: no such file — expected a .ts or .js file, got no-such-script.ts'],
     [['systems', 'nothing-like-it'], 'no system nothing-like-it'],
-    [['data', 'show', 'mnits'], "there is no data set 'mnits' — did you mean mnist?"],
+    [['data', 'show', 'mnits'], "unknown dataset 'mnits' — did you mean mnist?"],
     [['export', 'x.onnx'], "required option '-o, --output <file>' not specified"],
     [['import'], "'-o, --output <file>' not specified (--help"],
     [['export', 'x.onnx', '-o', 'y.safetensors', '--names', 'x'], "'--names <naming>': expected one of tutti, hugging-face, got 'x'"],

@@ -167,7 +167,7 @@ describe('tutti fit', () => {
     expect((await learn('--set', 'loss=poisson')).stderr).toContain('--task values learns its numbers')
     expect((await learn('--set', 'loss=gamma', '--task', 'values')).stderr).toContain('expected amounts above 0, got 0')
     expect((await learn('--set', 'loss=poisson', '--task', 'values')).exitCode).toBe(0)
-    expect((await learn('--set', 'loss=poisson', '--task', 'values')).stderr).toContain('is the record of a finished run')
+    expect((await learn('--set', 'loss=poisson', '--task', 'values')).stderr).toContain('contains a finished run')
   })
 
   it('finds clusters without a target', async () => {
@@ -193,14 +193,14 @@ describe('tutti fit', () => {
 
   const targetOfAdult: [string[], RegExp] = [
     ['--estimator', 'ada-boost', '--data', 'adult', '--target', 'age'],
-    /--target age is for files of yours: the target of adult is income/,
+    /--target age applies only to your own files, and the target of adult is income/,
   ]
   it.each([
     [['--estimator', 'ada-bost', '--data', people], /did you mean ada-boost/],
     [['--estimator', 'linear-regression', '--data', people], /does not learn classes, which rich holds — expected one of ada-boost/],
     [['--estimator', 'ada-boost', '--data', people, '--set', 'depth=3'], /no option depth — expected .*maxDepth/],
     [['--estimator', 'ada-boost', '--data', join(folder, 'nothing.csv')], /nothing.csv/],
-    [['--estimator', 'ada-boost', '--data', 'iris', '--dates', 'day'], /fit: --dates is for files of yours/],
+    [['--estimator', 'ada-boost', '--data', 'iris', '--dates', 'day'], /fit: --dates applies only to your own files/],
     ...(hasAdult ? [targetOfAdult] : []),
     [['--estimator', 'ridge', '--data', 'led-24', '--task', 'values'], /--task values is for .*: the task of led-24 is classes/],
     [['--estimator', 'ridge', '--data', 'led-24'], /ridge does not learn classes.* k-neighbors$/],

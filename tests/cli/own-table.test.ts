@@ -60,7 +60,7 @@ describe('a user’s table', () => {
       out,
       '--json',
     ])
-    expect(run.stderr).toContain('left out of learning, because it only tells the rows apart: id')
+    expect(run.stderr).toContain('not used as a feature, because it only identifies the rows: id')
     expect(JSON.parse(run.stdout)).toMatchObject({ workload: 'mlp-16/people', rows: 160, metricName: 'accuracy' })
     expect((JSON.parse(run.stdout) as { finalMetric: number }).finalMetric).toBeGreaterThan(0.85)
     await writeFile(join(home, 'new.csv'), 'age,name,job\n60,Ada,pilot\n60,Bob,clown\n20,Cy,pilot\n')

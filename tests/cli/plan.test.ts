@@ -48,12 +48,12 @@ it('--planner distributes the layers, and names the system that runs this plan',
 
 it.each([
   [['plan'], /^tutti: plan: there is nothing to plan — expected --workload/],
-  [['plan', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is no network/],
+  [['plan', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
   [['plan', ...small, '--network', 'lam'], /lan/],
   [['plan', ...small, '--planner', 'hyper'], /'--planner <name>': expected hypar/],
   [['plan', ...small.slice(0, -1), '3', '--planner', 'hypar'], /^tutti: hypar: halves its workers .* expected 2, 4, 8, …, got 3/],
   [['plan', ...small, '--planner', 'hypar', '--all', '--fabric', 'mpi'], /compares no systems .* without --all and --fabric$/],
-  [['run', '--system', 'auto', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is no network/],
+  [['run', '--system', 'auto', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
 ])('rejects %j with code 2 and one line', async (args, line) => {
   const { exitCode, stderr } = await runCommand(args)
   expect(exitCode).toBe(2)

@@ -132,9 +132,9 @@ describe('tutti run', () => {
   })
 
   it.each([
-    ['crash:1@60', /^tutti: .*rank 1 .*; go on with: tutti run --resume /],
-    ['throw:1@60', /^tutti: .*rank 1.*; go on with: tutti run --resume /],
-    ['hang:1@60', /^tutti: .*rank 1 .*; go on with: tutti run --resume /],
+    ['crash:1@60', /^tutti: .*rank 1 .*; resume with: tutti run --resume /],
+    ['throw:1@60', /^tutti: .*rank 1.*; resume with: tutti run --resume /],
+    ['hang:1@60', /^tutti: .*rank 1 .*; resume with: tutti run --resume /],
   ])('ends with one line that names the rank after %s, and can be resumed', slowExcept(0), async (fault, line) => {
     const out = join(home, 'run')
     const failed = await runCommand(['run', ...endless, '--workers', '2', '--timeout-ms', '3000', '--fault', fault, '--out', out])
@@ -156,7 +156,7 @@ describe('tutti run', () => {
     [['--set', 'no-such-option=1', '--system', 'bsp'], 'no-such-option'],
     [['--resume', '/tmp/no-such-run'], 'no such folder'],
     [['--config', 'no-such.json'], 'no such file'],
-    [['--epochs', '1'], /^tutti: --epochs, --steps: a run ends by one of them/],
+    [['--epochs', '1'], /^tutti: --epochs, --steps: these flags exclude each other/],
     [['--until', 'accuracy=90'], /until: accuracy never gets there — expected a value from 0 to 1, got 90 \(90 % is 0.9\)/],
   ])('rejects %j with code 2 and one line', async (args, line) => {
     const usual = ['--workload', 'mlp/waveform', '--workers', '2', '--steps', '5', '--out', join(home, 'run')]
@@ -179,7 +179,7 @@ describe('tutti run', () => {
     expect(first.stderr.match(/: accuracy /g)).toHaveLength(1)
     const again = await runCommand(args)
     expect(again.exitCode).toBe(2)
-    expectOneLine(again.stderr, /is the record of a finished run — expected a folder without one/)
+    expectOneLine(again.stderr, /contains a finished run — expected a new folder/)
     expect((await runCommand([...args, '--force'])).exitCode).toBe(0)
     expect((await runCommand(['run', '--resume', join(home, 'run'), '--epochs', '1'])).exitCode).toBe(0)
   })
@@ -313,7 +313,7 @@ describe('tutti compare', () => {
   it('rejects cases that cannot be compared', async () => {
     for (const [args, line] of [
       [['--fabrics', 'mpi'], '--fabrics needs --workloads'],
-      [['--workloads', 'ols/linear-small', '--momentum', '0.5'], 'ols/linear-small is no network'],
+      [['--workloads', 'ols/linear-small', '--momentum', '0.5'], 'ols/linear-small is not a network'],
       [['--workloads', 'mlp/waveform', '--systems', 'bsp,nothing-like-it'], 'nothing-like-it'],
     ] as const) {
       const { exitCode, stderr } = await tutti('compare', ...args, '--out', join(home, 'compare'))

@@ -253,7 +253,7 @@ export const lloyd = defineStatisticSystem({ id: 'again', fabrics: ['threads'], 
 `,
     )
     const { error } = await watch({ cases: [{ ...regression, system: await loadSystem(file) }] })
-    expect(error).toMatchObject({ name: 'ConfigError', message: expect.stringContaining('compares while it is loaded') })
+    expect(error).toMatchObject({ name: 'ConfigError', message: expect.stringContaining('calls compare while it is loaded') })
   })
 })
 
@@ -282,7 +282,7 @@ describe('tutti compare', () => {
     expect(await command.ended).toBe(130)
     const report = join(out, 'report.html')
     expect(command.stderr().trim().split('\n').at(-1)).toBe(
-      `tutti: compare: stopped after 1 of 2 runs (a comparison cannot be resumed, only begun anew); the report so far: ${report}`,
+      `tutti: compare: stopped after 1 of 2 runs (start it again; a comparison cannot be resumed); the report so far: ${report}`,
     )
     expect(existsSync(report)).toBe(true)
     expect(existsSync(join(out, 'results.json'))).toBe(true)

@@ -71,6 +71,6 @@ describe('backup workers', () => {
     const text = { ...data.fromArrays({ features: words.subarray(0, -1), rowShape: [8], target: words.subarray(1), targetWidth: 8 }) }
     const reader = { data: { ...text, order: { kind: 'sequential', streams: 6 } }, globalBatchSize: 6 } as const
     const model = nn.lstmLm({ vocabulary: 17, width: 6, layers: 1, steps: 8 })
-    await expect(run({ ...backup, ...reader, model })).rejects.toThrow('late ranks leave batches out')
+    await expect(run({ ...backup, ...reader, model })).rejects.toThrow('slow workers skip batches')
   })
 })

@@ -92,7 +92,7 @@ describe('a model with batch norm', () => {
 
   it('rejects padded batches', async () => {
     await expect(run({ ...shared, lastBatch: 'pad' })).rejects.toThrow(
-      'train: lastBatch pad fills a batch up with rows that are none, and normed normalises by statistics of its batches — expected lastBatch drop',
+      'train: padding rows would distort the batch statistics of normed — expected lastBatch drop, got pad',
     )
   })
 })

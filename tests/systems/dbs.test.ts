@@ -42,7 +42,7 @@ describe('dynamic batch size', () => {
 
   it('rejects portions of one row if the model has batch norm', async () => {
     const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 8)), 3))
-    await expect(run({ ...dbs, model: normed, globalBatchSize: 12 })).rejects.toThrow('one value a channel')
+    await expect(run({ ...dbs, model: normed, globalBatchSize: 12 })).rejects.toThrow('one value per channel')
   })
 
   it('resumes from a checkpoint of bsp, and the other way round', async () => {

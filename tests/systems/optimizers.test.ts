@@ -29,7 +29,7 @@ describe.each(Object.entries(rules))('%s', slowExcept(0), (name, optimizer) => {
 
   it.runIf(looksAtLayers)('is rejected on a server, which has only parts of layers', async () => {
     const served = run({ optimizer, system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, fabric: 'virtual', workers: 2 })
-    await expect(served).rejects.toThrow(/a parameter server holds parts of parameters/)
+    await expect(served).rejects.toThrow(/a parameter server splits the parameters/)
   })
 })
 
@@ -68,7 +68,7 @@ describe('L-BFGS', () => {
     await expect(run({ ...spec, globalBatchSize: 20 })).rejects.toThrow('expected all rows in every step, globalBatchSize 60, got 20')
     const noisy = nn.model('noisy', { x: [6] }, ({ x }) => nn.dense(nn.dropout(x, 0.5, { name: 'drop' }), 2))
     await expect(run({ ...spec, model: noisy })).rejects.toThrow(/expected a model without dropout and batch norm, got drop/)
-    await expect(run({ ...spec, gradClipNorm: 1 })).rejects.toThrow(/expected the gradient as it is, got gradient clipping/)
+    await expect(run({ ...spec, gradClipNorm: 1 })).rejects.toThrow(/expected the unchanged gradient, got gradient clipping/)
     await expect(run({ ...spec, system: 'local', workers: 2 })).rejects.toThrow(/expected one model for all workers, as in bsp, got local/)
   })
 })

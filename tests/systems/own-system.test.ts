@@ -193,7 +193,7 @@ describe('a one-line error reports', () => {
     const path = system(`export default defineStatisticSystem(${counting('counts')})`)
     const { stderr, exitCode } = await runCommand(['run', '--system', path])
     expect(exitCode).toBe(2)
-    expect(stderr.trim()).toBe('tutti: run: counts names no workload — expected --workload (tutti workloads lists them)')
+    expect(stderr.trim()).toBe('tutti: run: counts has no default workload — expected --workload (see tutti workloads)')
   })
 })
 

@@ -36,7 +36,7 @@ it('leaves out unsuitable systems, each with a one-line reason', async () => {
   expect(ways.map(({ system }) => system)).toEqual(['bsp'])
   expect(leftOut).toEqual([
     { system: 'gpipe', reason: expect.stringMatching(/^stages: the model has 3 layers .* got 5/) },
-    { system: 'fl-fedavg', reason: expect.stringMatching(/^its ranks play roles/) },
+    { system: 'fl-fedavg', reason: expect.stringMatching(/^its workers have roles/) },
   ])
   // The reason omits advice that applies only to a run.
   const parts = await plan(spec(8, { microBatches: 2, network: slow, systems: ['gpipe', 'bsp'] }))
@@ -44,7 +44,7 @@ it('leaves out unsuitable systems, each with a one-line reason', async () => {
 })
 
 it('rejects a spec that no system can train, and a single worker', async () => {
-  await expect(plan(spec(8, { globalBatchSize: 10_000 }))).rejects.toThrow(/globalBatchSize 10000 is larger than the data/)
+  await expect(plan(spec(8, { globalBatchSize: 10_000 }))).rejects.toThrow(/globalBatchSize is larger than the dataset/)
   await expect(plan(spec(8, { workers: 1 }))).rejects.toThrow(/at least 2 workers, got 1/)
 })
 

@@ -99,6 +99,8 @@ describe('train({ prepare })', () => {
     await expect(train({ ...spec, data: table, prepare: 'all' as 'auto' })).rejects.toThrow(
       "train: prepare cannot be used — expected 'auto', or an estimator",
     )
-    await expect(train({ ...spec, data: table, model: (() => 3) as never })).rejects.toThrow('train: the function gives no model')
+    await expect(train({ ...spec, data: table, model: (() => 3) as never })).rejects.toThrow(
+      'train: the model function returned something else',
+    )
   })
 })

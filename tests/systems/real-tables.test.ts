@@ -79,7 +79,7 @@ describe.each(Object.entries(golden.tables))('%s', (name, { accuracy, deviation,
       const here = labels!.map((label, i) => [label, Math.max(probabilities![2 * i]!, probabilities![2 * i + 1]!)] as const)
       expectAnswers(await askFile(file, raw), here)
       const { stdout, stderr } = await runCommand(['predict', file, csv, '--no-header'])
-      expect(stderr).toMatch(/^20 of 60 rows have what the training did not/)
+      expect(stderr).toMatch(/^20 of 60 rows have values that did not occur in training/)
       const there = stdout
         .trim()
         .split('\n')

@@ -55,15 +55,15 @@ describe('invalid data', () => {
 describe('incompatible options', () => {
   it('clipping with a server, which would clip each worker separately', async () => {
     const served = { system: 'bsp', workers: 2, systemOptions: { aggregate: 'parameter-server' } } as const
-    await expect(run({ ...served, gradClipNorm: 0.3 })).rejects.toThrow(/bsp: a parameter server would clip the part of each worker/)
+    await expect(run({ ...served, gradClipNorm: 0.3 })).rejects.toThrow(/bsp: a parameter server would clip the gradient of each worker/)
     await expect(run({ ...served, gradClipValue: 0.3 })).rejects.toThrow(/use an all-reduce/)
   })
 
   it('batch norm with one value per channel on a worker', async () => {
     const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 4)), 3))
     const alone = run({ model: normed, system: 'bsp', workers: 3, globalBatchSize: 3 })
-    await expect(alone).rejects.toThrow('normed: batch norm has one value a channel to normalise')
-    await expect(run({ model: normed, globalBatchSize: 4, microBatches: 4 })).rejects.toThrow('fewer workers or micro-batches')
+    await expect(alone).rejects.toThrow('normed: batch norm has only one value per channel')
+    await expect(run({ model: normed, globalBatchSize: 4, microBatches: 4 })).rejects.toThrow('fewer workers or fewer micro-batches')
     expect((await run({ model: normed, globalBatchSize: 2, until: { steps: 2 } })).summary.steps).toBe(2)
   })
 })
@@ -81,7 +81,7 @@ describe('unknown and unusable options', () => {
     const bare = data.fromArrays({ features: new Float32Array(300), shape: [100, 3], target: new Int32Array(100).map((_, i) => i % 3) })
     const spec = { model: perceptron, data: bare, keepBest: true }
     await expect(run(spec)).rejects.toThrow(/need rows to score on — arrays has no test rows/)
-    await expect(run({ data: undefined } as never)).rejects.toThrow(/train: data cannot be used — expected a data set .*, got nothing/)
+    await expect(run({ data: undefined } as never)).rejects.toThrow(/train: data cannot be used — expected a dataset .*, got nothing/)
   })
 
   it('LinearRegression takes the fit options after the data, as KMeans does', async () => {

@@ -99,7 +99,7 @@ it('there may be more workers than rows in a batch', async () => {
   const few = { ...onImages, globalBatchSize: 2, fabric: 'virtual', workers: 4 } as const
   const serial = await run({ ...few, system: 'solo', workers: 1 })
   expect(distance(await run({ ...few, system: 'oyama' }), serial)).toBeLessThan(1e-5)
-  await expect(run({ ...few, system: 'bsp' })).rejects.toThrow(/globalBatchSize 2 leaves ranks without rows — expected at least 4/)
+  await expect(run({ ...few, system: 'bsp' })).rejects.toThrow(/globalBatchSize 2 leaves workers without rows — expected at least 4/)
 })
 
 it('a model that cannot be split is rejected with one line', async () => {

@@ -126,15 +126,15 @@ describe('a model that a system cannot split is rejected with one line', () => {
   const cases: readonly [string, number, Partial<TrainSpec>, RegExp][] = [
     ['gpipe', 4, {}, /^stages: the model has 2 layers that compute with weights — expected at most as many stages, got 4/],
     ['gpipe', 3, { systemOptions: { replicas: 2 } }, /^gpipe: pipelines have the same length — expected a multiple of 2 replicas, got 3/],
-    ['gpipe', 2, { globalBatchSize: 3 }, /^gpipe: a batch of 3 rows has no 4 parts/],
+    ['gpipe', 2, { globalBatchSize: 3 }, /^gpipe: a batch of 3 rows cannot be split into 4 parts/],
     ['gpipe', 2, { model: normed, globalBatchSize: 50 }, /^gpipe: batch norm needs parts of the same size — .* that 4 divides, got 50/],
     [
       'pdream',
       2,
       lstm,
-      /^pdream: lstm-lm hands a state from batch to batch, row by row — expected a system whose ranks have rows of their own/,
+      /^pdream: lstm-lm carries a state for each row from batch to batch — expected a system in which each worker has its own rows/,
     ],
-    ['gpipe', 2, { partition: { kind: 'byLabel' } }, /^gpipe: ranks read the same batches — expected partition shared, got byLabel/],
+    ['gpipe', 2, { partition: { kind: 'byLabel' } }, /^gpipe: workers read the same batches — expected partition shared, got byLabel/],
     ['spect', 2, { optimizer: optim.adam({ learningRate: 0.01 }) }, /^spect: weights are predicted by the momentum of SGD — .* got adam$/],
     [
       'yadan',

@@ -8,9 +8,11 @@ it('requireFreeRunFolder suggests --resume only for an unfinished run with setti
   const dir = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   expect(() => requireFreeRunFolder(dir)).not.toThrow()
   writeFileSync(join(dir, 'config.json'), '{}')
-  expect(() => requireFreeRunFolder(dir)).toThrow(/has not ended — expected a folder without one \(another folder, or --force/)
+  expect(() => requireFreeRunFolder(dir)).toThrow(
+    /an unfinished run — expected a new folder \(choose another --out, or overwrite it with --force/,
+  )
   writeFileSync(join(dir, settingsFile), '{}')
-  expect(() => requireFreeRunFolder(dir)).toThrow(/\(another folder, or --force/)
+  expect(() => requireFreeRunFolder(dir)).toThrow(/\(choose another --out, or overwrite it with --force/)
   mkdirSync(join(dir, 'checkpoint'))
   writeFileSync(join(dir, 'checkpoint', 'latest.json'), '{}')
   expect(() => requireFreeRunFolder(dir)).toThrow(/\(tutti run --resume /)

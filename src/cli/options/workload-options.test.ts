@@ -17,7 +17,7 @@ test('trainOverrides gives an optimiser its defaults, and applies the flags', ()
     learningRate: 0.2,
     momentum: 0.5,
   })
-  expect(() => trainOverrides({ optimizer: 'lars' }, images)).toThrow(/lars has no usual rate — expected --learning-rate/)
+  expect(() => trainOverrides({ optimizer: 'lars' }, images)).toThrow(/lars has no default learning rate — expected --learning-rate/)
   expect(() => trainOverrides({ optimizer: 'adamw', momentum: 0.5 }, images)).toThrow(/--momentum: adamw has no such option/)
   // Without a learning rate, the workload's optimiser of the same kind is used unchanged.
   expect(trainOverrides({ optimizer: 'sgd' }, images)?.optimizer).toEqual(images.recipe.optimizer)
