@@ -9,7 +9,7 @@ import { onTestFinished } from 'vitest'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const main = join(root, 'dist/cli/main.js')
 
-/** A command of the built package in a process of its own. */
+/** A command of the built package in a separate process. */
 export interface StartedCommand {
   readonly child: ChildProcess
   readonly stdout: () => string

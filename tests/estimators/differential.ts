@@ -57,7 +57,7 @@ export interface Comparison {
   /** Options of every case that only tutti has. */
   readonly options?: object
   /**
-   * How many runs of ours are averaged, each with its own seed, if the expected answers are means of random runs (default: 4). The means may also differ by five
+   * How many runs of tutti are averaged, each with its own seed, if the expected values are means of random runs (default: 4). The means may also differ by five
    * standard errors.
    */
   readonly runs?: number
