@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
-import { countBytes, frameRows } from '../train/buffers/buffers.ts'
+import { frameRows } from '../train/buffers/buffers.ts'
+import { countBytes } from '../memory/allocate.ts'
 import { layOutFlat, layOutShared } from '../train/trainer/rank-memory.ts'
 import { letterMemory } from '../train/program/replay-buffer.ts'
 import { largestBlock } from '../train/rows/row-plan.ts'

@@ -64,7 +64,7 @@ describe('a custom system', () => {
     [
       'a default out of range',
       { id: 'mine', build, options: { h: { type: 'integer', default: 0, min: 1, doc: '' } } },
-      /expected a whole number ≥ 1, got 0/,
+      /expected an integer ≥ 1, got 0/,
     ],
   ])('rejects %s with a one-line error', (_, description, line) => {
     expect(() => defineSystem(description as never)).toThrow(line)

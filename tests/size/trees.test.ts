@@ -7,7 +7,7 @@ import {
   HistGradientBoostingRegressor,
 } from '../../dist/estimators/index.js'
 import { layOutPairs } from '../../src/learners/trees/pair-site.ts'
-import { countBytes } from '../../src/train/buffers/buffers.ts'
+import { countBytes } from '../../src/memory/allocate.ts'
 import { hasMpi } from '../contracts/built.ts'
 import { asLazy, groupedRows, isLazy, resumed } from './grouped-rows.ts'
 import { slow, slowExcept } from '../slow.ts'

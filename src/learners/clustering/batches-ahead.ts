@@ -7,7 +7,7 @@ import { sortByKey } from '../../data/order.ts'
 import { joined, type RowRange } from '../../data/row-numbers.ts'
 import { bytesPerElement } from '../../memory/dtype.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape } from '../../train/roles/role.ts'
 import type { RowWindow } from '../../train/rows/row-window.ts'
 

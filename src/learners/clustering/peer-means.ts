@@ -6,7 +6,7 @@
 import type { RowSurvey } from '../../kernels/kernels.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
 import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, State } from '../../train/roles/role.ts'
 import { seedCentres } from './seed-centres.ts'
 import { shifted } from './shifted.ts'

@@ -6,7 +6,7 @@
 import { padded, powerBytes, productKernels } from '../../kernels/products.ts'
 import type { F64, U8 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import type { NamedTensor } from '../../train/checkpoint/safetensors.ts'
 import { layOutMoments, type MomentMemory, momentsOfAll } from '../moments/class-moments.ts'

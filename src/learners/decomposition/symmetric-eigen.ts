@@ -5,7 +5,7 @@
  */
 import { type EigenKernels, eigenKernels, type Reflection } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { jacobiEigen } from './jacobi-eigen.ts'
 import { eigenvalues, findVectors } from './tridiagonal-eigen.ts'
 

@@ -1,7 +1,7 @@
 import { type DualMachine, dualWords } from '../../kernels/dual-rows.ts'
 import { DataError } from '../../errors.ts'
 import type { F64, I32 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { classWeightsOf, outputsOf } from './design.ts'
 

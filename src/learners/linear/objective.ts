@@ -1,6 +1,6 @@
 import type { LinearLoss, LossShape } from '../../kernels/linear.ts'
 import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { type Design, type DesignMemory, layOutDesign, openDesign, outputsOf } from './design.ts'
 

@@ -4,7 +4,7 @@
  */
 import { type Moments, productKernels } from '../../kernels/products.ts'
 import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { type Mean, mergedMean } from './merged-mean.ts'
 import { setOrigin } from './origin.ts'

@@ -9,7 +9,7 @@ import { padded } from '../../kernels/products.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { OnnxBuilder } from '../../runtime/onnx.ts'
 import { OrtSession } from '../../runtime/ort.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 

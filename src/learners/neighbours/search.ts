@@ -4,7 +4,7 @@ import { surveyBytes } from '../../kernels/scratch.ts'
 import type { F32, F64, U8 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
-import type { Allocate } from '../../train/buffers/buffers.ts'
+import type { Allocate } from '../../memory/allocate.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { nearRows } from '../near-rows.ts'
 

@@ -64,7 +64,7 @@ describe('checkpoint', () => {
     publishCheckpoint(dir, { ...common, step: 5, perRank: true })
     const manifest = readManifest(dir)
     expect(readTensors(dir, manifest, 1).w?.values[0]).toBe(1)
-    expect(() => readTensors(dir, manifest, 2)).toThrow(/of 2 ranks — got rank 2/)
+    expect(() => readTensors(dir, manifest, 2)).toThrow(/has 2 workers — got rank 2/)
   })
 
   it('rejects a missing checkpoint, a damaged manifest and an unknown version', () => {
@@ -75,7 +75,7 @@ describe('checkpoint', () => {
     publishCheckpoint(dir, { ...common, step: 1, perRank: false })
     const manifest = JSON.parse(readFileSync(join(dir, 'latest.json'), 'utf8'))
     writeFileSync(join(dir, 'latest.json'), JSON.stringify({ ...manifest, version: 99 }))
-    expect(() => readManifest(dir)).toThrow(/form 99, expected 1/)
+    expect(() => readManifest(dir)).toThrow(/format version 99 — expected 1/)
     const damage = fc.oneof(
       fc.json(),
       fc.constantFrom(...Object.keys(manifest)).map((name) => JSON.stringify({ ...manifest, [name]: null })),

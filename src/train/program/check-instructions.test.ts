@@ -29,7 +29,7 @@ describe('checkInstructions', () => {
     ['a part that was not called', computeGradients, 'got a function (call it: computeGradients(…))'],
     ['nothing', undefined, 'body[0].body[0] — expected an instruction, got undefined'],
     ['a bare name', 'barrier', "got 'barrier' (write { do: 'barrier' })"],
-    ['a promise', Promise.resolve({ do: 'barrier' }), 'got a Promise (a build does not wait'],
+    ['a promise', Promise.resolve({ do: 'barrier' }), 'got a Promise (build must not be async'],
     ['an unknown kind', { do: 'updates' }, "got 'updates' (did you mean update?)"],
     ['an unknown loop', { loop: 'evry', period: 2, body: [] }, "got 'evry' (did you mean every?)"],
     ['an instruction of the other kind', { do: 'call', method: 'localStat', stage: 'body' }, 'expected an instruction of a network: batch'],
@@ -49,7 +49,7 @@ describe('checkInstructions', () => {
       { do: 'gradients', segment: 1 },
       'body[0].body[0].segment — expected 0, for the one bucket of the Program, got 1',
     ],
-    ['a period that is none', every(2.5, { do: 'barrier' }), 'body[0].body[0].period — expected a whole number ≥ 1, got 2.5'],
+    ['a period that is none', every(2.5, { do: 'barrier' }), 'body[0].body[0].period — expected an integer ≥ 1, got 2.5'],
     [
       'a part that was not spread inside a loop',
       every(4, averageParameters('native') as unknown as Instruction),

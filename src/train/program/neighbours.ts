@@ -2,11 +2,11 @@ import { ConfigError } from '../../errors.ts'
 import type { Neighbours } from './overlay.ts'
 import { type ArraySpec, type Instruction, on } from './program.ts'
 
-/** What ranks do to tell each other something, and what they have heard. */
+/** The instructions and arrays for an exchange with the neighbours. */
 export interface Talk {
-  /** Names of arrays: what each neighbour said last; at the start, the parameters. */
+  /** The names of the arrays with each neighbour's last message. They start as copies of the parameters. */
   readonly heard: readonly string[]
-  /** Those arrays, for the Program to declare. */
+  /** The declarations of these arrays, for the Program. */
   readonly arrays: Readonly<Record<string, ArraySpec>>
   readonly talk: readonly Instruction[]
 }
@@ -20,11 +20,13 @@ export interface Talk {
 export function sendToNeighbours(neighbours: Neighbours, array: string, options: { onlyChanges?: boolean; onlyNews?: boolean } = {}): Talk {
   const [count = 0, ...others] = neighbours.map(({ length }) => length)
   if (count === 0)
-    throw new ConfigError(`neighbours: a rank has nobody to talk to — expected at least 2 workers, got ${neighbours.length}`, {
+    throw new ConfigError(`neighbours: a worker has no neighbour — expected at least 2 workers, got ${neighbours.length}`, {
       unfitWorkers: neighbours.length,
     })
   if (others.some((other) => other !== count))
-    throw new ConfigError(`neighbours: expected as many for each rank, got ${[count, ...others].join(', ')} (a ring, or all of them)`)
+    throw new ConfigError(
+      `neighbours: expected the same number for each worker, got ${[count, ...others].join(', ')} (use a ring, or a full graph)`,
+    )
   const heard = Array.from({ length: count }, (_, n) => `heard ${n}`)
   const news = (options.onlyChanges ?? options.onlyNews) ? { news: true } : {}
   const talk = neighbours.map((own, rank) =>

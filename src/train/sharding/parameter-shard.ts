@@ -20,7 +20,7 @@ import { upTo } from '../../up-to.ts'
 const wordsAtOnce = 2 ** 20
 
 /** One parameter, or a part of it, on one rank. */
-interface Held {
+interface Part {
   readonly name: string
   readonly dim: number
   readonly part: number
@@ -59,18 +59,18 @@ export function partOf(
   { splits = {}, groups = {} }: Pick<Program, 'splits' | 'groups'>,
   name: string,
   rank: number,
-): Omit<Held, 'name'> | undefined {
+): Omit<Part, 'name'> | undefined {
   const split = splits[name]
   const group = split && groups[split.over]?.find((ranks) => ranks.includes(rank))
   return group && { dim: split.dim, part: group.indexOf(rank), of: group.length, disk: split.disk }
 }
 
 /** The parts that a rank holds of a sharded model. @param unread - Parameters that no subgraph reads; every rank holds them */
-function heldBy(program: Program, rank: number, unread: readonly string[]): readonly Held[] {
+function partsOfRank(program: Program, rank: number, unread: readonly string[]): readonly Part[] {
   return [...readBy(program, rank), ...unread].map((name) => ({ ...wholly(name), ...partOf(program, name, rank) }))
 }
 
-const wholly = (name: string): Held => ({ name, dim: 0, part: 0, of: 1 })
+const wholly = (name: string): Part => ({ name, dim: 0, part: 0, of: 1 })
 
 /** Assembles the whole model from the results of the ranks. @param parts - The flat parameters of each rank */
 export function putTogether({ program, layout }: Pick<TrainJob, 'program' | 'layout'>, parts: readonly (F32 | undefined)[]): F32 {
@@ -94,19 +94,19 @@ export class ParameterShard {
   readonly isWhole: boolean
   /** The open tables on disk, by name. */
   readonly tables = new Map<string, DiskTable>()
-  readonly #held: ReadonlyMap<string, Held & { readonly from: ParameterRange; readonly to: ParameterRange; readonly isFirst: boolean }>
+  readonly #ownParts: ReadonlyMap<string, Part & { readonly from: ParameterRange; readonly to: ParameterRange; readonly isFirst: boolean }>
 
   constructor(program: Program, whole: ParameterLayout, rank: number, worldSize: number) {
     this.whole = whole
     this.isWhole = !isSpread(program, worldSize)
     const read = readBy(program)
     const unread = whole.ranges.map(({ name }) => name).filter((name) => !read.has(name))
-    const held = this.isWhole ? whole.ranges.map(({ name }) => wholly(name)) : heldBy(program, rank, unread)
-    this.layout = this.isWhole ? whole : layoutOf(held, whole)
-    const before = Array.from({ length: this.isWhole ? 0 : rank }, (_, other) => heldBy(program, other, unread))
+    const ownParts = this.isWhole ? whole.ranges.map(({ name }) => wholly(name)) : partsOfRank(program, rank, unread)
+    this.layout = this.isWhole ? whole : layoutOf(ownParts, whole)
+    const before = Array.from({ length: this.isWhole ? 0 : rank }, (_, other) => partsOfRank(program, other, unread))
     const [from, to] = [whole, this.layout].map(({ ranges }) => new Map(ranges.map((range) => [range.name, range])))
-    this.#held = new Map(
-      held.map((each) => [
+    this.#ownParts = new Map(
+      ownParts.map((each) => [
         each.name,
         {
           ...each,
@@ -121,23 +121,23 @@ export class ParameterShard {
 
   /** The ranges in this rank's flat arrays that it contributes to the whole model. */
   get ownRanges(): readonly ParameterRange[] {
-    return [...this.#held.values()].flatMap(({ to, isFirst }) => (isFirst ? [to] : []))
+    return [...this.#ownParts.values()].flatMap(({ to, isFirst }) => (isFirst ? [to] : []))
   }
 
   /** Rows of this rank's part of a table. */
   rowsOf(name: string): number {
-    const { from, part, of } = this.#held.get(name) as Held & { readonly from: ParameterRange }
+    const { from, part, of } = this.#ownParts.get(name) as Part & { readonly from: ParameterRange }
     return extentOf(from.shape[0] as number, { part, of })
   }
 
   /** The full length of a parameter of which this rank holds a part. */
   wholeLengthOf(name: string): number {
-    return this.#held.get(name)?.from.length ?? 0
+    return this.#ownParts.get(name)?.from.length ?? 0
   }
 
   /** Copies this rank's part of a whole parameter into `own`. */
   take(name: string, values: F32, own: F32): void {
-    const each = this.#held.get(name)
+    const each = this.#ownParts.get(name)
     if (each === undefined) return
     const table = this.tables.get(name)
     eachBlock({ ...each, from: { ...each.from, offset: 0 } }, (at, mine, length) => {
@@ -150,7 +150,7 @@ export class ParameterShard {
   /** Copies the parts that this rank contributes into `whole`. @param places - The positions of the parameters in `whole` */
   give(own: F32, whole: F32, places: readonly ParameterRange[] = this.whole.ranges): void {
     for (const from of places) {
-      const each = this.#held.get(from.name)
+      const each = this.#ownParts.get(from.name)
       if (each?.isFirst)
         eachBlock({ ...each, from }, (at, mine, length) => this.#read(from.name, own, mine, whole.subarray(at, at + length)))
     }
@@ -176,7 +176,7 @@ export class ParameterShard {
   handOver(own: F32): F32 {
     if (this.tables.size === 0) return own
     const layout = layoutOf(
-      [...this.#held.values()].map((each) => ({ ...each, disk: undefined })),
+      [...this.#ownParts.values()].map((each) => ({ ...each, disk: undefined })),
       this.whole,
     )
     const flat = new Float32Array(layout.wholeLength)
@@ -199,17 +199,17 @@ export class ParameterShard {
   }
 }
 
-function layoutOf(held: readonly Held[], whole: ParameterLayout): ParameterLayout {
+function layoutOf(ownParts: readonly Part[], whole: ParameterLayout): ParameterLayout {
   let offset = 0
   const place = (range: ParameterRange): ParameterRange => {
-    const part = held.find(({ name }) => name === range.name) as Held
+    const part = ownParts.find(({ name }) => name === range.name) as Part
     const most = part.disk?.rowsAtOnce ?? Number.POSITIVE_INFINITY
     const shape = range.shape.map((extent, d) => (d === part.dim ? Math.min(most, extentOf(extent, part)) : extent))
     const placed = { ...range, offset, length: shape.reduce((product, extent) => product * extent, 1), shape }
     offset += wholeLines(placed.length)
     return placed
   }
-  const mine = whole.ranges.filter(({ name }) => held.some((each) => each.name === name))
+  const mine = whole.ranges.filter(({ name }) => ownParts.some((each) => each.name === name))
   const buckets: { start: number; end: number }[] = []
   const ranges = whole.buckets.flatMap(({ start, end }) => {
     const from = offset
@@ -224,7 +224,7 @@ function layoutOf(held: readonly Held[], whole: ParameterLayout): ParameterLayou
 }
 
 /** The size of a part along the split dimension. All parts have the rounded-up size, except the last ones. */
-export function extentOf(extent: number, { part, of }: Pick<Held, 'part' | 'of'>): number {
+export function extentOf(extent: number, { part, of }: Pick<Part, 'part' | 'of'>): number {
   const most = Math.ceil(extent / of)
   return Math.max(0, Math.min(most, extent - part * most))
 }

@@ -14,7 +14,7 @@ export interface DiskOptions {
   /** The fraction of its blocks that a rank caches in memory. */
   readonly cache: number
   readonly blockBytes: number
-  /** `together` puts rows that batches read together into the same blocks; `hash` places them randomly. */
+  /** `together` stores the rows of a batch in the same blocks; `hash` places them randomly. */
   readonly layout: 'together' | 'hash'
   /** The number of batches that are inspected before the first step to choose the layout. */
   readonly batches: number

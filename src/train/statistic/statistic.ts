@@ -1,6 +1,6 @@
 /**
- * The second family of systems: a local statistic and a way of merging it. Learning step = `localStat(state, rows)` → merge → `nextState(state, merged)`.
- * The statistic is one float64 array whose merge is a sum; what it is merged over (collective, gossip, masked sums, …) is the Program's.
+ * The learner of a statistic system. In each step, `localStat` fills a float64 array from the worker's rows, an all-reduce sums it, and
+ * `nextState` updates the model from the sum.
  * @packageDocumentation
  */
 import type { Kernels } from '../../kernels/kernels.ts'
@@ -10,73 +10,73 @@ import type { NamedTensor } from '../checkpoint/safetensors.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { RowBlock, TakesPasses } from '../rows/row-plan.ts'
 
-/** Values of a system's options, and what its caller passes beside them (`extra`). */
+/** The values of a system's options, and the `extra` data of `fit`. */
 type Options = Readonly<Record<string, unknown>>
 
-/** What a learner knows before it sees data: enough to lay out its memory. */
+/** The sizes that a learner needs to allocate its memory, before the rows are loaded. */
 export interface LearnerShape<O extends Options = Options> {
   readonly rows: number
   readonly width: number
   readonly worldSize: number
   readonly options: O
-  /** Most rows that a rank has of its own: what arrays with one element for each of them need. */
+  /** The maximum number of rows of one worker. Use it to size arrays with one element per row. */
   readonly ownRows: number
-  /** For training in passes: the most rows that are in memory at a time. */
+  /** For training in passes: the maximum number of rows in memory at a time. */
   readonly windowRows?: number | undefined
 }
 
-/** What a learner works on. */
+/** The rows and the memory of a learner on one worker. */
 export interface LearnerContext<Memory, O extends Options = Options> extends LearnerShape<O> {
   readonly rank: number
   readonly seed: number
   readonly data: PlacedRows
-  /** The places of this rank's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
+  /** The positions of this worker's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
   readonly range: { readonly start: number; readonly end: number }
-  /** The rows of every rank, and what they weigh together. */
+  /** The range of rows of every worker, and their total weight. */
   readonly blocks: readonly RowBlock[]
-  /** Kernels of the data segment, in which `memory` lies. */
+  /** Kernels for the data segment, which contains `memory`. */
   readonly kernels: Kernels
   readonly memory: Memory
-  /** Merged over the ranks, in place, between `localStat` and `nextState`. */
+  /** Summed over all workers, in place, between `localStat` and `nextState`. */
   readonly statistic: F64
 }
 
-/** Where in the Program a step stands: finding a start, learning, or a last look at the result. */
+/** The part of the Program that a step belongs to: initialising, learning, or scoring the final model. */
 export type Stage = 'setup' | 'body' | 'drain'
 
-/** One learner at work on one rank. */
+/** A learner on one worker. */
 export interface Learner {
-  /** Fills `statistic` from this rank's rows. */
+  /** Fills `statistic` from this worker's rows. */
   localStat(stage: Stage): void
-  /** Moves the state on from the merged statistic; true when learning has ended. Ranks must decide alike. */
+  /** Updates the state from the summed statistic. Returns true when learning has ended, which must happen on all workers at once. */
   nextState(stage: Stage): boolean
-  /** The quantity that falls (or rises) from step to step, as the merged statistic gives it. */
+  /** The current value of the metric, computed from the summed statistic. */
   readonly score: number
-  /** Learned state: the result, and what a checkpoint holds. */
+  /** The learned arrays. They are the result of the run, and the content of a checkpoint. */
   readonly state: Readonly<Record<string, NamedTensor>>
   restore(state: Readonly<Record<string, NamedTensor>>): void
-  /** What only this rank knows, one value a row of its range (labels). */
+  /** Arrays with one value for each of this worker's rows, such as cluster labels. */
   readonly ofRows?: Readonly<Record<string, Int32Array>>
 }
 
-/** Worker code of a classical system, named by id or by file and never sent. Its options are all that it may know of the driver. */
+/** The worker code of a statistic system. Workers load it from its file, so it can use its options but no other values of the driver. */
 export interface StatisticLearner<Memory = unknown, O extends Options = Options> {
-  /** Elements of the statistic. */
+  /** The length of the statistic. */
   statisticLength(shape: LearnerShape<O>): number
-  /** Arrays in the data segment, beside the rows, where kernels can work on them; none when absent. */
+  /** Allocates arrays in the data segment, where kernels can use them together with the rows (default: none). */
   layOut?(shape: LearnerShape<O>, allocate: Allocate): Memory
   open(context: LearnerContext<Memory, O>): Learner
   /**
-   * `own`: looks at the rows of its range only, and sizes what it keeps of them by `ownRows`. A process then reads or makes no others, and rows may be
-   * dealt out unevenly. Default: all rows are there.
+   * With `own`, the learner reads only the rows of its range, and sizes its arrays by `ownRows`. A process then loads no other rows, and
+   * workers may have different numbers of rows (default: `all`).
    */
   readonly rows?: 'own' | 'all'
-  /** Counts rows by `data.weight` (default false: weights are refused). */
+  /** Whether it weights rows by `data.weight`. Otherwise weights are rejected (default: false). */
   readonly takesWeights?: boolean
-  /** Works on `data.sparse` where rows are mostly zeros (default false: its own rows are made dense for it). */
+  /** Whether it reads `data.sparse` if the rows are sparse. Otherwise they are made dense (default: false). */
   readonly takesSparse?: boolean
   /** Set it if the learner reads its rows with `partsOf` or `placeOf`, so that they can stay on the disk (default: they must fit into memory). */
   readonly takesPasses?: TakesPasses
-  /** Name of `score`, and which way is better. */
+  /** The name of `score`, and whether higher or lower values are better. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
 }

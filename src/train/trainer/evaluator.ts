@@ -70,9 +70,9 @@ export class Evaluator {
   *evaluate(of: string, moment: Moment): RankTask {
     if (this.#parts.scored === undefined || moment.step === this.#lastStep) return
     this.#lastStep = moment.step
-    const { buffers, rank, job, held } = this.#parts
+    const { buffers, rank, job, shard } = this.#parts
     const declared = buffers.arrays[of]
-    if (!held.isWhole) {
+    if (!shard.isWhole) {
       yield* this.#score(declared ?? buffers.parameters, moment)
       return
     }
@@ -101,10 +101,10 @@ export class Evaluator {
    * ranks.
    */
   *scoreTest(parameters: F32, moment: Moment): RankTask {
-    const { test, held, buffers } = this.#parts
+    const { test, shard, buffers } = this.#parts
     if (test === undefined) return
-    if (held.isWhole) yield* this.#share(parameters)
-    yield* this.#measure(held.isWhole ? buffers.scored : parameters, test, 'test', moment)
+    if (shard.isWhole) yield* this.#share(parameters)
+    yield* this.#measure(shard.isWhole ? buffers.scored : parameters, test, 'test', moment)
   }
 
   /** Scores the copies that `snapshot` made. Rank 0 broadcasts each one. */
@@ -140,13 +140,13 @@ export class Evaluator {
     // A model that has diverged is not the best one, even if it is the first to be scored.
     if (best === undefined ? !Number.isNaN(metric) : isBetter(job.metric, metric, best)) {
       this.state = { best: metric, bestStep: moment.step, sinceBest: 0 }
-      if (buffers.best) this.#parts.held.copy(parameters, buffers.best, buffers.scored)
+      if (buffers.best) this.#parts.shard.copy(parameters, buffers.best, buffers.scored)
     } else if (moment.step !== this.resumedAt) this.state = { ...state, best, sinceBest: sinceBest + 1 }
   }
 
   /** Computes the loss and the metric over `rows`. Each rank evaluates its block. */
   *#measure(parameters: F32, rows: PlacedRows, split: 'validation' | 'test', moment: Moment): RankTask<number> {
-    const { rank, buffers, staging, scoring, carried, job, held } = this.#parts
+    const { rank, buffers, staging, scoring, carried, job, shard } = this.#parts
     const { evaluation } = staging
     const size = evaluation.rows.length
     const { start, end } = blockRange(rows.rows, rank.worldSize, rank.rank)
@@ -158,7 +158,7 @@ export class Evaluator {
     const numBatches = Math.ceil(Math.ceil(rows.rows / rank.worldSize) / size)
     for (let begun = 0; begun < numBatches; begun += batchesAtOnce) {
       for (const unit of units) {
-        if (!held.isWhole) yield* held.assemble(unit.places, parameters, buffers.scored, rank.comm)
+        if (!shard.isWhole) yield* shard.assemble(unit.places, parameters, buffers.scored, rank.comm)
         for (let n = begun; n < begun + batchesAtOnce && start + n * size < end; n++) {
           if (n === 0) carried.evaluation.clear()
           else carried.evaluation.handOn(this.#kernels)

@@ -5,7 +5,7 @@ import type { TrainJob } from '../job/job.ts'
 import { DiskTable } from '../disk/disk-table.ts'
 
 /** Opens the tables that a rank keeps on disk. @param job - Has the layout of this rank's flat arrays */
-export function openTables({ program, layout, optimizer }: TrainJob, held: ParameterShard, buffers: TrainBuffers): void {
+export function openTables({ program, layout, optimizer }: TrainJob, shard: ParameterShard, buffers: TrainBuffers): void {
   const { parameters, slots, best, blocks } = buffers
   for (const range of layout.ranges) {
     const spec = program.splits?.[range.name]?.disk
@@ -13,11 +13,11 @@ export function openTables({ program, layout, optimizer }: TrainJob, held: Param
     const table = new DiskTable({
       spec,
       range,
-      rows: held.rowsOf(range.name),
+      rows: shard.rowsOf(range.name),
       arrays: [parameters, ...slots, ...(best ? [best] : [])],
       cache: blocks[range.name] as F32,
       weightDecay: optimizer.kind === 'sgd' && range.decay ? optimizer.weightDecay : 0,
     })
-    held.tables.set(range.name, table)
+    shard.tables.set(range.name, table)
   }
 }

@@ -84,8 +84,8 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
     train: new CarriedState(job.model.graph, rows, allocate),
     evaluation: new CarriedState(job.model.graph, job.globalBatchSize, allocate),
   }
-  const shard = job.program.store && !sharesMemory ? shardMemory(job, rank, worldSize, allocate) : undefined
-  return { ...flat, frames, letters, coded, overlapWords: queue, carried, shard }
+  const server = job.program.store && !sharesMemory ? shardMemory(job, rank, worldSize, allocate) : undefined
+  return { ...flat, frames, letters, coded, overlapWords: queue, carried, server }
 }
 
 /** Allocates what all ranks of a process share in the model segment: a parameter server, or one replica. */

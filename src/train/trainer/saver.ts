@@ -63,7 +63,7 @@ export class Saver {
   }
 
   *save(at: { readonly step: number }): RankTask {
-    const { job, rank, store, buffers, held } = this.#parts
+    const { job, rank, store, buffers, shard } = this.#parts
     const { checkpoint } = job
     if (checkpoint === undefined) return
     this.wanted = false
@@ -85,7 +85,7 @@ export class Saver {
         clocks: { shape: [clocks.length], values: clocks },
       }
       write(undefined, tensors)
-    } else if (!held.isWhole) {
+    } else if (!shard.isWhole) {
       const classes = classesOf(buffers.parameters, buffers.slots, buffers.best)
       isWritten = yield* this.#saveParts(at.step, classes, (forms) => beginTensors(checkpoint.dir, at.step, forms), carried)
     } else if (perRank || rank.rank === 0) {
@@ -105,7 +105,7 @@ export class Saver {
 
   /** Writes the best parameters if a better score has been found since the last call. All ranks call it at the same step. */
   *saveBest(): RankTask {
-    const { job, rank, buffers, held } = this.#parts
+    const { job, rank, buffers, shard } = this.#parts
     const { best: metric, bestStep: step } = this.#evaluator.state
     const { checkpoint } = job
     if (checkpoint === undefined || buffers.best === undefined || metric === undefined || step === this.#bestStep) return
@@ -116,7 +116,7 @@ export class Saver {
       const kept = resume === dir ? readBestScore(dir) : undefined
       return kept && isBetter(job.metric, kept.metric, metric) ? undefined : beginBest(dir, { step, metric }, forms)
     }
-    if (!held.isWhole) yield* this.#saveParts(step, [['', buffers.best]], begin, {}, this.#bestWrites)
+    if (!shard.isWhole) yield* this.#saveParts(step, [['', buffers.best]], begin, {}, this.#bestWrites)
     else if (rank.rank === 0) {
       const tensors = namedTensors(job.layout, buffers.best, [], undefined)
       this.#bestWrites.attempt(step, () => {
@@ -140,11 +140,11 @@ export class Saver {
     carried: Readonly<Record<string, NamedTensor>>,
     writes = this.#writes,
   ): RankTask<boolean> {
-    const { rank, buffers, held } = this.#parts
+    const { rank, buffers, shard } = this.#parts
     const tensors: Record<string, { readonly range: ParameterRange; readonly own: F32 }> = {}
     for (const [prefix, own] of classes) {
-      const hasFrozen = own.length > held.layout.length
-      for (const range of held.whole.ranges) if (hasFrozen || range.update !== 'nothing') tensors[prefix + range.name] = { range, own }
+      const hasFrozen = own.length > shard.layout.length
+      for (const range of shard.whole.ranges) if (hasFrozen || range.update !== 'nothing') tensors[prefix + range.name] = { range, own }
     }
     const forms = Object.entries(tensors).map(([name, { range }]) => {
       return [name, { dtype: 'float32', shape: range.shape, sizeBytes: 4 * range.length }] as const
@@ -160,7 +160,7 @@ export class Saver {
         file = begin({ ...Object.fromEntries(forms), ...formsOf(carried) })
       })
       for (const { range, own } of Object.values(tensors)) {
-        yield* held.assemble([{ ...range, offset: 0 }], own, buffers.scored, rank.comm)
+        yield* shard.assemble([{ ...range, offset: 0 }], own, buffers.scored, rank.comm)
         write(() => file?.write(bytesOf(buffers.scored.subarray(0, range.length))))
       }
       for (const { values } of Object.values(carried)) write(() => file?.write(bytesOf(values)))
@@ -204,7 +204,7 @@ export class Saver {
 
   /** Loads a checkpoint into this rank's buffers, and returns the state for the parameter server if there is one. */
   restore(dir: string): { readonly step: number; readonly state: StoreState | undefined } {
-    const { job, rank, buffers, store, carried, held } = this.#parts
+    const { job, rank, buffers, store, carried, shard } = this.#parts
     const saved = readManifest(dir)
     checkFits(saved, job, rank.worldSize, dir)
     using tensors = openTensors(dir, saved, rank.rank)
@@ -219,12 +219,12 @@ export class Saver {
         `resume: ${dir} was written with another ${what} — expected ${into.length} elements of ${name}, got ${length} (use the same ${what})`,
       )
     }
-    const declared = held.isWhole && state === undefined ? Object.entries(buffers.arrays) : []
+    const declared = shard.isWhole && state === undefined ? Object.entries(buffers.arrays) : []
     for (const [prefix, own] of classesOf(parameters, slots, best, declared)) {
-      for (const [name, view] of Object.entries(viewsByName(held.layout, own))) {
-        if (held.isWhole) read(prefix + name, view)
+      for (const [name, view] of Object.entries(viewsByName(shard.layout, own))) {
+        if (shard.isWhole) read(prefix + name, view)
         // `scored` is large enough for any whole parameter.
-        else held.take(name, read(prefix + name, buffers.scored.subarray(0, held.wholeLengthOf(name))), own)
+        else shard.take(name, read(prefix + name, buffers.scored.subarray(0, shard.wholeLengthOf(name))), own)
       }
     }
     const { train, evaluation } = carried

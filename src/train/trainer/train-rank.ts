@@ -73,9 +73,9 @@ function ranksRead({ program }: TrainJob, { ranks, worldSize }: Pick<ProcessInfo
 /** Runs one rank: allocates its buffers, executes the Program and returns the result. */
 export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResult> {
   const { worldSize } = rank
-  const held = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, worldSize)
+  const shard = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, worldSize)
   // From here on the layout is that of this rank's own parameters.
-  const job = held.isWhole ? rank.job : { ...rank.job, layout: held.layout }
+  const job = shard.isWhole ? rank.job : { ...rank.job, layout: shard.layout }
   const info = rank.info as DataInfo
   const dataSegment = rank.segments.data as Segment
   const source = attachRows(info.held.own, dataSegment, rank.rank)
@@ -89,8 +89,8 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
   const pushed = shared.store && { gradients: shared.store.gradients[rank.rank] as F32 }
   const buffers: TrainBuffers = { ...own.buffers, ...shared.replica, ...pushed }
 
-  openTables(job, held, buffers)
-  setParameters(job, held, buffers)
+  openTables(job, shard, buffers)
+  setParameters(job, shard, buffers)
   for (const [name, { starts }] of Object.entries(job.program.arrays ?? {}))
     if (starts === 'parameters') buffers.arrays[name]?.set(buffers.parameters)
   // This sets the frozen parameters, which never change.
@@ -112,14 +112,14 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
     buffers,
     batch: staged.staging.evaluation,
     carried: own.carried.evaluation,
-    layout: held.whole,
-    isWhole: held.isWhole,
+    layout: shard.whole,
+    isWhole: shard.isWhole,
     handedOn: own.handedOn,
   })
   try {
     const clock = new StepClock(() => rank.now(), rank.rank, job.steps)
     const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
-    const store = openStore(rank, job, shared.store, own.shard)
+    const store = openStore(rank, job, shared.store, own.server)
     const trainer = new Trainer({
       job,
       rank,
@@ -135,7 +135,7 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
       divisor,
       dataKernels,
       clock,
-      held,
+      shard,
       frames: own.frames,
       coded: own.coded,
       ...(store ? { store } : {}),
@@ -153,26 +153,26 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
     queue?.close()
     yield* wait(trainer.exchanges.letters?.post.leave())
     if (store) yield* store.close()
-    const parameters = held.isWhole ? finalParameters(job, buffers, trainer) : buffers.parameters
+    const parameters = shard.isWhole ? finalParameters(job, buffers, trainer) : buffers.parameters
     if (!trainer.interrupted) yield* trainer.evaluator.scoreTest(parameters, trainer.moment)
-    if (rank.rank !== 0 && held.isWhole) return trainer.result()
+    if (rank.rank !== 0 && shard.isWhole) return trainer.result()
     const { best: metric, bestStep: step } = trainer.evaluator.state
-    const best = buffers.best && metric !== undefined && { step, metric, parameters: held.handOver(buffers.best) }
-    return { ...trainer.result(), parameters: held.handOver(parameters), ...(best ? { best } : {}) }
+    const best = buffers.best && metric !== undefined && { step, metric, parameters: shard.handOver(buffers.best) }
+    return { ...trainer.result(), parameters: shard.handOver(parameters), ...(best ? { best } : {}) }
   } finally {
-    for (const table of held.tables.values()) table.close()
+    for (const table of shard.tables.values()) table.close()
   }
 }
 
 /** Initialises the parameters, randomly or from `initial`. For a sharded model, only one whole parameter exists at a time. */
-function setParameters({ initial, model, program, seed }: TrainJob, held: ParameterShard, { parameters, scored }: TrainBuffers): void {
-  const views = held.isWhole ? viewsByName(held.whole, parameters) : undefined
+function setParameters({ initial, model, program, seed }: TrainJob, shard: ParameterShard, { parameters, scored }: TrainBuffers): void {
+  const views = shard.isWhole ? viewsByName(shard.whole, parameters) : undefined
   for (const [row, spec] of [...model.parameters, ...(program.ownParameters ?? [])].entries()) {
     const values = views?.[spec.name] ?? scored.subarray(0, parameterLength(spec))
     const given = initial?.[spec.name]
     if (given) values.set(given)
     else initialiseOne(spec, row, seed, values)
-    if (!views) held.take(spec.name, values, parameters)
+    if (!views) shard.take(spec.name, values, parameters)
   }
 }
 
@@ -185,7 +185,7 @@ export function* serveTraining(rank: RankEnvironment<TrainJob>): RankTask {
     const flat = own.buffers.gradients
     const bucketOf = (bucket: number) => exchangedPart(job.layout, flat, bucket)
     yield* serveOverlap(rank, own.overlapWords, bucketOf, overlapAlgorithm(job))
-  } else if (own.shard) yield* serveStore(rank, job, own.shard, rateAt(job, worldSize))
+  } else if (own.server) yield* serveStore(rank, job, own.server, rateAt(job, worldSize))
 }
 
 /** The parameters that a rank returns, which are those that the run scored last. */
@@ -198,12 +198,12 @@ function openStore(
   rank: RankEnvironment<TrainJob>,
   job: TrainJob,
   memory: PassiveStoreMemory | undefined,
-  shard: ShardMemory | undefined,
+  server: ShardMemory | undefined,
 ): StoreClient | undefined {
   if (job.program.store === undefined) return undefined
   return memory
     ? new PassiveStore(rank, memory, job, kernelsFor(rank.segment), rateAt(job, rank.worldSize))
-    : new ServedStore(rank, job, shard as ShardMemory)
+    : new ServedStore(rank, job, server as ShardMemory)
 }
 
 /**

@@ -38,7 +38,7 @@ export interface TrainerParts {
   readonly clock: StepClock
   readonly store?: StoreClient
   readonly overlap?: OverlapChannel
-  readonly held: ParameterShard
+  readonly shard: ParameterShard
   readonly frames: readonly FrameMemory[]
   readonly coded?: CodedMemory | undefined
 }

@@ -124,7 +124,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   diskOf(name: string): DiskTable | undefined {
-    return this.#parts.held.tables.get(name)
+    return this.#parts.shard.tables.get(name)
   }
 
   isNews(name: string): boolean {
@@ -133,7 +133,7 @@ export class Trainer implements Machine, WorkingRank {
 
   /** Blocks of tables on disk that steps have read. */
   get #blockReads(): number {
-    return [...this.#parts.held.tables.values()].reduce((sum, { blockReads }) => sum + blockReads, 0)
+    return [...this.#parts.shard.tables.values()].reduce((sum, { blockReads }) => sum + blockReads, 0)
   }
 
   run(instruction: Run): Promise<void> {
@@ -212,7 +212,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   get sharesNorm(): boolean {
-    return this.job.gradClipNorm !== undefined && !this.#parts.held.isWhole
+    return this.job.gradClipNorm !== undefined && !this.#parts.shard.isWhole
   }
 
   get sums(): F64 {
@@ -220,7 +220,7 @@ export class Trainer implements Machine, WorkingRank {
   }
 
   get ownRanges(): readonly ParameterRange[] {
-    return this.#parts.held.ownRanges
+    return this.#parts.shard.ownRanges
   }
 
   /** Applies the optimiser to this rank's replica, or to its slice of the replica that all threads share. */
@@ -248,7 +248,7 @@ export class Trainer implements Machine, WorkingRank {
     if (optimizer.kind === 'lbfgs' && this.step + 1 === this.job.steps) {
       this.kernels.copy(lbfgsAccepted(buffers.slots), buffers.parameters.subarray(0, layout.length))
     }
-    for (const table of this.#parts.held.tables.values()) table.putBack(this.rate)
+    for (const table of this.#parts.shard.tables.values()) table.putBack(this.rate)
     if (sharesReplica) return this.#meet()
     this.#rank.committing(false)
     return undefined
@@ -334,7 +334,7 @@ export class Trainer implements Machine, WorkingRank {
       stepTimes: this.clock.samples,
       trace: this.clock.trace,
       ...(this.store ? { staleness: this.staleness } : {}),
-      ...(this.#parts.held.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
+      ...(this.#parts.shard.tables.size > 0 ? { blockReads: this.#blockReads } : {}),
     }
   }
 }

@@ -46,7 +46,7 @@ const summed: InstructionRule<AllReduce> = exchange({
     codec: optional({ expected: () => codecForms, accepts: (value, { own }) => isCodecSpec(value, own) }),
     ago: optional(atLeast(0)),
   },
-  // The all-reduce algorithm for gradients does not change what is learned, but compression does.
+  // The all-reduce algorithm for gradients does not change the model, but compression does.
   learned: ({ buffer, codec }) => (buffer === 'gradients' ? codec && { codec } : `sum ${buffer}`),
   *perform({ buffer, bucket, algorithm, overlap, over, codec, ago }, rank) {
     const { exchanges } = rank
