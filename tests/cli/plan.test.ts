@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { runCommand } from './start-command.ts'
+import { slow } from '../slow.ts'
 
 let home: string
 
@@ -27,7 +28,7 @@ it('prints the best systems and a command that runs', async () => {
   expect(ran.exitCode).toBe(0)
 })
 
-it('prints one JSON document, whose command includes the network', async () => {
+it('prints one JSON document, whose command includes the network', slow, async () => {
   const { stdout, stderr } = await runCommand(['plan', ...small, '--network', 'wan', '--json'])
   expect(stderr).toBe('')
   const { workload, workers, command, ways, leftOut } = JSON.parse(stdout)
@@ -36,7 +37,7 @@ it('prints one JSON document, whose command includes the network', async () => {
   expect(leftOut.map(({ system }: { system: string }) => system)).toContain('fl-fedavg')
 })
 
-it('--planner distributes the layers, and names the system that runs this plan', async () => {
+it('--planner distributes the layers, and names the system that runs this plan', slow, async () => {
   const asked = ['plan', ...small, '--planner', 'hypar', '--global-batch-size', '16']
   const { stdout } = await runCommand(asked)
   expect(stdout).toMatch(/^mlp\/waveform by hypar: .* a step from all/)
@@ -61,7 +62,7 @@ it.each([
   expect(stderr.trim().split('\n')).toHaveLength(1)
 })
 
-it('auto prints the chosen system, and the record names it', async () => {
+it('auto prints the chosen system, and the record names it', slow, async () => {
   const out = join(home, 'run')
   const { exitCode, stderr } = await runCommand(['run', ...small, '--system', 'auto', '--steps', '5', '--out', out])
   expect(exitCode).toBe(0)

@@ -91,7 +91,7 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
         await expect((async () => ask(clone))()).rejects.toThrow(`${name}: not fitted — call fit first`)
       })
 
-      it('learns the same with three workers', slowUnless(name === Object.keys(cases)[0]), async () => {
+      it('learns the same with three workers', slowUnless(name === 'KMeans' || name === 'Ridge'), async () => {
         expect(distance(await ask(await learn({ workers: 3, fabric: 'threads' })), await ask(await learn()))).toBeLessThanOrEqual(
           allowed('workers'),
         )

@@ -3,9 +3,10 @@
  * are in tests/golden/differential/FAMILY.json, written by the script beside it. `drawTable` draws exactly the same tables as that script.
  */
 import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import * as estimators from '../../dist/estimators/index.js'
 import { data } from '../../dist/index.js'
+import { slow } from '../slow.ts'
 
 type Answers = number | ArrayLike<number> | data.Dataset
 type Method = (x: estimators.Rows) => Answers | Promise<Answers>
@@ -78,16 +79,24 @@ export function differ(family: string, comparisons: Readonly<Record<string, Comp
     expect([...drawTable(7).x.slice(0, golden.check.length)]).toEqual(golden.check)
     expect(Object.keys(comparisons)).toEqual(Object.keys(golden.estimators))
   })
-  it.each(Object.entries(comparisons))('%s predicts like scikit-learn for random tables and options', async (name, comparison) => {
+  describe.each(Object.entries(comparisons))('%s predicts like scikit-learn', (name, comparison) => {
     const { cases, ...of } = golden.estimators[name]!
-    const wrong: string[] = []
-    for (const each of cases) {
-      if (comparison.except?.[each.seed]) continue
-      const fault = await compare(name, of, each, comparison)
-      if (fault) wrong.push(`seed ${each.seed} ${JSON.stringify(each.options)}: ${fault}`)
-    }
-    expect(wrong).toEqual([])
+    it('for the first random tables and options', () => expectSame(name, of, cases.slice(0, quickCases), comparison))
+    if (cases.length > quickCases) it('for the others', slow, () => expectSame(name, of, cases.slice(quickCases), comparison))
   })
+}
+
+/** How many cases of each estimator run in `npm test`. */
+const quickCases = 2
+
+async function expectSame(name: string, of: Omit<Family, 'cases'>, cases: readonly Case[], comparison: Comparison): Promise<void> {
+  const wrong: string[] = []
+  for (const each of cases) {
+    if (comparison.except?.[each.seed]) continue
+    const fault = await compare(name, of, each, comparison)
+    if (fault) wrong.push(`seed ${each.seed} ${JSON.stringify(each.options)}: ${fault}`)
+  }
+  expect(wrong).toEqual([])
 }
 
 async function compare(name: string, of: Omit<Family, 'cases'>, each: Case, comparison: Comparison): Promise<string | undefined> {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { KMeans } from '../../dist/index.js'
 import { runWhole, type WholeRun } from '../../dist/workloads/run.js'
 import { overlay } from '../../dist/train/program/overlay.js'
+import { slow } from '../slow.ts'
 
 const [peers, seed] = [12, 5]
 const central = { system: 'km-lloyd', workers: 1, rows: 3000, seed } as const
@@ -63,7 +64,7 @@ describe('km-usp2p', () => {
 })
 
 describe('km-wsn-consensus', () => {
-  it('converges to the central centres, using only the links of the graph', async () => {
+  it('converges to the central centres, using only the links of the graph', slow, async () => {
     const result = await run('km-wsn-consensus')
     expect(off(result)).toBeLessThan(0.002)
     expect([...talked(result, 1000)].filter((pair) => !links.has(pair))).toEqual([])
@@ -74,7 +75,7 @@ describe('km-wsn-consensus', () => {
     expect(result.summary.finalMetric).toBeCloseTo(0, 6)
   })
 
-  it('chooses its own initial centres if none are given', async () => {
+  it('chooses its own initial centres if none are given', slow, async () => {
     const result = await run('km-wsn-consensus', { extra: undefined, until: { steps: 30 } })
     expect(result.summary.finalMetric).toBeLessThan(1.6 * (whole.summary.finalMetric as number))
   })

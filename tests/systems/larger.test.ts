@@ -19,7 +19,7 @@ const wide = (width: number, layers: number, init: ReturnType<typeof nn.init.uni
     return nn.dense(h, 3)
   })
 
-describe('unit by unit', () => {
+describe('unit by unit', slow, () => {
   const spec = {
     // The first of three workers has one row more than fits into a batch.
     data: rows,

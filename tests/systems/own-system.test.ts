@@ -81,7 +81,7 @@ describe('a custom classical system', () => {
     expect([...state['total']!.values]).toEqual([2000])
   })
 
-  it('resumes from its checkpoint', async () => {
+  it('resumes from its checkpoint', slow, async () => {
     const out = folder()
     const half = { system: gradientDescent, data: rows, workers: 2, out }
     await learn({ ...half, maxSteps: 5 })

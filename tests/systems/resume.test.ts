@@ -77,7 +77,7 @@ describe('stop and resume', () => {
     expect(scored).toEqual([])
   })
 
-  it.each(['asp', 'ssp'] as const)('%s: a finished run can be given more steps', async (system) => {
+  it.each(['asp', 'ssp'] as const)('%s: a finished run can be given more steps', slow, async (system) => {
     const out = folder()
     const first = await run({ ...spec, system, workers: 2, until: { steps: 40 }, out })
     const longer = await run({ ...spec, system, workers: 2, until: { steps: 80 }, out, resume: out })
@@ -85,7 +85,7 @@ describe('stop and resume', () => {
     expect(distance(longer, first)).toBeGreaterThan(1e-3)
   })
 
-  it('adam resumes with its moments', async () => {
+  it('adam resumes with its moments', slow, async () => {
     const adam = { ...spec, optimizer: optim.adam({ learningRate: 0.01 }) }
     const whole = await run({ ...adam, system: 'bsp', workers: 2 })
     const out = await interrupted({ ...adam, system: 'bsp', workers: 2 })
@@ -97,28 +97,24 @@ describe('stop and resume', () => {
     ['bsp', 2, {}],
     ['local', 2, {}],
     ['bsp', 2, { aggregate: 'parameter-server' }],
-  ] as const)(
-    '%s on %i: a language model resumes with the state between its batches',
-    slowExcept(0),
-    async (system, workers, systemOptions) => {
-      const fabric = system === 'local' ? 'virtual' : 'threads'
-      const reader = {
-        ...spec,
-        model: languageModel,
-        data: runningText,
-        globalBatchSize: 6,
-        system,
-        workers,
-        systemOptions,
-        fabric,
-      } as const
-      const whole = await run(reader)
-      const out = await interrupted(reader)
-      expect(readRun(out).summary.steps % 64, 'not where an epoch begins').toBeGreaterThan(0)
-      const resumed = await run({ ...reader, out, resume: out })
-      expect(sameBits(resumed, whole)).toBe(true)
-    },
-  )
+  ] as const)('%s on %i: a language model resumes with the state between its batches', slow, async (system, workers, systemOptions) => {
+    const fabric = system === 'local' ? 'virtual' : 'threads'
+    const reader = {
+      ...spec,
+      model: languageModel,
+      data: runningText,
+      globalBatchSize: 6,
+      system,
+      workers,
+      systemOptions,
+      fabric,
+    } as const
+    const whole = await run(reader)
+    const out = await interrupted(reader)
+    expect(readRun(out).summary.steps % 64, 'not where an epoch begins').toBeGreaterThan(0)
+    const resumed = await run({ ...reader, out, resume: out })
+    expect(sameBits(resumed, whole)).toBe(true)
+  })
 
   it('a language model re-shards the state between its batches', slow, async () => {
     const reader = { ...spec, model: languageModel, data: runningText, globalBatchSize: 6, until: { steps: 60 } }
@@ -127,7 +123,7 @@ describe('stop and resume', () => {
     expect(distance(resumed, await run(reader))).toBeLessThan(1e-5)
   })
 
-  it('the parameter server resumes with its optimiser states and clocks', async () => {
+  it('the parameter server resumes with its optimiser states and clocks', slow, async () => {
     const server = { system: 'bsp', systemOptions: { aggregate: 'parameter-server' }, workers: 2 }
     const whole = await run({ ...spec, ...server })
     const out = await interrupted(server)
@@ -168,7 +164,7 @@ describe('stop and resume', () => {
   it.each([
     ['a goal', { until: { steps: 200, metric: 0.6 } }],
     ['patience', { until: { steps: 200 }, earlyStopping: { patience: 1 }, optimizer: optim.sgd({ learningRate: 1e-9, momentum: 0.9 }) }],
-  ] as const)('a run that ended by %s stays finished', async (_, reason) => {
+  ] as const)('a run that ended by %s stays finished', slow, async (_, reason) => {
     const out = folder()
     const first = await run({ ...spec, ...reason, system: 'bsp', workers: 2, out })
     expect(first.summary).toMatchObject({ status: 'done' })
@@ -189,7 +185,7 @@ describe('stop and resume', () => {
     expect(sinceBest()).toBe(before)
   })
 
-  it('a rejected checkpoint leaves the record unchanged, and a damaged summary does not prevent a resume', async () => {
+  it('a rejected checkpoint leaves the record unchanged, and a damaged summary does not prevent a resume', slow, async () => {
     const out = await interrupted({ system: 'bsp', workers: 2 })
     const files = () => readdirSync(out).flatMap((name) => (name.includes('.') ? [[name, readFileSync(join(out, name), 'utf8')]] : []))
     const before = files()

@@ -26,6 +26,7 @@ import { addingUp, micro, summedPrefix } from './micro.ts'
 import { remat } from './remat.ts'
 import { simplify } from './simplify.ts'
 import { version, versionedName } from './version.ts'
+import { slowExcept } from '../../../tests/slow.ts'
 
 type Arrays = Record<string, NumericArray>
 
@@ -130,7 +131,7 @@ function expectClose(got: ArrayLike<number> | undefined, expected: ArrayLike<num
   expect(off, `${name}: element ${off} is ${got?.[off]}, expected ${values[off]}`).toBe(-1)
 }
 
-describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s', (_, subject) => {
+describe.each(subjects.map((subject) => [subject.name, subject] as const))('%s', slowExcept(0, 2, 5), (_, subject) => {
   const whole = trainingGraph(subject.model, 'cross-entropy')
   const cases = subject.boundaries.map((boundaries) => [boundaries.join(', '), boundaries] as const)
 
