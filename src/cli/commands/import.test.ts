@@ -59,7 +59,7 @@ describe('tutti import', () => {
         /mlp\.onnx: there is no free dim sequence — expected one of rows/,
       ],
       [[golden('mlp'), '-o', join(home, 'x.onnx'), '--output-name', 'y'], /the file has no output y — expected one of scores/],
-      [[join(home, 'absent.onnx'), '-o', join(home, 'x.onnx')], /there is no .*absent\.onnx/],
+      [[join(home, 'absent.onnx'), '-o', join(home, 'x.onnx')], /absent\.onnx does not exist/],
     ] as const) {
       const { exitCode, stderr } = await tutti('import', ...args)
       expect(stderr).toMatch(line)

@@ -15,5 +15,5 @@ it('requireFreeRunFolder suggests --resume only for an unfinished run with setti
   expect(() => requireFreeRunFolder(dir)).toThrow(/\(choose another --out, or overwrite it with --force/)
   mkdirSync(join(dir, 'checkpoint'))
   writeFileSync(join(dir, 'checkpoint', 'latest.json'), '{}')
-  expect(() => requireFreeRunFolder(dir)).toThrow(/\(tutti run --resume /)
+  expect(() => requireFreeRunFolder(dir)).toThrow(/\(resume it with tutti run --resume /)
 })

@@ -53,7 +53,7 @@ describe('checkTrainSpec', () => {
     [{ partition: 'iid' }, "one of { kind: 'shared' }, { kind: 'iid' }"],
     [{ partition: { kind: 'foo' } }, 'got {"kind":"foo"}'],
     [{ partition: { kind: 'dirichlet' } }, 'alpha cannot be used — expected a number above 0, got nothing'],
-    [{ optimizer: undefined }, 'optimizer cannot be used — expected such as optim.sgd({ learningRate: 0.01 }), got nothing'],
+    [{ optimizer: undefined }, 'optimizer cannot be used — expected an optimiser such as optim.sgd({ learningRate: 0.01 }), got nothing'],
     [{ optimizer: 'adam' }, 'got "adam" (use optim.adam({ learningRate }))'],
     [{ optimizer: optim.sgd }, '(call it: optim.sgd({ learningRate }))'],
     [{ optimizer: { kind: 'adm' } }, 'got {"kind":"adm"} (use optim.adam({ learningRate }))'],

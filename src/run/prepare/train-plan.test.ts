@@ -70,8 +70,7 @@ describe('planTraining', () => {
     const good = [0, 1, 2, 3, 4, 0]
     expect(planTraining(spec(good)).job.steps).toBe(1)
     const bad = [0, 1, 2, 5, 4, 0]
-    const message =
-      'data: texts cannot be read by words — expected whole numbers from 0 to 4 (rows of words.weight), got 5 in row 1, column 1'
+    const message = 'data: texts cannot be read by words — expected integers from 0 to 4 (rows of words.weight), got 5 in row 1, column 1'
     expect(() => planTraining(spec(bad))).toThrow(expect.objectContaining({ code: 'DATA', message }))
     expect(() => planTraining(spec(good, { validation: texts(bad) }))).toThrow(expect.objectContaining({ code: 'DATA', message }))
   })
@@ -100,7 +99,7 @@ describe('planTraining', () => {
     const tokens = [0, 1, 2, 3]
     const until = { epochs: 1, metric: 90 }
     expect(() => planTraining(spec(tokens, { validation: texts(tokens), until }))).toThrow(
-      new ConfigError('until: accuracy never gets there — expected a value from 0 to 1, got 90 (90 % is 0.9)'),
+      new ConfigError('until: accuracy can never reach this value — expected a value from 0 to 1, got 90 (90 % is 0.9)'),
     )
   })
 })

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs'
 import type { Dataset } from '../../../data/dataset.ts'
 import { isSparse } from '../../../data/sparse.ts'
 import { ConfigError } from '../../../errors.ts'
-import { showLoading } from '../../files/data-progress.ts'
-import { checkEarly, type RoomCheck } from '../../files/early-check.ts'
+import { showLoading, checkEarly, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import type { Output } from '../../terminal/output.ts'
-import { noteAssumptions, readUserFile } from '../../files/read-table.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
 
 /** Loads the dataset of `tutti fit`. @param needsNoTarget - If true, all columns of a file are features unless `--target` is given */

@@ -12,7 +12,7 @@ import { continueIn, type FitState, fitStateFile, readFitState, writeFitState } 
 import { FittedFile } from './fitted-file.ts'
 import { formatCount, formatSeconds } from '../../terminal/format.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
-import { nameOfData } from '../../files/read-table.ts'
+import { nameOfData } from '../../files/load-data.ts'
 import { argument, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import { requireFreeRunFolder } from '../../files/record-folder.ts'

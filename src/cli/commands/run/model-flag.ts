@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { ConfigError } from '../../../errors.ts'
 import type { TrainSpec } from '../../../run/options/spec.ts'
 import { ownDefaults } from '../../../workloads/own-defaults.ts'
-import { nameOfData } from '../../files/read-table.ts'
+import { nameOfData } from '../../files/load-data.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 
 const defaultModel = `mlp:${ownDefaults.units}`

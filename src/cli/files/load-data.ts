@@ -1,11 +1,54 @@
+/**
+ * Loads data for the commands, with a progress bar and an early check of the memory.
+ * @packageDocumentation
+ */
 import { basename } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { sourceName } from '../../data/files/part-files.ts'
-import { showLoading } from './data-progress.ts'
-import { checkEarly, type RoomCheck } from './early-check.ts'
 import type { Output } from '../terminal/output.ts'
 import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
 import { withTableFlagsIn } from '../options/table-flags.ts'
+import type { DataProgress } from '../../data/index.ts'
+import { MemoryError } from '../../errors.ts'
+import { formatBytes, formatCount } from '../terminal/format.ts'
+import { createProgress } from '../terminal/progress.ts'
+
+/** Shows the phases of loading a dataset (download, verify, read, generate) on one bar while `load` runs. */
+export async function showLoading<T>(
+  output: Output,
+  name: string,
+  load: (onProgress: (event: DataProgress) => void) => Promise<T>,
+): Promise<T> {
+  using progress = createProgress(output, { title: name, total: 0, unit: '' })
+  return await load(({ phase, name: part, done, total, unit }) => {
+    progress.update(done, `${phase} ${part}, ${unit === 'bytes' ? formatBytes(done) : `${formatCount(done)} rows`}`, total)
+  })
+}
+
+/** Plans a run on the first rows, and checks whether it would fit with `factor` times as many. @throws {MemoryError} if not */
+export type RoomCheck = (sample: Dataset, factor: number) => Promise<void>
+
+const sampleRows = 2000
+
+/**
+ * Rejects data that is too large before all of it is read.
+ * @param countRows - Estimates the rows of all data; undefined skips the check
+ * @throws {MemoryError} and nothing else, because other errors may be due to the sample. The real run reports those that are not.
+ */
+export async function checkEarly(
+  countRows: () => Promise<number | undefined> | number | undefined,
+  readFirst: (rows: number) => Promise<Dataset>,
+  check: RoomCheck,
+): Promise<void> {
+  try {
+    const rows = (await countRows()) ?? 0
+    if (rows <= 10 * sampleRows) return
+    const sample = await readFirst(sampleRows)
+    await check(sample, rows / sample.rows)
+  } catch (error) {
+    if (error instanceof MemoryError) throw error
+  }
+}
 
 /** The name of a file without its endings. For a pattern such as `sales/*.csv`, the name of its folder. */
 export function nameOfData(path: string): string {
