@@ -39,7 +39,7 @@ it('resumes with its own auxiliary classifiers, and rejects others', async () =>
   const resumed = await run({ ...spec, workers: 2, out, resume: out })
   expect(sameBits(resumed, await run({ ...spec, workers: 2 }))).toBe(true)
   const other = run({ ...spec, workers: 2, systemOptions: { hiddenUnits: 64 }, out, resume: out })
-  await expect(other).rejects.toThrow(/was written by a Program that learns otherwise/)
+  await expect(other).rejects.toThrow(/was written by a Program that learns differently/)
 })
 
 it.each(['virtual', 'threads'] as const)('with a buffer, no worker waits for a slow module: %s', slow, async (fabric) => {

@@ -203,7 +203,7 @@ describe('a checkpoint', () => {
     const spec = { system: 'local', systemOptions: { localSteps: 4 }, workers: 2, out }
     await run({ ...spec, until: { steps: 8 } })
     const other = run({ ...spec, systemOptions: { localSteps: 8 }, resume: out })
-    expect(await lineOf(other)).toMatch(/was written by a Program that learns otherwise — expected .* got .* \(use the system/)
+    expect(await lineOf(other)).toMatch(/was written by a Program that learns differently — expected .* got .* \(use the system/)
     const same = await run({ ...spec, resume: out, until: { steps: 24 }, evaluateEvery: 6 })
     expect(same.summary.steps).toBe(24)
   })

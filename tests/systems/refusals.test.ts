@@ -20,7 +20,7 @@ describe('a loss that is not finite', () => {
   ] as const)('%s ×%i %o: the run fails, names the step and leaves no checkpoint of it', async (system, workers, systemOptions) => {
     const out = folder()
     const failing = run({ system, workers, systemOptions, optimizer: optim.sgd({ learningRate: 1e30 }), until: { steps: 200 }, out })
-    await expect(failing).rejects.toMatchObject({ code: 'DIVERGED', message: expect.stringMatching(/not a finite number at step \d+/) })
+    await expect(failing).rejects.toMatchObject({ code: 'DIVERGED', message: expect.stringMatching(/NaN or infinite at step \d+/) })
     const { summary } = readRun(out)
     expect(summary.status).toBe('failed')
     expect(summary.steps).toBeLessThan(200)

@@ -90,7 +90,7 @@ it('a custom environment is loaded from a file', async () => {
 })
 
 it.each([
-  [{ system: 'rl-impala', workers: 1 }, /rl-impala: 1 worker leaves nobody to be actor — expected at least 2 workers/],
+  [{ system: 'rl-impala', workers: 1 }, /rl-impala: with 1 worker, none has the role actor — expected at least 2 workers/],
   [{ system: 'rl-a3c', fabric: 'mpi' }, /rl-a3c: does not run on mpi — expected virtual, threads/],
   [{ system: 'km-lloyd' }, /km-lloyd learns from rows — expected data/],
   [{ environment: 'cart-pol' }, /no environment cart-pol — did you mean cart-pole/],

@@ -189,6 +189,6 @@ describe('invalid options are rejected with one line', () => {
   it('embeddings whose batches read nearly every row', async () => {
     const model = nn.ctrNetwork({ rows: 4, width: 2, hidden: [4] })
     const clicks = await data.load('ctr', { rows: 100, testRows: 10 })
-    expect(await refused({ system: 'plx', model, data: clicks, loss: 'binary-cross-entropy' })).toMatch(/no embedding .* can be dealt out/)
+    expect(await refused({ system: 'plx', model, data: clicks, loss: 'binary-cross-entropy' })).toMatch(/no embedding .* can be sharded/)
   })
 })

@@ -1,0 +1,60 @@
+/** What the adapter behind `defineStatisticSystem` must keep: one all-reduce per step, hand-written Programs, and resuming. */
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { data, fit as learn, loadSystem } from '../../dist/index.js'
+
+const rows = await data.load('blobs', { rows: 600 })
+const kMeans = { system: 'km-lloyd', data: rows, workers: 2, fabric: 'virtual', seed: 3 } as const
+const folder = () => mkdtempSync(join(tmpdir(), 'tutti-statistic-'))
+
+it('a step needs one all-reduce, which also carries the flags to stop and to save', async () => {
+  const systemOptions = { k: 3, tol: 0, untilMaxSteps: true }
+  const operations = async (maxSteps: number) => {
+    const { traffic } = await learn({ ...kMeans, systemOptions, maxSteps })
+    return Object.values(traffic.phases).reduce((sum, phase) => sum + phase.operations, 0)
+  }
+  expect((await operations(9)) - (await operations(4))).toBe(5 * kMeans.workers)
+})
+
+it('a run that has converged resumes with a smaller tol, and reaches the centres of a run with that tol', async () => {
+  const out = folder()
+  const coarse = await learn({ ...kMeans, systemOptions: { k: 7, tol: 1e3 }, out })
+  const fine = { ...kMeans, systemOptions: { k: 7, tol: 0 } }
+  const [resumed, whole] = [await learn({ ...fine, out, resume: out }), await learn(fine)]
+  expect(resumed.summary.steps).toBeGreaterThan(coarse.summary.steps)
+  expect(resumed.ofRows).toEqual(whole.ofRows)
+  await expect(learn({ ...kMeans, systemOptions: { k: 4 }, resume: out })).rejects.toThrow(/centers is 7×\d+ in the checkpoint/)
+})
+
+it('a hand-written Program can sum and evaluate in every third step only', async () => {
+  const file = join(folder(), 'sometimes.mjs')
+  writeFileSync(
+    file,
+    `import { defineStatisticSystem, every, repeat } from '${new URL('../../dist/systems/index.js', import.meta.url).href}'
+const call = (method) => ({ do: 'call', method, stage: 'body' })
+const sum = { do: 'allReduce', buffer: 'statistic', algorithm: 'ring' }
+const step = [call('localStat'), every(3, sum), call('nextState'), { do: 'report' }, every(3, { do: 'evaluate', of: 'learner' })]
+export default defineStatisticSystem({
+  id: 'sometimes',
+  module: import.meta.url,
+  build: ({ maxSteps }) => ({ setup: [], body: [repeat(maxSteps, ...step)], drain: [], replicasDiffer: false, divisor: 'global' }),
+  learner: {
+    metric: { name: 'total', better: 'higher' },
+    statisticLength: () => 1,
+    open: ({ statistic }) => ({
+      score: 0,
+      state: {},
+      localStat: () => statistic.fill(1),
+      nextState() { this.score += statistic[0]; return false },
+    }),
+  },
+})`,
+  )
+  const { metrics } = await learn({ ...kMeans, system: await loadSystem(file), maxSteps: 6 })
+  expect(metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, row.metric]] : []))).toEqual([
+    [3, 4],
+    [6, 8],
+  ])
+})
