@@ -45,8 +45,11 @@ export interface SystemMetadata {
   /** Bytes that one worker sends per step, as a formula in n and p (see {@link RunShape}). */
   readonly bytesPerStep: string
   readonly formulas?: Formulas
-  /** The effect of a lost worker: the run continues (3), can be resumed (2), or ends with an error (1). */
-  readonly faultOutcome: 1 | 2 | 3
+  /**
+   * What happens if a worker is lost: the run fails (1), it fails and can be resumed (2), it continues (3), or it continues while a
+   * majority of the workers is left (`majority`).
+   */
+  readonly faultOutcome: 1 | 2 | 3 | 'majority'
   /** Ids of workloads that suit the system. The first is its default workload. */
   readonly workloads: readonly string[]
   /** The networks that the system supports, if it does not support all. */

@@ -79,6 +79,7 @@ const faultOutcomes: Readonly<Record<AnySystem['faultOutcome'], string>> = {
   1: 'ends with an error that names it',
   2: 'ends the run, which --resume continues',
   3: 'the others continue',
+  majority: 'the others continue while a majority is left',
 }
 
 const optionColumns = [

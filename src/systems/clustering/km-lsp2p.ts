@@ -1,9 +1,10 @@
-import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/clustering/peer-means.ts'
+import { add, layOutMeans, PeerMeans } from '../../learners/clustering/peer-means.ts'
 import { overlay } from '../../train/program/overlay.ts'
 import type { Task } from '../../train/roles/role.ts'
+import { defineMessages } from '../../train/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-const tags = { start: 0, poll: 1, answer: 2, finished: 3, end: 4 } as const
+const messages = defineMessages({ start: { centres: 'float32[]' }, poll: { l: 'int32' }, answer: { sums: 'float64[]' }, finished: {}, end: {} })
 
 /**
  * Use this system for k-means in a peer-to-peer network that has no global synchronisation.
@@ -47,12 +48,13 @@ export const kmLsp2p = defineRoleSystem({
   layOut: layOutMeans,
   roles: {
     *peer(site) {
+      const { send, receive } = messages.on(site)
       const means = new PeerMeans(site)
       const neighbours = overlay(site.options.links, site.worldSize, site.seed)[site.rank]
 
       // The initial centres of rank 0 spread from neighbour to neighbour.
-      means.centres.set(site.rank === 0 ? means.start : new Float32Array((yield* site.receive(tags.start)).bytes.slice().buffer))
-      for (const to of neighbours) yield* site.send(to, tags.start, toBytes(means.centres))
+      means.centres.set(site.rank === 0 ? means.start : (yield* receive('start')).centres)
+      for (const to of neighbours) yield* send(to, 'start', { centres: means.centres })
 
       const history: Float64Array[] = []
       const waiting: { from: number; l: number }[] = []
@@ -60,7 +62,7 @@ export const kmLsp2p = defineRoleSystem({
       function* answer(from: number, l: number): Task {
         const known = history[l] ?? (hasFinished ? history.at(-1) : undefined)
         if (known === undefined) waiting.push({ from, l })
-        else yield* site.send(from, tags.answer, toBytes(known))
+        else yield* send(from, 'answer', { sums: known })
       }
       function* answerWaiting(): Task {
         for (const { from, l } of waiting.splice(0)) yield* answer(from, l)
@@ -70,12 +72,12 @@ export const kmLsp2p = defineRoleSystem({
         const merged = means.assign() // C_i·W_i
         history.push(merged.slice())
         yield* answerWaiting()
-        for (const to of neighbours) yield* site.send(to, tags.poll, toBytes(Int32Array.of(l)))
+        for (const to of neighbours) yield* send(to, 'poll', { l })
         for (let missing = neighbours.length; missing > 0; ) {
-          const { tag, from, bytes } = yield* site.receive([tags.poll, tags.answer])
-          if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0])
+          const message = yield* receive(['poll', 'answer'])
+          if (message.kind === 'poll') yield* answer(message.from, message.l)
           else {
-            add(merged, toNumbers(bytes))
+            add(merged, message.sums)
             missing--
           }
         }
@@ -90,12 +92,12 @@ export const kmLsp2p = defineRoleSystem({
       // Other workers may still send requests. Rank 0 announces the end when all have finished.
       hasFinished = true
       yield* answerWaiting()
-      yield* site.send(0, tags.finished, new Uint8Array(0))
+      yield* send(0, 'finished')
       for (let running = site.worldSize; ; ) {
-        const { tag, from, bytes } = yield* site.receive([tags.poll, tags.finished, tags.end])
-        if (tag === tags.poll) yield* answer(from, new Int32Array(bytes.slice().buffer)[0])
-        else if (tag === tags.end) return means.result()
-        else if (--running === 0) for (let peer = 0; peer < site.worldSize; peer++) yield* site.send(peer, tags.end, new Uint8Array(0))
+        const message = yield* receive(['poll', 'finished', 'end'])
+        if (message.kind === 'poll') yield* answer(message.from, message.l)
+        else if (message.kind === 'end') return means.result()
+        else if (--running === 0) for (let peer = 0; peer < site.worldSize; peer++) yield* send(peer, 'end')
       }
     },
   },

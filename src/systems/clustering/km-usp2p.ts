@@ -1,8 +1,9 @@
-import { add, layOutMeans, PeerMeans, toBytes, toNumbers } from '../../learners/clustering/peer-means.ts'
+import { add, layOutMeans, PeerMeans } from '../../learners/clustering/peer-means.ts'
 import { overlay } from '../../train/program/overlay.ts'
+import { defineMessages } from '../../train/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-const tags = { walk: 0, here: 1, centres: 2, sums: 3, end: 4 } as const
+const messages = defineMessages({ walk: { left: 'float64' }, here: {}, centres: { centres: 'float32[]' }, sums: { sums: 'float64[]' }, end: { centres: 'float32[]' } })
 
 /**
  * Use this system for k-means in a large peer-to-peer network, where asking every worker would be too expensive.
@@ -51,6 +52,7 @@ export const kmUsp2p = defineRoleSystem({
   roles: {
     *peer(site) {
       const { rank, worldSize, options, maxSteps, firstStep } = site
+      const { send, receive } = messages.on(site)
       const means = new PeerMeans(site)
       const network = overlay(options.links, worldSize, site.seed)
       const random = site.rng(2)
@@ -79,32 +81,31 @@ export const kmUsp2p = defineRoleSystem({
             goesOn = yield* site.save(() => means.state)
           }
           if (!goesOn || isOver(moved)) {
-            for (let peer = 1; peer < worldSize; peer++) yield* site.send(peer, tags.end, toBytes(means.centres))
+            for (let peer = 1; peer < worldSize; peer++) yield* send(peer, 'end', { centres: means.centres })
             return means.result()
           }
           merged = undefined
           missing = options.sample
           for (let n = 0; n < options.sample; n++) {
             const { left, to } = walk(length)
-            yield* site.send(to, tags.walk, toBytes(Int32Array.of(left, 0)))
+            yield* send(to, 'walk', { left })
           }
         }
-        const { tag, from, bytes } = yield* site.receive()
-        if (tag === tags.walk) {
-          const { left, to } = walk(new Int32Array(bytes.slice().buffer)[0])
-          if (to === rank) yield* site.send(0, tags.here, new Uint8Array(0))
-          else yield* site.send(to, tags.walk, toBytes(Int32Array.of(left, 0)))
-        } else if (tag === tags.here) yield* site.send(from, tags.centres, toBytes(means.centres))
-        else if (tag === tags.centres) {
-          means.centres.set(new Float32Array(bytes.slice().buffer))
-          yield* site.send(0, tags.sums, toBytes(means.assign()))
-        } else if (tag === tags.end) {
-          means.centres.set(new Float32Array(bytes.slice().buffer))
+        const message = yield* receive()
+        if (message.kind === 'walk') {
+          const { left, to } = walk(message.left)
+          if (to === rank) yield* send(0, 'here')
+          else yield* send(to, 'walk', { left })
+        } else if (message.kind === 'here') yield* send(message.from, 'centres', { centres: means.centres })
+        else if (message.kind === 'centres') {
+          means.centres.set(message.centres)
+          yield* send(0, 'sums', { sums: means.assign() })
+        } else if (message.kind === 'end') {
+          means.centres.set(message.centres)
           return means.result()
         } else {
-          const theirs = toNumbers(bytes)
-          if (merged) add(merged, theirs)
-          else merged = theirs
+          if (merged) add(merged, message.sums)
+          else merged = message.sums
           missing--
         }
       }
