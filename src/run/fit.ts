@@ -174,18 +174,16 @@ function rowsOf(spec: FitSpec, system: ClassicalSystem, spread: Spread): JobRows
   const partition = spec.partition ?? code.partition
   if (partition !== undefined) checkPartition('fit', partition)
   if (needs !== 'own' && !('learner' in system) && partition !== undefined && partition.kind !== 'shared')
-    throw new ConfigError(
-      `fit: ${id} does not partition rows, because every worker has ${needs === 'all' ? 'all' : 'none'} — expected no partition`,
-    )
+    throw new ConfigError(`fit: ${id} does not partition its rows — expected no partition with rows: '${needs}', got ${partition.kind}`)
   if (sampleWeight !== undefined && takesWeights !== true)
     throw new ConfigError(`fit: ${id} counts every row once — expected no sampleWeight (repeat rows instead, with data.take)`)
   if (needs === 'none') return { data: noData, rows: noRows(workers) }
   if (!isDataset(data)) throw new ConfigError(`fit: ${id} learns from rows — expected a dataset as data, got ${shown(data)}`)
   requireFinite(data, { missing: code.takesMissing === true })
-  if (data.rows < workers)
+  if (data.rows < workers && (needs === 'own' || needs === 'all'))
     throw new ConfigError(`fit: ${data.name} has ${data.rows} rows for ${workers} workers — expected at least one each`)
   if (sampleWeight !== undefined) requireWeights(sampleWeight, data)
-  const own = jobRows(data, spread, { partition, sampleWeight, seed: spec.seed ?? 1, takesSparse })
+  const own = jobRows(data, spread, { partition, sampleWeight, seed: spec.seed ?? 1, takesSparse, needs })
   // A learner that sizes its arrays by rows / workers would write past their ends.
   if (needs === 'all' && 'learner' in system && largestBlock(own.rows) > Math.ceil(data.rows / workers)) {
     throw new ConfigError(

@@ -81,12 +81,15 @@ export async function describeTrainingByRoles(
   const maxSteps = spec.until.steps ?? Math.max(1, Math.round((spec.until.epochs as number) / epochsPerStep))
   const { better } = metricOf(metric)
   const judged = job.validation ?? job.test
-  const hasAll = code.rows === 'all'
+  if (code.rows === 'columns' || code.rows === 'stream')
+    throw new ConfigError(`${id}: a network needs whole, stored rows — expected rows: own, all or single, got ${code.rows} (use fit)`)
+  const hasAll = code.rows === 'all' || code.rows === 'single'
   const { rows } = jobRows(data, spread, {
     // Roles that have all rows partition them themselves.
     partition: hasAll ? undefined : partition.kind === 'shared' ? code.partition : partition,
     positions: positionsPerSample(loss, outputNamed(model.graph, 'output').shape),
     seed,
+    needs: code.rows,
   })
   const work = { rows, maxSteps, options: roleOptions }
   // `layOut` throws if the roles cannot train this model. That error comes before the one for unsupported options.

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { runWhole } from '../../dist/workloads/run.js'
 import { fit as learn } from '../../dist/index.js'
-import slow from './slow-system.ts'
+import slow, { relay } from './slow-system.ts'
 
 const [steps, ms] = [4, 20]
 
@@ -11,6 +11,17 @@ it('a step takes as long as its slowest rank computes, if the role states no cos
   expect(summary.trainSeconds).toBeGreaterThanOrEqual((steps * ms) / 1000)
   for (const rank of ranks)
     expect(rank.computeSeconds + rank.communicateSeconds + rank.waitSeconds).toBeGreaterThanOrEqual((steps * ms) / 1000)
+})
+
+it.each([
+  [1, 0.06],
+  [10, 0.24],
+])('computing between messages adds up along their chain, with rank 1 slowed down %i times', async (factor, seconds) => {
+  const faults = [{ rank: 1, kind: 'slow', factor, afterOperations: 0 }] as const
+  const { summary, metrics, ranks } = await learn({ system: relay, fabric: 'virtual', workers: 3, ...(factor > 1 && { faults }) })
+  expect(summary.trainSeconds).toBeGreaterThanOrEqual(seconds)
+  expect(metrics[0]?.time).toBeGreaterThanOrEqual(seconds)
+  for (const rank of ranks) expect(rank.computeSeconds).toBeGreaterThanOrEqual(0.02)
 })
 
 it('the measured time does not change who is first', async () => {

@@ -13,13 +13,35 @@ export default defineRoleSystem({
     *site({ rank, worldSize, options, send, receive, step }) {
       const order: number[] = []
       for (let n = 1, goesOn = true; goesOn; n++) {
-        const end = performance.now() + (rank === 1 ? options.ms : 0)
-        while (performance.now() < end);
+        compute(rank === 1 ? options.ms : 0)
         yield* send(0, 1, new Uint8Array(1000 * ((rank + n) % worldSize)))
         if (rank === 0) for (let writer = 0; writer < worldSize; writer++) order.push((yield* receive(1)).from)
         goesOn = yield* step(n)
       }
       return { state: { order: { shape: [order.length], values: Int32Array.from(order) } } }
+    },
+  },
+})
+
+function compute(ms: number): void {
+  const end = performance.now() + ms
+  while (performance.now() < end);
+}
+
+/** The workers compute for 20 ms each, one after the other. No role calls `step` or states a cost. */
+export const relay = defineRoleSystem({
+  id: 'relay',
+  module: import.meta.url,
+  rows: 'none',
+  metric: { name: 'steps', better: 'higher' },
+  roles: {
+    *site({ rank, worldSize, send, receive, report }) {
+      if (rank > 0) yield* receive(1)
+      compute(20)
+      yield* send((rank + 1) % worldSize, 1, new Uint8Array(0))
+      if (rank > 0) return
+      yield* receive(1)
+      report(1, 1)
     },
   },
 })

@@ -4,7 +4,13 @@ import type { Task } from '../../train/roles/role.ts'
 import { defineMessages } from '../../train/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-const messages = defineMessages({ start: { centres: 'float32[]' }, poll: { l: 'int32' }, answer: { sums: 'float64[]' }, finished: {}, end: {} })
+const messages = defineMessages({
+  start: { centres: 'float32[]' },
+  poll: { l: 'int32' },
+  answer: { sums: 'float64[]' },
+  finished: {},
+  end: {},
+})
 
 /**
  * Use this system for k-means in a peer-to-peer network that has no global synchronisation.

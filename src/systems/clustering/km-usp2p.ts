@@ -3,7 +3,13 @@ import { overlay } from '../../train/program/overlay.ts'
 import { defineMessages } from '../../train/roles/typed-messages.ts'
 import { defineRoleSystem, option } from '../define.ts'
 
-const messages = defineMessages({ walk: { left: 'float64' }, here: {}, centres: { centres: 'float32[]' }, sums: { sums: 'float64[]' }, end: { centres: 'float32[]' } })
+const messages = defineMessages({
+  walk: { left: 'float64' },
+  here: {},
+  centres: { centres: 'float32[]' },
+  sums: { sums: 'float64[]' },
+  end: { centres: 'float32[]' },
+})
 
 /**
  * Use this system for k-means in a large peer-to-peer network, where asking every worker would be too expensive.

@@ -20,6 +20,14 @@ const arrays = {
   'float64[]': Float64Array,
 } as const
 
+/** Numbers are converted in these 8 bytes, because creating an ArrayBuffer for each one would take longer than the rest. */
+const scratch = new Uint8Array(8)
+const scratchAs = {
+  int32: new Int32Array(scratch.buffer),
+  float32: new Float32Array(scratch.buffer),
+  float64: new Float64Array(scratch.buffer),
+}
+
 /** The value of each type of field. */
 interface FieldValues extends Record<keyof typeof numbers, number> {
   boolean: boolean
@@ -117,7 +125,7 @@ function encode(name: string, fields: Fields, record: AnyRecord, isInList = fals
       throw new ConfigError(
         `${name}: field ${field} has the wrong type — expected ${typeof type === 'string' ? type : 'a list'}, got ${shown(value)}`,
       )
-    if (fixedBytes(type) === undefined && (isInList || index < entries.length - 1)) parts.push(bytesOf(Uint32Array.of(bytes.length)))
+    if (!isNumber(type) && type !== 'boolean' && (isInList || index < entries.length - 1)) parts.push(numberBytes('int32', bytes.length))
     parts.push(bytes)
   }
   return joined(parts)
@@ -129,7 +137,12 @@ function encodeField(name: string, type: Fields[string], value: unknown): Uint8A
   if (type === 'boolean') return typeof value === 'boolean' ? Uint8Array.of(Number(value)) : undefined
   if (type === 'text') return typeof value === 'string' ? new TextEncoder().encode(value) : undefined
   if (!isNumber(type)) return value instanceof arrays[type] ? bytesOf(value) : undefined
-  return typeof value === 'number' && (type !== 'int32' || (value | 0) === value) ? bytesOf(numbers[type].of(value)) : undefined
+  return typeof value === 'number' && (type !== 'int32' || (value | 0) === value) ? numberBytes(type, value) : undefined
+}
+
+function numberBytes(type: keyof typeof numbers, value: number): Uint8Array {
+  scratchAs[type][0] = value
+  return scratch.slice(0, numbers[type].BYTES_PER_ELEMENT)
 }
 
 function decode(name: string, fields: Fields, bytes: Uint8Array, cursor?: { at: number }): AnyRecord {
@@ -137,28 +150,29 @@ function decode(name: string, fields: Fields, bytes: Uint8Array, cursor?: { at: 
   const refuse = (): never => {
     throw new ProtocolError(`${name}: ${bytes.length} bytes do not fit its fields (use the same declaration for encoding and decoding)`)
   }
-  const take = (length: number): Uint8Array => {
-    place.at += length
-    return place.at > bytes.length ? refuse() : bytes.subarray(place.at - length, place.at)
+  const next = (): number => bytes[place.at++] ?? refuse()
+  const number = (type: keyof typeof numbers): number => {
+    for (let i = 0; i < numbers[type].BYTES_PER_ELEMENT; i++) scratch[i] = next()
+    return scratchAs[type][0] as number
   }
   const entries = Object.entries(fields)
   const record: Record<string, unknown> = {}
   for (const [index, [field, type]] of entries.entries()) {
-    const isRest = cursor === undefined && index === entries.length - 1
-    const own = take(fixedBytes(type) ?? (isRest ? bytes.length - place.at : (viewAs(Uint32Array, take(4))?.[0] as number)))
+    if (isNumber(type) || type === 'boolean') {
+      record[field] = type === 'boolean' ? next() === 1 : number(type)
+      continue
+    }
+    const length = cursor === undefined && index === entries.length - 1 ? bytes.length - place.at : number('int32') >>> 0
+    const own = bytes.subarray(place.at, place.at + length)
+    place.at += own.length === length ? length : refuse()
     if (typeof type !== 'string') {
       const list: AnyRecord[] = []
-      for (const inner = { at: 0 }; inner.at < own.length; ) list.push(decode(name, type[0], own, inner))
+      for (const inner = { at: 0 }; inner.at < length; ) list.push(decode(name, type[0], own, inner))
       record[field] = list
-    } else if (type === 'boolean') record[field] = own[0] === 1
-    else if (type === 'text') record[field] = new TextDecoder('utf-8', { ignoreBOM: true }).decode(own)
-    else record[field] = isNumber(type) ? viewAs(numbers[type], own)?.[0] : (viewAs(arrays[type], own) ?? refuse())
+    } else
+      record[field] = type === 'text' ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(own) : (viewAs(arrays[type], own) ?? refuse())
   }
   return cursor === undefined && place.at < bytes.length ? refuse() : record
-}
-
-function fixedBytes(type: Fields[string]): number | undefined {
-  return isNumber(type) ? numbers[type].BYTES_PER_ELEMENT : type === 'boolean' ? 1 : undefined
 }
 
 /** Copies the bytes only if they are not aligned. Returns undefined if they end within an element. */

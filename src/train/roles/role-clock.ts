@@ -1,101 +1,115 @@
+/**
+ * The clock of a role. Time in which the role waits counts as exchange, and all other time as computing.
+ *
+ * On `virtual`, the workers take turns on one thread, so the clock measures how long each turn takes. Messages and collectives pass the
+ * measured time on: a worker cannot continue before the workers it waits for have finished computing. The measured time appears in the
+ * record, but it never decides the order of messages, so results do not depend on it. Once any worker states a cost with `site.advance`,
+ * only stated costs count, and the times are the same in every run.
+ * @packageDocumentation
+ */
 import type { Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Task } from './role.ts'
 import { StepClock } from '../program/step-clock.ts'
 import { startSeconds } from '../job/virtual-costs.ts'
 
-/** What a clock needs to know of its rank. */
-type Rank = Pick<RankEnvironment, 'rank' | 'now' | 'advance' | 'isVirtual'>
+type Rank = Pick<RankEnvironment, 'rank' | 'now' | 'advance' | 'isVirtual' | 'segment'>
 
-/** Seconds that a step adds to a clock of `virtual` if its role does not state a cost. The clock measures the true cost. */
+/** What the clocks of one run on `virtual` share. */
+interface Measurement {
+  isOn: boolean
+  /** The sender's measured time for each unread message, by sender, receiver and tag. */
+  readonly sentAt: Map<string, number[]>
+  /** The latest measured time at which a worker entered a collective. No worker is two collectives ahead, so two slots take turns. */
+  readonly enteredAt: [number, number]
+}
+
+/** By the segment that the workers of a run share. */
+const measurements = new WeakMap<object, Measurement>()
+
+/** Seconds that a step adds to the clock of `virtual` if the role states no cost. */
 const leastStepSeconds = 1e-5
 
-/**
- * Where the time of a role goes: what it waits for is exchange, everything in between is computing.
- *
- * If a role does not state what its computing costs on `virtual`, the clock measures how long this machine takes for it. The measured time is part of the times in
- * the record, but not of the clock by which `virtual` orders messages. So results never depend on it.
- */
+/** Splits the time of one worker into computing and exchange. */
 export class RoleClock extends StepClock {
   readonly #rank: Rank
-  /** Measured time of all steps, in µs. */
-  readonly #measured: { microseconds: number }
-  #isTold = false
+  /** The part of `#measured` that {@link charge} has put on the clock. */
+  readonly #charged: { seconds: number }
+  #shared: Measurement | undefined
+  /** Measured seconds of the longest chain of computations that led to this point, on any workers. */
+  #measured = 0
+  /** Seconds that this worker has computed since the last {@link charge}. */
+  #computed = 0
+  /** When this worker's turn began, in ms on the clock of this machine. */
+  #turnAt = 0
+  /** The factor by which an injected fault slows this worker down. */
+  #slowdown = 1
+  #collectives = 0
+  #statesCosts = false
   #since = 0
-  /** When the role last continued, and how long it has computed since its last step, in ms on the clock of this machine. */
-  #continuedAt = 0
-  #computedMs = 0
-  /** Seconds on the train clock that were taken before a resumed run began. */
+  /** Training time before the run was resumed, in seconds. */
   #before = 0
 
-  /** @param steps - how many the run plans */
+  /** @param steps - The number of steps that the run plans */
   constructor(rank: Rank, steps: number) {
-    const measured = { microseconds: 0 }
-    super(() => rank.now() + measured.microseconds / 1e6, rank.rank, steps)
-    this.#measured = measured
+    const charged = { seconds: 0 }
+    super(() => rank.now() + charged.seconds, rank.rank, steps)
+    this.#charged = charged
     this.#rank = rank
+    if (rank.isVirtual) measurements.set(rank.segment, { isOn: true, sentAt: new Map(), enteredAt: [0, 0] })
   }
 
-  /** The role says what a computation takes on `virtual`. */
-  advance(seconds: number): void {
-    this.#rank.advance(this.#isTold ? seconds : startSeconds + seconds)
-    this.#isTold = true
-  }
-
-  /**
-   * On `virtual`, adds what the role has computed since its last step, unless it states its costs.
-   * @returns what was added, in µs
-   */
-  addMeasured(): number {
-    if (!this.#rank.isVirtual || this.#isTold) return 0
-    const before = this.#rank.now()
-    this.#rank.advance(leastStepSeconds)
-    // An injected fault may slow this rank down.
-    const factor = (this.#rank.now() - before) / leastStepSeconds
-    this.#stop()
-    const microseconds = Math.min(2 ** 31 - 1, Math.round(1000 * factor * this.#computedMs))
-    this.#measured.microseconds += microseconds
-    this.#continue()
-    return microseconds
-  }
-
-  /** Adds and books the time for which this rank has waited for slower ones, in µs. */
-  addWait(microseconds: number): void {
-    if (microseconds === 0) return
-    const from = this.now()
-    this.#measured.microseconds += microseconds
-    this.book('exchange', 'wait', from)
-    this.#since = this.now()
-  }
-
-  /** Adds what a role whose steps were measured has computed since the last one. */
-  finish(): void {
-    if (this.#measured.microseconds > 0) this.addMeasured()
-  }
-
+  /** Call it after all workers have created their clocks. */
   override start(): void {
     super.start()
+    this.#shared = measurements.get(this.#rank.segment)
     this.#since = this.now()
-    this.#continue()
+    this.#turnAt = performance.now()
   }
 
-  #continue(): void {
-    this.#computedMs = 0
-    this.#continuedAt = performance.now()
+  /** Adds a cost that the role states, and ends the measurement for all workers. */
+  advance(seconds: number): void {
+    this.#rank.advance(this.#statesCosts ? seconds : startSeconds + seconds)
+    this.#statesCosts = true
+    if (this.#shared) this.#shared.isOn = false
   }
 
-  #stop(): void {
-    this.#computedMs += performance.now() - this.#continuedAt
+  /** Adds a fixed cost on `virtual`. The time that it really adds reveals the slowdown. */
+  spend(seconds: number): void {
+    if (!this.#rank.isVirtual) return
+    const before = this.#rank.now()
+    this.#rank.advance(seconds)
+    this.#slowdown = (this.#rank.now() - before) / seconds
   }
 
-  /** Starts a request and waits for it, without booking that. On `virtual`, other ranks compute in the meantime. */
+  /** Makes sure that a step takes time on `virtual`, so that other workers get their turn. */
+  spendStep(): void {
+    if (!this.#statesCosts) this.spend(leastStepSeconds)
+  }
+
+  /** Notes when this worker sends a message. */
+  sent(to: number, tag: number): void {
+    if (!this.#shared?.isOn) return
+    const { sentAt } = this.#shared
+    const key = `${this.#rank.rank} ${to} ${tag}`
+    if (!sentAt.has(key)) sentAt.set(key, [])
+    sentAt.get(key)?.push(this.#measure())
+  }
+
+  /** Moves the measured time forward to when a message was sent. */
+  received(from: number, tag: number): void {
+    if (!this.#shared?.isOn) return
+    this.#measured = Math.max(this.#measure(), this.#shared.sentAt.get(`${from} ${this.#rank.rank} ${tag}`)?.shift() ?? 0)
+  }
+
+  /** Starts a request and waits for it, without booking the wait. On `virtual`, other workers compute in the meantime. */
   *pause(start: () => Request): Task {
-    this.#stop()
+    this.#measure()
     yield start()
-    this.#continuedAt = performance.now()
+    if (this.#shared?.isOn) this.#turnAt = performance.now()
   }
 
-  /** Starts a request, waits for it, and books that. */
+  /** Starts a request, waits for it, and books the wait as exchange. */
   *exchange(name: string, start: () => Request): Task {
     const from = this.now()
     this.book('compute', 'role', this.#since)
@@ -104,28 +118,64 @@ export class RoleClock extends StepClock {
     this.#since = this.now()
   }
 
-  /** Runs a task, such as a checkpoint, whose time is not on the train clock. */
+  /** Like {@link exchange}, for an operation that all workers call. It ends when the slowest worker has computed its part. */
+  *collective(name: string, start: () => Request): Task {
+    if (!this.#shared?.isOn) return yield* this.exchange(name, start)
+    const { enteredAt } = this.#shared
+    const slot = (this.#collectives++ % 2) as 0 | 1
+    enteredAt[slot] = Math.max(enteredAt[slot], this.#measure())
+    yield* this.exchange(name, start)
+    this.#measured = Math.max(this.#measured, enteredAt[slot])
+  }
+
+  /** Runs a task, such as a checkpoint, that does not count as training time. */
   *offClock(name: string, task: Task): Task {
-    const from = this.now()
-    this.book('compute', 'role', this.#since)
+    this.charge()
+    const [from, measured] = [this.now(), this.#measured]
     yield* task
+    this.#measure()
+    this.#measured = measured
+    this.#computed = 0
     this.book('other', name, from)
     this.#since = this.now()
   }
 
-  /** Ends a step; what it has computed since the last exchange is booked. */
-  override endStep(step: number): void {
+  /** Books the time since the last exchange, and puts the measured time on the clock: first this worker's computing, then its waiting. */
+  charge(): void {
+    const isMeasured = this.#shared?.isOn === true
+    this.#measure()
+    if (isMeasured) this.#charged.seconds += this.#computed
+    this.#computed = 0
     this.book('compute', 'role', this.#since)
     this.#since = this.now()
+    if (!isMeasured || this.#measured <= this.#charged.seconds) return
+    this.#charged.seconds = this.#measured
+    this.book('exchange', 'wait', this.#since)
+    this.#since = this.now()
+  }
+
+  override endStep(step: number): void {
+    this.charge()
     super.endStep(step)
   }
 
-  /** Puts the train clock forward, to where a run stood that is gone on with; never back. */
+  /** Sets the training time to that of a resumed run, but never back. */
   putForward(seconds: number): void {
     this.#before += Math.max(0, seconds - this.trainSeconds)
   }
 
   override get trainSeconds(): number {
     return super.trainSeconds + this.#before
+  }
+
+  /** Adds the current turn to the measured time, and returns the total. */
+  #measure(): number {
+    if (!this.#shared?.isOn) return 0
+    const now = performance.now()
+    const seconds = (this.#slowdown * (now - this.#turnAt)) / 1000
+    this.#turnAt = now
+    this.#computed += seconds
+    this.#measured += seconds
+    return this.#measured
   }
 }

@@ -2,6 +2,7 @@
  * A system of roles on the ranks of a fabric: rows in the data segment, a {@link Site} for every rank, the role that it plays, and its result.
  * @packageDocumentation
  */
+import { blockRange } from '../../data/block-range.ts'
 import { ConfigError } from '../../errors.ts'
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { kernelsFor } from '../../kernels/load.ts'
@@ -15,11 +16,12 @@ import type { CodeReference, RoleJob } from '../job/job.ts'
 import { attachRows, type PlacedInfo, placedRange, placeRows } from '../rows/rank-rows.ts'
 import { copiedOfRows, copiedState, type RankResult } from '../job/rank-result.ts'
 import { RoleClock } from './role-clock.ts'
+import { rowReader } from './row-stream.ts'
 import { RoleSaver } from './role-saver.ts'
 import type { Place, Role, RoleCode, RoleShape, Site } from './role.ts'
 import { largestBlock, type RowBlock } from '../rows/row-plan.ts'
-import type { ProcessNeeds } from '../rows/row-layout.ts'
-import { siteLetters } from './site-letters.ts'
+import type { NeededRows, ProcessNeeds } from '../rows/row-layout.ts'
+import { siteMessages } from './site-messages.ts'
 import { siteProgress } from './site-progress.ts'
 import { siteSums, stagingBytes } from './site-sums.ts'
 
@@ -41,18 +43,28 @@ export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'wo
   const bytesPerRank = countBytes((allocate) => layOutTalk(code, shape, allocate))
   const sharedBytes = countBytes((allocate) => code.layOutShared?.(shape, allocate))
   const { judged } = job
-  const sets = { own: code.rows === 'all' ? job : { ...job, ranks: process.ranks }, ...(judged && { judged }) }
+  const sets = { ...ownRows(job, process, code), ...(judged && { judged }) }
   const stagingBytes = process.ranks.map(() => layOutBytes)
-  return { what: job.rows.name, sets, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers: code.takesPasses === undefined }
+  const keepsNumbers = code.takesPasses === undefined && job.rows.generator === undefined
+  return { what: job.rows.name, sets, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers }
+}
+
+/** The rows that a process loads: one set `own` for all its ranks, or one set `own RANK` for each rank's columns. */
+function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): Record<string, NeededRows> {
+  const { needs, generator, width } = job.rows
+  if (needs === 'columns')
+    return Object.fromEntries(ranks.map((rank) => [`own ${rank}`, { ...job, ranks: [rank], columns: blockRange(width, worldSize, rank) }]))
+  if (generator) return { own: { ...job, ranks: [] } }
+  return { own: code.rows === 'all' || needs === 'stream' ? job : { ...job, ranks } }
 }
 
 /** One rank, from its rows to its result. */
 export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles): RankTask<RankResult> {
   const { job, worldSize, comm } = rank
-  const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown }>
+  const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown; [columns: `own ${number}`]: unknown }>
   const code = (yield findRoles(job.learner)) as RoleCode
   const segment = rank.segments.data as Segment
-  const data = attachRows(info.held.own, segment, rank.rank)
+  const data = attachRows(info.held[`own ${rank.rank}`] ?? info.held.own, segment, rank.rank)
   const shape = shapeOf(job, worldSize)
   const { byteOffset, length } = info.staging[rank.rank] as Handle
   const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
@@ -64,13 +76,15 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
-    ...siteLetters(rank, post, clock),
+    ...siteMessages(rank, post, clock),
     ...siteSums(rank, staging, clock),
     ...progress,
     data,
     judged: info.held.judged && job.judged && { ...attachRows(info.held.judged, segment, rank.rank), split: job.judged.split },
     range: placedRange(job.rows.blocks[rank.rank] as RowBlock, data),
     blocks: job.rows.blocks,
+    columns: job.rows.needs === 'columns' ? blockRange(shape.width, worldSize, rank.rank) : { start: 0, end: shape.width },
+    readRows: rowReader(job.rows, data),
     memory: code.layOut?.(shape, (...of) => region.allocate(...of)),
     kernels: kernelsFor(segment),
     shared: { memory: code.layOutShared?.(shape, (...of) => rank.shared(...of)), kernels: kernelsFor(rank.segment) },
@@ -78,7 +92,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   yield* wait(comm.agree(`${job.version} ${job.programHash} ${job.data.hash}`))
   clock.start()
   const outcome = yield* roleNamed(code, site.role)(site)
-  clock.finish()
+  clock.charge()
   const { trainSeconds, totals, samples, trace } = clock
   yield* end()
   yield post.leave()
@@ -100,13 +114,14 @@ function layOutTalk(code: RoleCode, shape: RoleShape, allocate: Allocate) {
   return {
     outbox: allocate('uint8', code.outboxBytes ?? 2 ** 20, 'outbox'),
     staging: allocate('uint8', stagingBytes, 'staging of sums'),
-    wishes: allocate('int32', 3, 'wishes'),
+    wishes: allocate('int32', 2, 'wishes'),
     summed: allocate('float64', (code.statisticLength?.(shape) ?? 0) + 2, 'statistic'),
   }
 }
 
 function placeOf(rank: RankEnvironment<RoleJob>, code: RoleCode, shape: RoleShape, clock: RoleClock): Place {
   const { seed } = rank.job
+  const seedOf = (step?: number): number => (step === undefined ? seed : word(seed, stepStream, step, 0))
   const [first = ''] = Object.keys(code.roles)
   const roles = Array.from({ length: rank.worldSize }, (_, each) => code.roleOf?.(each, shape) ?? first)
   return {
@@ -114,7 +129,8 @@ function placeOf(rank: RankEnvironment<RoleJob>, code: RoleCode, shape: RoleShap
     role: roles[rank.rank] as string,
     ranksOf: (role) => [...roles.keys()].filter((each) => roles[each] === role),
     seed,
-    rng: (purpose, step) => rng(step === undefined ? seed : word(seed, stepStream, step, 0), 1000 + purpose * 4096 + rank.rank),
+    rng: (purpose, step) => rng(seedOf(step), 1000 + purpose * 4096 + rank.rank),
+    sharedRng: (purpose, step) => rng(seedOf(step), 1000 + purpose * 4096 + 4095),
     now: () => rank.now(),
     advance: (seconds) => clock.advance(seconds),
     secondsPerRow: rank.job.virtualSecondsPerRow,

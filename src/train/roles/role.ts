@@ -3,7 +3,7 @@
  * `virtual`, `threads` and `mpi`. Where a statistic system says *what* is summed, a role says *who tells whom what*: hypotheses between sites, support
  * vectors along a graph, tokens, tasks for a pool.
  *
- * A role is given a {@link Site}: who it is ({@link Place}), its rows, letters to one rank ({@link Letters}), sums over all ({@link Sums}), and how
+ * A role is given a {@link Site}: who it is ({@link Place}), its rows, letters to one rank ({@link Messages}), sums over all ({@link Sums}), and how
  * far the run has come ({@link Progress}).
  *
  *   *site(site) {
@@ -27,7 +27,7 @@ import type { Rng } from '../../rng.ts'
 import type { PlacedRows } from '../rows/batch-source.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import type { PartitionSpec } from '../job/job.ts'
-import type { RowBlock, RowsNeeded, TakesPasses } from '../rows/row-plan.ts'
+import type { RoleRows, RowBlock, TakesPasses } from '../rows/row-plan.ts'
 import type { NamedTensor } from '../checkpoint/safetensors.ts'
 
 type Options = Readonly<Record<string, unknown>>
@@ -71,6 +71,8 @@ export interface Place {
    * @param step - Begins anew with every step, so that a resumed run draws what it would have drawn
    */
   rng(purpose: number, step?: number): Rng
+  /** Like {@link rng}, but every worker draws the same numbers. */
+  sharedRng(purpose: number, step?: number): Rng
   /** Seconds on this rank's clock; virtual ones on `virtual`. */
   now(): number
   /**
@@ -83,7 +85,7 @@ export interface Place {
 }
 
 /** Bytes of any length from one rank to another. They are taken in whenever a rank waits for anything: nobody has to read before others can go on. */
-export interface Letters {
+export interface Messages {
   /** Sends a copy of `bytes`; goes on as soon as there is room for it. @param tag - Kind of the letter, a whole number from 0 */
   send(to: number, tag: number, bytes: Uint8Array): Task
   /** The next letter: of one kind, of several or any, from one rank or anybody. It may take as long as any rank has something to do. */
@@ -95,6 +97,9 @@ export interface Letters {
   /** Ranks that are lost, in systems that go on without them ({@link RoleCode.mayLose}). */
   readonly lost: ReadonlySet<number>
 }
+
+/** The released name of {@link Messages}. */
+export type Letters = Messages
 
 /** What all ranks do together, each the same calls in the same order. */
 export interface Sums {
@@ -163,12 +168,22 @@ export interface Journal {
 }
 
 /** What a rank is given to play its role. Its methods can be taken out: `const { sum, step } = site`. */
-export interface Site<Memory = unknown, O extends Options = Options> extends RoleShape<O>, Place, Letters, Sums, Progress {
+export interface Site<Memory = unknown, O extends Options = Options> extends RoleShape<O>, Place, Messages, Sums, Progress {
   readonly data: PlacedRows
   /** Rows that are not learned from, where `train` gave a system of networks some to judge it on. */
   readonly judged: (PlacedRows & Pick<Judged, 'split'>) | undefined
   /** The places of this rank's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
   readonly range: { readonly start: number; readonly end: number }
+  /** The columns in `data`, `[start, end)`: all of them, or this worker's block with `rows: 'columns'`. `data.width` is their number. */
+  readonly columns: { readonly start: number; readonly end: number }
+  /**
+   * With `rows: 'stream'`, reads `count` rows from row `start` on. The next call overwrites the arrays. A generated dataset never ends, and
+   * is not stored. Any other dataset ends with its last row, so the result may have fewer rows.
+   */
+  readRows(
+    start: number,
+    count: number,
+  ): Task<Pick<PlacedRows, 'rows' | 'width' | 'features' | 'targets' | 'targetWidth' | 'scale' | 'shift'>>
   /** The rows of every rank, and what they weigh together. */
   readonly blocks: readonly RowBlock[]
   /** What {@link RoleCode.layOut} made, beside the rows, and the kernels that work on both. */
@@ -210,7 +225,7 @@ export interface RoleCode<Memory = unknown, O extends Options = Options> {
   /** The run goes on without ranks that are lost; a letter with `lostTag` says so. Such a system sums over nobody it cannot miss. Not on `mpi`. */
   readonly mayLose?: boolean
   /** Which rows are there: those of the rank's own range (default: a process then reads or makes no others), all of them, or no data set at all. */
-  readonly rows?: RowsNeeded
+  readonly rows?: RoleRows
   /** How rows are dealt out where nobody says (default: a block for each rank, as they stand). */
   readonly partition?: PartitionSpec
   /** It counts rows by `data.weight`; for other systems weights are refused. */

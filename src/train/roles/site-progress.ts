@@ -25,8 +25,7 @@ interface RankProgress extends Progress {
 /**
  * How far a site has come: its reports and checkpoints, and when it ends.
  * @param rows - of all ranks
- * @param wishes - three numbers in the segment of the communicator: to stop (1 for a score that is good enough, 2 for somebody who asks), to save, and how
- * long this rank has computed (only on `virtual`, in µs)
+ * @param wishes - two numbers in the communicator's segment: whether to stop (1: the metric is reached, 2: the user asked) and whether to save
  * @param summed - `site.statistic`, followed by two flags: to stop and to save
  */
 export function siteProgress(
@@ -86,21 +85,22 @@ export function siteProgress(
       flags[0] = rank.stopRequested() ? 1 : 0
       flags[1] = saver.isDue ? 1 : 0
       const how = { waitsAtOnce: true, phase: 'statistic' }
-      yield* clock.exchange('allReduce', () => rank.comm.start({ kind: 'allReduce', data: summed, op: 'sum', algorithm }, how))
+      yield* clock.collective('allReduce', () => rank.comm.start({ kind: 'allReduce', data: summed, op: 'sum', algorithm }, how))
       // With `stopAt`, the step must still tell the others whether rank 0's metric is good enough.
       hasAgreed = stopAt === undefined
       interrupted ||= flags[0] !== 0
       return flags[0] === 0
     },
     *startClock(): Task {
-      yield* clock.pause(() => rank.comm.start({ kind: 'barrier' }, { phase: 'start' }))
+      yield* clock.collective('start', () => rank.comm.start({ kind: 'barrier' }, { phase: 'start' }))
+      clock.charge()
       clock.start()
     },
     evaluate(score) {
       if (rank.rank === 0) rank.emit({ type: 'evaluation', split: 'train', ...momentOf(steps), metric: score })
     },
     *step(score, state, judged): Task<boolean> {
-      const microseconds = clock.addMeasured()
+      clock.spendStep()
       if (rank.rank === 0) report(steps + 1, score, judged)
       else clock.endStep(++steps)
       if (hasAgreed) {
@@ -110,9 +110,7 @@ export function siteProgress(
       } else {
         wishes[0] = rank.stopRequested() ? 2 : isThere() ? 1 : 0
         wishes[1] = saver.isDue ? 1 : 0
-        wishes[2] = microseconds
-        yield* clock.exchange('agree', () => rank.comm.start({ kind: 'allReduce', data: wishes, op: 'max' }, { phase: 'agree' }))
-        clock.addWait((wishes[2] as number) - microseconds)
+        yield* clock.collective('agree', () => rank.comm.start({ kind: 'allReduce', data: wishes, op: 'max' }, { phase: 'agree' }))
       }
       interrupted = wishes[0] === 2
       const goesOn = wishes[0] === 0 && steps < maxSteps

@@ -18,7 +18,8 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
   const waitsAtOnce = comm.transport === 'threads'
   const { reproducible = false } = job
   const algorithm = ownAllReduce(reproducible)
-  const together = (operation: Operation, phase: string): Task => clock.exchange(phase, () => comm.start(operation, { waitsAtOnce, phase }))
+  const together = (operation: Operation, phase: string): Task =>
+    clock.collective(phase, () => comm.start(operation, { waitsAtOnce, phase }))
 
   function* sum(values: NumericArray): Task {
     if (worldSize === 1) return

@@ -11,7 +11,7 @@
 import { ConfigError } from '../../errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
 import { defineRecord, type Fields, type RecordOf, type RecordType } from './records.ts'
-import type { Letters as Messages, Task } from './role.ts'
+import type { Messages, Task } from './role.ts'
 
 /** The fields of each kind of message, by name. */
 export type MessageKinds = Readonly<Record<string, Fields>>

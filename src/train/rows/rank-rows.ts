@@ -77,7 +77,8 @@ export async function placeRows<Sets extends object>(
 
 async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): Promise<HeldRows> {
   const { rows: plan, span } = set
-  const { rows, width, targetWidth, units = 1, windowRows = 0 } = plan
+  const width = countOf(set.columns)
+  const { rows, targetWidth, units = 1, windowRows = 0 } = plan
   const { windows, ...arrays } = layOutRows(set, process.ranks.length, (dtype, length, label) =>
     segment.allocate(dtype, length, label, label !== 'features'),
   )
@@ -90,7 +91,7 @@ async function placeIn(segment: Segment, set: PlacedSet, process: ProcessInfo): 
     const { dataset, first } = await openRange(set, range, process)
     const copy = { plan, range, first, place: range.start - span.start, pause: pauses(process) }
     if (sparse) entries = await fillSparse(dataset.features, sparse, entries, copy)
-    else await fill(dataset.features, into.features, copy)
+    else await fill(dataset.features, into.features, copy, width < plan.width ? set.columns : undefined)
     if (dataset.target) await fill(dataset.target, into.targets, copy)
     arrays.weight?.set(plan.weight!.subarray(range.start, range.end), copy.place)
   }
@@ -216,16 +217,28 @@ function pauses({ closed }: ProcessInfo): Copy['pause'] {
   }
 }
 
-async function fill(tensor: Tensor, into: NumericArray | ScratchFile, { plan, range, first, place, pause }: Copy): Promise<void> {
+async function fill(
+  tensor: Tensor,
+  into: NumericArray | ScratchFile,
+  { plan, range, first, place, pause }: Copy,
+  columns?: RowRange,
+): Promise<void> {
   const [width, blockRows] = [rowLength(tensor), 4 * blockRowsOf(tensor)]
-  const array = into instanceof ScratchFile ? emptyArray(tensor.dtype, blockRows * width) : into
+  const array = into instanceof ScratchFile || columns ? emptyArray(tensor.dtype, blockRows * width) : into
   for (const some of cutRange(range, blockRows)) {
     await pause()
-    const at = (place + some.start - range.start) * width
+    const at = (place + some.start - range.start) * (columns ? countOf(columns) : width)
     const block = array.subarray(array === into ? at : 0).subarray(0, countOf(some) * width)
     copyTensor(tensor, numbersIn(plan, some), block, first)
-    if (into instanceof ScratchFile) into.write(block, at * block.BYTES_PER_ELEMENT)
+    if (array !== into) put(into, columns ? keepColumns(block, width, columns) : block, at)
   }
+}
+
+/** Moves the given columns of all rows to the front of the block, and returns that part. */
+function keepColumns(block: NumericArray, width: number, { start, end }: RowRange): NumericArray {
+  let kept = 0
+  for (let at = 0; at < block.length; at += width, kept += end - start) block.copyWithin(kept, at + start, at + end)
+  return block.subarray(0, kept)
 }
 
 /** Puts the entries of a range behind the `before` earlier ones. Returns how many there are then. */
@@ -252,9 +265,9 @@ async function fillSparse(
   return filled
 }
 
-type SparseArray = SparseRows[keyof SparseRows]
+type Values = SparseRows[keyof SparseRows] | NumericArray
 
-function put(into: SparseArray | ScratchFile, values: SparseArray, place: number): void {
+function put(into: Values | ScratchFile, values: Values, place: number): void {
   if (into instanceof ScratchFile) into.write(values, place * values.BYTES_PER_ELEMENT)
   else into.set(values, place)
 }

@@ -13,6 +13,8 @@ import { rowBytesOf, type RowPlan } from './row-plan.ts'
 /** Rows to place, and the ranks whose blocks of them this process needs (absent: all). */
 export interface NeededRows extends JobRows {
   readonly ranks?: readonly number[]
+  /** The columns to keep (default: all). */
+  readonly columns?: RowRange
 }
 
 /** Everything that one process of a job needs memory for. */
@@ -55,9 +57,9 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers }: ProcessNeeds): ProcessLayout {
   const numRanks = stagingBytes.length
   const own = Object.entries<NeededRows>(needed as Record<string, NeededRows>).map(
-    ([name, { data, rows, ranks = [...rows.blocks.keys()] }]): PlacedSet => {
+    ([name, { data, rows, ranks = [...rows.blocks.keys()], columns = { start: 0, end: rows.width } }]): PlacedSet => {
       const ranges = rangesOf(rows, ranks)
-      return { name, data, rows, ranks, ranges, span: { start: ranges[0]?.start ?? 0, end: ranges.at(-1)?.end ?? 0 } }
+      return { name, data, rows, ranks, columns, ranges, span: { start: ranges[0]?.start ?? 0, end: ranges.at(-1)?.end ?? 0 } }
     },
   )
   const bytesOf = (sets: readonly PlacedSet[]): number =>
@@ -73,12 +75,12 @@ export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPe
 }
 
 /** Dense rows take a place each, sparse rows their entries, and rows on the disk a window for each rank of the process. */
-export function layOutRows({ rows: plan, ranks, span }: PlacedSet, numRanks: number, allocate: Allocate) {
-  const { width, targetWidth, featureDtype, targetDtype = 'int32', weight, windowRows } = plan
+export function layOutRows({ rows: plan, ranks, columns, span }: PlacedSet, numRanks: number, allocate: Allocate) {
+  const { targetWidth, featureDtype, targetDtype = 'int32', weight, windowRows } = plan
   const rows = countOf(span)
   const entries = sum(ranks.map((rank) => plan.entries?.[rank] ?? 0))
   const arrays = (count: number, filled: number, weighted = count) => ({
-    features: allocate(featureDtype, plan.entries ? 0 : count * width, 'features') as NumericArray,
+    features: allocate(featureDtype, plan.entries ? 0 : count * countOf(columns), 'features') as NumericArray,
     targets: allocate(targetDtype, count * targetWidth, 'target') as NumericArray,
     weight: weight && allocate('float64', weighted, 'weights'),
     sparse: plan.entries && {

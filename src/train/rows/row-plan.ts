@@ -7,20 +7,25 @@
  *     blocks                 [0, 3) [3, 5) [5, 7)
  * @packageDocumentation
  */
-import type { Dataset, FeatureDType, RowOrder, TargetDType } from '../../data/dataset.ts'
+import type { Dataset, DatasetSource, FeatureDType, RowOrder, TargetDType } from '../../data/dataset.ts'
 import { sparseBlocks } from '../../data/disk/blocks.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { generators } from '../../data/generators/index.ts'
 import { partition } from '../../data/partition.ts'
 import type { KnownRows } from '../../data/read-rows.ts'
 import { checksumOfRows } from '../../data/row-checksum.ts'
 import { joined, type RowNumbers, type RowRange } from '../../data/row-numbers.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
+import { ConfigError } from '../../errors.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import { bytesPerElement } from '../../memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
 
 /** Which rows a system needs on a rank: its own block, all of them, or no data set at all. */
 export type RowsNeeded = 'own' | 'all' | 'none'
+
+/** Roles may also ask for all rows on rank 0 (`single`), a block of the `columns` of all rows, or a `stream` that they read in pieces. */
+export type RoleRows = RowsNeeded | 'single' | 'columns' | 'stream'
 
 /**
  * How a learner reads rows that stay on the disk: in their `ordered` sequence, `shuffled` in every epoch, or only `once` to make a smaller
@@ -61,6 +66,9 @@ export interface RowPlan extends KnownRows {
   readonly isSparse?: boolean
   /** For training in passes: how many rows each rank has in memory. */
   readonly windowRows?: number
+  readonly needs?: RoleRows
+  /** The generator of an endless stream. */
+  readonly generator?: DatasetSource
 }
 
 /** How {@link planRows} deals rows out. */
@@ -76,12 +84,18 @@ export interface RowPlanOptions {
   readonly isReadAgain?: boolean
   /** Whether ranks can take sparse rows as they are (default false). */
   readonly takesSparse?: boolean
+  readonly needs?: RoleRows | undefined
 }
 
 /** @throws {ConfigError} when the rows cannot be dealt out so. */
 export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
-  const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, takesSparse = false } = options
-  const { name, rows, features, target, classes, categories, dates, normalize } = data
+  const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, needs } = options
+  const { name, rows, features, target, classes, categories, dates, normalize, source } = data
+  const takesSparse = options.takesSparse === true && needs !== 'columns' && needs !== 'stream'
+  if (needs === 'columns' && widthOf(data) < workers)
+    throw new ConfigError(
+      `${name}: too few columns for ${workers} workers — expected at least one each, got ${widthOf(data)} (use fewer workers)`,
+    )
   const parts =
     spec === undefined || spec.kind === 'shared' || spec.kind === 'contiguous'
       ? undefined
@@ -91,9 +105,10 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const sparse = isSparse(features)
   let start = 0
   const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
-    const end = order ? start + parts![rank]!.length : blockRange(rows, workers, rank).end
+    const end =
+      needs === 'single' || needs === 'columns' ? rows : order ? start + parts![rank]!.length : blockRange(rows, workers, rank).end
     const block = { start, end, weight: weight ? sumOf(weight.subarray(start, end)) : end - start }
-    start = end
+    if (needs !== 'columns') start = end
     return block
   })
   const numbersOf = (block: RowBlock): RowNumbers => numbersIn({ order }, block)
@@ -109,6 +124,8 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(dates && { dates }),
     normalize,
     blocks,
+    ...(needs && { needs }),
+    ...(needs === 'stream' && source?.kind === 'registry' && Object.hasOwn(generators, source.id) && { generator: source }),
     ...(order && { order }),
     ...(weight && { weight }),
     ...(positions > 1 && { units: countedPositions(data, positions, order) }),

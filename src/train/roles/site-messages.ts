@@ -1,31 +1,33 @@
 import type { Letter, Post, Tags } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
-import type { Letters, Task } from './role.ts'
+import type { Messages, Task } from './role.ts'
 import type { RoleClock } from './role-clock.ts'
 import { letterSeconds } from '../job/virtual-costs.ts'
 
-/** Tags of alarms lie below; those of letters are from 0 on. */
+/** Alarms have tags below this one, so they cannot be confused with messages. */
 const firstAlarm = -1000
 
-/** The letters of a site. */
-export function siteLetters(rank: RankEnvironment, post: Post, clock: RoleClock): Letters {
+/** Sends and receives messages for a role. On `virtual`, workers with earlier clocks go first. */
+export function siteMessages(rank: RankEnvironment, post: Post, clock: RoleClock): Messages {
   let alarms = 0
 
-  /** On `virtual`, ranks with earlier clocks go first. */
   function* turn(): Task {
     if (rank.isVirtual) yield* clock.pause(() => rank.transfer([], 'turn'))
   }
 
   function take(tags?: Tags, from?: number): Letter | undefined {
-    const letter = post.take(tags, from)
-    if (letter) rank.advance(letterSeconds)
-    return letter
+    const message = post.take(tags, from)
+    if (message === undefined) return undefined
+    clock.spend(letterSeconds)
+    clock.received(message.from, message.tag)
+    return message
   }
 
   return {
     lost: post.lost,
     *send(to, tag, bytes) {
-      rank.advance(letterSeconds)
+      clock.spend(letterSeconds)
+      clock.sent(to, tag)
       yield* turn()
       yield* clock.pause(() => post.send(to, tag, bytes))
     },
@@ -39,9 +41,9 @@ export function siteLetters(rank: RankEnvironment, post: Post, clock: RoleClock)
     },
     *receiveWithin(seconds, tags): Task<Letter | undefined> {
       const tooLate = firstAlarm - ++alarms
-      const callOff = post.alarm(seconds, tooLate)
+      const cancel = post.alarm(seconds, tooLate)
       yield* clock.exchange('receive', () => post.arrival([...tags, tooLate]))
-      callOff()
+      cancel()
       post.take(tooLate)
       return take(tags)
     },
