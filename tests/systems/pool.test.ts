@@ -63,8 +63,8 @@ it('a stopped search resumes with its earlier decisions', async () => {
 
 it.each([
   ['a task that always fails', { broken: 4 }, 3, /pool: task 4, 4, failed 2 times — it is broken/],
-  ['a task that waits for none', { waits: true }, 3, /pool: the next task waits for others — expected one under way, got none/],
-  ['nobody to run tasks', {}, 1, /pool: nobody runs tasks — .*use --workers 2/],
+  ['a task that waits for none', { waits: true }, 3, /pool: the next task waits for others — expected a running task, got none/],
+  ['nobody to run tasks', {}, 1, /pool: no worker runs the tasks — .*use --workers 2/],
 ])('reports %s with one line', async (_, systemOptions, workers, message) => {
   const { spec } = start()
   const error: Error = await run({ ...spec, workers, fabric: 'virtual', systemOptions }).then(

@@ -4,7 +4,9 @@ import { dtypeOf, type I32 } from '../../memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
 import type { Site } from './role.ts'
 
-/** Rows of each of `count` clients, the same on every rank: shuffled first where nothing else is asked for. @throws {ConfigError} as {@link partition} */
+/**
+ * Partitions the rows among `count` clients, in the same way on every worker (default: `iid`). @throws {ConfigError} as {@link partition}
+ */
 export function clientRows(
   { data, rows, classes, seed }: Pick<Site, 'data' | 'rows' | 'classes' | 'seed'>,
   count: number,

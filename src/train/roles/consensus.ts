@@ -1,5 +1,5 @@
 /**
- * Agreement of peers that only talk to their neighbours. Every peer takes the same steps, so all end an agreement in the same round.
+ * Consensus among workers that communicate only with their neighbours. All workers take the same steps, so they finish in the same round.
  * @packageDocumentation
  */
 import type { F64 } from '../../memory/dtype.ts'
@@ -9,7 +9,7 @@ import { defineMessages } from './typed-messages.ts'
 
 const messages = defineMessages({ round: { values: 'float64[]' } }, 301)
 
-/** Longest way between two peers, in links. */
+/** The longest shortest path between two workers, in links. */
 export function diameterOf(network: Neighbours): number {
   let longest = 0
   for (let start = 0; start < network.length; start++) {
@@ -22,11 +22,11 @@ export function diameterOf(network: Neighbours): number {
   return longest
 }
 
-/** What a peer agrees with all others on. Arrays have the same length on every peer, and are overwritten. */
+/** Computes maxima and averages over all workers. The arrays have the same length on every worker, and are overwritten with the result. */
 export class Consensus {
   readonly #messages: ReturnType<typeof messages.on>
   readonly #own: readonly number[]
-  /** Metropolis weights: with them the average over all peers stays what it was. */
+  /** Metropolis weights, which preserve the average over all workers. */
   readonly #weights: readonly number[]
   readonly #diameter: number
 
@@ -38,14 +38,14 @@ export class Consensus {
     this.#diameter = diameterOf(network)
   }
 
-  /** One round: own numbers to every neighbour, theirs in turn. */
+  /** One round: sends `values` to every neighbour, then calls `each` with the values of each neighbour. */
   *#exchange(values: F64, each: (theirs: Float64Array, n: number) => void): Task {
     const { send, receive } = this.#messages
     for (const to of this.#own) yield* send(to, 'round', { values })
     for (const [n, from] of this.#own.entries()) each((yield* receive('round', from)).values, n)
   }
 
-  /** The largest of each number; exact. Rounds: the diameter of the network. */
+  /** The exact maximum of each element. The number of rounds is the diameter of the network. */
   *max(values: F64): Task {
     for (let round = 0; round < this.#diameter; round++)
       yield* this.#exchange(values, (theirs) => {
@@ -53,7 +53,7 @@ export class Consensus {
       })
   }
 
-  /** `[key | more]` of the peer with the smallest key; exact. */
+  /** Finds the entry whose first element is the smallest. */
   *least(entry: F64): Task {
     for (let round = 0; round < this.#diameter; round++)
       yield* this.#exchange(entry, (theirs) => {
@@ -61,7 +61,7 @@ export class Consensus {
       })
   }
 
-  /** The average over all peers, until the largest difference between two of them is below `epsilon` of the largest number. @returns rounds */
+  /** Averages until no two workers differ by more than `epsilon` times the largest value. @returns the number of rounds */
   *average(values: F64, epsilon: number): Task<number> {
     for (let rounds = 0; ; ) {
       for (let n = 0; n < this.#diameter; n++, rounds++) {
@@ -81,7 +81,7 @@ export class Consensus {
         apart = Math.max(apart, high - low)
         largest = Math.max(largest, Math.abs(high), Math.abs(low))
       }
-      // Numbers that are none never come closer.
+      // The negation also ends the loop for NaN, which never converges.
       if (!(apart > epsilon * largest)) return rounds
     }
   }

@@ -1,11 +1,11 @@
 /**
- * Averages of many peers by small groups: Moshpit all-reduce. Peers stand in a grid M^d, and those of a line average: in round t the line along axis t mod d.
+ * Moshpit all-reduce: many workers average in small groups. The workers form a grid M^d. In round t, each line along axis t mod d averages.
  *
  *     p = 9, d = 2     axis 0   0 1 2 │ 3 4 5 │ 6 7 8
  *                      axis 1   0 3 6 │ 1 4 7 │ 2 5 8
  *
- * After all axes in turn everybody has the mean of all, and who is lost is missed by one line at a time. Where p fills no grid, rank 0 has that mean: before
- * axis k it stands for the M^k peers from 0 on, and those that it meets for as many each.
+ * After d rounds, every worker has the global mean. A lost worker affects only one line per round. If p does not fill the grid, rank 0
+ * still gets the global mean, because it represents the first M^k workers before axis k, and each of its partners represents as many.
  * @packageDocumentation
  */
 import { blockRange } from '../../data/block-range.ts'
@@ -16,20 +16,23 @@ import type { Site, Task } from './role.ts'
 
 type Peer = Pick<Site, 'rank' | 'worldSize' | 'send' | 'receive' | 'poll' | 'lost'>
 
-/** Every meeting has two tags of its own: for parts on their way to who averages them, and for their averages. */
+/** Each group average has two tags of its own: one for the parts, and one for their averages. */
 const tags = { end: 0, part: (meeting: number) => 2 * meeting + 1, average: (meeting: number) => 2 * meeting + 2 } as const
 
-/** One peer's side of the averages. */
+/** One worker's side of the averages. */
 export class GridAverage {
   readonly #site: Peer
-  /** d: as many as were asked for, or fewer that hold all peers as well. */
+  /** d: the requested number of axes, or fewer if they are enough for all workers. */
   readonly #axes: number = 1
-  /** M, the most peers of a line. */
+  /** M: the maximum number of workers in a line. */
   readonly #side: number
-  /** The last round, which ends with the mean of all. */
+  /** The last round, which ends with the global mean. */
   last: number
 
-  /** @param axes - d: groups have the d-th root of the peers @param rounds - Of which the last ends with the mean of all */
+  /**
+   * @param axes - d; the size of a group is the d-th root of the number of workers
+   * @param rounds - The number of rounds; the last one ends with the global mean
+   */
   constructor(site: Peer, axes: number, rounds: number) {
     this.#site = site
     this.#side = sideOf(site.worldSize, axes)
@@ -38,16 +41,16 @@ export class GridAverage {
   }
 
   /**
-   * Round `t`, from 0: averages `arrays` in place, in the last round over all peers.
-   * @param weight - What this peer counts
+   * Averages `arrays` in place in round `t`, counted from 0. The last round averages over all workers.
+   * @param weight - The weight of this worker
    */
   *average(t: number, arrays: readonly F32[], weight: number): Task {
-    const word = yield* this.#site.poll(tags.end)
-    if (word) this.#hear(word)
+    const message = yield* this.#site.poll(tags.end)
+    if (message) this.#noteEnd(message)
     const axes = this.#axes
     const x = joined(arrays)
     if (t < this.last) yield* this.#meet(axes + t, x, weight)
-    // The last meetings have numbers of their own, since peers may come to them from different rounds.
+    // The final averages have their own numbers, because workers may reach them from different rounds.
     let together = weight
     if (t >= this.last) for (let axis = 0; axis < axes; axis++) together = yield* this.#meet(axis, x, together)
     let start = 0
@@ -57,7 +60,7 @@ export class GridAverage {
     }
   }
 
-  /** Rank 0 says that round `t` is the last. Who is there, or farther, waits for no other round. */
+  /** Rank 0 announces that round `t` is the last. A worker that has reached or passed it waits for no other round. */
   *endWith(t: number): Task {
     if (t >= this.last) return
     this.last = t
@@ -65,9 +68,9 @@ export class GridAverage {
   }
 
   /**
-   * Butterfly all-reduce: every peer of the line has a part of x, gets it from all, averages, and returns it. Without a peer that is lost its part stays as it
-   * is; parts move on by one each time.
-   * @returns the weight of those who met
+   * Butterfly all-reduce: each worker of the line receives one part of x from all others, averages it, and sends it back. The part of a
+   * lost worker stays unchanged, so the parts rotate by one worker each time.
+   * @returns the total weight of the workers that took part
    */
   *#meet(meeting: number, x: F32, weight: number): Task<number> {
     const { rank, send } = this.#site
@@ -79,34 +82,34 @@ export class GridAverage {
     }
     const own = partOf(rank)
     for (const to of others) yield* send(to, tags.part(meeting), bytesOf(joined([Float32Array.of(weight), partOf(to)])))
-    const parts = yield* this.#letters(others, meeting, tags.part(meeting))
+    const parts = yield* this.#messages(others, meeting, tags.part(meeting))
     if (parts === undefined) return weight
     parts.set(rank, joined([Float32Array.of(weight), own]))
     const met = line.map((peer) => parts.get(peer)).filter((part) => part !== undefined)
     const together = average(met, own)
     for (const to of others) yield* send(to, tags.average(meeting), bytesOf(own))
-    for (const [from, part] of (yield* this.#letters(others, meeting, tags.average(meeting))) ?? []) partOf(from).set(part)
+    for (const [from, part] of (yield* this.#messages(others, meeting, tags.average(meeting))) ?? []) partOf(from).set(part)
     return together
   }
 
-  /** One letter of each who is not lost; undefined where the run has ended before this meeting. */
-  *#letters(from: readonly number[], meeting: number, tag: number): Task<Map<number, F32> | undefined> {
+  /** Receives one message from each worker that is not lost. Returns undefined if the run ended before this round. */
+  *#messages(from: readonly number[], meeting: number, tag: number): Task<Map<number, F32> | undefined> {
     const { receive, lost } = this.#site
-    const letters = new Map<number, F32>()
-    while (from.some((peer) => !letters.has(peer) && !lost.has(peer))) {
-      const letter = yield* receive([tag, tags.end, lostTag])
-      if (letter.tag === tag) letters.set(letter.from, new Float32Array(letter.bytes.slice().buffer))
-      else if (letter.tag === tags.end) this.#hear(letter)
+    const messages = new Map<number, F32>()
+    while (from.some((peer) => !messages.has(peer) && !lost.has(peer))) {
+      const message = yield* receive([tag, tags.end, lostTag])
+      if (message.tag === tag) messages.set(message.from, new Float32Array(message.bytes.slice().buffer))
+      else if (message.tag === tags.end) this.#noteEnd(message)
       if (meeting >= this.#axes + this.last) return undefined
     }
-    return letters
+    return messages
   }
 
-  #hear({ bytes }: Letter): void {
+  #noteEnd({ bytes }: Letter): void {
     this.last = Math.min(this.last, new Int32Array(bytes.slice().buffer)[0] as number)
   }
 
-  /** Peers that differ from this one in one coordinate at most. */
+  /** The workers that differ from this one only along `axis`. */
   #line(axis: number): readonly number[] {
     const { rank, worldSize } = this.#site
     const stride = this.#side ** axis
@@ -122,7 +125,7 @@ function sideOf(p: number, d: number): number {
   return M
 }
 
-/** into ← Σ n·part / Σ n, of `[n | part]`, in their order. @returns Σ n */
+/** into ← Σ n·part / Σ n, where each element of `parts` is `[n | part]`. @returns Σ n */
 function average(parts: readonly F32[], into: F32): number {
   const sum = new Float64Array(into.length)
   let together = 0

@@ -2,10 +2,10 @@ import { viewsByName } from '../parameters/layout.ts'
 import type { Network } from './network.ts'
 import type { State } from './role.ts'
 
-/** Names beside those of parameters, which have no colon. */
+/** These names contain a colon, so they cannot collide with the names of parameters. */
 const [slotPrefix, updatesName] = ['slot:', 'updates:'] as const
 
-/** What a network has learned, by the names of its parameters, and the optimiser's state, so that learning can go on. */
+/** Returns the parameters by name, and the optimiser state, so that training can resume. */
 export function learned({ memory, updates }: Network): State {
   const { layout, parameters, slots } = memory
   return {
@@ -17,7 +17,7 @@ export function learned({ memory, updates }: Network): State {
   }
 }
 
-/** Puts back what {@link learned} gave, if there is any. */
+/** Restores the result of {@link learned}. Does nothing if `state` is undefined. */
 export function goOn(network: Network, state: State | undefined): void {
   if (state === undefined) return
   const { layout, parameters, slots } = network.memory

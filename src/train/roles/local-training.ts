@@ -1,5 +1,5 @@
 /**
- * A network trained by one rank on rows that it is told, without anybody else: what a client of federated learning does, and a trial of a search.
+ * Trains a network on one worker, without communication. Federated clients and the trials of a search use it.
  * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
@@ -25,26 +25,26 @@ import type { Judged, Site, Task } from './role.ts'
 import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
 import { tallyLength } from '../buffers/tally-length.ts'
 
-/** What is trained, and how it is judged. */
+/** The model, and how it is trained and evaluated. */
 export interface Learning extends ClipLimits {
   readonly model: Model
   readonly loss: LossName
   readonly metric: MetricName
   readonly optimizer: OptimizerSpec
-  /** Rows of a step. */
+  /** Rows per step. */
   readonly batchSize: number
-  /** First values of parameters, by name; those that are absent are drawn by the seed. */
+  /** Initial values of parameters, by name. The other parameters are initialised from the seed. */
   readonly initial?: Readonly<Record<string, Float32Array>> | undefined
 }
 
-/** A {@link Learning} as plain data: what `train` hands to roles, as their option `learning`. */
+/** A {@link Learning} as plain data. `train` passes it to the roles as the option `learning`. */
 export interface LearningSpec extends Omit<Learning, 'model'> {
   readonly model: ModelJSON
   readonly schedule: ScheduleSpec
   readonly partition: PartitionSpec
 }
 
-/** What `train` has asked for. @throws {ConfigError} when a system that learns networks was started without one */
+/** Reads the settings of `train` from `site.options`. @throws {ConfigError} if the system was started without a network */
 export function learningIn({ learning }: Readonly<Record<string, unknown>>): Learning & Pick<LearningSpec, 'schedule' | 'partition'> {
   if (learning === undefined)
     throw new ConfigError(
@@ -54,25 +54,27 @@ export function learningIn({ learning }: Readonly<Record<string, unknown>>): Lea
   return { ...spec, model: modelFromJSON(spec.model) }
 }
 
-/** Arrays beside the rows: the network, and the batch that it looks at. */
+/** The arrays of the network and of its current batch, in the data segment. */
 export interface LearningMemory extends NetworkMemory {
   readonly batch: BatchBuffers
   readonly masks: readonly MaskBuffer[]
 }
 
 /**
- * For `layOut` of a system of roles.
- * @throws {ConfigError} for a model whose batches carry state on, since local batches have no order, or whose rows look at each other: the last batch of an
- * epoch is filled up with rows that are none.
+ * Allocates the arrays of a {@link LocalTraining}. Call it in the system's `layOut`.
+ * @throws {ConfigError} for a model that carries state between batches, because local batches have no order, or one that uses batch
+ * statistics, because the last batch of an epoch is padded
  */
 export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learning, allocate: Allocate): LearningMemory {
   if (model.carried.length > 0)
-    throw new ConfigError(`${model.name}: hands a state from batch to batch — expected a network that looks at each row by itself`)
+    throw new ConfigError(`${model.name}: carries a state from batch to batch — expected a network that computes each row independently`)
   if (usesBatchStatistics(model))
-    throw new ConfigError(`${model.name}: normalises by statistics of its batches — expected a network that looks at each row by itself`)
+    throw new ConfigError(
+      `${model.name}: normalises by statistics of its batches — expected a network that computes each row independently`,
+    )
   if (optimizer.kind === 'lbfgs')
     throw new ConfigError(
-      'lbfgs: a line search compares losses of one function, and every client has its own — expected another optimiser, such as sgd',
+      'lbfgs: its line search needs one loss function, but every client has its own — expected another optimiser, such as sgd',
     )
   const [input] = Object.values(model.inputs)
   const features = inputType(input as NonNullable<typeof input>)
@@ -89,17 +91,17 @@ export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learnin
   }
 }
 
-/** How {@link LocalTraining.learn} goes over its rows. */
+/** The options of {@link LocalTraining.learn}. */
 export interface Passes {
   readonly epochs: number
   readonly learningRate: number
-  /** Puts the rows in order and draws the dropout of an epoch. */
+  /** Shuffles the rows and draws the dropout masks of each epoch. */
   readonly rng: Rng
-  /** Over that of the {@link Learning}: its rule is the same, its numbers may differ. */
+  /** Replaces the optimiser of the {@link Learning}. It must be of the same kind, but its hyperparameters may differ. */
   readonly optimizer?: OptimizerSpec
 }
 
-/** Compiled once, used for any rows. Close it. */
+/** Compiles a network once, and trains or evaluates it on any rows. */
 export class LocalTraining {
   readonly network: Network
   readonly #learning: Learning
@@ -120,7 +122,7 @@ export class LocalTraining {
     for (const [name, view] of Object.entries(viewsByName(memory.layout, memory.parameters))) view.set(learning.initial?.[name] ?? view)
   }
 
-  /** Goes over `rows` in batches, from the parameters that `network` has. @returns the mean loss of the last epoch */
+  /** Trains on `rows` in batches, starting from the current parameters of `network`. @returns the mean loss of the last epoch */
   *learn(rows: Int32Array, { epochs, learningRate, rng, optimizer = this.#learning.optimizer }: Passes): Task<number> {
     const { batchSize } = this.#learning
     const order = Int32Array.from(rows)
@@ -139,14 +141,14 @@ export class LocalTraining {
     return mean
   }
 
-  /** What rows, at most a batch of them, add to the loss and the gradient of `units` positions. The gradient stands in the memory of `network`. */
+  /** Computes the loss and the gradient of at most one batch of rows, both divided by `units`. The gradient is in `network.memory`. */
   *gradient(rows: Int32Array, units: number): Task<number> {
     this.#fill(this.#site.data, rows, 0, rows.length)
     this.#divisor[0] = units
     return yield* this.#differentiate()
   }
 
-  /** Loss and metric of the parameters on rows of `source`. */
+  /** Computes the loss and the metric on rows of `source`. */
   *judge(source: PlacedRows, rows: Int32Array): Task<{ readonly loss: number; readonly metric: number }> {
     const { batchSize, metric, model, loss } = this.#learning
     const tallies = new Float64Array(this.#tally.length)
@@ -161,7 +163,7 @@ export class LocalTraining {
     return { loss: sum / weight, metric: metricOf(metric).value(sum / weight, tallies, weight) }
   }
 
-  /** What the parameters are worth on the rows that a run is judged by, if it has any. */
+  /** Evaluates the network on the validation or test rows of the run, if it has any. */
   *score(): Task<Judged | undefined> {
     const { judged } = this.#site
     if (judged === undefined) return undefined
@@ -187,7 +189,7 @@ export class LocalTraining {
     return yield* this.network.bind(graph, this.#learning.batchSize, { ...named, ...others })
   }
 
-  /** Gathers a batch, filled up with rows that do not count. @returns how many positions count */
+  /** Gathers a batch and pads it with rows of weight 0. @returns the number of positions that count in the loss */
   #fill(source: PlacedRows, rows: Int32Array, from: number, count: number): number {
     const { batch } = this.#memory
     for (let i = 0; i < batch.rows.length; i++) batch.rows[i] = rows[from + (i < count ? i : 0)] as number

@@ -1,6 +1,5 @@
 /**
- * A model at work inside a role: flat parameters, graphs compiled for the batch sizes that it is asked for, and the optimiser of the trainer. The same
- * engine as `train`, without its rows, batches and steps.
+ * A model inside a role: flat parameters, compiled graphs and an optimiser. It uses the engine of `train`, without its batches and steps.
  * @packageDocumentation
  */
 import { gradientPrefix, type Graph, parameterPrefix } from '../../graph/graph.ts'
@@ -18,7 +17,7 @@ import { layoutParameters, type ParameterLayout, viewsByName } from '../paramete
 import type { State, Task } from './role.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
-/** Flat arrays of a model, laid out alike. */
+/** The flat arrays of a model. They all have the same layout. */
 export interface NetworkMemory {
   readonly layout: ParameterLayout
   readonly parameters: F32
@@ -26,26 +25,26 @@ export interface NetworkMemory {
   readonly slots: readonly F32[]
 }
 
-/** A network as it stood: see {@link Network.snapshot}. */
+/** The result of {@link Network.snapshot}. */
 export interface Snapshot {
   readonly updates: number
   /** Parameters, then the slots of the optimiser. */
   readonly arrays: readonly F32[]
 }
 
-/** For `layOut` of a system of roles. @param optimizer - Undefined for a model that only answers */
+/** Allocates the arrays of a {@link Network}. Call it in the system's `layOut`. @param optimizer - Undefined if the model only predicts */
 export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined, allocate: Allocate): NetworkMemory {
   const layout = layoutParameters(model.parameters, [model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))])
   const flat = (label: string): F32 => allocate('float32', layout.wholeLength, label)
   return { layout, parameters: flat('parameters'), gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
 }
 
-/** One for each model of a role. */
+/** A model with its parameters and optimiser state. A role creates one for each of its models. */
 export class Network {
   readonly memory: NetworkMemory
   readonly model: Model
   readonly #kernels: Kernels
-  /** Steps that the optimiser has taken: part of its state, as the slots are. */
+  /** The number of optimiser steps so far. It is part of the optimiser state. */
   updates = 0
 
   constructor(model: Model, memory: NetworkMemory, kernels: Kernels, seed: number) {
@@ -60,7 +59,7 @@ export class Network {
     return this.bind(inferenceGraph(this.model), batchSize, { ...inputs, output })
   }
 
-  /** Any graph of this model's parameters; gradients land in the flat buffer. */
+  /** Compiles any graph that uses this model's parameters. The graph writes its gradients to `memory.gradients`. */
   *bind(graph: Graph, batchSize: number, arrays: Readonly<Record<string, NumericArray>>): Task<Bound> {
     const executable = (yield compile(graph, { batchSize })) as Executable
     const { layout, parameters, gradients } = this.memory
@@ -71,14 +70,14 @@ export class Network {
     })
   }
 
-  /** One step of the optimiser on `parameters` (default: own). */
+  /** Applies one optimiser step to `parameters` (default: those of this network). */
   update(optimizer: OptimizerSpec, learningRate: number, limits: ClipLimits = {}, parameters = this.memory.parameters): void {
     const { layout, gradients, slots } = this.memory
     clipGradient(this.#kernels, gradients, layout, limits)
     applyRule(this.#kernels, optimizer, layout, parameters, gradients, slots, learningRate, ++this.updates, 0, layout.length)
   }
 
-  /** The parameters by name: what systems that learn a network save, and hand over at their end. */
+  /** The parameters by name, for checkpoints and for the result of a role. */
   get state(): State {
     const { layout, parameters } = this.memory
     const views = viewsByName(layout, parameters)
@@ -90,13 +89,13 @@ export class Network {
     for (const [name, view] of Object.entries(views)) view.set(state[name]?.values ?? [])
   }
 
-  /** A copy of the parameters and of what the optimiser has gathered: plain data. */
+  /** Copies the parameters and the optimiser state, as plain data. */
   snapshot(): Snapshot {
     const { parameters, slots } = this.memory
     return { updates: this.updates, arrays: [parameters, ...slots].map((array) => array.slice()) }
   }
 
-  /** Goes on from a copy. */
+  /** Restores a {@link snapshot}. */
   restore({ updates, arrays }: Snapshot): void {
     const { parameters, slots } = this.memory
     this.updates = updates

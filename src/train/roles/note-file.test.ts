@@ -12,7 +12,7 @@ const allOf = (file: NoteFile) => {
   return notes
 }
 
-it('gives back what was noted since the checkpoint, without one that was cut off', () => {
+it('returns the notes since the checkpoint, and skips a truncated one', () => {
   const dir = folder()
   const file = new NoteFile(dir, undefined, 4)
   file.append(note(1, 2, 3))
@@ -27,7 +27,7 @@ it('gives back what was noted since the checkpoint, without one that was cut off
   expect(allOf(new NoteFile(dir, dir, 4))).toEqual([note(1, 2, 3), note(), note(6)])
 })
 
-it('forgets them with the next checkpoint, and in a new run', () => {
+it('deletes the notes at the next checkpoint, and in a new run', () => {
   const dir = folder()
   const file = new NoteFile(dir, undefined, 0)
   file.append(note(1))

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeFolder, replaceFile, writeError } from '../../records/replace-file.ts'
 
-/** What was noted, and when on the train clock since the checkpoint. */
+/** An entry of the journal, with the training time since the checkpoint. */
 export interface Note {
   readonly bytes: Uint8Array
   readonly seconds: number
@@ -11,18 +11,18 @@ export interface Note {
 const headBytes = 12
 
 /**
- * Notes beside a checkpoint, one after the other: `step-<n>.notes` belongs to the checkpoint of step n. Each is its length, its time and its bytes, so that
- * a last one that was cut off is recognised and left out.
+ * The journal of a checkpoint: `step-<n>.notes` belongs to the checkpoint of step n. Each note consists of its length, its time and its
+ * bytes, so a truncated last note is detected and skipped.
  */
 export class NoteFile {
   readonly #dir: string
   readonly #unread: Note[]
   #path: string
-  /** A note is missing because it could not be written. Those after it would lead to another state. */
+  /** A note could not be written. Replaying the notes after it would lead to a wrong state. */
   hasGap = false
   bytes = 0
 
-  /** @param resume - Folder of the checkpoint that is gone on with; notes are continued in `dir` */
+  /** @param resume - The folder of the checkpoint that the run resumes from; new notes go to `dir` */
   constructor(dir: string, resume: string | undefined, step: number) {
     this.#dir = dir
     this.#path = pathOf(dir, step)
@@ -33,7 +33,7 @@ export class NoteFile {
     else rmSync(this.#path, { force: true })
   }
 
-  /** Whether notes are left that {@link next} has not given back. */
+  /** Whether {@link next} has more notes to return. */
   get hasUnread(): boolean {
     return this.#unread.length > 0
   }
@@ -61,7 +61,7 @@ export class NoteFile {
     this.bytes += whole.length
   }
 
-  /** A new checkpoint says what the notes said: they go. */
+  /** Deletes the notes, because the checkpoint of `step` includes their effect. */
   begin(step: number): void {
     if (this.hasUnread) return
     rmSync(this.#path, { force: true })
@@ -76,17 +76,17 @@ function pathOf(dir: string, step: number): string {
   return join(dir, `step-${step}.notes`)
 }
 
-/** The bytes of a file up to its last whole note. */
+/** Reads a file up to the end of its last complete note. */
 function wholeNotes(path: string): Uint8Array {
   if (!existsSync(path)) return new Uint8Array(0)
   const bytes = readFileSync(path)
   let end = 0
   for (let next = end; next <= bytes.length; next = noteEnd(bytes, end)) end = next
-  // An array of its own: a slice of a Buffer is no copy.
+  // `Buffer.slice` does not copy, so this creates a plain array.
   return new Uint8Array(bytes.subarray(0, end))
 }
 
-/** Where the note that begins at `start` ends; beyond the bytes for one that was cut off. */
+/** The end of the note that begins at `start`. For a truncated note, it is beyond the end of `bytes`. */
 function noteEnd(bytes: Buffer, start: number): number {
   return start + headBytes > bytes.length ? Number.POSITIVE_INFINITY : start + headBytes + bytes.readUInt32LE(start)
 }

@@ -1,9 +1,9 @@
 /**
- * A pool of tasks: rank 0 hands them out, everybody else runs them. A task is plain data (typed arrays too) with a seed in it, so it can be run again: when it
- * fails, when its rank is lost, when the whole run is cut off.
+ * A pool of tasks: rank 0 assigns them, and the other workers run them. A task is plain data and includes its seed, so it can run again if
+ * it fails, if its worker is lost, or if the run is interrupted.
  *
- * What rank 0 does follows from the letters that it gets, one by one. It notes them; a run that goes on reads them again instead of computing, and then waits
- * for new ones. What had come back is not computed again, and decisions (searches) are those that had been taken.
+ * The decisions of rank 0 depend only on the messages that it receives, so it writes them to the journal. A resumed run replays the
+ * journal first. It therefore takes the same decisions, and does not compute finished tasks again.
  * @packageDocumentation
  */
 import { deserialize, serialize } from 'node:v8'
@@ -13,31 +13,31 @@ import type { U8 } from '../../memory/dtype.ts'
 import type { Site, Task } from './role.ts'
 
 const tags = { ready: 101, task: 102, result: 103, end: 104 } as const
-/** Notes that are no letters: who was free when {@link Pool.run} began, and that workers began anew. */
+/** Journal entries that are not messages: the idle workers when {@link Pool.run} began, and a restart of the workers. */
 const notes = { free: 105, anew: 106 } as const
 
-/** Who decides what is done next. The same answers must lead to the same decisions: draws are seeded. */
+/** Decides which task is next. The same results must lead to the same decisions, so use seeded random numbers. */
 export interface Tasks<T, R> {
-  /** The next task; `wait` when it depends on tasks under way; undefined when there is none, as far as is known. */
+  /** Returns the next task, `wait` if it depends on running tasks, or undefined if there is currently none. */
   next(): T | 'wait' | undefined
-  /** @param number - Of this task among those that `next` gave, from 0 */
+  /** @param number - The position of the task among those that `next` returned, from 0 */
   done(task: T, result: R, number: number): void
-  /** A task failed, or lost its rank, more than `retries` times. Without it the run ends with a line that names task and cause. */
+  /** Called if a task fails or loses its worker more than `retries` times. Without this function, the run fails. */
   failed?(task: T, cause: string, number: number): void
 }
 
-/** What runs a task; a generator where it waits. */
+/** Runs a task. Use a generator if the task must wait. */
 export type RunTask<T, R> = (task: T) => R | Task<R>
 
 interface Attempt<T> {
   readonly task: T
   readonly number: number
-  /** How often it failed, and how often the rank that ran it was lost: one says nothing about the other. */
+  /** Failures and lost workers are counted separately, because their causes are unrelated. */
   readonly failed: number
   readonly lost: number
 }
 
-/** Rank 0's side of a pool; the others call {@link runTasks}. Close it. */
+/** Rank 0's side of a pool. The other workers call {@link runTasks}. Call `close` at the end. */
 export class Pool<T, R> {
   readonly #site: Site
   readonly #retries: number
@@ -45,27 +45,28 @@ export class Pool<T, R> {
   readonly #running = new Map<number, Attempt<T>>()
   #again: Attempt<T>[] = []
   #free: number[] = []
-  /** Letters are those of the run that is gone on with. */
+  /** Whether messages still come from the journal of a resumed run. */
   #isReading = true
-  /** Tasks that were handed out, and how often one was handed out again. */
+  /** The number of tasks that were started, and the number of retries. */
   started = 0
   repeated = 0
 
   /**
-   * @param options - `retries`: how often a task is run again when it fails, and when its rank is lost (default 1 each); `run`: how rank 0 runs tasks itself, where it is the only rank
+   * @param options - `retries`: how often a task runs again after it fails, and how often after its worker is lost (default: 1 each).
+   * `run`: how rank 0 runs the tasks if it is the only worker.
    */
   constructor(site: Site, options: { readonly retries?: number; readonly run?: RunTask<T, R> } = {}) {
     this.#site = site
     this.#retries = options.retries ?? 1
     this.#run = site.worldSize === 1 ? options.run : undefined
     if (site.worldSize === 1 && options.run === undefined)
-      throw new RankFailedError('pool: nobody runs tasks — expected a worker beside rank 0, got 1 rank (use --workers 2, or more)')
+      throw new RankFailedError('pool: no worker runs the tasks — expected at least 2 workers, got 1 (use --workers 2 or more)')
   }
 
   /**
-   * Hands out tasks until there are none.
-   * @returns false when the run is to stop: what was under way has come back, and more was not handed out.
-   * @throws {RankFailedError} when a task has failed for good, no worker is left, or the next task waits for one under way and none is.
+   * Assigns tasks until there are no more.
+   * @returns false if the run must stop; the running tasks have then finished
+   * @throws {RankFailedError} if a task has no retries left, all workers are lost, or `next` returns `wait` while no task is running
    */
   *run(tasks: Tasks<T, R>): Task<boolean> {
     yield* this.#begin()
@@ -85,15 +86,17 @@ export class Pool<T, R> {
       }
       if (this.#running.size === 0 && (isStopped || this.#free.length > 0)) {
         if (next === 'wait')
-          throw new RankFailedError('pool: the next task waits for others — expected one under way, got none (a task would wait for ever)')
+          throw new RankFailedError(
+            'pool: the next task waits for others — expected a running task, got none (return undefined from next if no task is left)',
+          )
         return !isStopped
       }
-      const letter = yield* this.#letter()
-      if (letter) this.#take(letter, tasks)
+      const message = yield* this.#message()
+      if (message) this.#take(message, tasks)
     }
   }
 
-  /** Runs a list. @returns results in the order of the tasks, whoever came first; undefined when the run is to stop. */
+  /** Runs a list of tasks. @returns the results in the order of the tasks, or undefined if the run must stop */
   *all(list: readonly T[]): Task<readonly R[] | undefined> {
     const results: R[] = []
     const rest = [...list]
@@ -106,7 +109,7 @@ export class Pool<T, R> {
     return isDone ? results : undefined
   }
 
-  /** Sends the workers home. */
+  /** Ends {@link runTasks} on the other workers. */
   *close(): Task {
     const { worldSize, lost } = this.#site
     for (let to = 1; to < worldSize; to++) if (!lost.has(to)) yield* this.#site.send(to, tags.end, new Uint8Array(0))
@@ -124,18 +127,18 @@ export class Pool<T, R> {
     if (to !== 0 && !this.#isReading) yield* this.#site.send(to, tags.task, serialize(attempt.task))
   }
 
-  /** What has happened next; undefined when workers have begun anew, and are to be given something first. */
-  *#letter(): Task<Letter | undefined> {
+  /** Returns the next message, or undefined if the workers have restarted and need tasks first. */
+  *#message(): Task<Letter | undefined> {
     const wasReading = this.#isReading
     const known = this.#read()
     if (known !== undefined || wasReading) return known
     const own = this.#running.get(0)
-    const letter =
+    const message =
       own === undefined
         ? yield* this.#site.receive([tags.ready, tags.result, lostTag])
         : { from: 0, tag: tags.result, bytes: yield* answerTo(own.task, this.#run as RunTask<T, R>) }
-    this.#note(letter.tag, letter.from, letter.bytes)
-    return letter
+    this.#note(message.tag, message.from, message.bytes)
+    return message
   }
 
   #take({ from, tag, bytes }: Letter, tasks: Tasks<T, R>): void {
@@ -165,7 +168,7 @@ export class Pool<T, R> {
     else throw new RankFailedError(`pool: task ${number}, ${named(task)}, failed ${count} times — ${cause}`)
   }
 
-  /** The next note that is a letter, or says who was free. When there is none any more, or a run began here before, what was under way is to be run again. */
+  /** Replays the next journal entry. At the end of the journal, and at each earlier restart, the running tasks are queued again. */
   #read(): Letter | undefined {
     while (this.#isReading) {
       const note = this.#site.journal.next()
@@ -191,7 +194,7 @@ export class Pool<T, R> {
   }
 }
 
-/** The other ranks' side of a pool: run what they are given, until rank 0 closes it. */
+/** The workers' side of a pool: runs the assigned tasks until rank 0 closes the pool. */
 export function* runTasks<T, R>(site: Site, run: RunTask<T, R>): Task {
   yield* site.send(0, tags.ready, new Uint8Array(0))
   for (;;) {
@@ -206,7 +209,7 @@ interface Answer<R> {
   readonly error?: string
 }
 
-/** The result of a task, or why there is none, as bytes. */
+/** Runs a task, and serialises its result or its error. */
 function* answerTo<T, R>(task: T, run: RunTask<T, R>): Task<U8> {
   let answer: Uint8Array
   try {
@@ -222,7 +225,7 @@ function isTask<R>(value: R | Task<R>): value is Task<R> {
   return typeof value === 'object' && value !== null && Symbol.iterator in value && 'next' in value
 }
 
-/** A task in a line: numbers of arrays are counted, not shown. */
+/** Describes a task in one line, with the sizes of its arrays in place of their contents. */
 function named(task: unknown): string {
   const text =
     JSON.stringify(task, (_, value: unknown) => (ArrayBuffer.isView(value) ? `${value.byteLength} bytes` : value)) ?? String(task)

@@ -1,12 +1,12 @@
 /**
- * A sum over a whole batch that is cut into many more portions than there are ranks. Rank 0 hands them out one by one, so whoever is faster does more. Each
- * rank adds up what it has done and sends the sum when it is asked to: few times, however many portions there are.
+ * Sums over a batch that is split into many more portions than there are workers. Rank 0 assigns the portions one by one, so faster workers
+ * compute more of them. Each worker accumulates its results, and sends their sum only on request.
  *
  *   rank 0    point, portion 7 ─▸              keep 7, portion 12 ─▸  …              keep 40, send ─▸
- *   another                     ◂─ done: 0.031                        ◂─ done: 0.027              ◂─ sum
+ *   worker                      ◂─ done: 0.031                        ◂─ done: 0.027              ◂─ sum
  *
- * When all have been handed out, those under way are handed out again: whoever is done first is told to keep it, so it counts once. What a lost rank was at,
- * and what it had not sent yet, others do.
+ * When no portion is left, unfinished ones are assigned a second time. Only the first worker to finish keeps its result, so each portion
+ * counts once. If a worker is lost, the others compute the portions that it had not sent yet.
  * @packageDocumentation
  */
 import { RankFailedError } from '../../errors.ts'
@@ -25,46 +25,46 @@ const kinds = {
 } as const
 const messages = defineMessages(kinds, 111)
 
-/** What every rank can do with a portion. */
+/** How a worker computes a portion. */
 export interface PortionWork {
-  /** Where it is done: the same on all ranks. */
+  /** The input of the computation, such as the parameters. Rank 0 sends it to all workers. */
   readonly point: F32
-  /** What {@link compute} leaves, to be added up. */
+  /** The array that {@link compute} writes, such as a gradient. It is summed over all portions. */
   readonly result: F32
-  /** @returns a number that is added up as well */
+  /** @returns a number, such as the loss, that is also summed */
   compute(portion: number): Task<number>
 }
 
-/** What rank 0 knows of another rank. */
+/** The state of another worker, as rank 0 sees it. */
 interface Helper {
-  /** It has been told the point of this sum. */
+  /** Whether it has received the `point` of the current sum. */
   isInformed: boolean
-  /** The portion that it is at; undefined when it waits for an order. One of an earlier sum is negative. */
+  /** The portion that it computes; undefined if it is idle, and negative if the portion belongs to an earlier sum. */
   portion: number | undefined
-  /** It is to keep what it did last. */
+  /** Whether it must keep its last result. */
   keeps: boolean
-  /** Portions that it has kept and not been asked for, and those of each sum that is on its way. */
+  /** The portions that it has kept but not sent, and those of each sum that has not arrived yet. */
   held: number[]
   readonly sent: number[][]
-  /** Portions that it has done so far: how fast it is. */
+  /** The number of portions that it has computed, as a measure of its speed. */
   done: number
 }
 
 const ofEarlierSum = -1
 
-/** Rank 0's side; the others call {@link workOnPortions}. Close it. */
+/** Rank 0's side. The other workers call {@link workOnPortions}. Call `close` at the end. */
 export class Portions {
   readonly #site: Site
   readonly #messages: TypedMessages<typeof kinds>
   readonly #count: number
   readonly #work: PortionWork
   readonly #helpers = new Map<number, Helper>()
-  /** Of the sum that is under way: portions that nobody is at, the numbers that have come back, and how many are in `into`. */
+  /** For the current sum: the unassigned portions, the numbers that have arrived, and how many portions are in `into`. */
   #left: number[] = []
   #values: F64
   #added = 0
 
-  /** @param work - What rank 0 does itself where it is the only one */
+  /** @param work - Rank 0 computes with it if it is the only worker */
   constructor(site: Site, count: number, work: PortionWork) {
     this.#site = site
     this.#messages = messages.on(site)
@@ -73,7 +73,7 @@ export class Portions {
     this.#values = new Float64Array(count)
   }
 
-  /** Adds up all portions at the point of the work. @returns the sum of their numbers @throws {RankFailedError} when no other rank is left */
+  /** Sums all portions at `work.point`. @returns the sum of their numbers @throws {RankFailedError} if all other workers are lost */
   *sum(into: F64): Task<number> {
     into.fill(0)
     this.#values.fill(Number.NaN)
@@ -93,7 +93,7 @@ export class Portions {
     return this.#values.reduce((sum, value) => sum + value, 0)
   }
 
-  /** Sends the others home. */
+  /** Ends {@link workOnPortions} on the other workers. */
   *close(): Task {
     const { worldSize, lost } = this.#site
     for (let to = 1; to < worldSize; to++) if (!lost.has(to)) yield* this.#messages.send(to, 'end')
@@ -106,9 +106,10 @@ export class Portions {
     }
   }
 
-  /** Tells a rank that waits what to do next, if there is anything. */
+  /** Sends the next order to an idle worker, if there is one. */
   *#order(to: number, helper: Helper): Task {
-    // Before its last portion a rank sends what it has: nobody is to wait for that while it works. It is the last one if the others do the rest meanwhile.
+    // A worker sends its sum before its last portion, so that rank 0 need not wait for it. A portion is its last if the others can finish
+    // the rest in the meantime.
     const all = [...this.#helpers.values()].reduce((sum, { done }) => sum + done, 0)
     const isLast = this.#left.length * helper.done <= all
     const portion = this.#left.shift() ?? this.#underWay()
@@ -124,7 +125,7 @@ export class Portions {
     helper.portion = portion
   }
 
-  /** A portion that others are at, the one that the fewest are. */
+  /** Returns the unfinished portion that the fewest workers are computing. */
   #underWay(): number | undefined {
     const counts = new Map<number, number>()
     for (const { portion = ofEarlierSum } of this.#helpers.values())
@@ -158,7 +159,7 @@ export class Portions {
   #lose(rank: number, helper: Helper | undefined): void {
     this.#helpers.delete(rank)
     if (this.#site.lost.size === this.#site.worldSize - 1)
-      throw new RankFailedError('portions: nobody is left to work on them — all other ranks were lost', { lost: 'all' })
+      throw new RankFailedError('portions: no worker is left — all workers except rank 0 were lost', { lost: 'all' })
     if (helper === undefined) return
     const { portion = ofEarlierSum, held, sent } = helper
     const again = [...held, ...sent.flat()]
@@ -169,7 +170,7 @@ export class Portions {
   }
 }
 
-/** The other ranks' side: work on what rank 0 hands out, until it closes. */
+/** The workers' side: computes the portions that rank 0 assigns, until rank 0 calls `close`. */
 export function* workOnPortions(site: Site, { point, result, compute }: PortionWork): Task {
   const sum = new Float64Array(result.length)
   const { send, receive } = messages.on(site)

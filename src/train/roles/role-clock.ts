@@ -15,7 +15,7 @@ import { startSeconds } from '../job/virtual-costs.ts'
 
 type Rank = Pick<RankEnvironment, 'rank' | 'now' | 'advance' | 'isVirtual' | 'segment'>
 
-/** What the clocks of one run on `virtual` share. */
+/** The state that the clocks of one run on `virtual` share. */
 interface Measurement {
   isOn: boolean
   /** The sender's measured time for each unread message, by sender, receiver and tag. */

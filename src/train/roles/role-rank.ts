@@ -1,5 +1,5 @@
 /**
- * A system of roles on the ranks of a fabric: rows in the data segment, a {@link Site} for every rank, the role that it plays, and its result.
+ * Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result.
  * @packageDocumentation
  */
 import { blockRange } from '../../data/block-range.ts'
@@ -28,10 +28,10 @@ import { siteSums, stagingBytes } from './site-sums.ts'
 /** Finds the worker code that a job names. */
 export type FindRoles = (name: CodeReference) => Promise<RoleCode>
 
-/** Stream of the draws from which the generators of a step are seeded. */
+/** The random stream that seeds the generators of each step. */
 const stepStream = 999
 
-/** Places rows and counts bytes; once per process. */
+/** Loads the rows and counts the bytes that the ranks need. It runs once per process. */
 export async function prepareRoles(job: RoleJob, process: ProcessInfo, findRoles: FindRoles): Promise<Prepared> {
   return await placeRows(roleNeeds(job, process, await findRoles(job.learner)), process)
 }
@@ -40,7 +40,7 @@ export async function prepareRoles(job: RoleJob, process: ProcessInfo, findRoles
 export function roleNeeds(job: RoleJob, process: Pick<ProcessInfo, 'ranks' | 'worldSize'>, code: RoleCode): ProcessNeeds {
   const shape = shapeOf(job, process.worldSize)
   const layOutBytes = countBytes((allocate) => code.layOut?.(shape, allocate))
-  const bytesPerRank = countBytes((allocate) => layOutTalk(code, shape, allocate))
+  const bytesPerRank = countBytes((allocate) => layOutBuffers(code, shape, allocate))
   const sharedBytes = countBytes((allocate) => code.layOutShared?.(shape, allocate))
   const { judged } = job
   const sets = { ...ownRows(job, process, code), ...(judged && { judged }) }
@@ -58,7 +58,7 @@ function ownRows(job: RoleJob, { ranks, worldSize }: Pick<ProcessInfo, 'ranks' |
   return { own: code.rows === 'all' || needs === 'stream' ? job : { ...job, ranks } }
 }
 
-/** One rank, from its rows to its result. */
+/** Runs the role of one rank. */
 export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles): RankTask<RankResult> {
   const { job, worldSize, comm } = rank
   const info = rank.info as PlacedInfo<{ own: unknown; judged?: unknown; [columns: `own ${number}`]: unknown }>
@@ -68,11 +68,11 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const shape = shapeOf(job, worldSize)
   const { byteOffset, length } = info.staging[rank.rank] as Handle
   const region = new Region(segment, byteOffset, length, `staging of rank ${rank.rank}`)
-  const { outbox, staging, wishes, summed } = layOutTalk(code, shape, (...of) => rank.allocate(...of))
+  const { outbox, staging, requests, summed } = layOutBuffers(code, shape, (...of) => rank.allocate(...of))
   const clock = new RoleClock(rank, job.maxSteps)
   const saver = new RoleSaver(job, rank, clock)
   const post = comm.openPost(outbox)
-  const { reached, end, ...progress } = siteProgress(rank, code, data.rows, wishes, summed, clock, saver)
+  const { reached, end, ...progress } = siteProgress(rank, code, data.rows, requests, summed, clock, saver)
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
@@ -109,12 +109,12 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   }
 }
 
-/** What a rank talks through, in the segment of the communicator. */
-function layOutTalk(code: RoleCode, shape: RoleShape, allocate: Allocate) {
+/** Allocates the buffers for communication, in the communicator's segment. */
+function layOutBuffers(code: RoleCode, shape: RoleShape, allocate: Allocate) {
   return {
     outbox: allocate('uint8', code.outboxBytes ?? 2 ** 20, 'outbox'),
     staging: allocate('uint8', stagingBytes, 'staging of sums'),
-    wishes: allocate('int32', 2, 'wishes'),
+    requests: allocate('int32', 2, 'requests'),
     summed: allocate('float64', (code.statisticLength?.(shape) ?? 0) + 2, 'statistic'),
   }
 }
@@ -140,10 +140,10 @@ function placeOf(rank: RankEnvironment<RoleJob>, code: RoleCode, shape: RoleShap
 function roleNamed({ roles }: RoleCode, name: string): Role {
   const role = roles[name]
   if (role !== undefined) return role
-  throw new ConfigError(`roles: roleOf answered ${name} — expected one of ${Object.keys(roles).join(', ')}`)
+  throw new ConfigError(`roles: roleOf returned an unknown role '${name}' — expected one of ${Object.keys(roles).join(', ')}`)
 }
 
-/** What a system of roles knows before rows are there. */
+/** The sizes of a job, which are known before its rows are loaded. */
 export function shapeOf({ rows: plan, maxSteps, options }: Pick<RoleJob, 'rows' | 'maxSteps' | 'options'>, worldSize: number): RoleShape {
   const { rows, width, classes = [], entries, featureDtype } = plan
   return {

@@ -1,6 +1,6 @@
 /**
- * Checkpoints of roles, in the form of all others: tensors of each rank, or of one for all, and `latest.json`. Beside them lie the notes that rank 0 has
- * made since: a checkpoint and its notes are one state.
+ * Checkpoints of roles. They have the usual format: `latest.json`, and the tensors of each rank or one file for all. Rank 0 also keeps a
+ * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
  * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
@@ -23,12 +23,12 @@ import type { RoleClock } from './role-clock.ts'
 import type { Journal, State, Task } from './role.ts'
 import type { RowPlan } from '../rows/row-plan.ts'
 
-/** Notes that take more than this are worth a checkpoint, which makes them superfluous. */
+/** If the journal grows beyond this size, a new checkpoint replaces it. */
 const mostNoteBytes = 2 ** 26
 
 /**
- * Fingerprint of what a system of roles learns: a run goes on with the system, the options and the kind of rows that began it. When it ends, and how often it
- * is scored, may change.
+ * The fingerprint that a resumed run must match: the system, its options, and the columns and classes of the data. The length of the run
+ * and `evaluateEvery` may change.
  */
 export function rolesHash(
   id: string,
@@ -40,17 +40,17 @@ export function rolesHash(
     .digest('hex')
 }
 
-/** What a checkpoint says of its run beside the step. */
-export interface Standing {
-  /** The last score on rows that are not learned from. */
+/** The status of a run in its checkpoint. */
+export interface RunStatus {
+  /** The last validation or test score. */
   readonly metric?: number
-  /** The roles had ended by themselves: more steps are none to them. */
+  /** The roles ended by themselves, so a resumed run gives them no more steps. */
   readonly ended?: boolean
-  /** Steps that its notes lead to. */
+  /** The number of steps after the journal has been replayed. */
   readonly steps?: number
 }
 
-/** Saves and gives back what the roles of one rank need to go on. */
+/** Saves and restores the state of one rank. */
 export class RoleSaver {
   readonly #job: RoleJob
   readonly #rank: RankEnvironment
@@ -58,14 +58,14 @@ export class RoleSaver {
   readonly #notes: NoteFile | undefined
   readonly #writes: CheckpointWrites
   readonly #checkpoints: CheckpointClock
-  /** When the last checkpoint was made, on the train clock; undefined before the first. */
+  /** The training time of the last checkpoint; undefined before the first one. */
   #base: { readonly seconds: number } | undefined
-  /** Step of the last checkpoint that this run has made. */
+  /** The step of the last checkpoint that this run has written. */
   #savedStep: number | undefined
   readonly resumed: State | undefined
   readonly firstStep: number = 0
-  /** How the run stood that is gone on with. */
-  readonly before: Standing = {}
+  /** The status of the run that is resumed. */
+  readonly before: RunStatus = {}
 
   constructor(job: RoleJob, rank: RankEnvironment, clock: RoleClock) {
     this.#job = job
@@ -82,7 +82,7 @@ export class RoleSaver {
       const state = readTensors(resume, saved, rank.rank)
       if (Object.keys(state).length > 0) this.resumed = state
       this.firstStep = saved.step
-      this.before = saved.state as Standing
+      this.before = saved.state as RunStatus
     }
     if (rank.rank !== 0) return
     this.#notes = new NoteFile(dir, resume, this.firstStep)
@@ -94,38 +94,38 @@ export class RoleSaver {
     rank.emit({ type: 'checkpoint', step: saved.step, dir })
   }
 
-  /** Rank 0's clock decides for all. What has been noted and not been read again yet is worth more than a new checkpoint. */
+  /** Rank 0 decides for all ranks. No checkpoint is due while the journal is replayed, because its unread notes would be lost. */
   get isDue(): boolean {
     const { checkpoint } = this.#job
     if (checkpoint === undefined || this.#notes === undefined || this.#notes.hasUnread) return false
     return this.#checkpoints.isDue(this.#rank.now()) || this.#notes.bytes > mostNoteBytes
   }
 
-  /** Of the notes since the last checkpoint. */
+  /** The size of the journal. */
   get noteBytes(): number {
     return this.#notes?.bytes ?? 0
   }
 
   /** All ranks save, at the same step. */
-  *saveTogether(step: number, state: State, replicated: boolean, standing: Standing): Task {
+  *saveTogether(step: number, state: State, replicated: boolean, status: RunStatus): Task {
     const { checkpoint } = this.#job
     if (checkpoint === undefined) return
     const { rank, comm } = this.#rank
     if (replicated) {
-      if (rank === 0) this.#publish(step, standing, state)
+      if (rank === 0) this.#publish(step, status, state)
       return
     }
     this.#writes.attempt(step, () => writeTensors(checkpoint.dir, step, rank, state))
     yield* this.#clock.pause(() => comm.start({ kind: 'barrier' }, { phase: 'checkpoint' }))
-    if (rank === 0) this.#publish(step, standing)
+    if (rank === 0) this.#publish(step, status)
   }
 
   /** Rank 0 saves for all. */
-  saveAlone(step: number, state: State, standing: Standing): void {
-    if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, standing, state)
+  saveAlone(step: number, state: State, status: RunStatus): void {
+    if (this.#job.checkpoint !== undefined && this.#notes?.hasUnread === false) this.#publish(step, status, state)
   }
 
-  /** The run has ended after so many steps. Where it has no checkpoint of them, the one that there is leads to them by its notes, and says so. */
+  /** Ends a run after `steps` steps. If the last checkpoint is older, this records that its journal leads to this step. */
   end(steps: number): void {
     const { checkpoint } = this.#job
     if (checkpoint === undefined || this.#base === undefined || this.#savedStep === steps || this.#notes?.hasGap === true) return
@@ -135,7 +135,6 @@ export class RoleSaver {
     this.#rank.emit({ type: 'checkpoint', step: saved.step, dir })
   }
 
-  /** What rank 0 notes between two checkpoints. */
   readonly journal: Journal = {
     next: () => {
       const note = this.#notes?.next()
@@ -144,7 +143,7 @@ export class RoleSaver {
       return note.bytes
     },
     append: (bytes) => {
-      // Notes belong to a checkpoint, be it an empty one.
+      // A journal needs a checkpoint, even an empty one.
       if (this.#base === undefined) this.#publish(0, {}, {})
       const { seconds } = this.#base ?? {}
       if (seconds !== undefined)
@@ -154,8 +153,8 @@ export class RoleSaver {
     },
   }
 
-  /** @param state - of one rank for all; undefined when every rank has written its own */
-  #publish(step: number, standing: Standing, state?: State): void {
+  /** @param state - One state for all ranks; undefined if every rank has written its own */
+  #publish(step: number, status: RunStatus, state?: State): void {
     const { checkpoint, seed } = this.#job
     const programHash = this.#job.learns ?? this.#job.programHash
     if (checkpoint === undefined) return
@@ -165,9 +164,9 @@ export class RoleSaver {
     let isPublished = false
     this.#writes.attempt(step, () => {
       if (state !== undefined) writeTensors(dir, step, undefined, state)
-      // Before the checkpoint is published: notes never follow a checkpoint that is not theirs.
+      // Start the journal before publishing, so that old notes are never replayed on the new checkpoint.
       this.#notes?.begin(step)
-      isPublished = publishCheckpoint(dir, { step, worldSize, programHash, perRank: state === undefined, state: { seed, ...standing } })
+      isPublished = publishCheckpoint(dir, { step, worldSize, programHash, perRank: state === undefined, state: { seed, ...status } })
     })
     if (!isPublished) {
       removeOthers(dir)
@@ -187,7 +186,8 @@ function checkFits(saved: CheckpointManifest, job: RoleJob, worldSize: number, d
       `resume: ${dir} was written by another system, or with other options or columns — expected ${saved.programHash.slice(0, 12)}…, got ${hash.slice(0, 12)}… (use those that wrote it)`,
       { expected: saved.programHash, got: hash },
     )
-  if (saved.state.seed !== job.seed) throw refuse('seed', saved.state.seed, job.seed, 'use the same, so that draws go on')
+  if (saved.state.seed !== job.seed)
+    throw refuse('seed', saved.state.seed, job.seed, 'use the same seed, so that the random numbers continue')
   if (saved.perRank && saved.worldSize !== worldSize)
     throw refuse('workers', saved.worldSize, worldSize, `every rank saved its own state: use --workers ${saved.worldSize}`)
 }

@@ -1,21 +1,19 @@
 /**
- * The contract of systems whose ranks play roles. A role is a generator that runs on its ranks and yields what it waits for, so one text serves
- * `virtual`, `threads` and `mpi`. Where a statistic system says *what* is summed, a role says *who tells whom what*: hypotheses between sites, support
- * vectors along a graph, tokens, tasks for a pool.
+ * The contract of systems whose workers have roles. A role is a generator that yields whenever it waits, so the same code runs on every
+ * fabric. A statistic system only defines a sum, but a role decides which worker sends what to whom.
  *
- * A role is given a {@link Site}: who it is ({@link Place}), its rows, letters to one rank ({@link Messages}), sums over all ({@link Sums}), and how
- * far the run has come ({@link Progress}).
+ * A role receives a {@link Site}, with its identity ({@link Place}), its rows, {@link Messages}, collectives ({@link Sums}), and the
+ * {@link Progress} of the run.
  *
  *   *site(site) {
  *     const model = site.resumed ?? start()
  *     for (let step = site.firstStep; step < site.maxSteps; step++) {
- *       learn(model, site.data, site.range)                        // this rank's rows
- *       yield* site.sum(model.gradient)                            // over all ranks
- *       if (!(yield* site.step(model.loss, () => model))) break    // reports, saves when that is due, and stops when somebody asks for it
+ *       learn(model, site.data, site.range)                        // this worker's rows
+ *       yield* site.sum(model.gradient)                            // over all workers
+ *       if (!(yield* site.step(model.loss, () => model))) break    // reports, saves if a checkpoint is due, and stops on request
  *     }
  *     return { state: model }
  *   }
- *
  * @packageDocumentation
  */
 import type { FeatureDType } from '../../data/dataset.ts'
@@ -32,106 +30,110 @@ import type { NamedTensor } from '../checkpoint/safetensors.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
-/** What a generator that can be waited for gives back: `const letter = yield* site.receive()`. */
+/** An operation that may wait. Call it with `yield*`: `const message = yield* site.receive()`. */
 export type Task<R = void> = RankTask<R>
 
-/** Named arrays: what a role saves, is given back, and hands over at its end. */
+/** Named arrays that a role saves, resumes from and returns. `defineRecord` converts tables of records to and from a state. */
 export type State = Readonly<Record<string, NamedTensor>>
 
-/** What is known before rows are there. */
+/** The sizes of a run, which are known before the rows are loaded. */
 export interface RoleShape<O extends Options = Options> {
-  /** Rows of all ranks, and columns of each. */
+  /** The number of rows and columns of the whole dataset. */
   readonly rows: number
   readonly width: number
-  /** Classes of the target; 0 where it holds values, or is absent. */
+  /** The number of classes; 0 for regression, or if there is no target. */
   readonly classes: number
   readonly worldSize: number
-  /** No more than {@link Progress.firstStep} where a run is gone on with that has nothing left to do. */
+  /** The maximum number of steps. It equals {@link Progress.firstStep} if a resumed run has nothing left to do. */
   readonly maxSteps: number
   readonly options: O
-  /** Most rows that a rank has of its own: what arrays with one element for each of them need. */
+  /** The largest number of rows that one worker owns. Use it to size arrays with one element per row. */
   readonly ownRows: number
-  /** For training in passes: the most rows that are in memory at a time. */
+  /** For training in passes: the maximum number of rows in memory. */
   readonly windowRows?: number | undefined
-  /** Rows come without their zeros. */
+  /** Whether the rows are stored in `data.sparse`. */
   readonly isSparse: boolean
-  /** Element kind in which the features are stored. */
+  /** The element type of the stored features. */
   readonly featureDtype?: FeatureDType | undefined
 }
 
-/** Who a rank is. */
+/** The identity, random numbers and clock of a worker. */
 export interface Place {
   readonly rank: number
   readonly role: string
-  /** Ranks of a role, rising. */
+  /** The ranks that have this role, in ascending order. */
   ranksOf(role: string): readonly number[]
   readonly seed: number
   /**
-   * Random numbers of this rank's own, one after the other, for one purpose (any whole number).
-   * @param step - Begins anew with every step, so that a resumed run draws what it would have drawn
+   * Creates a random number generator that differs for each worker and each `purpose`, which is any integer.
+   * @param step - Gives each step its own numbers, so that a resumed run draws the same ones
    */
   rng(purpose: number, step?: number): Rng
   /** Like {@link rng}, but every worker draws the same numbers. */
   sharedRng(purpose: number, step?: number): Rng
-  /** Seconds on this rank's clock; virtual ones on `virtual`. */
+  /** The time on this worker's clock, in seconds. On `virtual`, it is simulated and does not include measured computing time. */
   now(): number
   /**
-   * On `virtual`, adds to this rank's clock what a computation takes; elsewhere nothing. If a role never calls it, its computing is measured, and each
-   * {@link Progress.step} adds what the slowest rank needed to the times in the record.
+   * States how long a computation takes on `virtual`; it does nothing on other fabrics. Most roles need not call it, because their
+   * computing is measured. Once any worker calls it, only stated costs count, and they also decide the order of messages.
    */
   advance(seconds: number): void
-  /** What learning from one row takes on `virtual`: a network once forward and backward. */
+  /** The time to learn from one row on `virtual`. For a network, this is one forward and one backward pass. */
   readonly secondsPerRow: number
 }
 
-/** Bytes of any length from one rank to another. They are taken in whenever a rank waits for anything: nobody has to read before others can go on. */
+/**
+ * Messages of any length between two workers. Messages from one sender to one receiver keep their order. A worker receives messages
+ * whenever it waits for anything, so two workers can send to each other before either reads. See also `defineMessages`.
+ */
 export interface Messages {
-  /** Sends a copy of `bytes`; goes on as soon as there is room for it. @param tag - Kind of the letter, a whole number from 0 */
+  /** Sends a copy of `bytes`, and waits only if the outbox is full. @param tag - The kind of message, an integer from 0 */
   send(to: number, tag: number, bytes: Uint8Array): Task
-  /** The next letter: of one kind, of several or any, from one rank or anybody. It may take as long as any rank has something to do. */
+  /** Waits for the next message with one of these tags from this sender (default: any). It does not time out while any worker is active. */
   receive(tags?: Tags, from?: number): Task<Letter>
-  /** The same, if one has come. */
+  /** Like `receive`, but returns undefined if no such message has arrived. */
   poll(tags?: Tags, from?: number): Task<Letter | undefined>
-  /** The next letter, if one comes within so many seconds. */
+  /** Like `receive`, but returns undefined if no such message arrives in time. */
   receiveWithin(seconds: number, tags: readonly number[]): Task<Letter | undefined>
-  /** Ranks that are lost, in systems that go on without them ({@link RoleCode.mayLose}). */
+  /** The ranks of lost workers, in a system with {@link RoleCode.mayLose}. */
   readonly lost: ReadonlySet<number>
 }
 
 /** The released name of {@link Messages}. */
 export type Letters = Messages
 
-/** What all ranks do together, each the same calls in the same order. */
+/** Collectives. All workers must make the same calls in the same order. */
 export interface Sums {
-  /** Sums over all ranks, in place. */
+  /** Sums over all workers, in place. */
   sum(values: NumericArray): Task
-  /** The sum of one number of each rank. */
+  /** Sums one number over all workers. */
   sumOf(value: number): Task<number>
-  /** Sums over all ranks of which each gets its block, `into`; `values` has as many blocks of that length as there are ranks, and is scratch afterwards. */
+  /** Reduce-scatter: `values` has one block per worker, and each worker receives the sum of its block in `into`. It overwrites `values`. */
   sumBlocks(values: NumericArray, into: NumericArray): Task
-  /** What every rank says, by rank; lengths may differ. */
+  /** Returns the bytes of all workers, by rank. Their lengths may differ. */
   gather(bytes: Uint8Array): Task<readonly U8[]>
 }
 
-/** What a model is worth on rows that it did not learn from. */
+/** The loss and the metric of a model on validation or test rows. */
 export interface Judged {
   readonly split: 'test' | 'validation'
   readonly loss?: number
   readonly metric: number
 }
 
-/** How far a run has come, and where it goes on from. */
+/** Reports, checkpoints and the end of a run. */
 export interface Progress {
-  /** What was saved when the run was interrupted, or lost a rank; undefined in a new run. */
+  /** The saved state of a resumed run; undefined in a new run. */
   readonly resumed: State | undefined
-  /** Steps that had been taken by then; 0 in a new run. */
+  /** The number of steps before the run was resumed; 0 in a new run. */
   readonly firstStep: number
   /**
-   * Ends a step that all ranks take together: reports the score of rank 0, and tells all alike whether to go on.
-   * @param state - What this rank needs to go on from here. It is saved when that is due, when the run is stopped, and when the role ends; a function is
-   * called only then. Every rank gets back its own ({@link RoleCode.replicated} where all have the same). A role that ends before `maxSteps` has learned
-   * all that it can: gone on with, it is given no more steps.
-   * @param judged - Rank 0's loss and metric on rows that are not learned from, where there are some: `until.metric` ends the run by them
+   * Ends a step of all workers: reports the score of rank 0, and returns whether the run continues. All workers get the same result.
+   * @param state - What this worker needs to resume. It is saved if a checkpoint is due, if the run stops, and when the role ends; a
+   * function
+   * is called only then. Each worker gets its own state back (see {@link RoleCode.replicated}). If a role ends before `maxSteps`, a resumed
+   * run gives it no more steps.
+   * @param judged - Rank 0's loss and metric on validation or test rows, if there are any; `until.metric` uses them
    */
   step(score: number, state?: State | (() => State), judged?: Judged | 'later'): Task<boolean>
   /** Reports a score for the last step, if `step` was called with `'later'` or the model has changed since. Only rank 0's score counts. */
@@ -147,32 +149,32 @@ export interface Progress {
    */
   sumStatistic(algorithm: AllReduceAlgorithm): Task<boolean>
   /**
-   * For ranks that do not keep pace: reports a step, of all those that the run has taken so far.
-   * @param judged - Loss and metric on rows that are not learned from, where there are some; `later` for a step that is not judged
+   * For asynchronous systems: reports a step without waiting for other workers. `step` counts all steps of the run so far.
+   * @param judged - The loss and metric on validation or test rows, if there are any; `later` if this step is not evaluated
    */
   report(step: number, score: number, judged?: Judged | 'later'): void
-  /** For ranks that do not keep pace: the same, by rank 0 for all. Every rank gets back this state. */
+  /** For asynchronous systems: like `step`, but rank 0 saves alone. On resuming, every worker gets this state. */
   save(state: State | (() => State)): Task<boolean>
-  /** Somebody has asked for a stop. A role that looks here ends by itself; `step` and `save` say the same. */
+  /** Whether the user has asked for a stop. If so, the role should end. `step` and `save` also check this. */
   stopRequested(): boolean
-  /** What rank 0 notes between two checkpoints. */
+  /** Rank 0's journal of events between two checkpoints. */
   readonly journal: Journal
 }
 
-/** Notes since the last checkpoint: whoever takes the same decisions from the same state and notes goes on where the run was cut off. Rank 0 only. */
+/** Notes since the last checkpoint, for rank 0 only. A role that replays them on the saved state continues exactly where it stopped. */
 export interface Journal {
-  /** The next note of the run that is gone on with; undefined when all have been read. */
+  /** Returns the next note of a resumed run, or undefined after the last one. */
   next(): Uint8Array | undefined
-  /** Keeps a note on disk, where the run saves at all. */
+  /** Writes a note to disk, if the run saves checkpoints. */
   append(note: Uint8Array): void
 }
 
-/** What a rank is given to play its role. Its methods can be taken out: `const { sum, step } = site`. */
+/** Everything that a role can use. You can destructure its methods: `const { sum, step } = site`. */
 export interface Site<Memory = unknown, O extends Options = Options> extends RoleShape<O>, Place, Messages, Sums, Progress {
   readonly data: PlacedRows
-  /** Rows that are not learned from, where `train` gave a system of networks some to judge it on. */
+  /** The validation or test rows, if `train` was given any. */
   readonly judged: (PlacedRows & Pick<Judged, 'split'>) | undefined
-  /** The places of this rank's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
+  /** The positions of this worker's rows in `data`, `[start, end)`. Add `data.firstRow` to get the row numbers that `blocks` uses. */
   readonly range: { readonly start: number; readonly end: number }
   /** The columns in `data`, `[start, end)`: all of them, or this worker's block with `rows: 'columns'`. `data.width` is their number. */
   readonly columns: { readonly start: number; readonly end: number }
@@ -184,19 +186,19 @@ export interface Site<Memory = unknown, O extends Options = Options> extends Rol
     start: number,
     count: number,
   ): Task<Pick<PlacedRows, 'rows' | 'width' | 'features' | 'targets' | 'targetWidth' | 'scale' | 'shift'>>
-  /** The rows of every rank, and what they weigh together. */
+  /** The row range of every worker, with its total weight. */
   readonly blocks: readonly RowBlock[]
-  /** What {@link RoleCode.layOut} made, beside the rows, and the kernels that work on both. */
+  /** The result of {@link RoleCode.layOut}, and the kernels that can access it and the rows. */
   readonly memory: Memory
   readonly kernels: Kernels
-  /** What {@link RoleCode.layOutShared} made, the same bytes for all ranks of this process, and the kernels that work on it. */
+  /** The result of {@link RoleCode.layOutShared}, which all workers of this process share, and the kernels that can access it. */
   readonly shared: { readonly memory: unknown; readonly kernels: Kernels }
 }
 
-/** What a role hands back. The state of rank 0 is that of the run. */
+/** The result of a role. The state of rank 0 becomes the state of the run. */
 export interface Outcome {
   readonly state?: State
-  /** One value for each row of this rank. */
+  /** Arrays with one value for each row of this worker. */
   readonly ofRows?: Readonly<Record<string, Int32Array>>
 }
 
@@ -205,39 +207,42 @@ export type Role<Memory = unknown, O extends Options = Options> = (site: Site<Me
 
 /** Worker code of a system of roles. */
 export interface RoleCode<Memory = unknown, O extends Options = Options> {
-  /** What `step` and `report` are told. */
+  /** The metric of the scores that `step` and `report` receive. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly roles: Readonly<Record<string, Role<Memory, O>>>
-  /** Which role a rank plays (default: the first, all). */
+  /** Returns the role of a worker (default: the first role). */
   roleOf?(rank: number, shape: RoleShape<O>): string
-  /** Arrays in the data segment, beside the rows, where kernels can work on them. */
+  /** Allocates arrays in the data segment, next to the rows, so that kernels can access them. */
   layOut?(shape: RoleShape<O>, allocate: Allocate): Memory
-  /** Arrays that all ranks see, where they share memory; each rank may have parts of its own in it. */
+  /** Allocates arrays that all workers of a process share. */
   layOutShared?(shape: RoleShape<O>, allocate: Allocate): unknown
   /** Length of {@link Progress.statistic} (default: 0). */
   statisticLength?(shape: RoleShape<O>): number
   /** A role that ended before `maxSteps` gets more steps if its run is resumed (default: false). */
   readonly resumesAfterEnd?: boolean
-  /** How often a step visits each row, on average (default 1). @param rows - Of all ranks */
+  /** How often a step visits each row, on average (default: 1). @param rows - The number of rows of all workers */
   epochsPerStep?(options: O, rows: number): number
-  /** All ranks give `step` the same state: it is written once, and any number of workers goes on from it (default: as many as wrote it). */
+  /** All workers pass the same state to `step`. It is then written once, and any number of workers can resume from it (default: false). */
   readonly replicated?: boolean
-  /** The run goes on without ranks that are lost; a letter with `lostTag` says so. Such a system sums over nobody it cannot miss. Not on `mpi`. */
+  /** The run continues if a worker is lost, except on `mpi`. The others receive a message with `lostTag`, and must not use collectives. */
   readonly mayLose?: boolean
-  /** Which rows are there: those of the rank's own range (default: a process then reads or makes no others), all of them, or no data set at all. */
+  /**
+   * The rows that a worker gets: its `own` block (default), `all`, `none`, all on rank 0 only (`single`), its block of the `columns` of all
+   * rows, or a `stream` for {@link Site.readRows}. A process stores only the rows that its workers need.
+   */
   readonly rows?: RoleRows
-  /** How rows are dealt out where nobody says (default: a block for each rank, as they stand). */
+  /** The partition if the user names none (default: one block of consecutive rows per worker). */
   readonly partition?: PartitionSpec
-  /** It counts rows by `data.weight`; for other systems weights are refused. */
+  /** The system uses `data.weight`. Without this, `sampleWeight` is rejected. */
   readonly takesWeights?: boolean
-  /** It works on `data.sparse` where rows are mostly zeros; for other systems a rank's rows are made dense. */
+  /** The system uses `data.sparse` for sparse datasets. Without this, the rows are made dense. */
   readonly takesSparse?: boolean
   /** Set it if the learner reads its rows with `partsOf` or `placeOf`, so that they can stay on the disk (default: they must fit into memory). */
   readonly takesPasses?: TakesPasses
-  /** It learns from rows with missing values (NaN) as they are; for other systems such rows are refused. */
+  /** The system accepts missing values (NaN). Without this, such rows are rejected. */
   readonly takesMissing?: boolean
-  /** Its columns are numbers of things, such as users: others are warned that words count by their numbers. */
+  /** The columns are ids, such as user numbers. Without this, tutti warns if categories are used as numbers. */
   readonly takesCodes?: boolean
-  /** Bytes of letters that a rank can have on their way (default 1 MiB). */
+  /** The size of a worker's outbox, in bytes (default: 1 MiB). */
   readonly outboxBytes?: number
 }

@@ -3,36 +3,36 @@ import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { F64, I32 } from '../../memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
 import type { RoleClock } from './role-clock.ts'
-import type { RoleSaver, Standing } from './role-saver.ts'
+import type { RoleSaver, RunStatus } from './role-saver.ts'
 import type { Progress, RoleCode, State, Task } from './role.ts'
 
-/** What a run's record is told of its progress. */
+/** The progress of a run, for its record. */
 export interface Reached {
   readonly steps: number
-  /** A role was told that somebody had asked for a stop. */
+  /** The role has seen a request to stop. */
   readonly interrupted: boolean
 }
 
-/** Progress, and what only the rank itself asks for. */
+/** {@link Progress}, and the parts that roles do not see. */
 interface RankProgress extends Progress {
-  /** Most steps of the run, or as many as it has taken: where nothing is left to do, and where notes lead further. */
+  /** The maximum number of steps. It is the number already taken if nothing is left to do, or if the journal leads further. */
   readonly maxSteps: number
-  /** The role has ended: what it learned since the last checkpoint is saved. */
+  /** Saves the last state after the role has ended, unless a checkpoint has it already. */
   end(): Task
   reached(): Reached
 }
 
 /**
- * How far a site has come: its reports and checkpoints, and when it ends.
- * @param rows - of all ranks
- * @param wishes - two numbers in the communicator's segment: whether to stop (1: the metric is reached, 2: the user asked) and whether to save
+ * Implements the reports and checkpoints of a role, and decides when it ends.
+ * @param rows - The number of rows of all ranks
+ * @param requests - Two numbers in the communicator's segment: whether to stop (1: metric reached, 2: user request) and whether to save
  * @param summed - `site.statistic`, followed by two flags: to stop and to save
  */
 export function siteProgress(
   rank: RankEnvironment<RoleJob>,
   code: RoleCode,
   rows: number,
-  wishes: I32,
+  requests: I32,
   summed: F64,
   clock: RoleClock,
   saver: RoleSaver,
@@ -42,19 +42,20 @@ export function siteProgress(
   const epochsPerStep = code.epochsPerStep?.(options, rows) ?? 1
   let steps = firstStep
   let interrupted = false
-  /** On rows that are not learned from. */
+  /** The last validation or test score. */
   let metric = before.metric ?? Number.NaN
-  const isThere = (): boolean => stopAt !== undefined && (stopAt.better === 'higher' ? metric >= stopAt.metric : metric <= stopAt.metric)
-  const maxSteps = before.ended === true || isThere() ? firstStep : Math.max(rank.job.maxSteps, before.steps ?? 0)
-  const standing = (ended: boolean): Standing => ({ ended, ...(Number.isNaN(metric) ? {} : { metric }) })
-  /** Saves what the last step gave, where the run was to go on from there. */
+  const hasReachedMetric = (): boolean =>
+    stopAt !== undefined && (stopAt.better === 'higher' ? metric >= stopAt.metric : metric <= stopAt.metric)
+  const maxSteps = before.ended === true || hasReachedMetric() ? firstStep : Math.max(rank.job.maxSteps, before.steps ?? 0)
+  const status = (ended: boolean): RunStatus => ({ ended, ...(Number.isNaN(metric) ? {} : { metric }) })
+  /** Saves the state of the last step. It is set only if the run was going to continue after that step. */
   let saveLast: ((ended: boolean) => Task) | undefined
 
   const flags = summed.subarray(summed.length - 2)
   /** `flags` were summed since the last step. */
   let hasAgreed = false
   const momentOf = (step: number) => {
-    // Without rows a step is a sample, and there is nothing to pass over.
+    // Without rows there are no epochs, and each step counts as one sample.
     const epoch = rows === 0 ? 0 : step * epochsPerStep
     return { step, epoch, samples: rows === 0 ? step : epoch * rows, time: clock.trainSeconds }
   }
@@ -86,7 +87,7 @@ export function siteProgress(
       flags[1] = saver.isDue ? 1 : 0
       const how = { waitsAtOnce: true, phase: 'statistic' }
       yield* clock.collective('allReduce', () => rank.comm.start({ kind: 'allReduce', data: summed, op: 'sum', algorithm }, how))
-      // With `stopAt`, the step must still tell the others whether rank 0's metric is good enough.
+      // With `stopAt`, the step must still broadcast whether rank 0's metric is good enough.
       hasAgreed = stopAt === undefined
       interrupted ||= flags[0] !== 0
       return flags[0] === 0
@@ -104,38 +105,38 @@ export function siteProgress(
       if (rank.rank === 0) report(steps + 1, score, judged)
       else clock.endStep(++steps)
       if (hasAgreed) {
-        wishes[0] = flags[0] === 0 ? 0 : 2
-        wishes[1] = flags[1] === 0 ? 0 : 1
+        requests[0] = flags[0] === 0 ? 0 : 2
+        requests[1] = flags[1] === 0 ? 0 : 1
         hasAgreed = false
       } else {
-        wishes[0] = rank.stopRequested() ? 2 : isThere() ? 1 : 0
-        wishes[1] = saver.isDue ? 1 : 0
-        yield* clock.collective('agree', () => rank.comm.start({ kind: 'allReduce', data: wishes, op: 'max' }, { phase: 'agree' }))
+        requests[0] = rank.stopRequested() ? 2 : hasReachedMetric() ? 1 : 0
+        requests[1] = saver.isDue ? 1 : 0
+        yield* clock.collective('agree', () => rank.comm.start({ kind: 'allReduce', data: requests, op: 'max' }, { phase: 'agree' }))
       }
-      interrupted = wishes[0] === 2
-      const goesOn = wishes[0] === 0 && steps < maxSteps
-      if (state === undefined) return goesOn
-      const save = (ended: boolean): Task => saver.saveTogether(steps, stateOf(state), code.replicated === true, standing(ended))
-      if (!goesOn || wishes[1] > 0) yield* clock.offClock('checkpoint', save(false))
-      saveLast = goesOn ? save : undefined
-      return goesOn
+      interrupted = requests[0] === 2
+      const continues = requests[0] === 0 && steps < maxSteps
+      if (state === undefined) return continues
+      const save = (ended: boolean): Task => saver.saveTogether(steps, stateOf(state), code.replicated === true, status(ended))
+      if (!continues || requests[1] > 0) yield* clock.offClock('checkpoint', save(false))
+      saveLast = continues ? save : undefined
+      return continues
     },
     *save(state): Task<boolean> {
       if (rank.rank !== 0)
         throw new ProtocolError(
-          `site.save: rank 0 saves for the whole run — got rank ${rank.rank} (where every rank has a state: site.step)`,
+          `site.save: only rank 0 may call it — got rank ${rank.rank} (use site.step if every worker has its own state)`,
         )
-      const goesOn = !stopRequested() && !isThere() && steps < maxSteps
-      const save = (ended: boolean): void => saver.saveAlone(steps, stateOf(state), standing(ended))
-      if (!goesOn || saver.isDue) save(false)
+      const continues = !stopRequested() && !hasReachedMetric() && steps < maxSteps
+      const save = (ended: boolean): void => saver.saveAlone(steps, stateOf(state), status(ended))
+      if (!continues || saver.isDue) save(false)
       const { noteBytes } = saver
-      saveLast = goesOn
+      saveLast = continues
         ? function* (ended) {
-            // Notes since then lead further than this state.
+            // If the journal has grown since then, it is newer than this state.
             if (saver.noteBytes === noteBytes) save(ended)
           }
         : undefined
-      return goesOn
+      return continues
     },
     *end(): Task {
       if (saveLast) yield* saveLast(!rank.stopRequested() && code.resumesAfterEnd !== true)

@@ -6,15 +6,16 @@ import { ownAllReduce } from '../program/parts.ts'
 import type { Sums, Task } from './role.ts'
 import type { RoleClock } from './role-clock.ts'
 
-/** Bytes of {@link siteSums}' staging. */
+/** The size of the staging buffer of {@link siteSums}. */
 export const stagingBytes = 2 ** 20
 
 /**
- * What the ranks of a site do together.
- * @param staging - In the segment of the communicator: an all-reduce of 57 kB takes 10 µs there and 70 elsewhere, and a copy there and back 3
+ * Implements the collectives of a role.
+ * @param staging - A buffer in the communicator's segment. An all-reduce of 57 kB takes 10 µs there and 70 µs elsewhere; copying takes 3
+ * µs.
  */
 export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob>, staging: U8, clock: RoleClock): Sums {
-  // MPI's blocking calls would keep this thread from taking in letters, and whoever wrote them from getting to the same call.
+  // A blocking MPI call would stop this thread from receiving messages, so their senders might never reach the same call.
   const waitsAtOnce = comm.transport === 'threads'
   const { reproducible = false } = job
   const algorithm = ownAllReduce(reproducible)
@@ -41,7 +42,7 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
       return total[0] as number
     },
     *sumBlocks(data, into): Task {
-      // Only an all-reduce can be told its order; whole numbers need none.
+      // Only all-reduce has a fixed order of additions. Integers need none, because their sums are exact.
       if (reproducible && (data instanceof Float32Array || data instanceof Float64Array)) {
         yield* sum(data)
         into.set(data.subarray(rank * into.length, (rank + 1) * into.length) as never)
@@ -68,7 +69,7 @@ export function siteSums({ comm, rank, worldSize, job }: RankEnvironment<RoleJob
   }
 }
 
-/** An array of the kind of `like` on the staging bytes. */
+/** Views the staging bytes as an array of the same type as `like`. */
 function stagedAs(staging: U8, like: NumericArray, length: number): NumericArray {
   const Constructor = like.constructor as new (buffer: ArrayBuffer, byteOffset: number, length: number) => NumericArray
   return new Constructor(staging.buffer, staging.byteOffset, length)

@@ -1,58 +1,57 @@
 /**
- * Tokens that travel: each has one holder at a time, so what it carries is changed without locks. Who holds one works on it and passes it to a rank drawn
- * at random; after its last visit it goes home, to rank 0, which ends the journey when all are there.
+ * Tokens are parts of a model that move between workers. Only one worker holds a token at a time, so it needs no lock. The holder updates
+ * the token and passes it to a random worker. After its last visit, a token returns to rank 0.
  *
  *     for (let token; (token = yield* tokens.take()); ) { learn(token); yield* tokens.pass(token) }
- *
  * @packageDocumentation
  */
 import type { F32 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'
 import type { Site, Task } from './role.ts'
 
-/** What it carries, then its number and its visits. */
+/** The values of a token, followed by its number and its count of visits. */
 export type Token = F32
 
 const tags = { tokens: 201, home: 202, recall: 203, end: 204 } as const
 const all = Object.values(tags)
-/** Tokens of one letter. */
-const letterTokens = 100
-/** Tokens that are worked on between two looks for letters. */
+/** The maximum number of tokens in one message. */
+const messageTokens = 100
+/** A worker polls for messages after this many tokens. */
 const lookEvery = 32
 
-/** How a journey goes. */
+/** The number, size and lifetime of the tokens. */
 export interface Journey {
-  /** Tokens of all ranks. */
+  /** The number of tokens on all workers. */
   readonly count: number
-  /** Numbers that each carries. */
+  /** The number of values in each token. */
   readonly carries: number
-  /** Visits of each in all, to any rank. */
+  /** The total number of visits that each token makes. */
   readonly visits: number
 }
 
-/** A letter that is not full. */
+/** A message that is being filled with tokens. */
 interface Leaving {
   readonly tag: number
   readonly to: number
-  readonly words: Token
+  readonly values: Token
   count: number
 }
 
-/** A rank's side of a journey. All ranks take until they are given nothing. */
+/** One worker's side of the exchange of tokens. Every worker calls `take` until it returns undefined. */
 export class Tokens {
   readonly #site: Site
   readonly #journey: Journey
   readonly #width: number
   readonly #random: Rng
   readonly #queue: Token[]
-  /** Tokens that wait for a letter to be full, by the rank that they go to; rank 0's others are on their way home. */
+  /** The outgoing message for each rank. The last entry collects the finished tokens for rank 0. */
   readonly #leaving: Leaving[]
   #isRecalled = false
   #taken = 0
-  /** Tokens at home; on rank 0 only. */
+  /** The finished tokens; on rank 0 only. */
   readonly home: Token[] = []
 
-  /** @param own - Where they start: `token(…)`s of this rank */
+  /** @param own - The tokens that start on this worker, created with {@link token} */
   constructor(site: Site, journey: Journey, own: readonly Token[]) {
     this.#site = site
     this.#journey = journey
@@ -63,12 +62,12 @@ export class Tokens {
     this.#leaving = Array.from({ length: worldSize + 1 }, (_, to) => ({
       tag: to === worldSize ? tags.home : tags.tokens,
       to: to % worldSize,
-      words: new Float32Array(letterTokens * this.#width),
+      values: new Float32Array(messageTokens * this.#width),
       count: 0,
     }))
   }
 
-  /** The next token, which this rank now holds; undefined when all are home. */
+  /** Returns the next token for this worker, or undefined when all tokens are finished. */
   *take(): Task<Token | undefined> {
     const { rank, worldSize, receive, poll, send, stopRequested } = this.#site
     for (;;) {
@@ -76,24 +75,24 @@ export class Tokens {
         this.#isRecalled = true
         for (let to = 1; to < worldSize; to++) yield* send(to, tags.recall, new Uint8Array(0))
       }
-      // Those of a run that is gone on with may have made all their visits.
+      // In a resumed run, some tokens may have made all their visits already.
       while (this.#queue.length > 0 && (this.#isRecalled || this.#hasEnded(this.#queue[0]!))) yield* this.#goHome(this.#queue.shift()!)
       if (rank === 0 && this.home.length === this.#journey.count) {
         for (let to = 1; to < worldSize; to++) yield* send(to, tags.end, new Uint8Array(0))
         return undefined
       }
       const isIdle = this.#queue.length === 0
-      // What is held back for a full letter may be what the others wait for.
-      if (isIdle) for (const letter of this.#leaving) yield* this.#deliver(letter)
-      const letter = isIdle ? yield* receive(all) : this.#taken++ % lookEvery === 0 ? yield* poll(all) : undefined
-      if (letter === undefined) return this.#queue.shift()
-      if (letter.tag === tags.end) return undefined
-      if (letter.tag === tags.recall) this.#isRecalled = true
-      else this.#unpack(letter.bytes, letter.tag === tags.home ? this.home : this.#queue)
+      // An idle worker sends its partly filled messages, because other workers may be waiting for these tokens.
+      if (isIdle) for (const message of this.#leaving) yield* this.#deliver(message)
+      const message = isIdle ? yield* receive(all) : this.#taken++ % lookEvery === 0 ? yield* poll(all) : undefined
+      if (message === undefined) return this.#queue.shift()
+      if (message.tag === tags.end) return undefined
+      if (message.tag === tags.recall) this.#isRecalled = true
+      else this.#unpack(message.bytes, message.tag === tags.home ? this.home : this.#queue)
     }
   }
 
-  /** Gives a token away. */
+  /** Passes a token on to a random worker. */
   *pass(token: Token): Task {
     const { rank, worldSize } = this.#site
     token[this.#width - 1]!++
@@ -113,25 +112,25 @@ export class Tokens {
   }
 
   *#put(token: Token, place: number): Task {
-    const letter = this.#leaving[place]!
-    letter.words.set(token, letter.count++ * this.#width)
-    if (letter.count === letterTokens) yield* this.#deliver(letter)
+    const message = this.#leaving[place]!
+    message.values.set(token, message.count++ * this.#width)
+    if (message.count === messageTokens) yield* this.#deliver(message)
   }
 
-  *#deliver(letter: Leaving): Task {
-    if (letter.count === 0) return
-    const bytes = new Uint8Array(letter.words.buffer, 0, 4 * letter.count * this.#width)
-    letter.count = 0
-    yield* this.#site.send(letter.to, letter.tag, bytes)
+  *#deliver(message: Leaving): Task {
+    if (message.count === 0) return
+    const bytes = new Uint8Array(message.values.buffer, 0, 4 * message.count * this.#width)
+    message.count = 0
+    yield* this.#site.send(message.to, message.tag, bytes)
   }
 
   #unpack(bytes: Uint8Array, into: Token[]): void {
-    const words = new Float32Array(bytes.slice().buffer)
-    for (let at = 0; at < words.length; at += this.#width) into.push(words.subarray(at, at + this.#width))
+    const values = new Float32Array(bytes.slice().buffer)
+    for (let at = 0; at < values.length; at += this.#width) into.push(values.subarray(at, at + this.#width))
   }
 }
 
-/** A token. @param carried - As many numbers as its journey says. @param number - Below 2²⁴. @param visits - That it has made */
+/** Creates a token. @param carried - `Journey.carries` values @param number - Below 2²⁴ @param visits - The visits that it has made */
 export function token(carried: ArrayLike<number>, number: number, visits = 0): Token {
   const made = new Float32Array(carried.length + 2)
   made.set(carried)

@@ -4,18 +4,18 @@ import { word } from '../../rng.ts'
 import type { BatchBuffers } from '../buffers/buffers.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 
-/** How training images are varied; test images stay as they are. Plain data. */
+/** Random changes to training images, as plain data. Test images are not changed. */
 export interface AugmentationSpec {
-  /** Mirror every second image left to right, by chance (default false). */
+  /** Mirrors an image horizontally with probability 0.5 (default: false). */
   readonly flip?: boolean
-  /** Move each image by up to so many pixels in both directions (default 0); what enters the frame is a stored 0. */
+  /** Shifts each image by up to this many pixels along both axes, and fills the gap with a stored 0 (default: 0). */
   readonly shift?: number
 }
 
-/** Stream of the draws that vary images. */
+/** The random stream for augmentation. */
 const augmentationStream = 90
 
-/** Varies the images of one rank's batch, as a function of (seed, epoch, sample): on whatever rank a sample is, it is varied alike. */
+/** Augments the images of a batch. The changes depend only on the seed, the epoch and the row, not on the rank. */
 export class Augmentation {
   readonly #spec: Required<AugmentationSpec>
   readonly #shape: readonly [number, number, number]
@@ -23,7 +23,7 @@ export class Augmentation {
   readonly #moves: I32
   readonly #scratch: F32
 
-  /** @param shape - Channels, height and width of an image. @param rows - Of a batch. */
+  /** @param shape - The channels, height and width of an image @param rows - The batch size */
   constructor(spec: AugmentationSpec, shape: readonly [number, number, number], seed: number, rows: number, allocate: Allocate) {
     const { flip = false, shift = 0 } = spec
     this.#spec = { flip, shift }
@@ -33,7 +33,7 @@ export class Augmentation {
     this.#scratch = allocate('float32', shape[1] * shape[2], 'one plane of an image')
   }
 
-  /** @param blank - What a stored 0 is once it is normalised. */
+  /** @param blank - The value of a stored 0 after normalisation */
   apply(kernels: Kernels, batch: BatchBuffers, epoch: number, blank: number): void {
     const { flip, shift } = this.#spec
     const places = 2 * shift + 1

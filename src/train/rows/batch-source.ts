@@ -8,28 +8,28 @@ import { type RowWindow, visibleRows } from './row-window.ts'
 
 /** Rows in the data segment, as the gather kernel and learners read them. */
 export interface PlacedRows {
-  /** Rows of all ranks. */
+  /** The number of rows of all workers. */
   readonly rows: number
-  /** A process may have only some of the rows. Place p in its arrays then holds row `firstRow + p` of all rows (absent: 0). */
+  /** A process may have only some of the rows. Position p in its arrays then holds row `firstRow + p` of all rows (default: 0). */
   readonly firstRow?: number
   /** Present for training in passes. `features` and `targets` are then empty: read the rows with `partsOf` or `placeOf`. */
   readonly window?: RowWindow
-  /** Elements of one row. */
+  /** The number of elements in one row. */
   readonly width: number
   readonly features: F32 | F64 | U8 | I32
   readonly targets: I32 | F32 | F64
   readonly targetWidth: number
   readonly scale: number
   readonly shift: number
-  /** Positions of each row that a loss counts; a number where all rows have the same. */
+  /** The number of positions in each row that count in the loss; a single number if it is the same for all rows. */
   readonly units: number | Int32Array
-  /** What each row counts in a sum over rows: as many times as if it stood there so often (absent: 1). */
+  /** The weight of each row; a weight of 2 counts like two copies (default: 1). */
   readonly weight?: F64
-  /** Rows without their zeros, for who takes them so; `features` is empty then. */
+  /** The nonzero values, for systems with `takesSparse`. `features` is then empty. */
   readonly sparse?: SparseRows
 }
 
-/** Positions that count in the first `count` of these rows. */
+/** Counts the positions of the first `count` rows that count in the loss. */
 export function unitsOf({ units }: PlacedRows, rows: Int32Array, count: number): number {
   if (typeof units === 'number') return units * count
   let sum = 0
@@ -37,7 +37,7 @@ export function unitsOf({ units }: PlacedRows, rows: Int32Array, count: number):
   return sum
 }
 
-/** Gathers the rows that `batch.rows` names, as the model takes them, into the batch: ids as they are, others normalised. All arrays lie in the kernels' segment. */
+/** Copies the rows in `batch.rows` into the batch, and normalises all features except ids. All arrays must be in the kernels' segment. */
 export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuffers): void {
   if (source.sparse) copySparse(source.sparse, source.width, batch.rows, batch.features)
   else if (batch.features instanceof Int32Array) kernels.gatherInt32(source.features, batch.rows, batch.features)
@@ -46,10 +46,10 @@ export function gatherRows(kernels: Kernels, source: PlacedRows, batch: BatchBuf
   else kernels.gather(source.targets, batch.rows, source.targetWidth, batch.target, 1, 0)
 }
 
-/** Returns the place among the visible rows of a row that a batch names. */
+/** Returns the position of a batch's row among the visible rows. */
 export type PlaceOf = (row: number, epoch: number) => number
 
-/** Fills this rank's batch of a step: rows, features, targets, weights (0 for padding). A function of the step, so a cursor is a step number. */
+/** Fills this rank's batch with rows, features, targets and weights (0 for padding). The batch depends only on the step number. */
 export class BatchSource {
   readonly #kernels: Kernels
   readonly #source: PlacedRows
@@ -65,7 +65,7 @@ export class BatchSource {
     this.#placeOf = placeOf
   }
 
-  /** @param step - from 0. @returns how many positions of this rank's batch, and of the global batch, count. */
+  /** @param step - Counted from 0 @returns the number of positions that count in this rank's batch and in the global batch */
   fill(step: number, batch: BatchBuffers): { readonly units: number; readonly globalUnits: number } {
     const { batchesPerEpoch } = this.#batches
     const { rows, count, epoch, globalUnits } = this.#batches.at(Math.floor(step / batchesPerEpoch), step % batchesPerEpoch)
@@ -74,7 +74,7 @@ export class BatchSource {
     for (let i = 0; i < rows.length; i++) batch.rows[i] = i < count || i === 0 ? this.#placeOf(rows[i]!, epoch) : batch.rows[0]!
     gatherRows(this.#kernels, this.#source, batch)
     const units = unitsOf(this.#source, batch.rows, count)
-    // What is drawn for a row goes by its number.
+    // Random draws for a row depend on its number, not on its position.
     batch.rows.set(rows)
     this.#augmentation?.apply(this.#kernels, batch, epoch, this.#source.shift)
     return { units, globalUnits }

@@ -10,19 +10,19 @@ import { sparseOf } from '../../data/sparse.ts'
 import { ConfigError, ProtocolError } from '../../errors.ts'
 import type { DataReference, Job } from '../job/job.ts'
 
-/** Data sets that this process holds already, by hash: ranks in the driver's own process need no second copy. */
+/** The datasets in this process, by hash, so that ranks in the driver's process need no second copy. */
 const known = new Map<string, WeakRef<Dataset>>()
 
-/** Rows of the runs that go on. */
+/** The datasets of active runs. */
 const kept = new Set<readonly Dataset[]>()
 
-/** Holds rows that were made for a run until it is over: nobody else may have them, and its ranks ask for them by hash alone. */
+/** Keeps datasets alive until a run ends. Its ranks find them only by hash, and there may be no other reference to them. */
 export function keepRows(rows: readonly Dataset[]): Disposable {
   kept.add(rows)
   return { [Symbol.dispose]: () => void kept.delete(rows) }
 }
 
-/** How ranks get `dataset`: by reference where it has a source, by value where only this process has the rows or `fabric` is in this process. */
+/** Decides how ranks get `dataset`: by reference if it has a source or the ranks are in this process, and otherwise by value. */
 export function referenceTo(dataset: Dataset, sameProcess: boolean): DataReference {
   const hash = fingerprintOf(dataset)
   known.set(hash, new WeakRef(dataset))
@@ -31,7 +31,7 @@ export function referenceTo(dataset: Dataset, sameProcess: boolean): DataReferen
   return { by: 'value', dataset: datasetArrays(dataset), hash }
 }
 
-/** Every process makes several copies of rows that come with the job, so only a small part of what may stay in memory does. */
+/** Every process makes several copies of rows that are sent with the job, so they may take only this share of the memory limit. */
 const sentShare = 1 / 8
 
 /** Copies of arrays in scratch files. Each run makes its own, because the caller may change the arrays between runs. */
@@ -60,23 +60,23 @@ export function referenceForWorkers(dataset: Dataset, sameProcess: boolean): Dat
   return reference
 }
 
-/** Of rows that only the driver's process has: never read, `known` answers first. */
+/** The source of rows that only the driver's process has. It is never read, because `known` finds the rows first. */
 const memorySource: DatasetSource = { kind: 'registry', id: 'memory', options: {} }
 
-/** In place of a data set, for what learns from no rows. */
+/** The reference for systems that use no dataset. */
 export const noData: DataReference = { by: 'none', hash: 'none' }
 
-/** The data set behind a reference, where this process has it in memory. */
+/** Returns the dataset of a reference, if this process has it in memory. */
 export function heldHere({ hash }: DataReference): Dataset | undefined {
   return known.get(hash)?.deref()
 }
 
-/** The rows behind a reference. @throws {ProtocolError} when this host reads other rows than the driver did. */
+/** Loads the dataset of a reference. @throws {ProtocolError} if this host reads other rows than the driver did */
 export async function dereference(reference: DataReference): Promise<Dataset> {
   const held = heldHere(reference)
   if (held) return held
   if (reference.by === 'value') return datasetFromArrays(reference.dataset)
-  if (reference.by !== 'reference') throw new ConfigError('data: there are no rows — expected a data set')
+  if (reference.by !== 'reference') throw new ConfigError('data: there are no rows — expected a dataset')
   const dataset = await resolveSource(reference.source)
   const hash = fingerprintOf(dataset)
   if (hash !== reference.hash) {

@@ -5,11 +5,11 @@ import { Segment } from '../../memory/segment.ts'
 import { attachRows, placeRows } from './rank-rows.ts'
 import { numbersByRank, planRows } from './row-plan.ts'
 
-it('a process has the rows of its ranks, and only those', async () => {
+it('placeRows loads only the rows of the ranks in the process', async () => {
   const options = { rows: 40, testRows: 0, dims: 3, seed: 5 }
   const data = await load('blobs', options)
   const rows = planRows(data, { workers: 2, partition: { kind: 'iid' }, seed: 1, isReadAgain: true })
-  // No process holds rows by this hash, so they are made anew.
+  // No process has rows with this hash, so they are generated again.
   const reference = { by: 'reference', source: { kind: 'registry', id: 'blobs', options }, hash: 'elsewhere' } as const
   const process = {
     worldSize: 2,

@@ -32,20 +32,20 @@ interface HeldArrays {
   readonly sparse?: { readonly starts: Handle; readonly columns: Handle; readonly values: Handle }
 }
 
-/** Rows by handles: plain data for the threads of the process. */
+/** Rows as handles, so that they can be sent to the threads of the process. */
 export interface HeldRows extends Omit<PlacedRows, keyof HeldArrays | 'window'>, HeldArrays {
   /** For training in passes. The windows are listed by world rank. */
   readonly disk?: { readonly files: RowFiles; readonly windowRows: number; readonly windows: Readonly<Record<number, HeldArrays>> }
 }
 
-/** What {@link placeRows} tells the ranks of its process. */
+/** The result of {@link placeRows} for the ranks of its process. */
 export interface PlacedInfo<Sets extends object> {
   readonly held: { readonly [Name in keyof Sets]: HeldRows }
   /** By world rank. */
   readonly staging: Readonly<Record<number, Handle>>
 }
 
-/** A process on another host may have to parse the whole file. Its peers allow for this speed, in bytes of rows per ms. */
+/** A process on another host may have to parse the whole file. The other processes allow for this speed, in bytes per ms. */
 const slowestLoading = 5000
 
 /**
@@ -156,7 +156,7 @@ export function attachRows({ disk, ...held }: HeldRows, segment: Segment, rank: 
   return { ...all, window: new RowWindow(viewed({ ...held, ...disk.windows[rank], rows: disk.windowRows }), disk.files, all.weight) }
 }
 
-/** Where a rank finds its block among the rows of its process. */
+/** Converts a rank's block to positions among the rows of its process. */
 export function placedRange({ start, end, weight }: RowBlock, { firstRow = 0 }: PlacedRows): RowBlock {
   return { start: start - firstRow, end: end - firstRow, weight }
 }
@@ -198,12 +198,12 @@ interface Copy {
   readonly range: RowRange
   /** Number of the tensor's first row. */
   readonly first: number
-  /** Where the first row of the range goes. */
+  /** The position of the first row in the destination. */
   readonly place: number
   readonly pause: () => Promise<void>
 }
 
-/** Longest time without a look at signals and messages, in ms. */
+/** The maximum time between two checks for signals and messages, in ms. */
 const busyMs = 50
 
 function pauses({ closed }: ProcessInfo): Copy['pause'] {
@@ -241,7 +241,7 @@ function keepColumns(block: NumericArray, width: number, { start, end }: RowRang
   return block.subarray(0, kept)
 }
 
-/** Puts the entries of a range behind the `before` earlier ones. Returns how many there are then. */
+/** Appends the entries of a range after the `before` earlier ones, and returns the new total. */
 async function fillSparse(
   features: Dataset['features'],
   into: SparseRows | Readonly<Record<keyof SparseRows, ScratchFile>>,
@@ -250,7 +250,7 @@ async function fillSparse(
 ): Promise<number> {
   let [row, filled] = [place, before]
   for (const { starts, columns, values } of sparseBlocks(features, numbersIn(plan, range), first)) {
-    // A file may have more entries than int32 counts.
+    // A file may have more entries than an int32 can count.
     put(
       into.starts,
       new Float64Array(starts).map((at) => filled + at),

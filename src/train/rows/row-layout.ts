@@ -1,5 +1,5 @@
 /**
- * Where the rows of a job lie in the data segment of a process. The driver uses the same layout to predict the memory of a run.
+ * The layout of a job's rows in the data segment of a process. The driver uses the same layout to predict the memory of a run.
  * @packageDocumentation
  */
 import { countOf, type RowRange } from '../../data/row-numbers.ts'
@@ -10,7 +10,7 @@ import { type Allocate, countBytes } from '../../memory/allocate.ts'
 import type { JobRows } from '../job/job.ts'
 import { rowBytesOf, type RowPlan } from './row-plan.ts'
 
-/** Rows to place, and the ranks whose blocks of them this process needs (absent: all). */
+/** Rows to load, and the ranks whose blocks this process needs (default: all). */
 export interface NeededRows extends JobRows {
   readonly ranks?: readonly number[]
   /** The columns to keep (default: all). */
@@ -19,7 +19,7 @@ export interface NeededRows extends JobRows {
 
 /** Everything that one process of a job needs memory for. */
 export interface ProcessNeeds<Sets extends object = object> {
-  /** For the error if it does not fit: `mlp`. */
+  /** A name for the error if the memory is too small, such as `mlp`. */
   readonly what: string
   readonly sets: { readonly [Name in keyof Sets]: NeededRows }
   /** Bytes in the data segment, for each rank of the process in order. */
@@ -27,7 +27,7 @@ export interface ProcessNeeds<Sets extends object = object> {
   /** Bytes in the model segment, as in `Prepared`. */
   readonly sharedBytes: number
   readonly bytesPerRank: number
-  /** Whether the learner expects each row at the place of its number, so that `firstRow` should be 0. */
+  /** Whether the learner expects each row at the position of its number, so that `firstRow` should be 0. */
   readonly keepsNumbers?: boolean
 }
 
@@ -36,7 +36,7 @@ export interface PlacedSet extends Required<NeededRows> {
   readonly name: string
   /** The rows that the process loads; neighbouring blocks are joined. */
   readonly ranges: readonly RowRange[]
-  /** The rows for which it has places. Places that it never fills use no memory. */
+  /** The rows for which it reserves space. Space that it never fills uses no memory. */
   readonly span: RowRange
 }
 
@@ -53,7 +53,7 @@ export interface ProcessLayout {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 
-/** Decides which rows a process has places for, and counts its bytes. */
+/** Decides for which rows a process reserves space, and counts its bytes. */
 export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPerRank, keepsNumbers }: ProcessNeeds): ProcessLayout {
   const numRanks = stagingBytes.length
   const own = Object.entries<NeededRows>(needed as Record<string, NeededRows>).map(
@@ -74,7 +74,7 @@ export function layOutProcess({ sets: needed, stagingBytes, sharedBytes, bytesPe
   }
 }
 
-/** Dense rows take a place each, sparse rows their entries, and rows on the disk a window for each rank of the process. */
+/** Allocates space for dense rows, for the entries of sparse rows, or for one window per rank if the rows stay on the disk. */
 export function layOutRows({ rows: plan, ranks, columns, span }: PlacedSet, numRanks: number, allocate: Allocate) {
   const { targetWidth, featureDtype, targetDtype = 'int32', weight, windowRows } = plan
   const rows = countOf(span)
@@ -94,7 +94,7 @@ export function layOutRows({ rows: plan, ranks, columns, span }: PlacedSet, numR
   return { ...arrays(0, 0, rows), windows }
 }
 
-/** Blocks of these ranks; neighbours are read as one. */
+/** The blocks of these ranks. Adjacent blocks are joined. */
 function rangesOf({ blocks }: RowPlan, ranks: readonly number[]): RowRange[] {
   const ranges: { start: number; end: number }[] = []
   for (const rank of [...ranks].sort((a, b) => a - b)) {

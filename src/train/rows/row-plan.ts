@@ -1,9 +1,9 @@
 /**
- * Which rows of a data set belong to which rank. The driver plans, since it has labels and weights of all rows; what a rank reads or makes by
- * the plan is its own affair (`rank-rows.ts`).
+ * Assigns the rows of a dataset to the ranks. The driver does this, because it has the targets and weights of all rows. Each process then
+ * loads its rows (`rank-rows.ts`).
  *
- *     rows of the data set   0 1 2 3 4 5 6          as they stand: one block for each rank
- *     order                  1 4 6 │ 0 3 │ 2 5      dealt by a partition: blocks of the rows in this order
+ *     rows of the dataset    0 1 2 3 4 5 6          without a partition, each rank gets a block of consecutive rows
+ *     order                  1 4 6 │ 0 3 │ 2 5      with a partition, the blocks refer to this order
  *     blocks                 [0, 3) [3, 5) [5, 7)
  * @packageDocumentation
  */
@@ -21,7 +21,7 @@ import { blockRange } from '../../fabric/communicator.ts'
 import { bytesPerElement } from '../../memory/dtype.ts'
 import type { PartitionSpec } from '../job/job.ts'
 
-/** Which rows a system needs on a rank: its own block, all of them, or no data set at all. */
+/** The rows that a system needs on each worker: its own block, all rows, or no dataset. */
 export type RowsNeeded = 'own' | 'all' | 'none'
 
 /** Roles may also ask for all rows on rank 0 (`single`), a block of the `columns` of all rows, or a `stream` that they read in pieces. */
@@ -33,12 +33,12 @@ export type RoleRows = RowsNeeded | 'single' | 'columns' | 'stream'
  */
 export type TakesPasses = 'ordered' | 'sparse' | 'shuffled' | 'once'
 
-/** Rows of one rank, and what they weigh together (without weights: their number). */
+/** The rows of one rank, and their total weight. Without weights, this is their number. */
 export interface RowBlock extends RowRange {
   readonly weight: number
 }
 
-/** The rows of a data set, described and dealt out. Plain data. */
+/** A description of a dataset and the assignment of its rows, as plain data. */
 export interface RowPlan extends KnownRows {
   readonly name: string
   readonly rows: number
@@ -48,19 +48,19 @@ export interface RowPlan extends KnownRows {
   readonly normalize: Dataset['normalize']
   /** By rank. */
   readonly blocks: readonly RowBlock[]
-  /** Row numbers in the order that blocks are cut from; absent: as they stand. */
+  /** The row numbers in the order to which `blocks` refers (default: the order of the dataset). */
   readonly order?: Int32Array
-  /** What each row counts, in that order; absent: 1. */
+  /** The weight of each row, in that order (default: 1). */
   readonly weight?: Float64Array
-  /** Positions of each row that a loss counts, in that order; a number where all rows have as many (absent: 1). */
+  /** The positions per row that count in the loss, in that order; a single number if it is the same for all rows (default: 1). */
   readonly units?: number | Int32Array
-  /** When training visits which row (absent: by chance). */
+  /** The order in which training visits the rows (default: random). */
   readonly visits?: RowOrder
-  /** Values of every block that are not 0, where ranks take the rows without the others. */
+  /** The number of nonzero values in each block, if the ranks take sparse rows. */
   readonly entries?: readonly number[]
-  /** The most of them in one row. */
+  /** The largest number of nonzero values in one row. */
   readonly longestRow?: number
-  /** Of every block, where processes read the rows for themselves. */
+  /** The checksum of each block, if the processes read the rows themselves. */
   readonly checksums?: readonly number[]
   /** Whether the dataset is sparse, so that its checksums leave out zeros. */
   readonly isSparse?: boolean
@@ -71,23 +71,23 @@ export interface RowPlan extends KnownRows {
   readonly generator?: DatasetSource
 }
 
-/** How {@link planRows} deals rows out. */
+/** The options of {@link planRows}. */
 export interface RowPlanOptions {
   readonly workers: number
   readonly partition?: PartitionSpec | undefined
-  /** By row of the data set. */
+  /** By row of the dataset. */
   readonly sampleWeight?: ArrayLike<number> | undefined
-  /** Positions of a row that a loss looks at (default 1). */
+  /** The number of positions per row in the loss (default: 1). */
   readonly positions?: number
   readonly seed: number
-  /** Whether ranks read the rows again and compare (default false). */
+  /** Whether the ranks read the rows again and verify them (default: false). */
   readonly isReadAgain?: boolean
-  /** Whether ranks can take sparse rows as they are (default false). */
+  /** Whether the ranks can take sparse rows (default: false). */
   readonly takesSparse?: boolean
   readonly needs?: RoleRows | undefined
 }
 
-/** @throws {ConfigError} when the rows cannot be dealt out so. */
+/** @throws {ConfigError} if the rows cannot be partitioned as requested */
 export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const { workers, partition: spec, sampleWeight, positions = 1, seed, isReadAgain, needs } = options
   const { name, rows, features, target, classes, categories, dates, normalize, source } = data
@@ -155,34 +155,34 @@ export function noRows(workers: number): RowPlan {
   return { name: 'no rows', rows: 0, width: 0, featureDtype: 'float32', targetWidth: 0, normalize: { scale: 1, shift: 0 }, blocks }
 }
 
-/** Bytes of one row where it is placed; of sparse ones on average. */
+/** The bytes of one row in memory; for sparse rows, the average. */
 export function rowBytesOf({ rows, width, featureDtype, entries, targetWidth, targetDtype = 'int32', weight }: RowPlan): number {
   const size = bytesPerElement(featureDtype)
   const features = entries ? 4 + (entries.reduce((a, b) => a + b, 0) * (4 + size)) / rows : width * size
   return features + targetWidth * bytesPerElement(targetDtype) + (weight ? bytesPerElement('float64') : 0)
 }
 
-/** Numbers in the data set of rows `[start, end)` of a plan's order. */
+/** Returns the dataset's numbers of the rows `[start, end)` in a plan's order. */
 export function numbersIn({ order }: { readonly order?: Int32Array | undefined }, { start, end }: RowRange): RowNumbers {
   return order ? order.subarray(start, end) : { start, end }
 }
 
-/** Numbers in the data set of the rows of every rank. */
+/** Returns the dataset's numbers of the rows of every rank. */
 export function numbersByRank(plan: RowPlan): RowNumbers[] {
   return plan.blocks.map((block) => numbersIn(plan, block))
 }
 
-/** By number in the data set: the place of each row in a plan's order. Undefined where they are the same. */
+/** Returns the position of each row in a plan's order, or undefined if it is the order of the dataset. */
 export function placesOf(plan: RowPlan): Int32Array | undefined {
   return plan.order && inRowOrder(upTo(plan.rows), plan)
 }
 
-/** Most rows that a rank has of its own. */
+/** The largest number of rows that one rank owns. */
 export function largestBlock({ blocks }: Pick<RowPlan, 'blocks'>): number {
   return Math.max(...blocks.map(({ start, end }) => end - start))
 }
 
-/** One value a row, as ranks have them, back in the order of the data set. */
+/** Sorts one value per row from a plan's order back into the order of the dataset. */
 export function inRowOrder(values: Int32Array, { order }: Pick<RowPlan, 'order'>): Int32Array {
   if (!order || values.length !== order.length) return values
   const sorted = new Int32Array(values.length)
@@ -190,7 +190,7 @@ export function inRowOrder(values: Int32Array, { order }: Pick<RowPlan, 'order'>
   return sorted
 }
 
-/** Targets of each row that are not −1. */
+/** Counts the targets of each row that are not −1. */
 function countedPositions({ target, rows }: Dataset, positions: number, order: Int32Array | undefined): number | Int32Array {
   const values = target?.values
   if (!(values instanceof Int32Array && values.includes(-1))) return positions

@@ -23,9 +23,9 @@ export interface RowFiles {
   readonly rows: number
 }
 
-/** Consecutive rows in memory: `[start, end)` are places in {@link visibleRows}. */
+/** Consecutive rows in memory: `[start, end)` are positions in {@link visibleRows}. */
 export interface RowPart extends RowRange {
-  /** Add it to a place to get the number of the row, counted as in `range`. */
+  /** Add it to a position to get the number of the row, counted as in `range`. */
   readonly offset: number
 }
 
@@ -42,7 +42,7 @@ export class RowWindow {
   #start = 0
   #end = 0
 
-  /** @param weight - Of all rows in the files */
+  /** @param weight - The weights of all rows in the files */
   constructor(data: PlacedRows, files: RowFiles, weight?: Float64Array) {
     this.data = data
     this.#files = files
@@ -50,7 +50,7 @@ export class RowWindow {
     this.#starts = new Float64Array(data.sparse ? data.rows + 1 : 0)
   }
 
-  /** Moves the window to `[start, limit)`, unless it has rows `[start, end)`. Returns the place of row `start`. */
+  /** Moves the window to `[start, limit)`, unless it has rows `[start, end)`. Returns the position of row `start`. */
   show(start: number, end: number, limit: number): number {
     if (start < this.#start || end > this.#end) {
       const last = Math.max(end, Math.min(limit, start + this.data.rows, this.#files.rows))
@@ -61,7 +61,7 @@ export class RowWindow {
     return start - this.#start
   }
 
-  /** Reads rows `[start, end)` to a place in the window, which must be 0 for sparse rows. */
+  /** Reads rows `[start, end)` to a position in the window, which must be 0 for sparse rows. */
   read(start: number, end: number, place: number): void {
     const { features, targets, weight, width, targetWidth, rows } = this.data
     const last = place + end - start

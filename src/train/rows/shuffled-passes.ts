@@ -34,7 +34,7 @@ export class ShuffledPasses {
   #epoch = -1
   #first = -1
 
-  /** @param batchSize - No batch of this size lies in two windows */
+  /** @param batchSize - No batch of this size spans two windows */
   constructor(window: RowWindow, { start, end }: RowRange, seed: number, batchSize = 1) {
     this.#windowRows = Math.floor(window.data.rows / batchSize) * batchSize
     const batched = Math.ceil((end - start) / batchSize) * batchSize
