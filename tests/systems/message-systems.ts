@@ -121,6 +121,7 @@ export const masked = defineRoleSystem({
   ...common,
   id: 'masked',
   mayLose: true,
+  faultOutcome: 'majority',
   options: { leave: option.integer({ default: 0, doc: 'clients that drop out of the first sum' }) },
   roleOf: (rank) => (rank === 0 ? 'server' : 'client'),
   roles: {

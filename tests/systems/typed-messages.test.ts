@@ -1,11 +1,13 @@
 /** Typed messages, tables of records, and the parts that are built on them. */
-import { mkdtempSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { fit as learn } from '../../dist/index.js'
 import { defineMessages, defineRecord, joinSecret, rl, type Site, splitSecret } from '../../dist/systems/index.js'
-import { hasMpi } from '../contracts/built.ts'
+import { dist, hasMpi } from '../contracts/built.ts'
 import { leaves, masked, secret, tabled, typed, resultOf, wordCount } from './message-systems.ts'
 import { slowExcept } from '../slow.ts'
 
@@ -61,6 +63,15 @@ describe('masked sums', () => {
     const sums = resultOf(run) as { sum: number[]; clients: number[] }[]
     for (const { sum, clients } of sums) expect(sum).toEqual(clients.includes(2) ? [1110, -3, 0, 0] : [1010, -2, 0, 0])
     expect(sums[1]?.clients).toEqual([1, 3])
+  })
+
+  it("are described by faultOutcome: 'majority' in tutti systems", () => {
+    const file = join(mkdtempSync(join(tmpdir(), 'tutti-majority-')), 'system.mjs')
+    const parts = pathToFileURL(join(dist, 'systems/index.js')).href
+    const description = "{ id: 'a', faultOutcome: 'majority', module: import.meta.url, metric: { name: 'a' }, roles: { *site() {} } }"
+    writeFileSync(file, `import { defineRoleSystem } from '${parts}'\nexport default defineRoleSystem(${description})`)
+    const printed = execFileSync(process.execPath, [join(dist, 'cli/main.js'), 'systems', file], { encoding: 'utf8' })
+    expect(printed).toContain('continue while a majority is left')
   })
 
   it('fail without a majority of the clients', async () => {

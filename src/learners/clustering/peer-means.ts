@@ -121,10 +121,6 @@ export class PeerMeans {
   }
 }
 
-/** `toBytes` and `toNumbers` convert numbers to a byte message and back. */
-export const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array => new Uint8Array(buffer, byteOffset, byteLength)
-export const toNumbers = (bytes: Uint8Array): F64 => new Float64Array(bytes.slice().buffer)
-
 /** into += other */
 export function add(into: Float64Array, other: Float64Array): void {
   for (let i = 0; i < into.length; i++) into[i] = into[i] + other[i]
