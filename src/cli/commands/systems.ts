@@ -4,22 +4,22 @@ import { kebabCase } from '../terminal/parse.ts'
 import { formatFacts, formatTable, wrapText } from '../terminal/table.ts'
 import { systemNamed } from '../options/user-system.ts'
 
-/** `tutti systems [id]`: the table of systems, or everything about one. */
+/** `tutti systems [id]` lists the systems, or describes one. */
 export const addSystems: AddCommand = (program, { output }) => {
   program
     .command('systems')
-    .summary('what ways of spreading the work there are')
+    .summary('list systems, or describe one')
     .description(
-      'Lists the systems: published ways of spreading learning over workers. With an id, shows source, options, costs and tuning.',
+      'Lists the systems: published methods of training with several workers. With an id, shows its paper, options, costs and tuning advice.',
     )
-    .argument('[id]', 'a system, such as bsp, or a file of yours')
+    .argument('[id]', 'a system, such as bsp, or your own file')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  tutti systems\n  tutti systems ssp\n  tutti systems ./my-system.ts')
     .action(async (id: string | undefined) => {
       if (id === undefined) {
         const { systems } = await import('../../systems/index.ts')
         const all = Object.values(systems)
-        output.result(all.map(withoutCode), () => `${formatSystems(all)}\n\ntutti systems ID tells more about one.`)
+        output.result(all.map(withoutCode), () => `${formatSystems(all)}\n\ntutti systems ID describes one.`)
         return
       }
       const system = await systemNamed(id)
@@ -27,7 +27,7 @@ export const addSystems: AddCommand = (program, { output }) => {
     })
 }
 
-/** Metadata and options; what runs is not printed, nor where it is. */
+/** The metadata and options of a system, without its code and its file. */
 function withoutCode(system: AnySystem): Record<string, unknown> {
   const hidden = ['learner', 'code', 'module', 'assumed']
   return Object.fromEntries(Object.entries(system).filter(([key, value]) => typeof value !== 'function' && !hidden.includes(key)))
@@ -54,13 +54,13 @@ function formatSystem(system: AnySystem): string {
     ['rung', 'equality', `${system.rung} to one worker`],
     ['maxStaleness', 'staleness', system.maxStaleness],
     ['evaluates', 'scored', system.evaluates],
-    ['bytesPerStep', 'bytes a step', system.bytesPerStep],
-    ['faultOutcome', 'a lost rank', faultOutcomes[system.faultOutcome]],
+    ['bytesPerStep', 'bytes per step', system.bytesPerStep],
+    ['faultOutcome', 'a lost worker', faultOutcomes[system.faultOutcome]],
     ['tuning', 'tuning', system.tuning],
     ...system.claims.map((claim) => ['claims', 'claim', `${claim.text} (${claim.source})`] as const),
     ...system.deviations.map((text) => ['deviations', 'deviation', text] as const),
   ]
-  // Systems of users need not say everything of themselves.
+  // Custom systems may omit some metadata. Defaults that were only assumed are not shown.
   const stated = facts.filter(
     ([field]) => !(system.assumed as readonly string[]).includes(field) || field === 'fabrics' || field === 'workloads',
   )
@@ -70,7 +70,7 @@ function formatSystem(system: AnySystem): string {
   return `${head}\n\n${formatFacts(stated.map(([, title, text]) => [title, text]))}\n\nOptions, as --set NAME=VALUE:\n${optionTable}`
 }
 
-/** Where a system is at home; one for networks takes all of them. */
+/** The workloads of a system. A system for networks can train others, too. */
 function workloadsOf({ kind, networks = 'every network', workloads }: AnySystem): string {
   return kind === 'deep' ? `${networks}, such as ${workloads.join(', ')}` : workloads.join(', ')
 }
@@ -89,7 +89,7 @@ const optionColumns = [
   { title: 'what it does', value: ([, spec]: readonly [string, OptionSpec]) => spec.doc },
 ]
 
-/** What an option takes, in words. */
+/** Describes the values that an option accepts. */
 function describeValues(spec: OptionSpec): string {
   if (spec.type === 'boolean') return 'true | false'
   if (spec.type === 'choice') return spec.choices.join(' | ')
