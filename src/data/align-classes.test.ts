@@ -6,7 +6,7 @@ const rowsOf = (target: readonly string[] | Int32Array) =>
   fromArrays({ features: new Float32Array(target.length), shape: [target.length, 1], target })
 const learned = rowsOf(['cat', 'dog', 'fox'])
 
-test('classes go by name', () => {
+test('alignClasses matches classes by name', () => {
   expect([...(alignClasses(rowsOf(['fox', 'dog']), learned).target?.values ?? [])]).toEqual([2, 1])
   const truths = [
     ['True', 'False'],

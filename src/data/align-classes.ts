@@ -5,9 +5,9 @@ import { changeDataset } from './make-dataset.ts'
 import { findSpelling } from './spellings.ts'
 
 /**
- * Rows with the class numbers of other rows, by name: a set that lacks a class, or has them in another order, numbers them otherwise. Classes that have no
- * names but their numbers stay as they are.
- * @throws {DataError} DATA naming a class that the others do not have
+ * Renumbers the classes of `rows` by name, so that they match those of another dataset. The numbers differ if a dataset lacks a class or
+ * lists the classes in another order. Classes whose names are only their numbers are not changed.
+ * @throws {DataError} if `rows` has a class that the other dataset lacks
  */
 export function alignClasses(rows: Dataset, { name, classes }: Pick<Dataset, 'name' | 'classes'>): Dataset {
   const { target, classes: own } = rows
@@ -17,7 +17,9 @@ export function alignClasses(rows: Dataset, { name, classes }: Pick<Dataset, 'na
   const unknown = own[numbers.indexOf(-1)]
   if (unknown !== undefined) {
     const expected = `the classes of ${name}, ${classes.join(', ')}`
-    throw new DataError(faultText(`data: ${rows.name} has a class that is not learned`, expected, unknown, 'leave its rows out'))
+    throw new DataError(
+      faultText(`data: ${rows.name} has a class that is not in the training rows`, expected, unknown, 'remove the rows of that class'),
+    )
   }
   const values = target.values.map((number) => (number < 0 ? number : numbers[number]))
   return changeDataset(rows, { target: { ...target, values } as typeof target, classes, source: undefined })

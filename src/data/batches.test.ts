@@ -8,7 +8,7 @@ import { partition } from './partition.ts'
 const real = ({ rows, count }: Batch): number[] => [...rows.subarray(0, count)]
 
 describe('Batches, shared order', () => {
-  it('the ranks together take the global batches of the epoch order', () => {
+  it('the batches of all workers form the global batches of the epoch', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
@@ -42,7 +42,7 @@ describe('Batches, shared order', () => {
     )
   })
 
-  it('goes on from a saved cursor', () => {
+  it('restore continues from a saved cursor', () => {
     const options = { rows: 50, globalBatchSize: 8, worldSize: 2, rank: 1, seed: 9 }
     const whole = new Batches(options)
     for (let i = 0; i < 8; i++) whole.next()
@@ -58,14 +58,14 @@ describe('Batches, shared order', () => {
     expect(() => resumed.restore({ epoch: 0, batch: 6 })).toThrow(/the cursor does not fit — expected a batch below 6/)
   })
 
-  it('writes row numbers where it is told', () => {
+  it('next writes the row numbers into the given array', () => {
     const into = new Int32Array(4)
     const batch = new Batches({ rows: 10, globalBatchSize: 4 }).next(into)
     expect(batch.rows).toBe(into)
     expect([...into]).toEqual([...epochOrder(1, 0, 10).subarray(0, 4)])
   })
 
-  it('refuses what cannot be cut', () => {
+  it('rejects batch sizes that do not fit the rows or the workers', () => {
     expect(() => new Batches({ rows: 10, globalBatchSize: 11 })).toThrow(
       /an epoch has no batch — expected at least globalBatchSize 11 rows, got 10/,
     )
@@ -75,11 +75,11 @@ describe('Batches, shared order', () => {
   })
 })
 
-describe('Batches, own rows', () => {
+describe('Batches, partitioned rows', () => {
   const target = { dtype: 'int32', shape: [41], values: Int32Array.from({ length: 41 }, (_, row) => row % 5) } as const
   const data = { name: 'x', rows: 41, target, classes: ['0', '1', '2', '3', '4'] }
 
-  it('every rank stays within its rows and all take the same number of steps', () => {
+  it('each worker uses only its own rows, and all take the same number of steps', () => {
     const { rows } = partition(data, 3, { kind: 'dirichlet', alpha: 0.5, minRows: 3, seed: 2 })
     for (const lastBatch of ['drop', 'pad'] as const) {
       const ranks = rows.map((_, rank) => new Batches({ rows, globalBatchSize: 7, worldSize: 3, rank, lastBatch }))
@@ -99,8 +99,8 @@ describe('Batches, own rows', () => {
   })
 })
 
-describe('Batches, an order of the data', () => {
-  it('sequential rows come as they stand, in every epoch, each stream always to the same rank', () => {
+describe('Batches, datasets with their own order', () => {
+  it('sequential rows keep their order in every epoch, and each stream stays on one worker', () => {
     const order = { kind: 'sequential', streams: 4 } as const
     const ranks = [0, 1].map((rank) => new Batches({ rows: 14, globalBatchSize: 4, worldSize: 2, rank, order }))
     for (let batch = 0; batch < 6; batch++) {
@@ -117,7 +117,7 @@ describe('Batches, an order of the data', () => {
     )
   })
 
-  it('bucketed rows: every row once, batches of like length, in an order that is not sorted', () => {
+  it('bucketed order visits each row once, in shuffled batches of similar length', () => {
     const units = Int32Array.from({ length: 103 }, (_, row) => 1 + ((row * 37) % 50))
     const batches = new Batches({ rows: 103, globalBatchSize: 4, order: { kind: 'bucketed', block: 50 }, units, lastBatch: 'pad' })
     for (const epoch of [0, 1]) {
@@ -132,14 +132,14 @@ describe('Batches, an order of the data', () => {
         firsts.push(lengths[0])
       }
       expect(seen.sort((a, b) => a - b)).toEqual(Array.from({ length: 103 }, (_, row) => row))
-      // Blocks of 48 rows over 50 lengths: neighbours differ by a few, where batches by chance would span some 30.
+      // A block has 48 rows with 50 possible lengths. Lengths in a bucketed batch differ by a few, and in a random batch by about 30.
       expect(spans.reduce((a, b) => a + b, 0) / spans.length).toBeLessThan(7)
       expect(firsts).not.toEqual([...firsts].sort((a, b) => a - b))
     }
     expect(real(batches.at(0, 0))).not.toEqual(real(batches.at(1, 0)))
   })
 
-  it('counts the targets of the global batch, whoever holds the rows', () => {
+  it('globalUnits counts the targets of the global batch, with shared and partitioned rows', () => {
     const units = Int32Array.from({ length: 23 }, (_, row) => row % 5)
     const dealt = [Int32Array.from({ length: 12 }, (_, i) => i), Int32Array.from({ length: 11 }, (_, i) => 12 + i)]
     for (const rows of [23, dealt]) {

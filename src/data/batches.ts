@@ -1,15 +1,15 @@
 /**
- * Which rows belong to which batch: arithmetic on (seed, epoch, batch) alone, the same on every rank.
+ * Assigns rows to batches. The result depends only on (seed, epoch, batch), so all workers compute the same assignment.
  *
- *   shared order   epoch order of all n rows, cut into global batches of B; rank r takes block r of each (`blockRange(B, p, r)`)
+ *   shared order   the epoch order of all n rows is cut into global batches of B; rank r takes `blockRange(B, p, r)` of each
  *
  *     order   │ 7 2 9 4 │ 0 5 1 8 │ 3 6 · · │        n = 10, B = 4, p = 2
  *     rank 0  │ 7 2     │ 0 5     │ 3 6     │
  *     rank 1  │     9 4 │     1 8 │     · · │        the last batch is dropped, or padded (·, weight 0)
  *
- *   own rows       every rank has rows of its own, in its own epoch order; a global batch is the union of the ranks' batches
+ *   own rows       each worker has its own rows and epoch order; a global batch is the union of the workers' batches
  *
- * The epoch order is drawn, unless the data set has one of its own (`RowOrder`).
+ * The epoch order is random, unless the dataset defines a `RowOrder`.
  * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
@@ -19,68 +19,68 @@ import { faultText } from './fault-text.ts'
 import { countOf, numberAt, type RowNumbers } from './row-numbers.ts'
 import { type VisitOptions, visitOrder } from './visit-order.ts'
 
-/** How batches are cut. */
+/** Options of {@link Batches}. */
 export interface BatchOptions {
-  /** Rows of the data set (shared order), or the rows of every rank (`Partition.rows`: each rank draws from its own). */
+  /** The number of rows for a shared order, or the row numbers of each worker (`Partition.rows`). */
   readonly rows: number | readonly RowNumbers[]
   readonly globalBatchSize: number
-  /** Default 1. */
+  /** Number of workers (default: 1). */
   readonly worldSize?: number
-  /** Default 0. */
+  /** Rank of this worker (default: 0). */
   readonly rank?: number
-  /** Default 1. */
+  /** Seed of the row order (default: 1). */
   readonly seed?: number
-  /** What becomes of an epoch's last, partial batch (default `drop`). */
+  /** Whether to drop or pad the last batch of an epoch if it is incomplete (default: `drop`). */
   readonly lastBatch?: 'drop' | 'pad'
-  /** In which order an epoch visits the rows (default: by chance). */
+  /** Order in which an epoch visits the rows (default: random). */
   readonly order?: RowOrder | undefined
-  /** Targets that count: of every row of the data set, or one number for all rows (default 1). */
+  /** Number of targets that count in the loss: one value per row, or one value for all rows (default: 1). */
   readonly units?: number | Int32Array
-  /** Batches of the same rows, seed and order for another part: what they know of an epoch's order need not be found again. */
+  /** Another worker's batches with the same rows, seed and order. Both then share the cached epoch orders. */
   readonly like?: Batches | undefined
 }
 
-/** Where an iteration stands: the next batch. Plain data for a checkpoint. */
+/** The position of the next batch, as plain data for a checkpoint. */
 export interface BatchCursor {
   readonly epoch: number
   readonly batch: number
 }
 
-/** This rank's part of one global batch. */
+/** One worker's part of a global batch. */
 export interface Batch extends BatchCursor {
-  /** Always `Batches.batchSize` row numbers; those from `count` on are padding and have weight 0. The next batch reuses the array. */
+  /** Exactly `Batches.batchSize` row numbers. Those from `count` on are padding with weight 0. The next batch reuses the array. */
   readonly rows: Int32Array
-  /** Real rows among them. */
+  /** Number of rows without padding. */
   readonly count: number
-  /** Real rows of the global batch, over all ranks. */
+  /** Number of rows in the global batch, without padding. */
   readonly globalCount: number
-  /** Targets that count in the real rows of the global batch, over all ranks: the divisor of the loss. */
+  /** Number of targets in the global batch that count in the loss. The loss is divided by it. */
   readonly globalUnits: number
 }
 
-/** Walks through the batches of one rank, epoch after epoch, from a cursor that can be saved and restored. */
+/** Iterates over the batches of one worker, epoch after epoch. Its cursor can be saved and restored. */
 export class Batches {
-  /** Rows of this rank in a full global batch. */
+  /** Number of rows that this worker takes from a full global batch. */
   readonly batchSize: number
   readonly batchesPerEpoch: number
   readonly #rank: number
   readonly #globalBatchSize: number
   readonly #visit: Omit<VisitOptions, 'batchSize'>
-  /** Rows of each rank; of a shared order how many there are. */
+  /** The row numbers of each worker, or the number of rows for a shared order. */
   readonly #dealt: number | readonly RowNumbers[]
-  /** Rows of each rank's own order; of the shared order in one element. */
+  /** The number of rows of each worker. A shared order has one element. */
   readonly #counts: readonly number[]
-  /** Of the epoch, by rank; the shared order in element 0. Only those that were asked for. */
+  /** The epoch order of each worker, computed on demand. A shared order is in element 0. */
   readonly #orders: { rows?: Int32Array; epoch: number }[]
-  /** Of this rank in a shared batch. */
+  /** Position of this worker's rows within a shared batch. */
   readonly #offset: number
   #epoch = 0
   #batch = 0
   readonly #rows: Int32Array
 
   /**
-   * @throws {ConfigError} when a batch is larger than the data, smaller than the number of ranks, an epoch would have no batch, or rows that
-   * continue each other are cut otherwise.
+   * @throws {ConfigError} if the global batch has more rows than the dataset or fewer than there are workers, if an epoch would have no
+   * batch, or if the batches do not match the streams of sequential rows
    */
   constructor(options: BatchOptions) {
     const { rows, globalBatchSize, worldSize = 1, rank = 0, seed = 1, lastBatch = 'drop', order, units = 1, like } = options
@@ -99,22 +99,22 @@ export class Batches {
     this.#rows = new Int32Array(this.batchSize)
     if (this.batchesPerEpoch > 0) return
     const isOwn = typeof rows !== 'number'
-    const expected = `at least globalBatchSize ${globalBatchSize} rows${isOwn ? ' over the ranks, each with its share' : ''}`
-    const got = `${Math.min(...this.#counts)}${isOwn ? ' on one rank' : ''}`
+    const expected = `at least globalBatchSize ${globalBatchSize} rows${isOwn ? ' in total, with enough on each worker' : ''}`
+    const got = `${Math.min(...this.#counts)}${isOwn ? ' on one worker' : ''}`
     throw new ConfigError(faultText('data: an epoch has no batch', expected, got, "choose a smaller globalBatchSize, or lastBatch: 'pad'"))
   }
 
-  /** Where the next call of {@link next} goes on. */
+  /** The position of the batch that {@link next} returns next. */
   get cursor(): BatchCursor {
     return { epoch: this.#epoch, batch: this.#batch }
   }
 
-  /** Goes on from a saved cursor. */
+  /** Continues from a saved cursor. */
   restore({ epoch, batch }: BatchCursor): void {
     if (!(Number.isInteger(epoch) && epoch >= 0 && Number.isInteger(batch) && batch >= 0 && batch < this.batchesPerEpoch)) {
       throw new ConfigError(
         faultText(
-          'data: the cursor does not fit',
+          'data: the cursor is out of range',
           `a batch below ${this.batchesPerEpoch}`,
           `epoch ${epoch}, batch ${batch}`,
           'resume with the same rows and globalBatchSize',
@@ -126,8 +126,8 @@ export class Batches {
   }
 
   /**
-   * The next batch; after the last of an epoch comes the first of the next.
-   * @param into - Where to put the row numbers, `batchSize` elements (default: an array that the next call overwrites).
+   * Returns the next batch. A new epoch starts after the last batch.
+   * @param into - Array of `batchSize` elements for the row numbers (default: an array that the next call overwrites).
    */
   next(into: Int32Array = this.#rows): Batch {
     const { epoch, batch } = this.cursor
@@ -140,7 +140,7 @@ export class Batches {
     return batchOfAll
   }
 
-  /** Any batch, without moving the cursor. Jumping between epochs sorts anew. */
+  /** Returns any batch without moving the cursor. Each change of the epoch recomputes the row order. */
   at(epoch: number, batch: number, into: Int32Array = this.#rows): Batch {
     const isShared = typeof this.#dealt === 'number'
     const order = this.#order(isShared ? 0 : this.#rank, epoch)
@@ -170,7 +170,7 @@ export class Batches {
     return kept.rows
   }
 
-  /** Rows of a batch that one order gives: of all ranks where it is shared. */
+  /** Number of rows that a batch takes from the order of `owner`. For a shared order, this is the global batch size. */
   #ownBatchSize(owner: number): number {
     return typeof this.#dealt === 'number' ? this.#globalBatchSize : blockSize(this.#globalBatchSize, this.#counts.length, owner)
   }
@@ -200,7 +200,7 @@ function blockSize(length: number, size: number, rank: number): number {
   return end - start
 }
 
-// With rows of their own, ranks take the same number of steps: what the poorest has (drop) or the richest needs (pad).
+// All workers take the same number of steps. The worker with the fewest rows sets it for `drop`, and the one with the most for `pad`.
 export function batchesPerEpoch(counts: readonly number[], globalBatchSize: number, lastBatch: 'drop' | 'pad'): number {
   const perRank = counts.map(
     (count, rank) => count / (counts.length === 1 ? globalBatchSize : blockSize(globalBatchSize, counts.length, rank)),
@@ -210,13 +210,13 @@ export function batchesPerEpoch(counts: readonly number[], globalBatchSize: numb
 
 function checkSizes({ rows }: BatchOptions, globalBatchSize: number, worldSize: number, rank: number): void {
   if (!(Number.isInteger(worldSize) && worldSize >= 1 && Number.isInteger(rank) && rank >= 0 && rank < worldSize)) {
-    throw new ConfigError(faultText('data: there is no such rank', `0 to ${worldSize - 1}`, rank, 'correct rank or worldSize'))
+    throw new ConfigError(faultText('data: rank is out of range', `0 to ${worldSize - 1}`, rank, 'correct rank or worldSize'))
   }
   if (!(Number.isInteger(globalBatchSize) && globalBatchSize >= worldSize)) {
     throw new ConfigError(
       faultText(
         'data: globalBatchSize is too small',
-        `at least one row for each of ${worldSize} ranks`,
+        `at least one row for each of ${worldSize} workers`,
         globalBatchSize,
         'raise globalBatchSize or use fewer workers',
       ),
@@ -224,7 +224,12 @@ function checkSizes({ rows }: BatchOptions, globalBatchSize: number, worldSize: 
   }
   if (typeof rows !== 'number' && rows.length !== worldSize) {
     throw new ConfigError(
-      faultText('data: the partition does not fit', `rows for ${worldSize} ranks`, rows.length, 'partition for the same number of workers'),
+      faultText(
+        'data: the partition has the wrong size',
+        `rows for ${worldSize} workers`,
+        rows.length,
+        'partition for the same number of workers',
+      ),
     )
   }
 }
@@ -235,15 +240,15 @@ function checkStreams({ rows, globalBatchSize, order }: BatchOptions): void {
   if (globalBatchSize !== streams) {
     throw new ConfigError(
       faultText(
-        'data: the rows are streams that continue',
+        'data: the batch size differs from the number of streams',
         `globalBatchSize ${streams}`,
         globalBatchSize,
-        'load them with the option streams',
+        'load the dataset with the option streams set to the batch size',
       ),
     )
   }
   if (typeof rows !== 'number') {
-    const expected = 'all ranks to share the rows in their order'
-    throw new ConfigError(faultText('data: the rows are streams that continue', expected, 'a partition', "choose partition 'shared'"))
+    const expected = 'one order that all workers share'
+    throw new ConfigError(faultText('data: streams cannot be partitioned', expected, 'a partition', "choose partition 'shared'"))
   }
 }

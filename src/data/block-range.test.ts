@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { blockRange } from './block-range.ts'
 
-it('blocks follow one another, cover everything, and the first ones are longer by one at most', () => {
+it('blocks are consecutive, cover all elements, and the first ones are at most one element longer', () => {
   fc.assert(
     fc.property(fc.nat(10_000), fc.integer({ min: 1, max: 70 }), (length, size) => {
       const blocks = Array.from({ length: size }, (_, rank) => blockRange(length, size, rank))

@@ -1,4 +1,4 @@
-/** Block `[start, end)` of `rank` when `length` elements are cut over `size` ranks; the first `length mod size` ranks hold one more. */
+/** The range `[start, end)` of `rank` if `size` workers split `length` elements. The first `length mod size` workers get one more. */
 export function blockRange(length: number, size: number, rank: number): { start: number; end: number } {
   const base = Math.floor(length / size)
   const extra = length % size

@@ -8,7 +8,7 @@ import { isSparse, joinSparse, sparseFeatures, sparseOf, widthOf } from './spars
 
 /** Options of {@link blocks}. */
 export interface BlocksOptions {
-  /** Rows of each block; the last one may have fewer (default: 10000). */
+  /** Number of rows in each block; the last one may have fewer (default: 10000). */
   readonly rows?: number
 }
 

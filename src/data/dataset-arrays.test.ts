@@ -4,7 +4,7 @@ import { fromArrays } from './from-arrays.ts'
 import { makeDataset } from './make-dataset.ts'
 import { take } from './take.ts'
 
-it('rows are plain data that survives a message, with views cut down to them', () => {
+it('datasetArrays returns plain data that can be serialised, and trims views to their own bytes', () => {
   const dataset = fromArrays({
     features: new Uint8Array(100).subarray(10, 16),
     rowShape: [1, 2],
@@ -21,7 +21,7 @@ it('rows are plain data that survives a message, with views cut down to them', (
   expect(moved.target).toEqual(dataset.target)
 })
 
-it('so do ids, their names, edges and order', () => {
+it('datasetArrays keeps ids, the vocabulary, edges and the row order', () => {
   const order = { kind: 'sequential', streams: 2 } as const
   const words = makeDataset({
     name: 'words',
@@ -35,6 +35,6 @@ it('so do ids, their names, edges and order', () => {
   const copy = datasetFromArrays(structuredClone(datasetArrays(words)))
   expect(copy).toMatchObject({ vocabulary: words.vocabulary, edges: words.edges, order, hash: words.hash })
   expect(take(copy, 2).order).toEqual(order)
-  // Picked rows do not continue each other.
+  // Selected rows no longer continue each other.
   expect(take(copy, [2, 0]).order).toBeUndefined()
 })

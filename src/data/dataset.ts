@@ -3,23 +3,22 @@ import type { Assumption } from './assumption.ts'
 import type { DateOrder } from './date-text.ts'
 import type { PartIndex } from './readers/parts.ts'
 
-/** Values with a shape; `shape[0]` counts rows. Row-major. */
+/** Values with a shape, in row-major order. `shape[0]` is the number of rows. */
 export interface Tensor<D extends DType = DType> {
   readonly dtype: D
   readonly shape: readonly number[]
   readonly values: ArrayOf[D]
 }
 
-/** Element kinds that features may have. A model whose input is int32 takes them as ids, never normalised; others learn from all as numbers. */
+/** The dtypes of features. A model with int32 input reads them as ids and never normalises them. Other models read them as numbers. */
 export type FeatureDType = 'float32' | 'uint8' | 'float64' | 'int32'
 
-/** Element kinds that targets may have. */
+/** The dtypes of targets. */
 export type TargetDType = 'int32' | 'float32' | 'float64'
 
 /**
- * How another process gets the same rows without a copy over the wire: a registry id with options, a generator, or files, and
- * what was made of one of these by a pure operation of this folder. Plain data. Absent for arrays that only this process has:
- * those travel by value.
+ * Plain data from which another process can load the same rows, so that they need not be sent. It describes a registry entry, a generator
+ * or files, or a deterministic operation on one of these. Arrays that exist only in this process have no source and are sent.
  */
 export type DatasetSource =
   | { readonly kind: 'registry'; readonly id: string; readonly options: Readonly<Record<string, unknown>> }
@@ -39,64 +38,64 @@ export type DatasetSource =
     }
 
 /**
- * In which order rows are visited, where it is not by chance.
+ * The order in which an epoch visits the rows, if it is not random.
  *
- * - `sequential`: as they stand, in every epoch: the rows continue each other. With `streams` B, row b·B + q continues row (b − 1)·B + q, so
- *   that whoever trains in batches of B rows can carry state from batch to batch.
- * - `bucketed`: by chance, then every `block` rows by the number of their targets that count, cut into batches, and the batches by chance:
- *   the rows of a batch are about equally long.
+ * - `sequential`: the stored order in every epoch, because the rows continue each other. With B `streams`, row b·B + q continues
+ *   row (b − 1)·B + q, so a model that trains on batches of B rows can carry its state from batch to batch.
+ * - `bucketed`: the rows are shuffled, and each `block` rows are sorted by their number of counted targets. They are then cut into
+ *   batches, which are shuffled again. The rows of a batch therefore have similar lengths.
  */
 export type RowOrder = { readonly kind: 'sequential'; readonly streams?: number } | { readonly kind: 'bucketed'; readonly block: number }
 
-/** Rows, held once, in their own element kind (uint8 images stay uint8). */
+/** Rows with their targets and optional test rows. Values are stored once, in their own dtype: uint8 images stay uint8. */
 export interface Dataset {
   readonly name: string
   readonly rows: number
-  /** `[rows, ...]` */
+  /** The features, with shape `[rows, ...]`. */
   readonly features: Tensor<FeatureDType>
-  /** `[rows]` or `[rows, k]`: int32 class numbers (of `k` positions: −1 does not count), float32 or float64 values. */
+  /** `[rows]` or `[rows, k]`: int32 class numbers, or float32 or float64 values. With `k` positions, the class −1 is ignored. */
   readonly target?: Tensor<TargetDType>
-  /** What the target's column is called in the file. */
+  /** Name of the target column in the file. */
   readonly targetName?: string
-  /** Class number → name. Its presence says that the task is classification. */
+  /** The name of each class number. If it is present, the task is classification. */
   readonly classes?: readonly string[]
   readonly featureNames?: readonly string[]
-  /** Of a table without names: the number of each feature column in the file, from 0. The target is none of them, and may stand anywhere. */
+  /** For a table without a header: the position of each feature column in the file, from 0. The target can be at any other position. */
   readonly columnNumbers?: readonly number[]
-  /** Of int32 features: id → name, such as the words of a text. */
+  /** For int32 features: the name of each id, such as the words of a text. */
   readonly vocabulary?: readonly string[]
-  /** Of int32 features: what is known of each id, `[ids, width]`. */
+  /** For int32 features: the feature vector of each id, with shape `[ids, width]`. */
   readonly table?: Tensor<'float32'>
-  /** Where a row is a whole graph: `[edges, 2]`, the pairs of nodes that are joined, each once. */
+  /** If a row is a whole graph: each pair of connected nodes once, with shape `[edges, 2]`. */
   readonly edges?: Tensor<'int32'>
-  /** Default: every epoch by chance. */
+  /** The order in which an epoch visits the rows (default: random in every epoch). */
   readonly order?: RowOrder
-  /** By feature column: code → name of a categorical column, `null` for a numeric one. Absent when all are numeric. */
+  /** For each feature column: the name of each category code, or `null` for a numeric column. Absent if all columns are numeric. */
   readonly categories?: readonly (readonly string[] | null)[]
-  /** By feature column of dates, which are numbers here, days since 1970-01-01: what stood first in their text; `null` for other columns. */
+  /** For each feature column: the format of its dates, or `null` for other columns. Dates are stored as days since 1970-01-01. */
   readonly dates?: readonly (DateOrder | null)[]
-  /** By feature column, whether the reader was told that its numbers have something around them, such as `$1,200`. */
+  /** For each feature column: whether the caller declared it as numbers with extra characters, such as `$1,200`. */
   readonly amounts?: readonly boolean[]
-  /** What stood for a missing value, where the reader was told. */
+  /** The texts that mark a missing value, if the caller gave them to the reader. */
   readonly missingTexts?: readonly string[]
-  /** What stands before a fraction in the file, if it is a comma. */
+  /** The decimal separator of the file, if it is a comma. */
   readonly decimal?: ','
-  /** Feature elements that are NaN because the file had no value there (default 0). */
+  /** Number of feature values that are NaN because they are missing in the file (default: 0). */
   readonly missingValues?: number
-  /** What the reader assumed where the file can be meant in more than one way. */
+  /** The assumptions that the reader made because the file is ambiguous. */
   readonly assumed?: readonly Assumption[]
-  /** What turns a stored element into the model's input: value·scale + shift (default 1, 0; images: 1/255, 0). */
+  /** Converts a stored value to the input of a model: value·scale + shift (default: 1 and 0; for images 1/255 and 0). */
   readonly normalize: { readonly scale: number; readonly shift: number }
-  /** Of rows that `standardise` has scaled: mean and deviation of each raw column, so that a model that learns from them can take raw rows. */
+  /** Set by `standardise`: the mean and standard deviation of each raw column, so that the trained model can accept raw rows. */
   readonly scaled?: { readonly mean: readonly number[]; readonly std: readonly number[] }
   readonly source?: DatasetSource
-  /** SHA-256 (hex) of features, target, shapes and normalisation: ranks compare it before the first step. Computed when first read. */
+  /** SHA-256 (hex) of the features, target, shapes and normalisation, computed on first use. Workers compare it before the first step. */
   readonly hash: string
-  /** Evaluation rows, where the data set comes with them. */
+  /** The test rows, if the dataset has any. */
   readonly test?: Dataset
 }
 
-/** Whether this is a data set, from wherever it comes. */
+/** Whether a value has the fields of a dataset. */
 export function isDataset(value: unknown): value is Dataset {
   return typeof value === 'object' && value !== null && 'features' in value && 'rows' in value && 'normalize' in value
 }

@@ -36,7 +36,7 @@ test.each([
   ['3 maggio 2024', '2024-05-03'],
   ['1 de março de 2024', '2024-03-01'],
   ['5 augustus 2024', '2024-08-05'],
-])('%s is %s', (text, iso) => {
+])('daysOf reads %s as %s', (text, iso) => {
   expect(daysOf(text, 'year')).toBe(at(iso))
 })
 
@@ -49,7 +49,7 @@ test.each([
   ['2024-01-31', 'day', '2024-01-31'],
   ['31/01/24', 'day', '2024-01-31'],
   ['1/31/69', 'month', '1969-01-31'],
-] as const)('%s with the %s first is %s', (text, order, iso) => {
+] as const)('daysOf reads %s with the %s first as %s', (text, order, iso) => {
   expect(daysOf(text, order)).toBe(at(iso))
 })
 
@@ -70,11 +70,11 @@ test.each([
   'Feb 30 2000',
   '2024-01-31 25:00',
   '',
-])('%s is no date', (text) => {
+])('daysOf returns NaN for %s', (text) => {
   for (const order of ['year', 'day', 'month'] as const) expect(daysOf(text, order)).toBeNaN()
 })
 
-test('a day above 12 says what stands first', () => {
+test('readDates infers the order from a day above 12', () => {
   const orderOf = (...texts: string[]) => readDates(texts)?.order
   expect(orderOf('2024-03-04', '2024-12-31')).toBe('year')
   expect(orderOf('03/04/2024', '31/01/2024')).toBe('day')
@@ -85,7 +85,7 @@ test('a day above 12 says what stands first', () => {
   expect(readDates(['03/04/2024'], 'month')?.days).toEqual(Float64Array.of(at('2024-03-04')))
 })
 
-test('two digits of a year need to be told, because they may come first', () => {
+test('readDates needs the order for two-digit years, because the year could come first', () => {
   expect(readDates(['31/01/24'])).toBeUndefined()
   expect(readDates(['31/01/24'], 'day')?.days).toEqual(Float64Array.of(at('2024-01-31')))
 })
@@ -102,16 +102,16 @@ test.each([
   ['-PT1H', -1],
   ['P-1DT23H0M0S', -1],
   ['PT0.5S', 0.5 / 3600],
-])('%s is a time of %s hours', (text, hours) => {
+])('daysOf reads the time %s as %s hours', (text, hours) => {
   expect(daysOf(text, 'time')).toBeCloseTo(hours / 24, 14)
   expect(isDate(text)).toBe(true)
 })
 
-test.each(['10:75', '12', '1.5', 'P1', 'PT', 'a:00', '16:9', ''])('%s is no time', (text) => {
+test.each(['10:75', '12', '1.5', 'P1', 'PT', 'a:00', '16:9', ''])('daysOf returns NaN for the time %s', (text) => {
   expect(daysOf(text, 'time')).toBeNaN()
 })
 
-test('dates and times do not mix', () => {
+test('readDates rejects a mix of dates and times', () => {
   expect(readDates(['08:00', '36:00:00'])?.order).toBe('time')
   expect(readDates(['08:00', '2024-01-31'])).toBeUndefined()
 })

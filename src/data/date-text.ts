@@ -3,8 +3,8 @@ import { fullYear, withMonthNumber } from './month-names.ts'
 import { daysOfTime, microsOf } from './time-text.ts'
 
 /**
- * Whether the day or the month comes first in a date such as 03/04/2024. A date that begins with its year, or names its month, needs no hint. `time` is for times of day and
- * durations, which are no dates.
+ * Which part comes first in a date such as 03/04/2024. A date that starts with the year or contains a month name is unambiguous. `time`
+ * marks times of day and durations.
  */
 export type DateOrder = 'year' | 'day' | 'month' | 'time'
 
@@ -12,15 +12,17 @@ const daysOf400Years = 146_097
 const monthDays = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 const time = String.raw`(?:,?(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d(?:[.,]\d+)?))?\s?([AP]M)? ?(?:Z|UTC|GMT)?(?:([+-]\d\d):?(\d\d)?)?(?: \(.*\))?)?`
 const yearFirst = new RegExp(String.raw`^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})${time}$`, 'i')
-/** Part numbers look similar, but for their years. */
+/** A year and a month. The range of years is limited, because part numbers look similar. */
 const monthOfYear = /^(1[5-9]|20)\d\d-(0[1-9]|1[0-2])$/
 const yearLast = new RegExp(String.raw`^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d\d)${time}$`, 'i')
-/** Two digits may also be a year in front, a version or a code. */
+/** A date with a two-digit year is ambiguous: the year could come first, or the text could be a version or a code. */
 const shortYear = /^(\d{1,2}\/\d{1,2}\/|\d\d([-.])\d\d\2)\d\d\b/
 
 /**
- * The days of a date since 1970-01-01, with a fraction for its time: `2024-01-31`, `2024-01-31T08:15:00+01:00`, `2024-01`, `Jan 31, 2024`, and by `order`
- * `31/01/2024 8:15 PM`. A time without a time zone is in UTC. By the order `time` it is the days of a time of day or a duration. NaN for any other text.
+ * Converts a date to days since 1970-01-01, with the time as a fraction. Returns NaN for any other text.
+ *
+ * Accepts `2024-01-31`, `2024-01-31T08:15:00+01:00`, `2024-01`, `Jan 31, 2024` and, depending on `order`, `31/01/2024 8:15 PM`. A time
+ * without a time zone is in UTC. If `order` is `time`, the text must be a time of day or a duration.
  */
 export function daysOf(text: string, order: DateOrder): number {
   if (order === 'time') return daysOfTime(text)
@@ -32,7 +34,7 @@ export function daysOf(text: string, order: DateOrder): number {
   const [year, month, day] = found ? [first, middle, last] : order === 'day' ? [last, middle, first] : [last, first, middle]
   const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
   if (day < 1 || !(day <= (isLeap && month === 2 ? 29 : monthDays[month - 1]))) return Number.NaN
-  // Two digits would be a year of the last century.
+  // `Date.UTC` maps the years 0 to 99 to the 20th century, so the year is shifted by 400 and the result shifted back.
   const days = Date.UTC(year + 400, month - 1, day) / 86_400_000 - daysOf400Years
   return match[5] === undefined ? days : daysAnd(days, microsOfDay(match))
 }
@@ -49,7 +51,7 @@ export function daysInColumn(text: string, order: DateOrder): number {
   return Number.isNaN(monthFirst) || dayFirst === monthFirst ? dayFirst : Number.NaN
 }
 
-/** Texts that a column of each order accepts, for errors. */
+/** Examples of valid texts for each order, for error messages. */
 export const dateExamples: Readonly<Record<DateOrder, string>> = {
   year: 'a date such as 2024-12-31',
   day: 'a date such as 31/12/2024 or 2024-12-31',
@@ -57,7 +59,7 @@ export const dateExamples: Readonly<Record<DateOrder, string>> = {
   time: 'a time such as 08:15',
 }
 
-/** The time of a date in UTC. */
+/** The time of day of a matched date, in microseconds and UTC. */
 function microsOfDay(match: readonly (string | undefined)[]): number {
   const micros = microsOf(match[5]!, match[6]!, match[7], match[8])
   if (micros > 86_400_000_000) return Number.NaN
@@ -66,14 +68,14 @@ function microsOfDay(match: readonly (string | undefined)[]): number {
   return micros - offset * 60e6
 }
 
-/** The number of a moment in a table. */
+/** Converts a `Date` to days since 1970-01-01. */
 export function daysOfDate(date: Date): number {
   return date.getTime() / 86_400_000
 }
 
 /**
- * The days of texts that are all dates, or all times. Where no day is above 12, or years have two digits, `told` says what comes first.
- * @returns undefined where one is neither, or the parts of the dates cannot be distinguished
+ * Converts texts that are all dates, or all times, to days. `told` decides the order if no day is above 12, or if years have two digits.
+ * @returns undefined if a text is neither a date nor a time, or if the order is ambiguous
  */
 export function readDates(
   texts: readonly string[],

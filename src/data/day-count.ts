@@ -1,25 +1,25 @@
 /**
- * The one unit of dates, times of day and durations: days. A moment counts from 1970-01-01 UTC, 08:00 is 1/3, and 36 hours are 1.5, from whatever format
- * they come.
+ * Dates, times of day and durations are stored as days, regardless of the file format. A date counts from 1970-01-01 UTC, 08:00 is 1/3, and
+ * 36 hours are 1.5.
  * @packageDocumentation
  */
 
 const dayMicros = 86_400_000_000
 
-/** Units in which formats count time, in microseconds. */
+/** The time units of file formats, in microseconds. */
 const unitMicros = { s: 1e6, ms: 1e3, us: 1, ns: 1e-3 } as const
 
-/** A unit in which a format counts time. */
+/** A time unit of a file format. */
 export type TimeUnit = keyof typeof unitMicros
 
-/** Whole days and microseconds as days. Both are added before the division, so that equal moments are equal numbers. */
+/** Converts days and microseconds to days. They are added before the division, so that equal times give equal numbers. */
 export function daysAnd(days: number, micros: number): number {
   return (days * dayMicros + micros) / dayMicros
 }
 
-/** A count of a unit as days. */
+/** Converts a count of `unit` to days. */
 export function daysIn(count: number | bigint, unit: TimeUnit): number {
-  // Nanoseconds since 1970 have more digits than a float64.
+  // Nanoseconds since 1970 have more digits than a float64 can store.
   if (typeof count === 'bigint' && unit === 'ns') return daysAnd(0, Number(count / 1000n) + Number(count % 1000n) / 1000)
   return daysAnd(0, unit === 'ns' ? Number(count) / 1000 : Number(count) * unitMicros[unit])
 }
@@ -34,7 +34,7 @@ export function dayColumn(counts: ArrayLike<unknown>, unit: TimeUnit): Float64Ar
   return days
 }
 
-/** Days as text: `2024-01-31T08:15:00.000Z`, or the hours, minutes and seconds of a time. {@link daysOf} reads it again. */
+/** Formats days as a date such as `2024-01-31T08:15:00.000Z`, or as a time such as `08:15:00`. {@link daysOf} is the inverse. */
 export function textOfDays(days: number, isTime: boolean): string {
   const micros = Math.round(days * dayMicros)
   if (!isTime) {

@@ -4,11 +4,11 @@ import { u } from '../rng.ts'
 const dirichletStream = 8
 
 /**
- * Shares of `count` parties, drawn from the symmetric Dirichlet distribution with parameter `alpha`; they sum to 1.
- * A pure function of (seed, row, attempt).
+ * Draws `count` fractions that sum to 1 from the symmetric Dirichlet distribution with parameter `alpha`. The result depends only on (seed,
+ * row, attempt).
  */
 export function dirichletShares(alpha: number, count: number, seed: number, row: number, attempt: number): F64 {
-  // In logarithms: for small alpha most gamma variates are below the smallest positive number.
+  // This uses logarithms, because most gamma variates underflow if alpha is small.
   const shares = Float64Array.from({ length: count }, (_, party) => logGamma(alpha, seed, row, attempt * count + party))
   const largest = shares.reduce((a, b) => Math.max(a, b))
   let sum = 0
@@ -29,7 +29,7 @@ function logGamma(alpha: number, seed: number, row: number, variate: number): nu
   const boost = alpha < 1 ? Math.log(u(seed, dirichletStream, row, first)) / alpha : 0
   const d = (alpha < 1 ? alpha + 1 : alpha) - 1 / 3
   const c = 1 / Math.sqrt(9 * d)
-  // Each try is accepted with a chance above 0.95, so the limit is never met.
+  // Each attempt is accepted with a probability above 0.95, so the loop limit is never reached in practice.
   for (let at = first + 4; at < first + perVariate; at += 4) {
     const radius = Math.sqrt(-2 * Math.log(u(seed, dirichletStream, row, at)))
     const x = radius * Math.cos(2 * Math.PI * u(seed, dirichletStream, row, at + 1))

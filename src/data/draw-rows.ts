@@ -10,8 +10,8 @@ export interface Groups {
 }
 
 /**
- * Draws the rows with the smallest keys from each group; of equal keys, the earlier row. Needs little more than one bit for each row:
- * a histogram of the keys finds the bucket in which each group's limit lies, and only those buckets are sorted.
+ * Selects the rows with the smallest keys from each group. If keys are equal, the earlier row wins. This needs little more than one bit per
+ * row, because a histogram of the keys finds the bucket that contains each group's threshold, and only those buckets are sorted.
  * @param keyOf - A uniform random number from 0 to 2³² − 1
  */
 export function drawRows(rows: number, { labels, counts }: Groups, keyOf: (row: number) => number): RowSet {

@@ -1,19 +1,19 @@
 type Shown = string | number | undefined
 
-/** Characters that a terminal would obey instead of showing them: line ends, escapes, and what turns the direction of a text. */
+/** Characters that a terminal interprets instead of printing: line breaks, escapes and text direction controls. */
 const commands = /[\p{Cc}\u202A-\u202E\u2066-\u2069]+/gu
 
-/** Text from a file or a user as part of a line that is shown. */
+/** Makes text from a file or a user safe to print within one line. */
 export function shownText(text: string): string {
   return text.replaceAll(commands, ' ')
 }
 
-/** The sentence of an error about input: `area: what failed — expected …, got … (how to mend)`. */
+/** Formats an error message about input: `area: what failed — expected …, got … (how to fix)`. */
 export function faultText(what: string, expected: Shown, got: Shown, mend: string): string {
   return shownText(`${what} — expected ${expected}, got ${got} (${mend})`)
 }
 
-/** At most twelve of some names. */
+/** Joins the first twelve names with commas. */
 export function listed(names: readonly string[]): string {
   return names.length > 12 ? `${names.slice(0, 12).join(', ')}, …` : names.join(', ')
 }

@@ -5,7 +5,7 @@ import { denseBytes } from './disk/lazy-tensor.ts'
 import { hashArrays } from './hash.ts'
 import { isSparse } from './sparse.ts'
 
-/** Hashing more bytes of zeros than these would take longer than most fits. */
+/** Sparse rows above this dense size are hashed without their zeros, because hashing would take longer than most fits. */
 const mostHashedZeros = 2 ** 28
 
 const fingerprints = new WeakMap<Dataset, string>()

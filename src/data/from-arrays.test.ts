@@ -16,7 +16,7 @@ describe('fromArrays', () => {
     expect(data.classes).toEqual(['0', '1', '2'])
   })
 
-  it('finds the shape from the target', () => {
+  it('infers the shape from the target', () => {
     const data = fromArrays({ features: new Float64Array(6), target: Float32Array.of(1, 2, 3) })
     expect(data.features.shape).toEqual([3, 2])
     expect(data.classes).toBeUndefined()
@@ -29,7 +29,7 @@ describe('fromArrays', () => {
     expect([...data.target!.values]).toEqual([1, 0, 1])
   })
 
-  it('keeps every number of every kind', () => {
+  it('keeps the values of every typed array exactly', () => {
     const now = 1_767_225_601
     for (const [features, dtype] of [
       [Int8Array.of(-1, 2), 'float32'],
@@ -52,7 +52,7 @@ describe('fromArrays', () => {
     expect(pairs.target).toEqual({ dtype: 'float32', shape: [2, 2], values: Float32Array.of(1, 2, 3, 4) })
   })
 
-  it('refuses what does not fit', () => {
+  it('rejects inconsistent arrays and options', () => {
     expect(() => fromArrays({ features: new Float32Array(5), shape: [2, 3] })).toThrow(ShapeError)
     expect(() => fromArrays({ features: new Float32Array(6), shape: [2, 3], target: Int32Array.of(1) })).toThrow(
       /expected 2 entries for 2 rows, got 1/,
@@ -67,7 +67,7 @@ describe('fromArrays', () => {
     expect(() => fromArrays({ features: new Float32Array(0), target: [] })).toThrow(ShapeError)
   })
 
-  it('keeps int32 features, and several targets a row', () => {
+  it('keeps int32 features and several targets per row', () => {
     const ids = Int32Array.of(3, 1, 4, 1, 5, 9)
     const data = fromArrays({ features: ids, rowShape: [3], target: Int32Array.of(2, -1, 0, 1), targetWidth: 2 })
     expect(data.features).toEqual({ dtype: 'int32', shape: [2, 3], values: ids })
@@ -79,7 +79,7 @@ describe('fromArrays', () => {
     expect(() => split(data, { test: 1, stratify: true })).toThrow(/has no classes/)
   })
 
-  it('has one hash for one content', () => {
+  it('the hash depends on the values and the shape', () => {
     const data = (): ReturnType<typeof fromArrays> => fromArrays({ features: Float32Array.of(1, 2), target: Int32Array.of(0, 1) })
     expect(data().hash).toBe(data().hash)
     expect(fromArrays({ features: Float32Array.of(1, 2), shape: [1, 2] }).hash).not.toBe(
@@ -103,7 +103,7 @@ describe('fromAsyncIterable', () => {
     expect([...data.target!.values]).toEqual([0, 1, 0])
   })
 
-  it('keeps the numbers of batches of different kinds, and takes lists of rows', async () => {
+  it('accepts batches of different dtypes, and lists of rows', async () => {
     const bytes = { features: Uint8Array.of(1, 2), target: 1 }
     const mixed = await fromAsyncIterable(of(bytes, { features: Float32Array.of(0.5, -300), target: 2 }))
     expect([...mixed.features.values]).toEqual([1, 2, 0.5, -300])
@@ -111,7 +111,7 @@ describe('fromAsyncIterable', () => {
     expect(lists.features).toEqual({ dtype: 'float32', shape: [3, 2], values: Float32Array.of(1, 2, 3, 4, 5, 6) })
   })
 
-  it('collects batches of different sizes, and stops at a number of rows', async () => {
+  it('collects batches of different sizes, and stops at maxRows', async () => {
     let closed = false
     async function* endless(): AsyncGenerator<RowBatch> {
       try {
@@ -134,7 +134,7 @@ describe('fromAsyncIterable', () => {
     expect(data.features.dtype).toBe('float64')
   })
 
-  it('refuses nothing, odd lengths and missing targets', async () => {
+  it('rejects an empty source, inconsistent lengths and missing targets', async () => {
     await expect(fromAsyncIterable(of())).rejects.toThrow(/yielded no rows/)
     await expect(fromAsyncIterable(of({ features: [1, 2] }, { features: [1, 2, 3] }))).rejects.toThrow(ShapeError)
     await expect(fromAsyncIterable(of({ features: [1, 2], target: 1 }, { features: [1, 2] }))).rejects.toThrow(

@@ -8,21 +8,29 @@ import { flatten, isListOfRows, isWhole, narrowed, type Numbers, storedNumbers }
 
 type Targets = Numbers | readonly string[]
 
-/** A user's own arrays as a data set. */
+/** Options of {@link fromArrays}. */
 export interface ArraysOptions {
-  /** Row after row in one array, which is used in place where it can be; or a list of rows. Plain numbers become float32, or float64 where that would blur them. */
+  /**
+   * A list of rows, or all rows in one flat array, which is used without a copy if possible. Plain numbers become float32, or float64 if
+   * float32 would lose too much precision.
+   */
   readonly features: Numbers | readonly Numbers[]
-  /** `[rows, ...]`; the first may be left out by giving only the shape of a row. Default: `[rows, values / rows]`, rows from the target. */
+  /**
+   * Shape of the features, `[rows, ...]`. You can give `rowShape` instead (default: `[rows, values / rows]`, with rows from the target).
+   */
   readonly shape?: readonly number[]
-  /** Shape of one row, for instance `[28, 28]`. */
+  /** Shape of one row, such as `[28, 28]`. */
   readonly rowShape?: readonly number[]
-  /** One entry a row (or `targetWidth`, or a list a row): integers and text are classes (of several a row, −1 does not count), other numbers values. */
+  /**
+   * One value per row, `targetWidth` values per row, or one list per row. Integer arrays and texts are classes, and other numbers are
+   * regression values. If a row has several classes, −1 is ignored.
+   */
   readonly target?: Targets | readonly Numbers[]
-  /** Values of the target in each row (default 1). */
+  /** Number of target values per row (default: 1). */
   readonly targetWidth?: number
-  /** `classification` makes class numbers out of plain numbers (default: by the kind of `target`; plain numbers are values). */
+  /** Use `classification` to read plain numbers as class numbers (default: by the type of `target`; plain numbers mean regression). */
   readonly task?: 'classification' | 'regression'
-  /** Class names in the order of their numbers (default: found; of numbers 0 to the largest). */
+  /** The name of each class number (default: the sorted texts of `target`, or the numbers from 0 to its maximum). */
   readonly classes?: readonly string[]
   readonly featureNames?: readonly string[]
   readonly normalize?: { readonly scale: number; readonly shift: number }
@@ -30,7 +38,7 @@ export interface ArraysOptions {
   readonly test?: Dataset
 }
 
-/** What {@link fromArrays} takes. */
+/** The validation rules for the options of {@link fromArrays}. */
 export const arraysOptions = {
   features: required(kinds.array),
   shape: kinds.array,
@@ -46,9 +54,10 @@ export const arraysOptions = {
 } as const satisfies Record<keyof Required<ArraysOptions>, Kind>
 
 /**
- * Makes a data set of arrays that are already in memory.
- * @throws {ShapeError} when lengths do not fit; {@link DTypeError} for an element kind that cannot be features; {@link DataError} for a
- * label that is NaN or no class.
+ * Makes a dataset from arrays in memory.
+ * @throws {ShapeError} if the lengths are inconsistent
+ * @throws {DTypeError} if the features have an unsupported dtype
+ * @throws {DataError} if a target is NaN or not a valid class
  */
 export function fromArrays(given: ArraysOptions): Dataset {
   requireOptions('fromArrays', given, arraysOptions)
@@ -63,7 +72,7 @@ export function fromArrays(given: ArraysOptions): Dataset {
   const labelled = options.target === undefined ? undefined : targetOf(options, options.target, rows, name)
   if (featureNames && featureNames.length !== shape[1]) {
     throw new ShapeError(
-      faultText(`fromArrays: the feature names of ${name} do not fit`, shape[1], featureNames.length, 'one name a column'),
+      faultText(`fromArrays: wrong number of feature names for ${name}`, shape[1], featureNames.length, 'give one name per column'),
     )
   }
   return makeDataset({
@@ -86,8 +95,8 @@ function shapeOf(options: ArraysOptions, length: number, nestedRows: number | un
   if (length > 0 && size === length && found.every((extent) => Number.isInteger(extent) && extent > 0) && found.length >= 2) return found
   throw new ShapeError(
     faultText(
-      `fromArrays: the shape of ${name} does not fit`,
-      `[rows, ...] with ${length} values in all`,
+      `fromArrays: wrong shape for ${name}`,
+      `[rows, ...] with ${length} values in total`,
       `[${found.join(', ')}]`,
       'give shape or rowShape',
     ),
@@ -104,10 +113,10 @@ function targetOf(
   if (target.length !== rows * targetWidth) {
     throw new ShapeError(
       faultText(
-        `fromArrays: the target of ${name} does not fit`,
-        `${rows * targetWidth} entries for ${rows} rows`,
+        `fromArrays: the target of ${name} has the wrong length`,
+        `${rows * targetWidth} values for ${rows} rows`,
         target.length,
-        'one entry a row, or targetWidth',
+        'give one value per row, or set targetWidth',
       ),
     )
   }
@@ -126,7 +135,7 @@ function valuesOf(target: Numbers, rows: number, width: number, name: string): T
   const values = stored instanceof Float64Array || stored instanceof Float32Array ? stored : narrowed(Float64Array.from(stored))
   for (let i = 0; i < values.length; i++) {
     if (Number.isNaN(values[i]))
-      throw new DataError(faultText(`fromArrays: target ${i} of ${name} is NaN`, 'a number', 'NaN', 'leave the row out'))
+      throw new DataError(faultText(`fromArrays: target ${i} of ${name} is NaN`, 'a number', 'NaN', 'remove the row'))
   }
   return { dtype: dtypeOf(values), shape: width === 1 ? [rows] : [rows, width], values } as Tensor<TargetDType>
 }
@@ -140,7 +149,12 @@ function textClasses(
   const missing = target.findIndex((label) => typeof label !== 'string')
   if (missing >= 0)
     throw new DataError(
-      faultText(`fromArrays: label ${missing} of ${name} is no class`, 'text, as the first', target[missing], 'leave the row out'),
+      faultText(
+        `fromArrays: target ${missing} of ${name} is not a class`,
+        'text, like the first target',
+        target[missing],
+        'remove the row',
+      ),
     )
   const classes = given ?? [...new Set(target)].sort()
   const code = new Map(classes.map((label, position) => [label, position]))
@@ -149,10 +163,10 @@ function textClasses(
     if (found === undefined)
       throw new DataError(
         faultText(
-          `fromArrays: label ${row} of ${name} is no class`,
+          `fromArrays: target ${row} of ${name} is not a class`,
           `one of ${classes.join(', ')}`,
           `'${label}'`,
-          'correct it, or classes',
+          'correct the target, or the option classes',
         ),
       )
     return found
@@ -171,9 +185,14 @@ function numberClasses(
   for (let row = 0; row < target.length; row++) {
     const label = target[row]
     if (!Number.isInteger(label) || label < least || (given && label >= given.length)) {
-      const expected = given ? `a whole number from ${least} to ${given.length - 1}` : `a whole number from ${least} on`
+      const expected = given ? `an integer from ${least} to ${given.length - 1}` : `an integer of at least ${least}`
       throw new DataError(
-        faultText(`fromArrays: label ${row} of ${name} is no class`, expected, label, 'correct it, or give the labels as text'),
+        faultText(
+          `fromArrays: target ${row} of ${name} is not a class`,
+          expected,
+          label,
+          'correct the target, or give the classes as text',
+        ),
       )
     }
     if (label > largest) largest = label

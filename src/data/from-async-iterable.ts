@@ -11,18 +11,18 @@ import { type ReadContext, throwIfAborted } from './read-context.ts'
 import { faultText, listed } from './fault-text.ts'
 import { flatten, isListOfRows, isWhole, type Numbers, storedNumbers } from './numbers.ts'
 
-/** One row, or several rows one after the other, as a user's iterable yields them. */
+/** One item of the iterable: a single row, or several consecutive rows. */
 export interface RowBatch {
   readonly features: Numbers | readonly Numbers[]
-  /** One entry a row (or `targetWidth`); a single label for a single row. */
+  /** One value per row, or `targetWidth` values per row. A single row can have a plain number or text. */
   readonly target?: Numbers | readonly string[] | number | string
 }
 
-/** How an iterable of rows is collected. */
+/** Options of {@link fromAsyncIterable}. */
 export interface IterableOptions extends Omit<ArraysOptions, 'features' | 'target' | 'shape'> {
-  /** Shape of one row; tells several rows in one batch apart. Default: every batch without a list of targets is one row. */
+  /** Shape of one row, by which a flat batch is split into rows (default: a batch without a list of targets is one row). */
   readonly rowShape?: readonly number[]
-  /** Stop after so many rows. */
+  /** Stop after this many rows. */
   readonly maxRows?: number
 }
 
@@ -30,9 +30,10 @@ const { features: _, target: __, shape: ___, ...arrayOptions } = arraysOptions
 const iterableOptions = { ...arrayOptions, maxRows: kinds.count }
 
 /**
- * Collects the rows that an iterable yields into a dataset. Many rows go to a scratch file, so memory does not grow with them.
- * Their element kind is that of the batches, float64 where these differ.
- * @throws {DataError} when nothing was yielded; {@link ShapeError} when a batch does not fit the first.
+ * Collects the rows of an iterable into a dataset. Large data goes to a scratch file, so memory use stays bounded. The features have the
+ * dtype of the batches, or float64 if the dtypes differ.
+ * @throws {DataError} if the iterable yields nothing
+ * @throws {ShapeError} if a batch does not match the first one
  */
 export async function fromAsyncIterable(
   batches: AsyncIterable<RowBatch> | Iterable<RowBatch>,
@@ -44,7 +45,7 @@ export async function fromAsyncIterable(
   const name = options.name ?? 'iterable'
   let rowSize = options.rowShape?.reduce((a, b) => a * b, 1)
   let features: RowWriter<DType> | undefined
-  // A text is stored as its place in `texts`.
+  // A text target is stored as its index in `texts`.
   const numbers = new RowWriter('float64', 1024, 'target')
   const texts = new Map<string, number>()
   let hasNumbers = false
@@ -61,8 +62,8 @@ export async function fromAsyncIterable(
     if (!Number.isInteger(count) || count === 0 || (targets && targets.length !== count * targetWidth)) {
       throw new ShapeError(
         faultText(
-          `fromAsyncIterable: batch after row ${rows} of ${name} does not fit`,
-          `whole rows of ${rowSize} values with one target each`,
+          `fromAsyncIterable: the batch after row ${rows} of ${name} has the wrong size`,
+          `complete rows of ${rowSize} values with one target each`,
           `${values.length} values and ${targets?.length ?? 'no'} targets`,
           'give rowShape',
         ),
@@ -71,10 +72,10 @@ export async function fromAsyncIterable(
     if ((targets === undefined) !== (numbers.length === 0) && rows > 0) {
       throw new ShapeError(
         faultText(
-          `fromAsyncIterable: batch after row ${rows} of ${name} does not fit`,
+          `fromAsyncIterable: the batch after row ${rows} of ${name} differs from the earlier ones`,
           'targets in all batches or in none',
           'both',
-          'yield them alike',
+          'yield the same fields in every batch',
         ),
       )
     }
@@ -97,7 +98,12 @@ export async function fromAsyncIterable(
   if (!features) throw new DataError(faultText(`fromAsyncIterable: ${name} yielded no rows`, 'at least one', 'none', 'check the source'))
   if (texts.size > 0 && hasNumbers) {
     throw new DataError(
-      faultText(`fromAsyncIterable: the targets of ${name} are mixed`, 'all text or all numbers', 'both', 'yield them alike'),
+      faultText(
+        `fromAsyncIterable: the targets of ${name} are mixed`,
+        'all text or all numbers',
+        'both',
+        'yield the same type in every batch',
+      ),
     )
   }
   const { maxRows: _, rowShape = [rowSize!], ...rest } = options
@@ -126,14 +132,14 @@ function asValues(target: Tensor<'float64'>, name: string): { readonly target: T
   for (const { first, block } of tensorBlocks(target)) {
     const at = block.values.findIndex(Number.isNaN)
     const what = `fromAsyncIterable: target ${first * (target.shape[1] ?? 1) + at} of ${name} is NaN`
-    if (at >= 0) throw new DataError(faultText(what, 'a number', 'NaN', 'leave the row out'))
+    if (at >= 0) throw new DataError(faultText(what, 'a number', 'NaN', 'remove the row'))
     isBlurred ||= hasBlurred(block.values)
   }
   if (isBlurred || losesRange(storedValues(target))) return { target }
   return { target: copied(target, 'float32', 'target').finish(target.shape.slice(1)) }
 }
 
-/** @param texts - What the numbers of `target` stand for; empty if they are class numbers */
+/** @param texts - The text of each number in `target`; empty if `target` contains class numbers */
 function asClasses(
   target: Tensor,
   texts: readonly string[],
@@ -150,9 +156,11 @@ function asClasses(
     for (const value of values) {
       const code = areTexts ? (codes.get(texts[value]) ?? Number.NaN) : value
       if (!Number.isInteger(code) || code < least || code > most) {
-        const what = `fromAsyncIterable: label ${writer.length} of ${name} is no class`
-        const expected = areTexts ? `one of ${listed(classes!)}` : `a whole number from ${least} ${classes ? `to ${most}` : 'on'}`
-        throw new DataError(faultText(what, expected, areTexts ? `'${texts[value]}'` : value, 'correct it, or classes'))
+        const what = `fromAsyncIterable: target ${writer.length} of ${name} is not a class`
+        const expected = areTexts
+          ? `one of ${listed(classes!)}`
+          : `an integer ${classes ? `from ${least} to ${most}` : `of at least ${least}`}`
+        throw new DataError(faultText(what, expected, areTexts ? `'${texts[value]}'` : value, 'correct the target, or the option classes'))
       }
       largest = Math.max(largest, code)
       writer.push(code)

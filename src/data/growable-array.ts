@@ -1,12 +1,12 @@
 import { arrayConstructor, type ArrayOf, bytesPerElement, type DType } from '../memory/dtype.ts'
 import { machineMemory, requireRowMemory } from '../memory/machine.ts'
 
-/** Arrays beyond this look at what is free before they grow. */
+/** Arrays above this size check the free memory before they grow. */
 const largeBytes = 2 ** 26
-/** Of smaller ones a copy costs nothing. */
+/** Arrays up to this size are cheap to copy, so `toArray` always trims them. */
 const keptBytes = 2 ** 20
 
-/** A typed array that doubles as values are appended; for rows whose number is not known before the file ends. */
+/** A typed array that doubles its capacity as values are appended. Readers use it if the number of rows is not known in advance. */
 export class GrowableArray<D extends DType> {
   readonly dtype: D
   #values: ArrayOf[D]
@@ -34,24 +34,24 @@ export class GrowableArray<D extends DType> {
     this.#length += values.length
   }
 
-  /** Forgets everything from `length` on. */
+  /** Removes the values from index `length` on. */
   truncate(length: number): void {
     this.#length = Math.min(this.#length, length)
   }
 
-  /** The values so far, as a view that the next `push` may leave behind. */
+  /** A view of the values so far. The next `push` may move the values to a new buffer. */
   view(): ArrayOf[D] {
     return this.#values.subarray(0, this.#length) as ArrayOf[D]
   }
 
-  /** The values as an array of exactly their length. Of one that is nearly full no copy is made: the rest of its memory was never touched. */
+  /** Returns an array of exactly the appended values. A nearly full buffer is not copied, because its untouched rest uses no memory. */
   toArray(): ArrayOf[D] {
     if (this.#length === this.#values.length) return this.#values
     if (this.#values.byteLength > keptBytes && this.#length > 0.9 * this.#values.length) return this.view()
     return this.#values.slice(0, this.#length) as ArrayOf[D]
   }
 
-  /** @throws {MemoryError} when not even a little more fits. */
+  /** @throws {MemoryError} if there is not enough memory to grow by a quarter */
   #grow(least: number): void {
     const size = bytesPerElement(this.dtype)
     let length = Math.max(least, this.#values.length * 2, 16)

@@ -12,7 +12,7 @@ export function hashArrays(
   for (const { label, values } of parts) {
     hash.update(`${label}\n`)
     for (const part of ArrayBuffer.isView(values) ? [values] : values) {
-      // Files and segments can be longer than the 2 GiB that one update takes.
+      // One `update` accepts at most 2 GiB, and arrays can be longer.
       const bytes = new Uint8Array(part.buffer, part.byteOffset, part.byteLength)
       for (let start = 0; start < bytes.length; start += 1 << 28) hash.update(bytes.subarray(start, start + (1 << 28)))
     }
@@ -21,9 +21,9 @@ export function hashArrays(
 }
 
 /**
- * SHA-256 (hex) of what a run computes with: features, target, shapes, element kinds and normalisation. Names do not count.
- * Sparse rows have the hash of the dense ones that they stand for, unless those would be too many to be held.
- * @remarks Reads every byte once: about 0.1 s per 50 MB.
+ * SHA-256 (hex) of the features, target, shapes, dtypes and normalisation. Names are not included. Sparse rows have the same hash as their
+ * dense form, unless the dense form would be too large to store.
+ * @remarks Reads every byte once, which takes about 0.1 s per 50 MB.
  */
 export function hashDataset(dataset: Pick<Dataset, 'features' | 'target' | 'normalize'>): string {
   const { features, target, normalize } = dataset

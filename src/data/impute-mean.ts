@@ -5,9 +5,9 @@ import { RowWriter } from './disk/row-writer.ts'
 import { changeDataset } from './make-dataset.ts'
 
 /**
- * A copy in which every missing value (NaN) is replaced by its column's mean, or in a categorical column by the most frequent code
- * (the lowest of several). A column without any value becomes 0.
- * @param fill - What to put in, by column, for instance those of the training rows. Default: from `dataset` itself.
+ * Returns a copy in which each missing value (NaN) is replaced by the mean of its column. A categorical column uses its most frequent code,
+ * or the lowest one in a tie. A column without any value is filled with 0.
+ * @param fill - The replacement for each column, such as `fillers` of the training rows (default: computed from `dataset`).
  */
 export function imputeMean(dataset: Dataset, fill?: ArrayLike<number>): Dataset {
   const { features } = dataset
@@ -19,7 +19,7 @@ export function imputeMean(dataset: Dataset, fill?: ArrayLike<number>): Dataset 
   return changeDataset(dataset, { features: writer.finish(features.shape.slice(1)), missingValues: undefined, source: undefined })
 }
 
-/** By column, what {@link imputeMean} puts in. */
+/** The value that {@link imputeMean} uses for each column. */
 export function fillers({ features, categories }: Dataset): Float64Array {
   const width = rowLength(features)
   const [sums, counts] = [new Float64Array(width), new Float64Array(width)]

@@ -1,5 +1,5 @@
 /**
- * Data sets: read files, generate problems, load by name, split, partition and shuffle. At the root of the package it is the name `data`:
+ * Datasets: read files, generate problems, load by name, split, partition and shuffle. The package exports this module as `data`:
  *
  * ```ts
  * const mnist = await data.load('mnist')

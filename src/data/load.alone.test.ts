@@ -15,7 +15,7 @@ import { split } from './split.ts'
 import { standardise } from './standardise.ts'
 import { take } from './take.ts'
 
-// What tests verify and fetch goes into a cache of their own; what the user's cache has is found as a data folder.
+// The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
 const ownCache = await mkdtemp(join(tmpdir(), 'tutti-cache-'))
 process.env['TUTTI_DATA'] = [process.env['TUTTI_DATA'], cacheFolder()].filter(Boolean).join(delimiter)
 process.env['XDG_CACHE_HOME'] = ownCache
@@ -29,7 +29,7 @@ for (const id of fileIds) {
 }
 
 describe('registry', () => {
-  it('lists real sets and generators with their licences', () => {
+  it('lists real datasets and generators with their licences', () => {
     expect(datasetIds).toContain('mnist')
     expect(datasetIds).toContain('linear')
     for (const id of datasetIds) {
@@ -44,7 +44,7 @@ describe('registry', () => {
 })
 
 describe.each(fileIds)('%s', (id) => {
-  it.skipIf(!found[id])('loads with the rows that are registered', async () => {
+  it.skipIf(!found[id])('has the registered number of rows', async () => {
     const row = registry[id]
     const dataset = await load(id)
     expect(dataset.rows).toBe(row.rows)
@@ -58,13 +58,13 @@ describe.each(fileIds)('%s', (id) => {
       expect(part.features.shape.slice(1)).toEqual(dataset.features.shape.slice(1))
       if (!dataset.classes) continue
       const labels = new Set(Array.from(part.target!.values).filter((label) => label >= 0))
-      // Of a vocabulary not every word is a target.
+      // Not every word of a vocabulary occurs as a target.
       if (row.task === 'classification') expect(labels.size).toBe(dataset.classes.length)
       else expect(Math.max(...labels)).toBeLessThan(dataset.classes.length)
     }
   })
 
-  it.skipIf(!found[id])('is found again by its source', async () => {
+  it.skipIf(!found[id])('resolveSource loads the same rows again', async () => {
     const rows = Math.min(100, registry[id].rows)
     const dataset = await load(id, { rows })
     const again = await resolveSource(structuredClone(dataset.source!))
@@ -77,7 +77,7 @@ describe.each(fileIds)('%s', (id) => {
 })
 
 describe('known contents', () => {
-  it.skipIf(!found.mnist)('mnist: bytes, labels and mean pixel of the originals', async () => {
+  it.skipIf(!found.mnist)('mnist: dtype, classes and mean pixel match the original files', async () => {
     const mnist = await load('mnist')
     expect(mnist.features).toMatchObject({ dtype: 'uint8', shape: [60_000, 28, 28] })
     expect(mnist.normalize).toEqual({ scale: 1 / 255, shift: 0 })
@@ -95,7 +95,7 @@ describe('known contents', () => {
     expect([positive(a9a.target!.values), positive(a9a.test!.target!.values)]).toEqual([7841, 3846])
   })
 
-  it.skipIf(!found.adult)('adult: one coding of categories for both files', async () => {
+  it.skipIf(!found.adult)('adult: both files use the same category codes', async () => {
     const adult = await load('adult', { testRows: 500 })
     expect(adult.featureNames?.[1]).toBe('workclass')
     expect(adult.categories?.[1]).toContain('?')
@@ -105,7 +105,7 @@ describe('known contents', () => {
     expect(adult.test!.rows).toBe(500)
   })
 
-  it.skipIf(!found.covtype)('covtype: 1,620 training and 540 evaluation rows of each class', async () => {
+  it.skipIf(!found.covtype)('covtype: each class has 1,620 training rows and 540 test rows', async () => {
     const covtype = await load('covtype')
     const counts = (values: ArrayLike<number>): number[] =>
       covtype.classes!.map((_, label) => Array.from(values).filter((own) => own === label).length)
@@ -128,7 +128,7 @@ describe('known contents', () => {
 })
 
 describe('options', () => {
-  it('refuses unknown ids, options and sizes', async () => {
+  it('rejects unknown ids, options and sizes', async () => {
     await expect(load('minst' as DatasetId)).rejects.toThrow(
       /^data: there is no such data set — expected one of .*, got "minst" \(did you mean mnist\?\)$/,
     )
@@ -141,7 +141,7 @@ describe('options', () => {
     await expect(load('iris', { signal: AbortSignal.abort() })).rejects.toThrow(/loading iris was stopped/)
   })
 
-  it.skipIf(!found.mnist || !found.iris)('takes sizes and parts', async () => {
+  it.skipIf(!found.mnist || !found.iris)('applies size and part', async () => {
     const small = await load('mnist', { size: 'S', testRows: 100 })
     expect([small.rows, small.test!.rows]).toEqual([6000, 100])
     expect(small.hash).toBe(take(await load('mnist', { testRows: 0 }), 6000).hash)
@@ -161,7 +161,7 @@ describe('options', () => {
 })
 
 describe('resolveSource', () => {
-  it('makes derived sets again', async () => {
+  it('rebuilds derived datasets', async () => {
     const base = await load('blobs', { rows: 60, dims: 3, classes: 3, testRows: 12 })
     const [train, test] = split(base, { test: 0.25, stratify: true, seed: 3 })
     const sets = [train, test, standardise(base), standardise(train), standardise(base).test!, take(test, 5), take(standardise(train), 7)]
@@ -202,7 +202,7 @@ describe('search path', () => {
     expect(candidates('/r', ['a'], 'f.csv')).toEqual(['/r/a/f.csv', '/r/a/f.csv.gz', '/r/f.csv', '/r/f.csv.gz'])
   })
 
-  it.skipIf(!found.iris)('takes the file plain or packed, in a folder or not, and remembers that it was right', async () => {
+  it.skipIf(!found.iris)('finds plain and gzipped files, with or without a folder, and caches the checksum', async () => {
     const { paths } = await whereIs('iris')
     const content = await readFile(paths[0]!)
     const own = join(folder, 'own')
@@ -220,7 +220,7 @@ describe('search path', () => {
     expect(store[join(own, 'iris', 'iris.csv.gz')].sha256).toBe(registryEntries.iris.files[0].sha256)
   })
 
-  it.skipIf(!found.pendigits)('passes over a copy with another content', async () => {
+  it.skipIf(!found.pendigits)('skips a copy with the wrong checksum', async () => {
     const own = join(folder, 'bad')
     await mkdir(own)
     await writeFile(join(own, 'pendigits.tra'), '1,2,3\n')
@@ -228,7 +228,7 @@ describe('search path', () => {
     expect((await load('pendigits', { rows: 10 })).rows).toBe(10)
   })
 
-  it('says where it looked, and what mends it', async () => {
+  it('the error for a missing dataset lists the searched folders and the fix', async () => {
     const empty = join(folder, 'empty')
     await mkdir(empty)
     await writeFile(join(empty, 'a9a'), 'other')
@@ -246,14 +246,14 @@ describe('search path', () => {
     expect((offline as DataError).message).toMatch(/fetching is switched off; it is at https:/)
   })
 
-  it.skipIf(!found.mnist)('fetches what is missing into the cache', async () => {
+  it.skipIf(!found.mnist)('downloads missing files into the cache', async () => {
     const { paths } = await whereIs('mnist')
     const served = new Map<string, Buffer>()
     for (const path of paths) served.set(path!.split('/').at(-1)!, await readFile(path!))
     const server = createServer((request, response) => {
       const name = request.url!.split('/').at(-1)!
       const body = served.get(name)
-      // Another compression of the same content.
+      // The same content, compressed differently.
       if (body) response.end(name.includes('labels') ? gzipSync(gunzipSync(body), { level: 1 }) : body)
       else response.writeHead(404).end()
     })

@@ -18,33 +18,33 @@ import type { CorpusEntry, FileEntry, RegistryEntry, RegistryFile, RegistryPart 
 import { take } from './take.ts'
 import { faultText } from './fault-text.ts'
 
-/** What of a registered data set to load. Plain data. */
+/** Options of {@link load}, as plain data. */
 export interface LoadOptions extends GenerateOptions, CorpusOptions {
-  /** Only the first so many training rows. */
+  /** Load only this many training rows, from the start. */
   readonly rows?: number
-  /** Only the first so many evaluation rows (generators: how many to make; 0: none). */
+  /** Load only this many test rows, from the start; 0 for none. For a generator, the number of test rows to generate. */
   readonly testRows?: number
-  /** The suite's size: S for smoke tests, M for ranking; sets `rows` (`ptb`: `tokens`). */
+  /** A predefined size: S for smoke tests, M for ranking systems. It sets `rows`, or `tokens` for `ptb`. */
   readonly size?: 'S' | 'M'
-  /** `test` gives the evaluation rows as the data set (default `train`, which has them as its `test`). */
+  /** Use `test` to get only the test rows (default: `train`, which includes them as the field `test`). */
   readonly part?: 'train' | 'test'
-  /** A folder to look in before all others. */
+  /** A folder to search before all others. */
   readonly folder?: string
-  /** Never fetch what is missing (default false; environment variable TUTTI_OFFLINE=1). */
+  /** Never download missing files (default: false, or true if TUTTI_OFFLINE=1). */
   readonly offline?: boolean
 }
 
-/** Options of {@link load} with the call's own signal and listener. */
+/** Options of {@link load}, with an abort signal and a progress listener. */
 export type LoadArguments = LoadOptions & ReadContext
 
 const realOptions = ['rows', 'testRows', 'size', 'part', 'folder', 'offline']
 const generatorOptions = [...realOptions, 'dims', 'classes', 'values', 'noise', 'seed', 'dtype']
 
 /**
- * Loads a data set by its id: from the first data folder that has its files (`TUTTI_DATA`, `./data`, `../shared/data`, the user's
- * cache), otherwise fetched into the cache, or generated. Every file's checksum is checked once.
- * @throws {DataError} when its files are nowhere and cannot be fetched: it says where they were looked for; or when all copies have
- * another content. {@link ConfigError} for an unknown id or option.
+ * Loads or generates a dataset by its id. Files come from the first data folder that has them: `TUTTI_DATA`, `./data`, `../shared/data` or
+ * the user's cache. Missing files are downloaded into the cache. The checksum of each file is verified once.
+ * @throws {DataError} if no file with the right checksum is found or can be downloaded; the message lists the searched folders
+ * @throws {ConfigError} for an unknown id or option
  */
 export async function load(id: DatasetId, options: LoadArguments = {}): Promise<Dataset> {
   requireKind('data.load', 'options', kinds.object, options)
@@ -55,10 +55,10 @@ export async function load(id: DatasetId, options: LoadArguments = {}): Promise<
     const nearest = typeof id === 'string' ? nearestName(id, datasetIds) : undefined
     throw new ConfigError(
       faultText(
-        'data: there is no such data set',
+        'data: unknown dataset',
         `one of ${datasetIds.join(', ')}`,
         shown(id),
-        nearest === undefined ? 'tutti data lists them' : `did you mean ${nearest}?`,
+        nearest === undefined ? 'see tutti data list' : `did you mean ${nearest}?`,
       ),
     )
   }
@@ -71,7 +71,7 @@ export async function load(id: DatasetId, options: LoadArguments = {}): Promise<
         `data: ${id} has no size ${size}`,
         entry.sizes ? Object.keys(entry.sizes).join(' or ') : 'no size',
         size,
-        'give rows instead',
+        'set rows instead',
       ),
     )
   }
@@ -90,25 +90,22 @@ function knownOptions(registered: Registered): readonly string[] {
 
 async function loadGenerated(id: GeneratorId, options: LoadOptions, context: ReadContext): Promise<Dataset> {
   const { part, folder: _, offline: __, ...rest } = options
-  // Rows of the other part need not be made for this one.
+  // If only the test rows are needed, a single training row is generated.
   const dataset = await generate(id, part === 'test' ? { ...rest, rows: 1 } : rest, context)
   if (part !== 'test') return dataset
-  if (!dataset.test)
-    throw new ConfigError(faultText(`${id}: there are no evaluation rows`, 'testRows above 0', rest.testRows, 'raise testRows'))
+  if (!dataset.test) throw new ConfigError(faultText(`${id}: there are no test rows`, 'testRows above 0', rest.testRows, 'raise testRows'))
   return changeDataset(dataset.test, { source: { kind: 'registry', id, options: { ...options } } })
 }
 
-/** Loads an entry that need not be in the registry (a data set of the same kind that lies elsewhere). */
+/** Loads a dataset from an entry, which does not have to be in the registry. */
 export async function loadEntry(entry: RegistryEntry, options: LoadOptions, context: ReadContext): Promise<Dataset> {
   const paths = await locate(entry, options, context)
   if (entry.reader === 'corpus') return loadCorpus(entry, paths, options, context)
   const { part, rows, testRows, ...where } = options
   const source = (own: Record<string, unknown>): Dataset['source'] => ({ kind: 'registry', id: entry.id, options: { ...where, ...own } })
   if (part === 'test' && !entry.test)
-    throw new ConfigError(
-      faultText(`data: ${entry.id} comes without evaluation rows`, "part 'train'", "'test'", 'cut some off with data.split'),
-    )
-  // Evaluation rows get the codes that categories have in the whole training file.
+    throw new ConfigError(faultText(`data: ${entry.id} has no test rows`, "part 'train'", "'test'", 'hold out some rows with data.split'))
+  // The test rows must use the category codes of the whole training file.
   const needsTrain = part !== 'test' || entry.reader === 'csv'
   const train = needsTrain ? await readPart(entry, entry.train, paths, part === 'test' ? undefined : rows, {}, context) : undefined
   const wantsTest = entry.test !== undefined && testRows !== 0
@@ -120,7 +117,7 @@ export async function loadEntry(entry: RegistryEntry, options: LoadOptions, cont
   const evaluation = test && changeDataset(test, { source: testSource })
   if (part === 'test') {
     if (evaluation) return evaluation
-    throw new ConfigError(faultText(`data: ${entry.id} without evaluation rows`, 'testRows above 0', '0', 'leave testRows out'))
+    throw new ConfigError(faultText(`data: no test rows of ${entry.id} were requested`, 'testRows above 0', '0', 'omit testRows'))
   }
   const asked = { ...(rows !== undefined && { rows }), ...(testRows !== undefined && { testRows }) }
   return changeDataset(train!, { test: evaluation, source: source(asked) })
@@ -136,7 +133,7 @@ async function loadCorpus(entry: CorpusEntry, paths: readonly string[], options:
   const cut = (whole: Dataset, count: number | undefined): Dataset => {
     if (count === undefined || count === whole.rows) return whole
     if (Number.isInteger(count) && count >= 1 && count < whole.rows) return take(whole, count)
-    throw new ConfigError(faultText(`data: ${whole.name} does not have ${count} rows`, `1 to ${whole.rows}`, count, 'ask for fewer rows'))
+    throw new ConfigError(faultText(`data: ${whole.name} does not have ${count} rows`, `1 to ${whole.rows}`, count, 'load fewer rows'))
   }
   if (part === 'test') return changeDataset(cut(test, testRows), { source: source({}) })
   const evaluation = testRows === 0 ? undefined : changeDataset(cut(test, testRows), { source: source({ part: 'test' }) })
@@ -152,21 +149,21 @@ async function readPart(
   context: ReadContext,
 ): Promise<Dataset> {
   if (rows !== undefined && !(Number.isInteger(rows) && rows >= 1 && rows <= part.rows)) {
-    throw new ConfigError(faultText(`data: ${entry.id} does not have ${rows} rows`, `1 to ${part.rows}`, rows, 'ask for fewer rows'))
+    throw new ConfigError(faultText(`data: ${entry.id} does not have ${rows} rows`, `1 to ${part.rows}`, rows, 'load fewer rows'))
   }
   const labels = part.labels === undefined ? {} : { labels: paths[part.labels] }
   const options = { name: entry.id, ...part.options, ...labels, ...more }
   const reader = readerById(entry.reader)!
-  // A whole table is read even for a few rows, so that its categories keep their codes; images are not.
+  // Images are read only up to `rows`. A table is always read completely, so that its category codes do not depend on `rows`.
   if (entry.reader === 'idx' || entry.reader === 'cifar')
     return reader.read(paths[part.file], { ...options, rows: rows ?? part.rows }, context)
   const whole = await reader.read(paths[part.file], options, context)
   if (whole.rows !== part.rows)
-    throw new DataError(faultText(`data: ${entry.id} has other rows than registered`, part.rows, whole.rows, 'report this'))
+    throw new DataError(faultText(`data: ${entry.id} has the wrong number of rows`, part.rows, whole.rows, 'report this as a bug'))
   return rows === undefined || rows === part.rows ? whole : changeDataset(take(whole, rows), { source: undefined })
 }
 
-/** The file that a registered data set is read from, for whoever needs a part of its rows; undefined where it is made out of several. */
+/** The file source of a registered dataset, for reading a range of its rows. Undefined for generated datasets and corpora. */
 export async function fileSourceOf(
   { id, options }: Extract<DatasetSource, { kind: 'registry' }>,
   context: ReadContext = {},
@@ -223,15 +220,15 @@ async function fetchFile(
   context: ReadContext,
 ): Promise<string> {
   const folder = entry.folders[0]
-  const mend = `put it into ./data/${folder}/, or set TUTTI_DATA to the folder that has ${folder}/`
+  const mend = `copy it to ./data/${folder}/, or set TUTTI_DATA to the folder that contains ${folder}/`
   const details = { id: entry.id, file: file.name, roots, rejected }
-  const others = rejected.length > 0 ? `; another content has ${rejected.join(', ')}` : ''
+  const others = rejected.length > 0 ? `; wrong checksum in ${rejected.join(', ')}` : ''
   const looked = `looked in ${roots.map((root) => join(root, folder)).join(', ')}${others}`
-  const expected = `${file.name} with SHA-256 ${file.sha256} of its content`
+  const expected = `${file.name} with SHA-256 ${file.sha256}`
   const missing = (reason: string, cause?: unknown): DataError =>
-    new DataError(faultText(`data: ${entry.id} was not found`, expected, `nothing: ${looked}; ${reason}`, mend), details, cause)
-  if (file.urls.length === 0) throw missing(`there is no address to fetch it from (${entry.origin})`)
-  if (offline) throw missing(`fetching is switched off; it is at ${file.urls[0]}`)
+    new DataError(faultText(`data: dataset ${entry.id} not found`, expected, `no such file: ${looked}; ${reason}`, mend), details, cause)
+  if (file.urls.length === 0) throw missing(`it has no download URL (${entry.origin})`)
+  if (offline) throw missing(`downloads are disabled; the file is at ${file.urls[0]}`)
   const path = join(cacheFolder(), folder, file.name)
   try {
     await download(file.urls, path, { ...context, sha256: file.sha256 })
@@ -242,7 +239,7 @@ async function fetchFile(
   return path
 }
 
-/** Where the files of a data set lie, without reading or fetching them; for a listing. */
+/** Finds the files of a dataset without reading or downloading them. */
 export async function whereIs(id: DatasetId): Promise<{ readonly found: boolean; readonly paths: readonly (string | undefined)[] }> {
   const entry = registry[id]
   if (entry.kind === 'generated') return { found: true, paths: [] }

@@ -1,15 +1,15 @@
 import type { Dataset } from './dataset.ts'
 import { hashDataset } from './hash.ts'
 
-/** Everything of a {@link Dataset} that is not derived from its arrays; absent optional fields may be given as undefined. */
+/** The fields of a {@link Dataset} that are not computed from its arrays. Optional fields may be undefined. */
 export type DatasetParts = { readonly [K in keyof Omit<Dataset, 'rows' | 'hash'>]: Dataset[K] | undefined } & Pick<
   Dataset,
   'name' | 'features' | 'normalize'
 >
 
 /**
- * A data set over given arrays. The hash is computed when it is first read, because it costs a pass over all bytes.
- * @param knownHash - The hash, where it came with the arrays from another thread.
+ * Makes a dataset that uses the given arrays. The hash is computed on first use, because it requires a pass over all bytes.
+ * @param knownHash - The hash, if another thread sent it with the arrays.
  */
 export function makeDataset(parts: DatasetParts, knownHash?: string): Dataset {
   const present = Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as unknown as DatasetParts
@@ -24,7 +24,7 @@ export function makeDataset(parts: DatasetParts, knownHash?: string): Dataset {
   }
 }
 
-/** The same data set with some parts replaced (`undefined` leaves one out). Does not compute the old one's hash, as a spread would. */
+/** Copies a dataset with some fields replaced; `undefined` removes a field. Unlike a spread, this does not compute the old hash. */
 export function changeDataset(dataset: Dataset, changes: Partial<DatasetParts>, knownHash?: string): Dataset {
   const { name, features, target, classes, featureNames, vocabulary, table, edges, order, categories, missingValues, normalize } = dataset
   const { source, test, assumed, scaled, targetName, dates, amounts, missingTexts, decimal, columnNumbers } = dataset

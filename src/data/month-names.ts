@@ -1,4 +1,4 @@
-/** Names of the months without accents: with their short forms in English, German and French, then in Spanish, Italian, Portuguese and Dutch. */
+/** Month names without accents: English, German and French with their short forms, then Spanish, Italian, Portuguese and Dutch. */
 const names = [
   'january januar janner janvier janv jan enero gennaio janeiro januari',
   'february februar feber fevrier fevr fev feb febrero febbraio fevereiro februari',
@@ -36,13 +36,13 @@ const anyWord = /\p{L}{3}/u
 const anyMonth = new RegExp(`(?<![a-z])${month}`, 'i')
 const accents = /\p{M}+/gu
 
-/** Two digits are a year from 1969 to 2068, as POSIX and pandas read them. */
+/** Expands a two-digit year to the range 1969 to 2068, as POSIX and pandas do. */
 export function fullYear(digits: string): number {
   const year = Number(digits)
   return digits.length > 2 ? year : year + (year < 69 ? 2000 : 1900)
 }
 
-/** A date whose month is a word of one of these languages, with numbers instead and the year first; any other text as it is. */
+/** Rewrites a date with a month name in the numeric form year-month-day. Returns any other text unchanged. */
 export function withMonthNumber(text: string): string {
   if (text.length > 80 || !anyWord.test(text)) return text
   const plain = text.normalize('NFD').replaceAll(accents, '')

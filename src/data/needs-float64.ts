@@ -2,21 +2,21 @@ import type { Dataset } from './dataset.ts'
 import { storedValues } from './disk/blocks.ts'
 import { isSparse, widthOf } from './sparse.ts'
 
-/** From here on float32 does not hold every whole number: time stamps and keys would become equal. */
+/** Above this value, float32 cannot represent every integer, so distinct timestamps and keys would become equal. */
 const firstBlurred = 2 ** 24
 
-/** Largest rounding error that does not matter to a model, as a share of the range of its column. */
+/** The largest rounding error that does not matter to a model, as a fraction of the range of its column. */
 const tolerated = 2 ** -16
 
-/** Whether float32 would change what the rows say: time stamps, large keys, numbers that it cannot hold, or small differences between large numbers. */
+/** Whether float32 would lose information, as with timestamps, large keys, overflow, or small differences between large numbers. */
 export function rowsNeedFloat64({ features, normalize: { scale, shift } }: Pick<Dataset, 'features' | 'normalize'>): boolean {
   if (features.dtype === 'float32' || features.dtype === 'uint8') return false
   for (const values of storedValues(features)) if (hasBlurred(values, scale, shift)) return true
-  // Sparse columns start from 0, so their rounding errors are small beside their range.
+  // The range of a sparse column includes 0, so its rounding errors are small relative to the range.
   return !isSparse(features) && losesRange(storedValues(features), widthOf({ features }), tolerated, scale, shift)
 }
 
-/** Whether float32 changes a number that is too large for it to hold every whole number. */
+/** Whether float32 would round any value whose magnitude is above 2²⁴. */
 export function hasBlurred(values: ArrayLike<number>, scale = 1, shift = 0): boolean {
   for (let at = 0; at < values.length; at++) {
     const value = values[at] * scale + shift
@@ -26,8 +26,8 @@ export function hasBlurred(values: ArrayLike<number>, scale = 1, shift = 0): boo
 }
 
 /**
- * Whether float32 rounds a value by more than a share `most` of the range of its column. A constant column loses nothing.
- * @param rows - Row after row, `[rows, width]`, or blocks of such rows
+ * Whether float32 would round a value by more than the fraction `most` of the range of its column. Constant columns are ignored.
+ * @param rows - A flat array of shape `[rows, width]`, or blocks of such rows
  */
 export function losesRange(
   rows: ArrayLike<number> | Generator<ArrayLike<number>>,

@@ -3,7 +3,7 @@ import { shown } from '../option-checks.ts'
 import { faultText } from './fault-text.ts'
 import { hasBlurred, losesRange } from './needs-float64.ts'
 
-/** Numbers in a row, of any element kind but 64-bit integers. */
+/** A list of numbers, or any typed array except those of 64-bit integers. */
 export type Numbers =
   | readonly number[]
   | Float32Array
@@ -16,18 +16,18 @@ export type Numbers =
   | Int32Array
   | Uint32Array
 
-/** Numbers as data sets hold them. */
+/** The typed arrays that datasets use. */
 type Stored = Float32Array | Float64Array | Uint8Array | Int32Array
 
-/** Whether these are rows of their own, not one row after another in one array. */
+/** Whether the value is a list of rows, as opposed to one flat array. */
 export function isListOfRows(rows: unknown): rows is readonly Numbers[] {
   return Array.isArray(rows) && typeof rows[0] === 'object' && rows[0] !== null && 'length' in rows[0]
 }
 
 /**
- * Rows one after another.
- * @param isExact - Keep them in float64, for rows to predict if the fitted rows are so: a few rows do not show what float32 would lose
- * @throws {ShapeError} for a row of another length
+ * Joins a list of rows into one flat array.
+ * @param isExact - Keep float64. Use it to predict with a model fitted in float64, because a few rows do not show what float32 loses.
+ * @throws {ShapeError} if the rows have different lengths
  */
 export function flatten(rows: readonly Numbers[], name: string, isExact = false): Stored {
   const width = rows[0]?.length ?? 0
@@ -35,14 +35,17 @@ export function flatten(rows: readonly Numbers[], name: string, isExact = false)
   rows.forEach((row, i) => {
     if (row?.length !== width)
       throw new ShapeError(
-        faultText(`fromArrays: row ${i} of ${name} has another length`, width, row?.length, 'all rows need the same columns'),
+        faultText(`fromArrays: row ${i} of ${name} has the wrong length`, width, row?.length, 'give all rows the same columns'),
       )
     copyNumbers(row, values, i * width, `row ${i} of ${name}`)
   })
   return isExact ? values : narrowed(values, width)
 }
 
-/** Numbers as data sets hold them: as they are where the kind is known, else in the smallest that keeps them. @throws {DTypeError} for what is no numbers */
+/**
+ * Converts numbers to the smallest dataset dtype that preserves them. An array that already has such a dtype is returned unchanged.
+ * @throws {DTypeError} if the values are not numbers
+ */
 export function storedNumbers(values: Numbers, what: string): Stored {
   if (values instanceof Float32Array || values instanceof Float64Array || values instanceof Uint8Array || values instanceof Int32Array) {
     return values
@@ -56,11 +59,14 @@ export function storedNumbers(values: Numbers, what: string): Stored {
   }
   const got = (values as object)?.constructor?.name ?? typeof values
   throw new DTypeError(
-    faultText(`fromArrays: ${what} cannot be used`, 'numbers, row after row, or a list of rows', got, 'convert them first'),
+    faultText(`fromArrays: ${what} cannot be used`, 'a flat array of numbers, or a list of rows', got, 'convert them first'),
   )
 }
 
-/** What is no number would become one on its way into a typed array: nothing is missing, not 0. @throws {DTypeError} for words and the like */
+/**
+ * Copies with a type check, because a typed array would coerce any value. Null and undefined become NaN, not 0.
+ * @throws {DTypeError} for text and other values that are not numbers
+ */
 function copyNumbers(from: Numbers, into: Float64Array, at: number, what: string): void {
   if (ArrayBuffer.isView(from)) return into.set(from, at)
   for (let i = 0; i < from.length; i++) {
@@ -71,19 +77,19 @@ function copyNumbers(from: Numbers, into: Float64Array, at: number, what: string
           `fromArrays: ${what} cannot be used`,
           'numbers',
           `${shown(value)} at ${i}`,
-          'give words as the target, or prepare the table',
+          'use text only as the target, or encode it as numbers first',
         ),
       )
     into[at + i] = value ?? Number.NaN
   }
 }
 
-/** As float32, unless that makes numbers equal, or changes them by more than a small share of the range of their column. */
+/** Converts to float32, unless that rounds large integers or changes values by more than a small fraction of their column's range. */
 export function narrowed(values: Float64Array, width = 1): Float32Array | Float64Array {
   return hasBlurred(values) || losesRange(values, width) ? values : Float32Array.from(values)
 }
 
-/** Whether an array can hold whole numbers only: as a target these are classes. */
+/** Whether the value is a typed array of integers. As a target, such an array contains classes. */
 export function isWhole(values: unknown): boolean {
   return ArrayBuffer.isView(values) && !(values instanceof Float32Array || values instanceof Float64Array)
 }

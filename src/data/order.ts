@@ -1,24 +1,24 @@
 import type { I32 } from '../memory/dtype.ts'
 import { word } from '../rng.ts'
 
-/** Stream of the counter-based random numbers that epoch orders are drawn from. */
+/** The random stream for epoch orders. */
 const orderStream = 6
 
 const digitBits = 11
 const digits = 1 << digitBits
 
 /**
- * The order in which epoch `epoch` visits rows: by rising u(seed, 6, row, epoch), ties by row number. A pure function of its
- * arguments, so every rank computes the same one and a cursor needs no more than (epoch, batch).
- * @param rows - How many rows there are, or the row numbers to order (a rank's own part).
- * @param into - Where to put the order (as many elements as rows; default: a new array).
- * @remarks O(rows); 60,000 rows take some 10 ms.
+ * The order in which an epoch visits the rows: by ascending u(seed, 6, row, epoch), with ties broken by row number. It depends only on the
+ * arguments, so all workers compute the same order, and a cursor needs only (epoch, batch).
+ * @param rows - The number of rows, or the row numbers to order, such as those of one worker.
+ * @param into - Array for the result, with one element per row (default: a new array).
+ * @remarks O(rows); 60,000 rows take about 10 ms.
  */
 export function epochOrder<A extends Int32Array = I32>(seed: number, epoch: number, rows: number | Int32Array, into?: A): A {
   return drawnOrder(seed, orderStream, epoch, rows, into)
 }
 
-/** Rows by rising u(seed, stream, row, j), ties by row number (of a list: by place). */
+/** Sorts rows by ascending u(seed, stream, row, j). Ties keep their original order. */
 export function drawnOrder<A extends Int32Array = I32>(seed: number, stream: number, j: number, rows: number | Int32Array, into?: A): A {
   const count = typeof rows === 'number' ? rows : rows.length
   const order = (into ?? new Int32Array(count)) as A
@@ -32,7 +32,7 @@ export function drawnOrder<A extends Int32Array = I32>(seed: number, stream: num
   return order
 }
 
-/** Sorts `values` by rising `keys`, stable, by counting three digits of 11 bits; `keys` is scratch afterwards. */
+/** Sorts `values` by ascending `keys` with a stable radix sort of three 11-bit digits. Overwrites `keys`. */
 export function sortByKey(keys: Uint32Array, values: Int32Array): void {
   const count = keys.length
   let fromKeys: Uint32Array = keys
@@ -52,6 +52,6 @@ export function sortByKey(keys: Uint32Array, values: Int32Array): void {
     ;[fromKeys, toKeys] = [toKeys, fromKeys]
     ;[fromValues, toValues] = [toValues, fromValues]
   }
-  // Three passes end in the scratch array.
+  // After an odd number of passes, the result is in the scratch array.
   if (fromValues !== values) values.set(fromValues)
 }

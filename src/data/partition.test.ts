@@ -6,7 +6,7 @@ import { partition, partitionColumns, type PartitionOptions } from './partition.
 
 function labelled(rows: number, classes = 10): Parameters<typeof partition>[0] {
   const values = Int32Array.from({ length: rows }, (_, row) => (row * 7) % classes)
-  // The second column has some 30 groups of unlike sizes.
+  // The second column has about 30 groups of different sizes.
   const features = Float32Array.from({ length: 2 * rows }, (_, i) => (i % 2 === 0 ? i : Math.floor(Math.sqrt(((i >> 1) * 13) % 1000))))
   return {
     name: 'x',
@@ -27,7 +27,7 @@ const kinds: readonly PartitionOptions[] = [
 ]
 
 describe.each(kinds)('partition $kind', (options) => {
-  it('deals every row exactly once', () => {
+  it('assigns every row exactly once', () => {
     fc.assert(
       fc.property(fc.integer({ min: 40, max: 300 }), fc.integer({ min: 1, max: 20 }), (rows, workers) => {
         const { rows: parts } = partition(labelled(rows), workers, options)
@@ -38,7 +38,7 @@ describe.each(kinds)('partition $kind', (options) => {
     )
   })
 
-  it('is the same for the same seed, and its hash tells', () => {
+  it('is deterministic, and different partitions have different hashes', () => {
     const first = partition(labelled(200), 4, options)
     expect(partition(labelled(200), 4, options)).toEqual(first)
     const other = partition(labelled(200), 5, options)
@@ -46,20 +46,20 @@ describe.each(kinds)('partition $kind', (options) => {
     if (options.kind !== 'contiguous') expect(partition(labelled(200), 4, { ...options, seed: 4 }).hash).not.toBe(first.hash)
   })
 
-  it('refuses more workers than rows', () => {
+  it('rejects more workers than rows', () => {
     expect(() => partition(labelled(4), 5, options)).toThrow(/rows cannot be dealt to 5 workers — expected 1 to 4/)
     expect(() => partition(labelled(4), 0, options)).toThrow(ConfigError)
   })
 })
 
 describe('partition', () => {
-  it('by label gives each worker few classes', () => {
+  it('byLabel gives each worker few classes', () => {
     const data = labelled(1000)
     const { rows } = partition(data, 10, { kind: 'byLabel', shardsPerWorker: 2 })
     for (const own of rows) expect(new Set(Array.from(own, (row) => data.target!.values[row])).size).toBeLessThanOrEqual(4)
   })
 
-  it('Dirichlet is uneven for small alpha, even for large', () => {
+  it('dirichlet is uneven for a small alpha and even for a large one', () => {
     const data = labelled(2000)
     const largestShare = (alpha: number): number => {
       const { rows } = partition(data, 5, { kind: 'dirichlet', alpha })
@@ -70,7 +70,7 @@ describe('partition', () => {
     expect(largestShare(0.05)).toBeGreaterThan(0.5)
   })
 
-  it('Dirichlet gives every worker its least number of rows, or says that it cannot', () => {
+  it('dirichlet gives every worker minRows rows, or throws', () => {
     const { rows } = partition(labelled(500), 10, { kind: 'dirichlet', alpha: 0.3, minRows: 10 })
     for (const own of rows) expect(own.length).toBeGreaterThanOrEqual(10)
     expect(() => partition(labelled(100), 20, { kind: 'dirichlet', alpha: 0.001, minRows: 5 })).toThrow(
@@ -78,7 +78,7 @@ describe('partition', () => {
     )
   })
 
-  it('by group keeps equal values of a column together, and shares even', () => {
+  it('byGroup keeps rows with equal values together and balances the workers', () => {
     const data = labelled(900)
     const { rows } = partition(data, 4, { kind: 'byGroup', column: 1 })
     const sites = rows.map((own) => new Set(Array.from(own, (row) => data.features!.values[2 * row + 1])))
@@ -91,7 +91,7 @@ describe('partition', () => {
     expect(() => partition(data, 200, { kind: 'byGroup', column: 1 })).toThrow(/has too few groups — expected at least 200, got 32/)
   })
 
-  it('needs classes where it goes by label', () => {
+  it('byLabel rejects a dataset without classes', () => {
     expect(() => partition({ name: 'x', rows: 10 }, 2, { kind: 'byLabel' })).toThrow(
       /x has no classes — expected class labels, got no target/,
     )
@@ -99,7 +99,7 @@ describe('partition', () => {
 })
 
 describe('partitionColumns', () => {
-  it('deals every column exactly once', () => {
+  it('assigns every column exactly once', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 100 }),
@@ -127,7 +127,7 @@ describe('dirichletShares', () => {
     }
   })
 
-  it('sums to 1 where every variate underflows', () => {
+  it('sums to 1 even if every variate underflows', () => {
     const shares = dirichletShares(1e-4, 6, 1, 0, 0)
     expect(shares.reduce((a, b) => a + b)).toBeCloseTo(1, 12)
   })

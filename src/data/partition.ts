@@ -8,40 +8,40 @@ import { drawnOrder, sortByKey } from './order.ts'
 import { faultText, listed } from './fault-text.ts'
 import { joined } from './row-numbers.ts'
 
-/** Stream of the draws that deal rows to workers. */
+/** The random stream for assigning rows to workers. */
 const partitionStream = 7
 
-/** How rows are dealt to workers. */
+/** How to assign rows to workers. */
 export type PartitionOptions =
-  /** `contiguous`: in file order. `iid`: shuffled first. Sizes differ by one row at most. */
+  /** `contiguous` keeps the file order, and `iid` shuffles first. The workers differ by at most one row. */
   | { readonly kind: 'contiguous' }
   | { readonly kind: 'iid'; readonly seed?: number }
-  /** Rows sorted by label are cut into shards, and every worker is dealt `shardsPerWorker` (default 2) of them: few labels each. */
+  /** Sorts the rows by class and cuts them into shards. Each worker gets `shardsPerWorker` shards (default: 2), so it has few classes. */
   | { readonly kind: 'byLabel'; readonly shardsPerWorker?: number; readonly seed?: number }
-  /** Each class is spread by shares drawn from Dir(α·1): small α, uneven labels. Drawn again until all have `minRows` (default 1). */
+  /** Splits each class by fractions from Dir(α·1), so a small α is uneven. Redraws until each worker has `minRows` rows (default: 1). */
   | { readonly kind: 'dirichlet'; readonly alpha: number; readonly minRows?: number; readonly seed?: number }
-  /** Rows that have the same value in a column (a user, a site) stay together; groups are dealt so that workers have about as many rows. */
+  /** Rows with the same value in `column`, such as a user id, stay together. The workers get similar numbers of rows. */
   | { readonly kind: 'byGroup'; readonly column: number | string; readonly seed?: number }
 
-/** What rows are dealt out by. */
+/** The fields of a dataset that a partition can depend on. */
 type Dealt = Pick<Dataset, 'rows' | 'target' | 'classes' | 'name'> & Partial<Pick<Dataset, 'features' | 'featureNames'>>
 
-/** Every row of a data set, exactly once. */
+/** An assignment of each row of a dataset to exactly one worker. */
 export interface Partition {
   readonly kind: PartitionOptions['kind'] | 'byColumn'
-  /** Row numbers by worker, rising (`byColumn`: all rows of every worker, not listed). */
+  /** The row numbers of each worker, in ascending order. Empty for `byColumn`, where each worker has all rows. */
   readonly rows: readonly I32[]
-  /** `byColumn` only: column numbers by worker, rising. */
+  /** Only for `byColumn`: the column numbers of each worker, in ascending order. */
   readonly columns?: readonly I32[]
-  /** SHA-256 (hex) of the whole, for ranks to compare. */
+  /** SHA-256 (hex) of the assignment, which workers compare. */
   readonly hash: string
 }
 
 /**
- * Deals the rows of a data set to workers.
- * @throws {ConfigError} when there are fewer rows than workers, or a kind that goes by label meets data without classes.
- * @see McMahan, Moore, Ramage, Hampson, Agüera y Arcas, Communication-efficient learning of deep networks from decentralized data,
- * AISTATS 2017 (sorted shards); Hsu, Qi, Brown, Measuring the effects of non-identical data distribution, 2019 (Dirichlet)
+ * Assigns the rows of a dataset to workers.
+ * @throws {ConfigError} if there are fewer rows than workers, or if the kind needs classes and the dataset has none
+ * @see McMahan, Moore, Ramage, Hampson, Agüera y Arcas, Communication-efficient learning of deep networks from decentralized data, AISTATS
+ * 2017 (sorted shards); Hsu, Qi, Brown, Measuring the effects of non-identical data distribution, 2019 (Dirichlet)
  */
 export function partition(dataset: Dealt, workers: number, options: PartitionOptions): Partition {
   const n = dataset.rows
@@ -66,7 +66,7 @@ export function partition(dataset: Dealt, workers: number, options: PartitionOpt
   }
 }
 
-/** Deals the columns of `[rows, dims]` features to workers: contiguous blocks, or shuffled where a seed is given. */
+/** Assigns the columns of `[rows, dims]` features to workers, in contiguous blocks. With a seed, the columns are shuffled first. */
 export function partitionColumns(dims: number, workers: number, options: { readonly seed?: number } = {}): Partition {
   checkWorkers(workers, dims, 'columns')
   const order =
@@ -94,7 +94,7 @@ function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: 
   if (!(Number.isInteger(shardsPerWorker) && shardsPerWorker >= 1 && numShards <= dataset.rows)) {
     throw new ConfigError(
       faultText(
-        `partition: ${shardsPerWorker} shards for each of ${workers} workers`,
+        `partition: cannot make ${shardsPerWorker} shards for each of ${workers} workers`,
         `1 to ${Math.floor(dataset.rows / workers)}`,
         shardsPerWorker,
         'change shardsPerWorker',
@@ -102,7 +102,7 @@ function shards(dataset: Dealt, workers: number, shardsPerWorker: number, seed: 
     )
   }
   const labels = labelsOf(dataset)
-  // Shuffled first: within a class the file's order must not decide who gets which rows.
+  // The rows are shuffled first, so that the file order within a class does not affect the assignment.
   const byLabel = drawnOrder(seed, partitionStream, 0, dataset.rows)
   sortByKey(
     Uint32Array.from(byLabel, (row) => labels[row]),
@@ -126,7 +126,12 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
     )
   if (minRows * workers > dataset.rows) {
     throw new ConfigError(
-      faultText('partition: too few rows', `at least ${minRows} for each of ${workers} workers`, `${dataset.rows} in all`, 'lower minRows'),
+      faultText(
+        'partition: too few rows',
+        `at least ${minRows} for each of ${workers} workers`,
+        `${dataset.rows} in total`,
+        'lower minRows',
+      ),
     )
   }
   const labels = labelsOf(dataset)
@@ -137,7 +142,7 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
     const own: Int32Array[][] = Array.from({ length: workers }, () => [])
     classes.forEach((rows, label) => {
       const shares = dirichletShares(alpha, workers, seed, label, attempt)
-      // Rounding the running sum, not the shares: every row goes to exactly one worker.
+      // This rounds the cumulative sum instead of each fraction, so that every row goes to exactly one worker.
       let sum = 0
       let start = 0
       for (let rank = 0; rank < workers; rank++) {
@@ -152,7 +157,7 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
   }
   throw new ConfigError(
     faultText(
-      'partition: no draw gives every worker its rows',
+      'partition: no random draw gives every worker enough rows',
       `at least ${minRows} for each of ${workers} workers with alpha ${alpha}`,
       `fewer in ${attempts} draws`,
       'raise alpha or lower minRows',
@@ -160,7 +165,7 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
   )
 }
 
-/** The largest group goes first, of equal ones by chance, each to who has the fewest rows. */
+/** Assigns the groups by descending size, with ties in random order. Each group goes to the worker that has the fewest rows. */
 function groups(
   { name, rows, features, featureNames = [] }: Dealt,
   workers: number,
@@ -170,7 +175,9 @@ function groups(
   const place = typeof column === 'string' && featureNames.includes(column) ? featureNames.indexOf(column) : Number(column)
   if (!features || !(Number.isInteger(place) && place >= 0 && place < width)) {
     const expected = `0 to ${width - 1}${featureNames.length > 0 ? ` or one of ${listed(featureNames)}` : ''}`
-    throw new ConfigError(faultText(`partition: ${name} has no column ${column}`, expected, column, 'choose the column of the groups'))
+    throw new ConfigError(
+      faultText(`partition: ${name} has no column ${column}`, expected, column, 'name the column that identifies the groups'),
+    )
   }
   const byValue = new Map<number, number[]>()
   for (let row = 0; row < rows; row++) {
@@ -208,7 +215,7 @@ function checkWorkers(workers: number, available: number, what: string): void {
   if (Number.isInteger(workers) && workers >= 1 && workers <= available) return
   throw new ConfigError(
     faultText(
-      `partition: ${what} cannot be dealt to ${workers} workers`,
+      `partition: ${what} cannot be assigned to ${workers} workers`,
       `1 to ${available} workers`,
       workers,
       'change the number of workers',

@@ -1,23 +1,23 @@
 import { AbortError } from '../errors.ts'
 
-/** How far a long piece of work is. */
+/** The progress of a long operation. */
 export interface DataProgress {
   readonly phase: 'download' | 'verify' | 'read' | 'generate'
-  /** File name or data set id. */
+  /** File name or dataset id. */
   readonly name: string
   readonly done: number
-  /** Absent when it is not known beforehand (the bytes of a gzip's content). */
+  /** Absent if it is not known in advance, such as the unpacked size of a gzip file. */
   readonly total?: number
   readonly unit: 'bytes' | 'rows'
 }
 
-/** What belongs to one call and never travels to another process: its signal and its listener. */
+/** The abort signal and the progress listener of one call. They are never sent to another process. */
 export interface ReadContext {
   readonly signal?: AbortSignal
   readonly onProgress?: (progress: DataProgress) => void
 }
 
-/** @throws {AbortError} when the caller's signal has been raised. */
+/** @throws {AbortError} if the signal is aborted */
 export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {
   if (signal?.aborted) throw new AbortError(`data: ${what} was stopped`)
 }

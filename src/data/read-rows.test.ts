@@ -23,7 +23,7 @@ function emptyRows({ rows, features, target }: Dataset, numbers: RowNumbers): Ro
   return { features: empty(features.values), target: target && empty(target.values) }
 }
 
-/** Any ten parts of a data set, read by its source alone, are what stands there in the whole. */
+/** Checks that ten random ranges, read from the source alone, equal the same rows of the whole dataset. */
 async function expectSameParts(data: Dataset): Promise<void> {
   const { rows, features, target, classes, categories, dates } = data
   const known = {
@@ -47,13 +47,16 @@ async function expectSameParts(data: Dataset): Promise<void> {
   }
 }
 
-test.each(['linear', 'blobs', 'waveform-21', 'ctr', 'led-24', 'spirals'] as const)('%s: rows are made by number', async (id) => {
-  const data = await load(id, { rows: 500, testRows: 60, seed: 3 })
-  await expectSameParts(data)
-  await expectSameParts(data.test!)
-})
+test.each(['linear', 'blobs', 'waveform-21', 'ctr', 'led-24', 'spirals'] as const)(
+  '%s: a generated range equals the same rows of the whole dataset',
+  async (id) => {
+    const data = await load(id, { rows: 500, testRows: 60, seed: 3 })
+    await expectSameParts(data)
+    await expectSameParts(data.test!)
+  },
+)
 
-test('what was made of generated rows by an operation is the same in parts', async () => {
+test('ranges of derived datasets equal the same rows of the whole dataset', async () => {
   const data = await load('friedman', { rows: 300, testRows: 0 })
   await expectSameParts(take(data, 200))
   await expectSameParts(standardise(data))
@@ -64,12 +67,12 @@ const random = rng(11)
 const cell = (): string => (random.uniform() < 0.1 ? '?' : (random.uniform() * 100 - 50).toFixed(3))
 const colours = ['red', 'green', 'blue', 'a, b']
 const texts = {
-  // The classes of the last rows are not among the first, nor are their colours.
+  // The last rows have classes and colours that the first rows lack.
   'table.csv': [
     'x,colour,label',
     ...Array.from({ length: 1300 }, (_, i) => `${cell()},"${colours[Math.floor(i / 400)]}",${['no', 'yes', 'maybe'][Math.floor(i / 500)]}`),
   ],
-  // Only the last rows say that the day stands first.
+  // Only the last rows show that the day comes first.
   'dates.csv': Array.from(
     { length: 1500 },
     (_, i) => `${i < 1400 ? 1 + (i % 12) : 30}/${1 + (i % 12)}/2024,${colours[i % 3]},2024-01-${10 + (i % 9)}`,
@@ -93,13 +96,13 @@ test.each([
   ['late.jsonl', { label: 'y' }],
   ['dense.libsvm', {}],
   ['sparse.libsvm', {}],
-] as const)('%s with %j: parts of a text have the classes, categories and columns of the whole', async (name, options) => {
+] as const)('%s with %j: a range has the classes, categories and columns of the whole file', async (name, options) => {
   const path = join(folder, name)
   writeFileSync(path, texts[name].join('\n'))
   await expectSameParts(await readFile(path, options))
 })
 
-test('images are read by ranges, with the classes of all labels', async () => {
+test('a range of IDX images has the classes of the whole label file', async () => {
   const path = join(folder, 'few-images-idx3-ubyte')
   const bytes = (shape: readonly number[], values: readonly number[]): Buffer => {
     const head = Buffer.alloc(4 + 4 * shape.length)

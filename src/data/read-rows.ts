@@ -1,12 +1,12 @@
 /**
- * Sources by ranges: a process that needs some rows of a data set reads or makes no others, as far as its source allows.
+ * Reads a range of rows from a source. A process that needs only some rows reads as few others as the source allows:
  *
- *     generated        row i from (seed, i): those between the first and the last of them
- *     parts            only the files that hold them
- *     parquet          the row groups that hold them, and the first rows, which tell what the columns are
- *     idx, cifar, npy  the records between the first and the last of them
- *     csv, libsvm      one pass that keeps those between the first and the last
- *     everything else  the whole, of which they are taken
+ *     generated        generates the range from the first to the last wanted row
+ *     parts            opens only the files that contain the rows
+ *     parquet          reads the row groups that contain them, and the first rows to detect the column types
+ *     idx, cifar, npy  reads the records from the first to the last wanted row
+ *     csv, libsvm      makes one pass and keeps the range from the first to the last wanted row
+ *     everything else  reads all rows
  * @packageDocumentation
  */
 import type { Dataset, DatasetSource } from './dataset.ts'
@@ -21,18 +21,18 @@ import { readFile, type ReadFileOptions, readParts } from './readers/read-file.t
 import { resolveSource } from './resolve-source.ts'
 import { type RowNumbers, type RowRange, spanOf } from './row-numbers.ts'
 
-/** What is known of a data set before its rows are read: they are read alike in parts. */
+/** Facts about the whole dataset, which ensure that all ranges are read in the same way. */
 export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dates'> {
-  /** Elements of one row. */
+  /** Number of elements in one row. */
   readonly width: number
-  /** Element kind of the target. */
+  /** The dtype of the target. */
   readonly targetDtype?: string | undefined
 }
 
 /** Consecutive rows of a dataset. */
 export interface SomeRows {
   readonly dataset: Pick<Dataset, 'features' | 'target'>
-  /** Number of the first one in the whole dataset. */
+  /** The row number of the first row in the whole dataset. */
   readonly first: number
 }
 
@@ -51,12 +51,12 @@ export async function readAround(
   if (source.kind === 'registry' && Object.hasOwn(generators, source.id))
     return { dataset: await generateRows(source.id as GeneratorId, source.options as GenerateOptions, span, context), first: span.start }
   const file = source.kind === 'registry' ? await fileSourceOf(source, context) : source
-  // A mean is one of all rows.
+  // Imputing the mean requires all rows.
   if (file?.kind === 'file' && file.options['missing'] !== 'mean') {
     if (file.parts) return readOwnParts(file, file.parts, known, span, context)
     const skipRows = ((file.options['skipRows'] as number | undefined) ?? 0) + span.start
     const options = { ...optionsFor(file, known), reader: file.reader, skipRows, rows: span.end - span.start } as ReadFileOptions
-    // A key of JSON may come first in the last row.
+    // JSON is read completely, because a key may first appear in the last row.
     if (!dropsRows(file) && file.reader !== 'json') return { dataset: await readFile(file.path, options, context), first: span.start }
   }
   return { dataset: await resolveSource(source, context), first: 0 }
@@ -89,9 +89,9 @@ async function readOwnParts(
   return { dataset: await readParts(readerById(source.reader)!, source.path, options, context, new Parts(paths, settled)), first }
 }
 
-/** Options by which a reader gives some rows as they are in the whole dataset. */
+/** Reader options that make a range of rows equal to the same rows of the whole dataset. */
 function optionsFor({ reader, options }: FileSource, { classes, categories, dates, width, targetDtype }: KnownRows): object {
-  // What is found out from all labels is said beforehand.
+  // The task and the classes are passed in, because the reader would otherwise infer them from this range alone.
   const task = classes ? { classes } : targetDtype === undefined ? {} : { task: 'regression' }
   if (reader === 'libsvm') return { ...options, ...task, dims: width }
   return { ...options, ...task, ...(categories && { categories }), ...(dates && { dates }) }

@@ -2,7 +2,7 @@ import type { CsvOptions } from './readers/csv.ts'
 import { networkEntries } from './registry-network-entries.ts'
 import { file, type RegistryEntry } from './registry-entry.ts'
 
-// Pinned to a commit: its content has the checksums below.
+// The URL is pinned to a commit, so that the content matches the checksums below.
 const jbrownlee = (file: string): string =>
   `https://raw.githubusercontent.com/jbrownlee/Datasets/d20fcb6402ae34e653d4513b00f39257bb37ed7f/${file}`
 
@@ -18,7 +18,7 @@ const adultColumns = [
   ...['capital-gain', 'capital-loss', 'hours-per-week', 'native-country', 'income'],
 ]
 
-/** `?` is a category of its own here: no numeric column has missing values. */
+/** `?` is kept as a category here. No numeric column has missing values. */
 const adult: CsvOptions = {
   header: false,
   columns: adultColumns,
@@ -29,7 +29,7 @@ const adult: CsvOptions = {
 
 const abaloneColumns = ['sex', 'length', 'diameter', 'height', 'whole weight', 'shucked weight', 'viscera weight', 'shell weight', 'rings']
 
-/** Every real data set that is known by an id. Checksums are of the uncompressed content. */
+/** All real datasets that have an id. The checksums refer to the uncompressed content. */
 export const registryEntries = {
   mnist: {
     id: 'mnist',
@@ -103,7 +103,7 @@ export const registryEntries = {
   },
   'reuters-moneyfx': {
     id: 'reuters-moneyfx',
-    title: 'Reuters stories by 8,315 weighted words: foreign exchange or not',
+    title: 'Reuters stories as 8,315 weighted words: about foreign exchange or not',
     task: 'classification',
     origin: 'Reuters-21578; github X-DataInitiative/tick-datasets',
     licence: 'research only, copyright Reuters Ltd.',
@@ -138,7 +138,7 @@ export const registryEntries = {
   },
   covtype: {
     id: 'covtype',
-    title: 'forest cover type, the documented training and validation parts',
+    title: 'forest cover type, with the documented training and validation split',
     task: 'classification',
     origin: 'Blackard and Dean, UCI Machine Learning Repository (first 15,120 of 581,012 rows)',
     licence: 'CC BY 4.0 by the UCI listing; copyright Jock A. Blackard and Colorado State University',
@@ -181,7 +181,7 @@ export const registryEntries = {
   },
   'breast-cancer': {
     id: 'breast-cancer',
-    title: 'cells of breast tumours; 16 missing values become the mean',
+    title: 'cells of breast tumours; 16 missing values are filled with the mean',
     task: 'classification',
     origin: 'Wolberg, UCI Machine Learning Repository',
     licence: 'CC BY 4.0 by the UCI listing',
@@ -298,7 +298,7 @@ export const registryEntries = {
   },
   'water-treatment': {
     id: 'water-treatment',
-    title: 'daily state of a waste water plant; 591 missing values become the mean',
+    title: 'daily state of a waste water plant; 591 missing values are filled with the mean',
     task: 'clustering',
     origin: 'Poch, Bejar, Cortes, UCI Machine Learning Repository',
     licence: 'CC BY 4.0 by the UCI listing',

@@ -5,24 +5,24 @@ import type { IdxOptions } from './readers/idx.ts'
 import type { LibsvmOptions } from './readers/libsvm.ts'
 import type { Task } from './task.ts'
 
-/** One file of a registered data set. */
+/** One file of a registered dataset. */
 export interface RegistryFile {
-  /** As it is named in a data folder; a file without or with `.gz` is found too. */
+  /** The file name in a data folder. The file is found with or without `.gz`. */
   readonly name: string
   /** SHA-256 (hex) of the uncompressed content, so that every compression of it is accepted. */
   readonly sha256: string
   /** Bytes of the uncompressed content. */
   readonly contentBytes: number
-  /** Addresses whose content has this checksum. Empty: the file has to be put into a data folder. */
+  /** URLs to download the file from. If there are none, the user must copy it to a data folder. */
   readonly urls: readonly string[]
 }
 
-/** A file of a registered data set; see {@link RegistryFile}. Without addresses it has to be put into a data folder. */
+/** Makes a {@link RegistryFile}. */
 export function file(name: string, contentBytes: number, sha256: string, urls: readonly string[] = []): RegistryFile {
   return { name, sha256, contentBytes, urls }
 }
 
-/** How one part (training or evaluation rows) is read out of the files. */
+/** How to read the training rows or the test rows from the files. */
 export interface RegistryPart<O> {
   /** Index in `files`. */
   readonly file: number
@@ -42,7 +42,7 @@ interface EntryBase {
   /** Folder names under a data root. */
   readonly folders: readonly string[]
   readonly files: readonly RegistryFile[]
-  /** Training rows of the suite's sizes. */
+  /** Number of training rows for the predefined sizes S and M. */
   readonly sizes?: { readonly S: number; readonly M: number }
 }
 
@@ -52,23 +52,23 @@ interface EntryOf<R extends string, O> extends EntryBase {
   readonly test?: RegistryPart<O>
 }
 
-/** A real data set of files of one format: where it lies, what it must contain, how it is read. */
+/** A real dataset in one file format: its location, its checksums and its reader options. */
 export type FileEntry =
   | EntryOf<'idx', IdxOptions>
   | EntryOf<'cifar', CifarOptions>
   | EntryOf<'csv', CsvOptions>
   | EntryOf<'libsvm', LibsvmOptions>
 
-/** A real data set that is made out of several files (`corpora/`). */
+/** A real dataset that has its own reading code in `corpora/`. */
 export interface CorpusEntry extends EntryBase {
   readonly reader: 'corpus'
   readonly corpus: CorpusId
-  /** Rows that it has by default. */
+  /** The number of rows with the default options. */
   readonly train: { readonly rows: number }
   readonly test: { readonly rows: number }
-  /** What the suite's sizes count (default rows). */
+  /** The option that `sizes` sets (default: `rows`). */
   readonly sizesAre?: 'tokens'
 }
 
-/** A real data set. */
+/** A real dataset. */
 export type RegistryEntry = FileEntry | CorpusEntry

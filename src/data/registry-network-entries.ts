@@ -1,6 +1,6 @@
 import { file, type RegistryEntry } from './registry-entry.ts'
 
-/** What both data sets of Cora are made of. */
+/** The fields that both Cora datasets share. */
 const ofCora = {
   task: 'classification',
   origin: 'McCallum et al.; Sen et al. 2008; parts of Yang et al. 2016 (Planetoid)',
@@ -14,11 +14,11 @@ const ofCora = {
   reader: 'corpus',
 } as const
 
-/** Images, texts, ratings and graphs that networks are trained on. Checksums are of the uncompressed content. */
+/** Image, text, rating and graph datasets for neural networks. The checksums refer to the uncompressed content. */
 export const networkEntries = {
   cifar10: {
     id: 'cifar10',
-    title: 'colour images of ten kinds of things, 32 × 32 pixels',
+    title: 'colour images of ten classes, 32 × 32 pixels',
     task: 'classification',
     origin: 'Krizhevsky 2009 (the first 4,000 training and 1,000 test records of 60,000)',
     licence: 'unknown',
@@ -34,7 +34,7 @@ export const networkEntries = {
   },
   ptb: {
     id: 'ptb',
-    title: 'newspaper text by words, as windows of 20 streams',
+    title: 'newspaper text at word level, as windows of 20 streams',
     task: 'language modelling',
     origin: 'Penn Treebank, prepared by Mikolov 2010',
     licence: 'underlying text: LDC; unknown for this form',
@@ -52,7 +52,7 @@ export const networkEntries = {
   },
   tinyshakespeare: {
     id: 'tinyshakespeare',
-    title: "Shakespeare's plays by characters, as windows drawn from the text",
+    title: "Shakespeare's plays at character level, as random windows of the text",
     task: 'language modelling',
     origin: 'Karpathy 2015, github karpathy/char-rnn',
     licence: 'text: public domain; file: unknown',
@@ -141,7 +141,7 @@ export const networkEntries = {
   },
   'cora-drawn': {
     id: 'cora-drawn',
-    title: 'papers with ten others that they cite or that cite them, and ten of each of those, drawn by chance',
+    title: 'papers with ten random neighbours in the citation graph, and ten neighbours of each of those',
     ...ofCora,
     corpus: 'cora-drawn',
     train: { rows: 1400 },

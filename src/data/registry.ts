@@ -5,27 +5,27 @@ import type { RegistryEntry } from './registry-entry.ts'
 import { registryEntries } from './registry-entries.ts'
 import type { Task } from './task.ts'
 
-/** Id of a data set that {@link load} knows. */
+/** The id of a dataset that {@link load} knows. */
 export type DatasetId = keyof typeof registryEntries | GeneratorId
 
-/** One row of the listing. */
+/** The summary of a dataset, as `tutti data list` shows it. */
 export interface RegistryRow {
   readonly id: DatasetId
   readonly title: string
   readonly task: Task
-  /** Training and evaluation rows (of a generator: by default). */
+  /** Number of training rows and of test rows. For a generator, these are the defaults. */
   readonly rows: number
   readonly testRows: number
   readonly licence: string
   readonly sizes?: { readonly S: number; readonly M: number }
 }
 
-/** A data set of files with its entry, or a generated one. */
+/** A dataset that is read from files, with its entry, or a generated dataset. */
 export type Registered =
   | (RegistryRow & { readonly kind: 'files'; readonly entry: RegistryEntry })
   | (RegistryRow & { readonly kind: 'generated' })
 
-/** Training rows of the suite's sizes, for generators. */
+/** Number of training rows of the generators for the predefined sizes S and M. */
 const generatorSizes: Partial<Record<GeneratorId, { S: number; M: number }>> = {
   linear: { S: 10_000, M: 1_000_000 },
   blobs: { S: 20_000, M: 200_000 },
@@ -48,11 +48,11 @@ function generatedRow(id: GeneratorId): Registered {
   return { kind: 'generated', id, title, task, rows, testRows, licence: 'generated', ...(sizes && { sizes }) }
 }
 
-/** Every data set by its id: real ones, then generators. */
+/** All datasets by id: first the real ones, then the generators. */
 export const registry: Readonly<Record<DatasetId, Registered>> = Object.fromEntries([
   ...Object.entries(registryEntries).map(([id, entry]) => [id, rowOf(id as DatasetId, entry)] as const),
   ...(Object.keys(generators) as GeneratorId[]).map((id) => [id, generatedRow(id)] as const),
 ]) as Record<DatasetId, Registered>
 
-/** Ids of all data sets, real ones first. */
+/** The ids of all datasets, with the real ones first. */
 export const datasetIds = Object.keys(registry) as readonly DatasetId[]

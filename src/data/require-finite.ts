@@ -5,13 +5,13 @@ import { rowLength } from './disk/lazy-tensor.ts'
 import { faultText } from './fault-text.ts'
 import { sparseOf } from './sparse.ts'
 
-/** Data sets that have been looked through and have no such value. */
+/** Datasets that have been checked and contain only finite values. */
 const known = new WeakSet<Dataset>()
 
 /**
- * Learning from a value that is not a number gives a model that is none, so it is refused before the start. Each data set is looked through once.
- * @param options - `missing`: gaps (NaN) in the features may stay, for who learns from them
- * @throws {DataError} naming row and column of the first such value
+ * Rejects NaN and infinite values before training starts, because they would make the model NaN. Each dataset is checked once.
+ * @param options - `missing` allows NaN in the features, for estimators that support missing values
+ * @throws {DataError} with the row and the column of the first invalid value
  */
 export function requireFinite(dataset: Dataset, { missing = false }: { readonly missing?: boolean } = {}): void {
   if (known.has(dataset)) return
@@ -21,7 +21,7 @@ export function requireFinite(dataset: Dataset, { missing = false }: { readonly 
     const { row, column, value } = found
     const label = featureNames?.[column]
     const got = `${value} in row ${row}, column ${column}${label === undefined ? '' : ` (${label})`}`
-    throw new DataError(faultText(`data: ${name} cannot be learned from`, 'finite numbers', got, 'data.imputeMean fills gaps'), {
+    throw new DataError(faultText(`data: cannot train on ${name}`, 'finite numbers', got, 'fill missing values with data.imputeMean'), {
       row,
       column,
     })
@@ -30,7 +30,7 @@ export function requireFinite(dataset: Dataset, { missing = false }: { readonly 
   if (wrong) {
     const { row, value } = wrong
     const got = `${value} in row ${row}`
-    throw new DataError(faultText(`data: the target of ${name} cannot be learned`, 'finite numbers', got, 'leave such rows out'), { row })
+    throw new DataError(faultText(`data: cannot train on the target of ${name}`, 'finite numbers', got, 'remove such rows'), { row })
   }
   if (!missing) known.add(dataset)
 }
@@ -49,7 +49,7 @@ function findNotFinite(tensor: Dataset['features'], missing: boolean): Readonly<
   return undefined
 }
 
-/** Bits of the exponent tell: reading words instead of numbers takes a third of the time. */
+/** Tests the exponent bits of each value, which takes a third of the time of testing the numbers. */
 function firstNotFinite(values: ArrayLike<number>, missing = false): number {
   if (!(values instanceof Float32Array || values instanceof Float64Array)) return -1
   const [step, exponent] = values instanceof Float32Array ? [1, 0x7f800000] : [2, 0x7ff00000]

@@ -10,8 +10,8 @@ import { take } from './take.ts'
 import { faultText } from './fault-text.ts'
 
 /**
- * Loads the rows that a reference names, as another process does it. The caller compares `hash` with that of the rows it means.
- * @throws {DataError} when a file is not there, or a derived set cannot be made again.
+ * Loads the rows that a source describes, as a worker in another process does. The caller should compare the `hash` with the expected one.
+ * @throws {DataError} if a file is missing, or a derived dataset cannot be rebuilt
  */
 export async function resolveSource(source: DatasetSource, context: ReadContext = {}): Promise<Dataset> {
   switch (source.kind) {
@@ -38,15 +38,15 @@ function derive(dataset: Dataset, { operation, options }: Extract<DatasetSource,
     case 'test':
       if (dataset.test) return dataset.test
       throw new DataError(
-        faultText(`data: ${dataset.name} comes without evaluation rows`, 'a test part', 'none', 'load it where it was made'),
+        faultText(`data: ${dataset.name} has no test rows`, 'test rows', 'none', 'load it in the process that created it'),
       )
     default:
       throw new ConfigError(
         faultText(
-          `data: a source was derived by '${String(operation)}'`,
+          `data: unknown operation '${String(operation)}' in a dataset source`,
           'take, split, standardise or test',
           `'${String(operation)}'`,
-          'use the same version everywhere',
+          'use the same version of tutti on all hosts',
         ),
       )
   }

@@ -31,7 +31,7 @@ function denseChecksum(tensor: Tensor, numbers: RowNumbers, first: number, befor
   return checksum
 }
 
-/** Each array has a checksum of its own, so the size of the blocks does not matter. */
+/** Each array has its own checksum, so the block size does not matter. */
 function sparseChecksum(features: Dataset['features'], numbers: RowNumbers, first: number): number {
   const checksums = new Uint32Array(3)
   for (const arrays of sparseArrays(features, numbers, first))

@@ -1,13 +1,13 @@
-/** Among fewer rows values are all different by chance. */
+/** With fewer rows than this, all values may differ by chance. */
 export const fewRows = 20
 
-/** Rows that are looked at: what is different in so many is so in all. */
+/** Number of rows to check. Values that are unique in this many rows are assumed to be unique in all. */
 const judgedRows = 2 ** 17
 
 /**
- * Whether a column numbers or names the rows instead of describing them: all values are there and different, and they are words, or whole numbers that follow each other
- * or are called an id. What a model learned of them would be the order of the file.
- * @param valueAt - Of a row; a missing value is NaN
+ * Whether a column identifies the rows instead of describing them. Its values must be present and unique. They must also be texts, or
+ * integers that are nearly consecutive or have a name like `id`. A model would learn only the file order from such a column.
+ * @param valueAt - Returns the value of a row, or NaN if it is missing
  */
 export function isRowId(
   {
@@ -29,12 +29,12 @@ export function isRowId(
     least = Math.min(least, value)
     most = Math.max(most, value)
   }
-  // Years follow each other, too.
+  // Years are consecutive, too, but they are not ids.
   const areYears = least >= 1500 && most < 2100
   return words !== undefined || isIdName(name) || (most - least < 2 * judged && !areYears)
 }
 
-/** Whether a name says that a column tells rows apart: `id`, `customer_id` and `customerId` do, `paid` does not. */
+/** Whether a column name suggests an id: `id`, `customer_id` and `customerId` do, but `paid` does not. */
 function isIdName(name: string): boolean {
   return /^(index|row|number|unnamed.*)$|(^|[_\s.-])(id|key|uuid|guid|no|nr)$/i.test(name) || /[a-z]I[dD]$/.test(name)
 }

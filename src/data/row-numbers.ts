@@ -6,34 +6,34 @@ export interface RowRange {
   readonly end: number
 }
 
-/** Some rows of a data set: consecutive ones, or a list in its order. */
+/** A selection of rows: a range, or a list of row numbers in any order. */
 export type RowNumbers = RowRange | Int32Array
 
-/** Where rows are written, one after another: arrays with room for exactly those that were asked for. */
+/** The destination for copied rows: arrays with space for exactly the selected rows. */
 export interface RowArrays {
   readonly features: NumericArray
-  /** Absent where rows have no target. */
+  /** Absent if the rows have no target. */
   readonly target?: NumericArray | undefined
 }
 
-/** How many rows that are. */
+/** The number of selected rows. */
 export function countOf(numbers: RowNumbers): number {
   return numbers instanceof Int32Array ? numbers.length : numbers.end - numbers.start
 }
 
-/** The i-th of them. */
+/** Returns a function that gives the i-th selected row number. */
 export function numberAt(numbers: RowNumbers): (i: number) => number {
   if (numbers instanceof Int32Array) return (i) => numbers[i]
   const { start } = numbers
   return (i) => start + i
 }
 
-/** Those at the places `[start, end)`. */
+/** The row numbers at positions `[start, end)` of the selection. */
 export function partOf(numbers: RowNumbers, { start, end }: RowRange): RowNumbers {
   return numbers instanceof Int32Array ? numbers.subarray(start, end) : { start: numbers.start + start, end: numbers.start + end }
 }
 
-/** The shortest range that has them all. */
+/** The shortest range that contains all selected rows. */
 export function spanOf(numbers: RowNumbers): RowRange {
   if (!(numbers instanceof Int32Array)) return numbers
   let start = Number.POSITIVE_INFINITY
@@ -45,7 +45,7 @@ export function spanOf(numbers: RowNumbers): RowRange {
   return { start: Math.min(start, end), end }
 }
 
-/** Lists one behind the other. */
+/** Concatenates lists of row numbers. */
 export function joined(lists: readonly ArrayLike<number>[]): I32 {
   const whole = new Int32Array(lists.reduce((sum, list) => sum + list.length, 0))
   let at = 0

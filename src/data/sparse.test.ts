@@ -19,7 +19,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const width = 40
 const random = rng(5)
-/** A tenth of the values, and rows without any. */
+/** A tenth of the values are non-zero, and the first two rows are empty. */
 const dense = Float32Array.from({ length: 60 * width }, (_, i) =>
   i < 2 * width || random.uniform() < 0.9 ? 0 : Math.fround(random.normal()),
 )
@@ -40,16 +40,16 @@ const text = Array.from(labels, (label, row) => {
 const sparse = await readLibsvm(written('some.libsvm', text), { dims: width })
 const plain = fromArrays({ features: dense, shape: [60, width], target: labels, name: 'some.libsvm' })
 
-/** Whether rows are still sparse, and stand for these dense ones. */
+/** Checks that the rows are still sparse and equal the expected dense rows. */
 function expectSame(got: Dataset, expected: Dataset): void {
   expect(sparseOf(got.features)).toEqual(withoutZeros(expected.features))
   expect(got.hash).toBe(expected.hash)
   expect(got.features.values).toEqual(expected.features.values)
 }
 
-test('sparse rows have the hash and the values of the dense ones that they stand for', () => expectSame(sparse, plain))
+test('sparse rows have the same hash and values as their dense form', () => expectSame(sparse, plain))
 
-test('rows that are taken, split or looked through stay sparse', () => {
+test('take, split and requireFinite keep rows sparse', () => {
   expectSame(take(sparse, 7), take(plain, 7))
   expectSame(take(sparse, [5, 5, 59, 0]), take(plain, [5, 5, 59, 0]))
   for (const [part, half] of split(sparse, { seed: 4 }).entries()) expectSame(half, split(plain, { seed: 4 })[part])
@@ -57,12 +57,12 @@ test('rows that are taken, split or looked through stay sparse', () => {
   expect(imputeMean(sparse)).toBe(sparse)
 })
 
-test('as a message to another process they are whole', () => {
+test('sparse rows survive serialisation for another process', () => {
   const sent = structuredClone(datasetArrays(sparse))
   expect(datasetFromArrays(sent).features.values).toEqual(dense)
 })
 
-test('what asks for dense rows that cannot be is refused in one line with their bytes', async () => {
+test('a dense copy that is too large is rejected in one line that states its size', async () => {
   const wide = await readLibsvm(written('wide.libsvm', ['1 1:1 2000000000:2', '0 5:1', '1 7:3']))
   expect(wide.features.shape).toEqual([3, 2_000_000_000])
   expect(wide.hash).toHaveLength(64)

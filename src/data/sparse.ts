@@ -1,12 +1,12 @@
 /**
- * Rows that are mostly zeros, such as those of texts, by their other values.
+ * Compressed sparse rows, for data that is mostly zeros, such as word counts.
  *
  *     0 5 0 0        starts   0 1 1 3
  *     0 0 0 0        columns  1 0 3
  *     2 0 0 7        values   5 2 7
  *
- * A data set of them has `features` like every other, for which `values` is a dense copy that is made when somebody asks for it: what can work on
- * {@link sparseOf} never does.
+ * A sparse dataset has `features` like any other. Reading `features.values` makes a dense copy, so code that supports sparse rows uses
+ * {@link sparseOf} instead.
  * @packageDocumentation
  */
 import { MemoryError } from '../errors.ts'
@@ -16,9 +16,9 @@ import type { Dataset, Tensor } from './dataset.ts'
 import { GrowableArray } from './growable-array.ts'
 import { countOf, numberAt, type RowNumbers } from './row-numbers.ts'
 
-/** Values that are not 0 (−0 is one), row after row, by rising columns. */
+/** The non-zero values of each row, by ascending column. −0 counts as non-zero. */
 export interface SparseRows {
-  /** Where each row begins in the two others, and behind the last where they end: `[rows + 1]`. */
+  /** The offset of each row in `columns` and `values`, followed by their length: `[rows + 1]`. */
   readonly starts: Int32Array
   readonly columns: Int32Array
   readonly values: Float32Array | Float64Array
@@ -26,10 +26,10 @@ export interface SparseRows {
 
 type SparseDType = 'float32' | 'float64'
 
-/** The most bytes that dense rows may have to be placed. */
+/** Maximum size of an array of dense rows, in bytes. */
 export const largestDenseBytes = 2 ** 32 - 2 ** 16
 
-/** Features of sparse rows. `values` and `sparse` are no properties of its own, so that a spread copies neither. */
+/** Sparse features. `values` and `sparse` are getters on the prototype, so that a spread copies neither. */
 class SparseTensor implements Tensor<SparseDType> {
   readonly dtype: SparseDType
   readonly shape: readonly number[]
@@ -48,7 +48,7 @@ class SparseTensor implements Tensor<SparseDType> {
     return this.#sparse
   }
 
-  /** @throws {MemoryError} with the bytes that dense rows would take, when they do not fit. */
+  /** @throws {MemoryError} if the dense rows do not fit into memory; the message states their size */
   get values(): F32 | F64 {
     if (this.#dense) return this.#dense
     const [rows = 0, width = 0] = this.shape
@@ -66,18 +66,18 @@ function requireDense(name: string, shape: readonly number[], askedBytes: number
   const most = Math.min(freeBytes, largestDenseBytes)
   if (askedBytes <= most) return
   throw new MemoryError(
-    `data: the sparse rows of ${name} do not fit as dense ones — expected at most ${formatBytes(most)}, got ${shape.join(' × ')} values, ` +
-      `${formatBytes(askedBytes)} (choose a system that takes sparse rows, or fewer rows or columns)`,
+    `data: the sparse rows of ${name} are too large to make dense — expected at most ${formatBytes(most)}, got ${shape.join(' × ')} values, ` +
+      `${formatBytes(askedBytes)} (choose a system that supports sparse rows, or use fewer rows or columns)`,
     { what: name, askedBytes, usedBytes: totalBytes - freeBytes, freeBytes, totalBytes },
   )
 }
 
-/** Features of sparse rows for a data set. @param width - Columns. @param name - Of the data set, for what does not fit. */
+/** Wraps sparse rows as the features of a dataset. @param width - Number of columns @param name - Dataset name for error messages */
 export function sparseFeatures(sparse: SparseRows, width: number, name: string): Dataset['features'] {
   return new SparseTensor(sparse, width, name)
 }
 
-/** The rows of sparse features, undefined for others. Costs nothing, unless the rows have to be loaded from the disk. */
+/** The sparse rows behind features, or undefined for dense features. It copies nothing, unless the rows must be loaded from the disk. */
 export function sparseOf(features: Dataset['features']): SparseRows | undefined {
   return (features as Partial<SparseTensor>).sparse
 }
@@ -87,7 +87,7 @@ export function isSparse(features: Dataset['features']): boolean {
   return 'sparse' in features
 }
 
-/** Puts blocks of sparse rows one after another. */
+/** Concatenates blocks of sparse rows. */
 export function joinSparse(blocks: Iterable<SparseRows>, dtype: SparseDType): SparseRows {
   const [starts, columns, values] = [new GrowableArray('int32'), new GrowableArray('int32'), new GrowableArray(dtype)]
   starts.push(0)
@@ -99,12 +99,12 @@ export function joinSparse(blocks: Iterable<SparseRows>, dtype: SparseDType): Sp
   return { starts: starts.toArray(), columns: columns.toArray(), values: values.toArray() }
 }
 
-/** Elements of one row. Asks for no dense copy, as `values.length / rows` would. */
+/** Number of elements in one row. Unlike `values.length / rows`, this does not make a dense copy. */
 export function widthOf({ features }: Pick<Dataset, 'features'>): number {
   return features.shape.slice(1).reduce((a, b) => a * b, 1)
 }
 
-/** Some rows, still sparse. @param first - Number of the first row that there is. */
+/** Copies the selected rows in sparse form. @param first - Row number of the first row of the input */
 export function takeSparse({ starts, columns, values }: SparseRows, numbers: RowNumbers, first = 0): SparseRows {
   const rows = countOf(numbers)
   const at = numberAt(numbers)
@@ -125,7 +125,7 @@ export function takeSparse({ starts, columns, values }: SparseRows, numbers: Row
   return some
 }
 
-/** The rows of dense features without their zeros. @param scale - Of the values that remain */
+/** Converts dense features to sparse rows. @param scale - Factor for the remaining values */
 export function withoutZeros({ values, shape }: Dataset['features'], scale = 1): SparseRows {
   const width = shape.slice(1).reduce((a, b) => a * b, 1)
   const rows = shape[0]
@@ -149,7 +149,7 @@ export function withoutZeros({ values, shape }: Dataset['features'], scale = 1):
   return { starts, columns, values: filled }
 }
 
-/** All rows as dense ones, some at a time in an array that is used again: for what reads them once. */
+/** Yields all rows as dense blocks in a reused array, for callers that read them once. */
 export function* denseBlocks(sparse: SparseRows, width: number): Generator<Float32Array | Float64Array> {
   const rows = sparse.starts.length - 1
   const Values = sparse.values.constructor as Float32ArrayConstructor
@@ -163,7 +163,7 @@ export function* denseBlocks(sparse: SparseRows, width: number): Generator<Float
   }
 }
 
-/** Writes rows as dense ones, zeros included. @param first - Number of the first row that there is. */
+/** Writes the selected rows in dense form. @param first - Row number of the first row of the input */
 export function copySparse(
   { starts, columns, values }: SparseRows,
   width: number,

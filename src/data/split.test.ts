@@ -16,7 +16,7 @@ function numbered(rows: number, classes: number): Dataset {
 }
 const rowsOf = (dataset: Dataset): number[] => Array.from({ length: dataset.rows }, (_, row) => dataset.features.values[2 * row] / 2)
 
-it('options that there are not are refused', async () => {
+it('split rejects unknown options', async () => {
   const rows = fromArrays({ features: [[1], [2], [3]] })
   expect(() => split(rows, { testSize: 0.5 } as never)).toThrow(
     'split: no option testSize — expected test, stratify, seed (did you mean test?)',
@@ -27,7 +27,7 @@ it('options that there are not are refused', async () => {
 })
 
 describe('split', () => {
-  it('puts every row on one side, with its target', () => {
+  it('puts each row, with its target, into exactly one part', () => {
     const data = numbered(101, 3)
     const [train, test] = split(data, { test: 0.2, seed: 5 })
     expect(test.rows).toBe(20)
@@ -39,27 +39,27 @@ describe('split', () => {
     expect(train.classes).toEqual(data.classes)
   })
 
-  it('is drawn anew by another seed only', () => {
+  it('depends only on the seed', () => {
     const data = numbered(60, 3)
     expect(split(data, { seed: 1 })[1].hash).toBe(split(data, { seed: 1 })[1].hash)
     expect(split(data, { seed: 1 })[1].hash).not.toBe(split(data, { seed: 2 })[1].hash)
   })
 
-  it('keeps the shares of the classes where asked to', () => {
+  it('stratify keeps the class proportions', () => {
     const [train, test] = split(numbered(1000, 3), { test: 0.1, stratify: true })
     const count = (part: Dataset, label: number): number => Array.from(part.target!.values).filter((own) => own === label).length
     expect([0, 1, 2].map((label) => count(test, label))).toEqual([80, 10, 10])
     expect([0, 1, 2].map((label) => count(train, label))).toEqual([720, 90, 90])
   })
 
-  it('takes a number of rows, and keeps evaluation rows that were there', () => {
+  it('accepts a number of rows, and keeps existing test rows', () => {
     const whole = { ...numbered(50, 2), test: numbered(5, 2) }
     const [train, validation] = split(whole, { test: 10 })
     expect(validation.rows).toBe(10)
     expect(train.test).toBe(whole.test)
   })
 
-  it('refuses what leaves a side empty', () => {
+  it('rejects an empty part, and stratify without classes', () => {
     expect(() => split(numbered(10, 2), { test: 10 })).toThrow(/leaves rows on both sides of 10, got test 10/)
     expect(() => split(numbered(10, 2), { test: 0.01 })).toThrow(/numbered cannot be cut so/)
     expect(() => split(fromArrays({ features: [[1], [2]], target: [1, 2] }), { test: 1, stratify: true })).toThrow(/has no classes/)
@@ -67,7 +67,7 @@ describe('split', () => {
 })
 
 describe('take', () => {
-  it('takes the first rows or those named', () => {
+  it('selects the first n rows or the listed rows', () => {
     const data = numbered(10, 2)
     expect(rowsOf(take(data, 3))).toEqual([0, 1, 2])
     const some = take(data, [9, 0, 9])

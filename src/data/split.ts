@@ -10,20 +10,20 @@ import { faultText } from './fault-text.ts'
 
 const splitStream = 10
 
-/** How a data set is cut in two. */
+/** Options of {@link split}. */
 export interface SplitOptions {
-  /** Rows of the second part: a share below 1, or a number of rows (default 0.25). */
+  /** Size of the second part: a fraction below 1, or a number of rows (default: 0.25). */
   readonly test?: number
-  /** Keep the classes' shares in both parts (default false). */
+  /** Keep the class proportions in both parts (default: false). */
   readonly stratify?: boolean
-  /** Default 1. */
+  /** Seed of the random split (default: 1). */
   readonly seed?: number
 }
 
 /**
- * Cuts a data set into two parts at random: `[train, test]`. Rows keep their order within each part. The first part's `test` is what
- * the data set already had there, otherwise the second part.
- * @throws {ConfigError} when a part would be empty, or `stratify` meets data without classes.
+ * Splits a dataset at random into `[train, test]`. The rows keep their order within each part. `train.test` is the dataset's existing test
+ * rows if it has any, and otherwise the second part.
+ * @throws {ConfigError} if a part would be empty, or if `stratify` is set and the dataset has no classes
  */
 export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dataset, test: Dataset] {
   requireOptions('split', options, { test: kinds.positive, stratify: kinds.flag, seed: kinds.wholeNumber })
@@ -32,7 +32,12 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
   const testRows = size < 1 ? Math.round(size * n) : size
   if (!(Number.isInteger(testRows) && testRows >= 1 && testRows < n)) {
     throw new ConfigError(
-      faultText(`split: ${dataset.name} cannot be cut so`, `a share that leaves rows on both sides of ${n}`, `test ${size}`, 'change test'),
+      faultText(
+        `split: wrong test size for ${dataset.name}`,
+        `a size that leaves some of the ${n} rows in each part`,
+        `test ${size}`,
+        'change test',
+      ),
     )
   }
   const groups = stratify ? classesOf(dataset, testRows) : { counts: [testRows] }
@@ -50,11 +55,11 @@ export function split(dataset: Dataset, options: SplitOptions = {}): [train: Dat
   return [train, test]
 }
 
-/** Of each class its share, largest remainders first, so that the parts have exactly the sizes asked for. */
+/** The number of test rows for each class. Largest remainders are rounded up first, so that the total is exactly `testRows`. */
 function classesOf({ name, target, classes, rows }: Dataset, testRows: number): Groups {
   if (!classes || target?.dtype !== 'int32' || target.shape.length !== 1) {
     throw new ConfigError(
-      faultText(`split: ${name} has no classes`, 'class labels for stratify', `${target?.dtype ?? 'no'} targets`, 'leave stratify out'),
+      faultText(`split: ${name} has no classes`, 'class labels for stratify', `${target?.dtype ?? 'no'} targets`, 'omit stratify'),
     )
   }
   const sizes = classes.map(() => 0)

@@ -15,14 +15,14 @@ describe('standardise', () => {
     expect(std[1]).toBe(0)
   })
 
-  it('scales further rows by the moments of the first', () => {
+  it('scales the test rows with the moments of the training rows', () => {
     const test = fromArrays({ features: Float64Array.of(3, 5), shape: [1, 2] })
     const scaled = standardise(fromArrays({ features: values, shape: [3, 2], test }))
     expect(scaled.test!.features.values[0]).toBeCloseTo(0, 12)
     expect(scaled.test!.features.values[1]).toBeCloseTo(4.9, 12)
   })
 
-  it('scales test rows by the names of their columns', () => {
+  it('matches the columns of the test rows by name', () => {
     const test = fromArrays({ features: Float64Array.of(5, 3), shape: [1, 2], featureNames: ['b', 'a'] })
     const scaled = standardise(fromArrays({ features: values, shape: [3, 2], featureNames: ['a', 'b'], test }))
     expect(scaled.test!.features.values[0]).toBeCloseTo(4.9, 12)
@@ -31,7 +31,7 @@ describe('standardise', () => {
     expect(standardise({ ...double, test: double }).test!.features.values).toEqual(standardise(double).features.values)
   })
 
-  it('looks at values as models see them', () => {
+  it('applies normalize first', () => {
     const image = fromArrays({ features: Uint8Array.of(0, 255), shape: [2, 1], normalize: { scale: 1 / 255, shift: 1 } })
     expect([...columnMoments(image).mean]).toEqual([1.5])
     expect([...columnMoments(image).std]).toEqual([0.5])
@@ -39,7 +39,7 @@ describe('standardise', () => {
     expect(standardise(image).normalize).toEqual({ scale: 1, shift: 0 })
   })
 
-  it('refuses infinite numbers, also with given moments', () => {
+  it('rejects infinite numbers, also with given moments', () => {
     const features = [
       [1, 2],
       [Number.NEGATIVE_INFINITY, 1],
@@ -52,14 +52,14 @@ describe('standardise', () => {
     expect(() => standardise(wrong, columnMoments(fromArrays({ features: values, shape: [3, 2] })))).toThrow(error)
   })
 
-  it('refuses moments of other columns', () => {
+  it('rejects moments with a different number of columns', () => {
     const moments = columnMoments(fromArrays({ features: values, shape: [2, 3] }))
     expect(() => standardise(fromArrays({ features: values, shape: [3, 2] }), moments)).toThrow(/expected 2 columns, got 3/)
   })
 })
 
 describe('imputeMean', () => {
-  it('fills gaps with the column means of the rows given', () => {
+  it('fills missing values with the column means, or with the given values', () => {
     const train = { ...fromArrays({ features: Float32Array.of(1, Number.NaN, 3, 4), shape: [2, 2] }), missingValues: 1 }
     const test = { ...fromArrays({ features: Float32Array.of(Number.NaN, 9), shape: [1, 2] }), missingValues: 1 }
     expect([...imputeMean(train).features.values]).toEqual([1, 4, 3, 4])

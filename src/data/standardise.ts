@@ -11,14 +11,11 @@ import { faultText } from './fault-text.ts'
 /** Mean and standard deviation of every column, `[dims]` each. */
 export interface ColumnMoments {
   readonly mean: F64
-  /** Of the population (divisor n). */
+  /** The population standard deviation (divisor n). */
   readonly std: F64
 }
 
-/**
- * Means and standard deviations by column, in float64 and two passes, of stored values as `normalize` turns them into input. Missing
- * values do not count.
- */
+/** Computes the mean and standard deviation of each column after `normalize`, in float64 and two passes. Missing values are ignored. */
 export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>): ColumnMoments {
   const { features } = dataset
   const { scale, shift } = dataset.normalize
@@ -42,7 +39,7 @@ export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>):
   for (let column = 0; column < width; column++) {
     const count = counts[column]
     const deviation = count ? Math.sqrt(std[column] / count) : 0
-    // What the rounding of the mean leaves in a constant column is no deviation.
+    // Rounding of the mean leaves a tiny deviation in a constant column, which must count as 0.
     const isConstant = deviation <= count * Number.EPSILON * Math.abs(mean[column])
     std[column] = isConstant ? 0 : deviation * Math.abs(scale)
     mean[column] = mean[column] * scale + shift
@@ -51,22 +48,24 @@ export function columnMoments(dataset: Pick<Dataset, 'features' | 'normalize'>):
 }
 
 /**
- * A copy with mean 0 and standard deviation 1 in every column (constant columns become 0). Its `test` is scaled by the same moments, column by column
- * where they have names.
- * @param moments - Those of the training rows, to treat further rows alike (default: of `dataset`).
- * @throws {DataError} for an infinite number: the mean of its column says nothing of the other rows
+ * Returns a copy with mean 0 and standard deviation 1 in every column. Constant columns become 0. The test rows are scaled with the same
+ * moments, and their columns are matched by name if they have names.
+ * @param moments - The moments to use, such as those of the training rows (default: computed from `dataset`).
+ * @throws {DataError} for an infinite number, which would make the mean of its column useless
  */
 export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset {
   const { mean, std } = moments ?? columnMoments(dataset)
   const { features, normalize } = dataset
   if (dataset.vocabulary) {
-    throw new DTypeError(faultText(`standardise: the features of ${dataset.name} are words`, 'numbers', 'ids', 'give them to an embedding'))
+    throw new DTypeError(
+      faultText(`standardise: the features of ${dataset.name} are word ids`, 'numbers', 'ids', 'pass them to an embedding instead'),
+    )
   }
   const width = features.shape.slice(1).reduce((a, b) => a * b, 1)
   if (mean.length !== width || std.length !== width) {
     throw new ShapeError(
       faultText(
-        `standardise: the moments do not fit ${dataset.name}`,
+        `standardise: the moments do not match ${dataset.name}`,
         `${width} columns`,
         mean.length,
         'compute them from the same columns',
@@ -96,11 +95,11 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
 }
 
 function infiniteNumber({ name, featureNames }: Dataset, row: number, column: number, value: number): DataError {
-  const what = `standardise: column ${featureNames?.[column] ?? column} of ${name} holds an infinite number`
-  return new DataError(faultText(what, 'finite numbers', `${value} in row ${row}`, 'correct it, or leave the row out'), { row, column })
+  const what = `standardise: column ${featureNames?.[column] ?? column} of ${name} contains an infinite number`
+  return new DataError(faultText(what, 'finite numbers', `${value} in row ${row}`, 'correct it, or remove the row'), { row, column })
 }
 
-/** Moments in the order in which other rows have the columns. */
+/** Reorders the moments to match the column names of another dataset. */
 function momentsFor({ featureNames: theirs }: Dataset, { featureNames: ours }: Dataset, { mean, std }: ColumnMoments): ColumnMoments {
   if (!theirs || !ours || theirs.every((name, at) => name === ours[at])) return { mean, std }
   const places = theirs.map((name) => ours.indexOf(name))
@@ -108,7 +107,7 @@ function momentsFor({ featureNames: theirs }: Dataset, { featureNames: ours }: D
   return { mean: Float64Array.from(places, (place) => mean[place]), std: Float64Array.from(places, (place) => std[place]) }
 }
 
-/** One scaling of two: ((x − m₁)/s₁ − m₂)/s₂. */
+/** Combines two scalings into one: ((x − m₁)/s₁ − m₂)/s₂. */
 function after(first: Dataset['scaled'], second: NonNullable<Dataset['scaled']>): NonNullable<Dataset['scaled']> {
   if (!first) return second
   const std = first.std.map((deviation) => deviation || 1)

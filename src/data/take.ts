@@ -8,9 +8,9 @@ import { faultText } from './fault-text.ts'
 import { joinSparse, sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
 
 /**
- * A data set of some rows, copied: the first n, or those of a list in its order (a row may come twice).
- * A large part of a dataset on the disk stays there, if its row numbers rise. Evaluation rows (`test`) stay as they are.
- * @throws {ConfigError} when there are not so many rows.
+ * Copies the first n rows, or the listed rows in the order of the list, which may repeat rows. The test rows are kept unchanged. A large
+ * selection from a dataset on the disk stays on the disk if its row numbers are ascending.
+ * @throws {ConfigError} if a row does not exist
  */
 export function take(dataset: Dataset, rows: number | ArrayLike<number>): Dataset {
   if (typeof rows === 'number') {
@@ -44,14 +44,14 @@ function withRows(dataset: Dataset, pick: <T extends Tensor>(tensor: T) => T): D
   const some = changeDataset(dataset, {
     features: pick(dataset.features),
     target: dataset.target && pick(dataset.target),
-    // Picked rows no longer continue each other.
+    // Selected rows no longer continue each other.
     order: dataset.order?.kind === 'sequential' ? undefined : dataset.order,
     source: undefined,
   })
   return changeDataset(some, { missingValues: countMissing(some) })
 }
 
-/** Source of what a pure operation makes of a data set that has one. */
+/** The source of the result of a deterministic operation. Undefined if the input has no source. */
 export function derived(
   of: DatasetSource | undefined,
   operation: Extract<DatasetSource, { kind: 'derived' }>['operation'],
@@ -69,7 +69,7 @@ function firstRows<T extends Tensor>(tensor: T, rows: number): T {
   return copiedRows(tensor, { start: 0, end: rows })
 }
 
-/** Some rows of a tensor, copied; sparse ones stay sparse. */
+/** Copies the selected rows of a tensor. Sparse rows stay sparse. */
 export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T {
   if (lazyOf(tensor)?.isSparse) {
     const blocks = sparseBlocks(tensor as Dataset['features'], Int32Array.from(rows))
@@ -88,5 +88,5 @@ function countMissing(dataset: Dataset): number | undefined {
 }
 
 function check(holds: boolean, { name }: Dataset, expected: string, got: string): void {
-  if (!holds) throw new ConfigError(faultText(`take: ${name} does not have these rows`, expected, got, 'ask for rows that are there'))
+  if (!holds) throw new ConfigError(faultText(`take: ${name} does not have these rows`, expected, got, 'select rows that exist'))
 }

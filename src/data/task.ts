@@ -1,4 +1,4 @@
-/** What a data set is for, as listings say it. */
+/** The task of a dataset, as `tutti data list` shows it. */
 export type Task =
   | 'classification'
   | 'regression'

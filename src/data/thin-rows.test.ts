@@ -4,7 +4,7 @@ import { changeDataset } from './make-dataset.ts'
 import { sparseOf } from './sparse.ts'
 import { thinRows } from './thin-rows.ts'
 
-test('rows of mostly zeros lose them, and nothing else', () => {
+test('thinRows makes mostly zero rows sparse without changing their values', () => {
   const values = Uint8Array.from({ length: 700 * 100 }, (_, i) => (i % 7 === 0 ? i % 256 : 0))
   const rows = changeDataset(fromArrays({ features: values, shape: [700, 100] }), { normalize: { scale: 0.5, shift: 0 } })
   const thin = thinRows(rows)

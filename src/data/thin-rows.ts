@@ -6,11 +6,12 @@ import { isSparse, sparseFeatures, widthOf, withoutZeros } from './sparse.ts'
 
 const known = new WeakMap<Dataset['features'], Dataset['features']>()
 
-/** Largest share of values that are not 0 for which sparse rows are worked on sooner, and how many values are looked at to find out. */
+/** The largest fraction of non-zero values at which sparse rows are faster, and the number of values sampled to estimate it. */
 const [mostFilled, looks] = [0.25, 4096]
 
 /**
- * The same rows without their zeros, where most of their values are some, as in images of writing: what visits rows many times has less to do. Others stay as they are.
+ * Converts rows that are mostly zeros, such as images of handwriting, to sparse rows. This speeds up estimators that visit the rows many
+ * times. Other rows are returned unchanged.
  */
 export function thinRows(data: Dataset): Dataset {
   const { features, normalize } = data
@@ -19,7 +20,7 @@ export function thinRows(data: Dataset): Dataset {
   const { values } = lazy?.read(0, Math.min(data.rows, lazy.blockRows)) ?? features
   const stride = Math.floor(values.length / looks)
   let filled = 0
-  // An odd stride meets all columns.
+  // The stride is odd, so that the sample does not hit the same few columns.
   for (let i = 0, at = 0; i < looks; i++, at += stride - (stride % 2 === 0 ? 1 : 0)) if (values[at] !== 0) filled++
   if (filled > mostFilled * looks) return data
   const thinned = (block: Tensor) => sparseFeatures(withoutZeros(block as typeof features, normalize.scale), widthOf(data), data.name)

@@ -5,7 +5,7 @@ const wholeDays = /^([+-]?\d+) days?$/i
 /** ISO 8601. pandas writes a sign before each part. */
 const iso = /^([+-])?P(?=[\dT+-])(?:([+-]?\d+)D)?(?:T(?=[\d+-])(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d+)?)S)?)?$/i
 
-/** `8`, `15`, `30,25` as microseconds. */
+/** Converts the parts of a time, such as `8`, `15` and `30,25`, to microseconds. */
 export function microsOf(hours: string, minutes: string, seconds: string | undefined, half: string | undefined): number {
   const [hour, minute, second] = [Number(hours), Number(minutes), Number((seconds ?? '0').replace(',', '.'))]
   if (minute > 59 || second > 60 || (half !== undefined && hour > 12)) return Number.NaN
@@ -13,12 +13,12 @@ export function microsOf(hours: string, minutes: string, seconds: string | undef
   return (3600 * hour24 + 60 * minute) * 1e6 + microsOfSeconds(second)
 }
 
-/** Whole nanoseconds: 30.123456 · 10⁶ would miss by a little. */
+/** Rounds to nanoseconds, because 30.123456 · 10⁶ has a small rounding error. */
 const microsOfSeconds = (seconds: number): number => Math.round(seconds * 1e9) / 1000
 
 /**
- * A time of day or a duration in days: `08:15`, `8:15:30 PM`, `36:00:00`, `-1 days +23:00:00` (pandas), `1 day, 2:00:00` (Python), `P1DT2H` (ISO 8601). NaN for
- * what is none.
+ * Converts a time of day or a duration to days: `08:15`, `8:15:30 PM`, `36:00:00`, `-1 days +23:00:00` (pandas), `1 day, 2:00:00` (Python)
+ * or `P1DT2H` (ISO 8601). Returns NaN for any other text.
  */
 export function daysOfTime(text: string): number {
   const days = wholeDays.exec(text)
@@ -26,7 +26,7 @@ export function daysOfTime(text: string): number {
   const time = clock.exec(text)
   if (time) {
     const micros = microsOf(time[4], time[5], time[6], time[7])
-    // The sign in front belongs to the days, where there are some: −1 days +23:00 is an hour less than nothing.
+    // If there are days, the leading sign applies only to them: −1 days +23:00 is minus one hour.
     if (time[2] === undefined) return time[1] === '-' ? -daysAnd(0, micros) : daysAnd(0, micros)
     return daysAnd(time[1] === '-' ? -Number(time[2]) : Number(time[2]), time[3] === '-' ? -micros : micros)
   }

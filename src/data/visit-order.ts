@@ -1,29 +1,29 @@
 import type { RowOrder } from './dataset.ts'
 import { drawnOrder, epochOrder, sortByKey } from './order.ts'
 
-/** Stream of the draws that deal a block's batches. */
+/** The random stream for shuffling the batches of a block. */
 const dealStream = 12
 
-/** What an order is drawn from. */
+/** Options of {@link visitOrder}. */
 export interface VisitOptions {
   readonly seed: number
-  /** Default: by chance. */
+  /** The order of the dataset (default: random). */
   readonly order?: RowOrder | undefined
-  /** Rows of one batch, for `bucketed`. */
+  /** Number of rows in a batch, for `bucketed`. */
   readonly batchSize: number
-  /** Length of every row of the data set, for `bucketed`; one number where all are alike. */
+  /** For `bucketed`: the length of each row, or one length for all rows. */
   readonly units: number | Int32Array
 }
 
 /**
- * The order in which epoch `epoch` visits rows: a pure function of its arguments, so every rank computes the same one.
+ * The order in which an epoch visits the rows. It depends only on the arguments, so all workers compute the same order.
  *
- *     bucketed   by chance │ 7 2 9 4 0 5 │ 1 8 3 6 │      blocks of 6, whole batches of 2
+ *     bucketed   shuffled  │ 7 2 9 4 0 5 │ 1 8 3 6 │      blocks of 6, batches of 2
  *                by length │ 9 0 2 7 4 5 │ 6 1 3 8 │
- *                batches   │ 4 5 9 0 2 7 │ 6 1 3 8 │      by chance within a block; a partial batch stays last
+ *                batches   │ 4 5 9 0 2 7 │ 6 1 3 8 │      shuffled within a block; an incomplete batch stays last
  *
- * @param rows - How many rows there are, or the row numbers to order (a rank's own part).
- * @param into - Where to put the order: as many elements as rows.
+ * @param rows - The number of rows, or the row numbers to order, such as those of one worker.
+ * @param into - Array for the result, with one element per row.
  */
 export function visitOrder(options: VisitOptions, epoch: number, rows: number | Int32Array, into: Int32Array): Int32Array {
   const { seed, order, batchSize, units } = options
@@ -34,14 +34,14 @@ export function visitOrder(options: VisitOptions, epoch: number, rows: number | 
   }
   epochOrder(seed, epoch, rows, into)
   if (order === undefined) return into
-  // Blocks of whole batches: only the last batch of an epoch is partial.
+  // A block contains only complete batches, so that only the last batch of an epoch can be incomplete.
   const block = Math.max(1, Math.floor(order.block / batchSize)) * batchSize
   for (let start = 0; start < into.length; start += block) bucket(into.subarray(start, start + block), seed, epoch, batchSize, units)
   return into
 }
 
 function bucket(rows: Int32Array, seed: number, epoch: number, batchSize: number, units: number | Int32Array): void {
-  // The block's first row makes its draw differ from those of the other blocks.
+  // The first row of the block offsets the random numbers, so that each block is shuffled differently.
   const first = rows[0]
   const lengths = Uint32Array.from(rows, (row) => (typeof units === 'number' ? units : units[row]))
   sortByKey(lengths, rows)

@@ -5,8 +5,8 @@ import { RowWriter } from './disk/row-writer.ts'
 import { makeDataset } from './make-dataset.ts'
 
 /**
- * The rows with their target as the last column, where nobody named one and the reader took it for one: for what learns from all columns. A target of words stays
- * apart.
+ * Appends the target to the features if the reader chose it only by default, for estimators that use all columns, such as k-means. A text
+ * target is left as it is.
  */
 export function wholeRows(dataset: Dataset): Dataset {
   const { name, rows, features, target, classes, featureNames, normalize, categories, assumed, targetName = 'target' } = dataset

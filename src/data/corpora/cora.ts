@@ -24,11 +24,12 @@ interface Paper {
 }
 
 /**
- * Papers that cite each other, their words, and the topics of some: one row is the whole graph. Features `[1, nodes, words]`, 1 / (words of the
- * paper) for a word that it has; target `[1, nodes]` the topic, −1 for papers outside of the part (training 140, evaluation 1,000). `edges` are
- * pairs of papers, each once.
+ * The Cora citation graph: papers, their words and their topics. One row is the whole graph.
+ *
+ * The features `[1, nodes, words]` are 1 / (number of words in the paper) for each word of a paper. The target `[1, nodes]` is the topic,
+ * or −1 for papers outside the split (140 for training, 1000 for testing). `edges` lists each pair of linked papers once.
  * @see P. Sen et al., Collective classification in network data, AI Magazine 29(3), 2008; Z. Yang, W. Cohen, R. Salakhutdinov, Revisiting
- * semi-supervised learning with graph embeddings, ICML 2016 (the parts)
+ * semi-supervised learning with graph embeddings, ICML 2016 (the splits)
  */
 export const cora: Corpus = {
   options: [],
@@ -48,8 +49,8 @@ export const cora: Corpus = {
 }
 
 /**
- * {@link cora} in rows: each paper whose topic is known with ten others that cite it or that it cites, and ten of each of those, drawn by chance. Ten rows of each paper
- * to learn from, one of each to be scored.
+ * {@link cora} with sampled neighbours. A row is a paper with a known topic, ten random neighbours, and ten neighbours of each of those.
+ * Each paper has ten training rows or one test row.
  */
 export const coraDrawn: Corpus = {
   options: ['seed'],
@@ -78,7 +79,7 @@ async function readEdges(path: string, nodes: number, context: ReadContext): Pro
   if (values.length === 2 * lines.length && values.every((node) => node >= 0 && node < nodes)) {
     return { dtype: 'int32', shape: [lines.length, 2], values }
   }
-  const expected = `two nodes below ${nodes} a line`
+  const expected = `two node numbers below ${nodes} on each line`
   const mend = 'fetch the file again'
   throw fileFault({ area: 'cora', path, what: 'the edges cannot be read', expected, got: 'others', mend })
 }

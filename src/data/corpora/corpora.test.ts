@@ -19,7 +19,7 @@ const golden = JSON.parse(await readFile(new URL('../../../tests/golden/text-set
 const found = {} as Record<CorpusId, boolean>
 for (const id of Object.keys(corpora) as CorpusId[]) found[id] = (await whereIs(id)).found
 
-/** As tests/golden/text_sets.py has it. */
+/** The same checksum as in tests/golden/text_sets.py. */
 function digest({ values }: Pick<Tensor, 'values'>): number {
   let sum = 0
   for (let n = 0; n < values.length; n++) sum += ((n % 997) + 1) * (values[n] + 2)
@@ -35,7 +35,7 @@ const wordsOf = (dataset: Dataset, ids: readonly number[], names: readonly strin
   ids.map((id) => names[id]).join(' ')
 
 describe.skipIf(!found.ptb)('ptb', () => {
-  it('has the windows and ids of a second implementation', async () => {
+  it('windows and ids equal those of the reference implementation', async () => {
     const quarter = await load('ptb', { size: 'M' })
     expect(quarter.vocabulary).toHaveLength(golden.ptb.words)
     expect(quarter.rows).toBe(golden.ptb.rows)
@@ -43,7 +43,7 @@ describe.skipIf(!found.ptb)('ptb', () => {
     expect(digest(quarter.target!)).toBe(golden.ptb.targets)
   })
 
-  it('lets every stream run on from batch to batch, also in the evaluation text', async () => {
+  it('each stream continues from batch to batch, also in the test rows', async () => {
     const small = await load('ptb', { tokens: 4000, streams: 4, window: 10 })
     const batches = new Batches({ rows: small.rows, globalBatchSize: 4, order: small.order })
     for (let batch = 0; batch + 1 < batches.batchesPerEpoch; batch++) {
@@ -55,7 +55,7 @@ describe.skipIf(!found.ptb)('ptb', () => {
     expect(wordsOf(small, rowOf(test!.features, 0))).toBe('consumers may want to move their telephones a little closer')
   })
 
-  it('refuses what gives no window', async () => {
+  it('rejects invalid options, and too few tokens for one window', async () => {
     await expect(load('ptb', { tokens: 300 })).rejects.toThrow(/there is no window — expected at least 720 tokens .*, got 300/)
     await expect(load('ptb', { streams: 0 })).rejects.toThrow(ConfigError)
     await expect(load('ptb', { length: 5 })).rejects.toThrow(/ptb: no option length — expected .*tokens, window, streams/)
@@ -63,7 +63,7 @@ describe.skipIf(!found.ptb)('ptb', () => {
 })
 
 describe.skipIf(!found.tinyshakespeare)('tinyshakespeare', () => {
-  it('evaluates on the last tenth, window after window', async () => {
+  it('the test rows are consecutive windows of the last tenth of the text', async () => {
     const { test, vocabulary } = await load('tinyshakespeare', { rows: 1 })
     expect(vocabulary).toHaveLength(golden.tinyshakespeare.signs)
     expect(test!.rows).toBe(golden.tinyshakespeare.rows)
@@ -71,7 +71,7 @@ describe.skipIf(!found.tinyshakespeare)('tinyshakespeare', () => {
     expect(digest(test!.target!)).toBe(golden.tinyshakespeare.targets)
   })
 
-  it('draws windows by seed, each with the next character as target', async () => {
+  it('the seed determines the windows, and the target is the next character', async () => {
     const [one, again, other] = await Promise.all([
       load('tinyshakespeare', { rows: 64, window: 16 }),
       load('tinyshakespeare', { rows: 40, window: 16 }),
@@ -86,14 +86,14 @@ describe.skipIf(!found.tinyshakespeare)('tinyshakespeare', () => {
 })
 
 describe.skipIf(!found.multi30k)('multi30k', () => {
-  it('has the words and ids of a second implementation', async () => {
+  it('words and ids equal those of the reference implementation', async () => {
     const pairs = await load('multi30k')
     expect([pairs.vocabulary!.length, pairs.classes!.length]).toEqual([golden.multi30k.source, golden.multi30k.target])
     expect(digest(pairs.features)).toBe(golden.multi30k.features)
     expect(digest(pairs.target!)).toBe(golden.multi30k.targets)
   })
 
-  it('reads as source, translation and what comes next', async () => {
+  it('a row contains the source and the translation, and the target is the next word', async () => {
     const { features, target, vocabulary, classes } = await load('multi30k', { rows: 1, length: 12 })
     const row = rowOf(features, 0)
     const names = { vocabulary } as Dataset
@@ -105,7 +105,7 @@ describe.skipIf(!found.multi30k)('multi30k', () => {
 })
 
 describe('imdb and r8', () => {
-  it.skipIf(!found.imdb)('imdb: both classes in turn, words that are frequent in the training part', async () => {
+  it.skipIf(!found.imdb)('imdb: the classes alternate, and the vocabulary has the most frequent training words', async () => {
     const reviews = await load('imdb', { rows: 6, vocabulary: 500, length: 16 })
     expect([...reviews.target!.values]).toEqual([0, 1, 0, 1, 0, 1])
     expect(reviews.vocabulary).toHaveLength(500)
@@ -115,7 +115,7 @@ describe('imdb and r8', () => {
     expect(Array.from(reviews.test!.target!.values).filter((label) => label === 1)).toHaveLength(2500)
   })
 
-  it.skipIf(!found.r8)('r8: stories of each topic as published', async () => {
+  it.skipIf(!found.r8)('r8: the number of stories per topic is as published', async () => {
     const { target, classes, test } = await load('r8')
     const counts = (values: ArrayLike<number>): number[] =>
       classes!.map((_, label) => Array.from(values).filter((own) => own === label).length)
@@ -124,7 +124,7 @@ describe('imdb and r8', () => {
   })
 })
 
-it.skipIf(!found.movielens)('movielens: users and films by number, a tenth of the ratings apart', async () => {
+it.skipIf(!found.movielens)('movielens: users and films are numbered, and a tenth of the ratings is held out', async () => {
   const { features, target, categories, rows, test } = await load('movielens')
   expect(features.dtype).toBe('int32')
   expect(categories!.map((names) => names!.length)).toEqual([671, 9066])
@@ -134,7 +134,7 @@ it.skipIf(!found.movielens)('movielens: users and films by number, a tenth of th
   expect(() => partition({ name: 'x', rows, target: target! }, 2, { kind: 'byLabel' })).toThrow(/has no classes/)
 })
 
-it.skipIf(!found.cora)('cora: one row with its edges, words as shares, topics of each part', async () => {
+it.skipIf(!found.cora)('cora: one row with edges, normalised words, and the topics of each split', async () => {
   const graph = await load('cora')
   expect(graph.features.shape).toEqual([1, 2708, 1433])
   expect(graph.edges!.shape).toEqual([5278, 2])
@@ -145,7 +145,7 @@ it.skipIf(!found.cora)('cora: one row with its edges, words as shares, topics of
   expect(counts).toEqual(Array(7).fill(20))
 })
 
-it.skipIf(!found.cora)('cora-drawn: papers with neighbours of theirs, and what is known of each', async () => {
+it.skipIf(!found.cora)('cora-drawn: rows contain papers and their neighbours, and the table has their features', async () => {
   const [graph, drawn] = [await load('cora'), await load('cora-drawn', { rows: 140 })]
   expect([drawn.features.shape, drawn.table!.shape, drawn.test!.rows]).toEqual([[140, 11, 11], [2708, 1440], 1000])
   const joined = new Set<string>()

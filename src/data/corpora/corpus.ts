@@ -3,43 +3,43 @@ import type { Dataset } from '../dataset.ts'
 import { faultText } from '../fault-text.ts'
 import type { ReadContext } from '../read-context.ts'
 
-/** Options of data sets that are made out of several files; each takes some of them. Plain data. */
+/** Options of the text, rating and graph datasets, as plain data. Each dataset accepts some of them. */
 export interface CorpusOptions {
-  /** `ptb`: only the first so many tokens of the training text. */
+  /** `ptb`: use only this many tokens from the start of the training text. */
   readonly tokens?: number
-  /** `ptb`, `tinyshakespeare`: tokens of a row (default 35, 64). */
+  /** `ptb`, `tinyshakespeare`: number of tokens in a row (default: 35 and 64). */
   readonly window?: number
-  /** `ptb`: streams that the text is cut into, the batch size (default 20). `tinyshakespeare`: windows that are drawn at a time (default 32). */
+  /** `ptb`: number of streams, which is the batch size (default: 20). `tinyshakespeare`: windows per draw (default: 32). */
   readonly streams?: number
-  /** `imdb`, `r8`: words that have an id of their own (default 10,000). */
+  /** `imdb`, `r8`: size of the vocabulary (default: 10000). */
   readonly vocabulary?: number
-  /** `imdb`, `r8`: tokens of a row (default 128). `multi30k`: most words of a sentence (default 40). */
+  /** `imdb`, `r8`: number of tokens in a row (default: 128). `multi30k`: maximum number of words in a sentence (default: 40). */
   readonly length?: number
-  /** `tinyshakespeare`, `cora-drawn`: seed of what is drawn (default 1). */
+  /** `tinyshakespeare`, `cora-drawn`: seed of the random samples (default: 1). */
   readonly seed?: number
-  /** `tinyshakespeare`: how many windows to draw. Elsewhere rows are cut off afterwards. */
+  /** `tinyshakespeare`: number of windows to sample. The other datasets are truncated after they are read. */
   readonly rows?: number
 }
 
-/** Both parts of a data set. */
+/** The training rows and the test rows of a dataset. */
 export interface CorpusParts {
   readonly train: Dataset
   readonly test: Dataset
 }
 
-/** A data set that is made out of several files, or by more than a file format says. */
+/** A dataset that needs its own reading code, for example because it has several files. */
 export interface Corpus {
-  /** Names of the options that it takes. */
+  /** Names of the options that the dataset accepts. */
   readonly options: readonly (keyof CorpusOptions)[]
   /**
-   * @param name - Name of the data set
-   * @param paths - The entry's files, in its order
+   * @param name - Name of the dataset
+   * @param paths - The files of the registry entry, in the order of the entry
    */
   read(name: string, paths: readonly string[], options: CorpusOptions, context: ReadContext): Promise<CorpusParts>
 }
 
-/** An option that has to be a whole number. @throws {ConfigError} otherwise */
+/** Returns `value`. @throws {ConfigError} unless it is an integer of at least `least` */
 export function wholeOption(name: string, option: keyof CorpusOptions, value: number, least: number): number {
   if (Number.isInteger(value) && value >= least) return value
-  throw new ConfigError(faultText(`${name}: ${option} cannot be ${value}`, `a whole number from ${least} on`, value, `leave ${option} out`))
+  throw new ConfigError(faultText(`${name}: ${option} cannot be ${value}`, `an integer of at least ${least}`, value, `omit ${option}`))
 }

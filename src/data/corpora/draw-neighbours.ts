@@ -4,28 +4,29 @@ import { changeDataset } from '../make-dataset.ts'
 
 const neighbourStream = 12
 
-/** Columns of a table are filled up with zeros to a multiple of this, so that most numbers of ranks can share them. */
+/** The table is padded with zeros to a multiple of this many columns, so that most numbers of workers can split it evenly. */
 const evenColumns = 48
 
-/** Which neighbours of a node make a row. */
+/** Options of {@link drawNeighbours}. */
 export interface DrawOptions {
-  /** How many are drawn of the node, then of each of those, and so on. */
+  /** Number of neighbours to sample at each depth: for the node, for each of its neighbours, and so on. */
   readonly fanOut: readonly number[]
-  /** Rows of a node, each with others. */
+  /** Number of rows per node, each with a new sample of neighbours. */
   readonly draws: number
   readonly seed: number
 }
 
 /**
- * A graph as rows that can be dealt into batches: each node that has a class, with drawn neighbours, theirs, and so on. Features `[rows, 1 + fanOut[0], …]` are numbers
- * of nodes; the first along every dim is the node itself. `table` has what is known of each node.
+ * Converts a graph to rows for mini-batch training. A row is a node that has a class, with sampled neighbours, their neighbours, and so on.
+ * The features `[rows, 1 + fanOut[0], …]` are node numbers, and index 0 of each dimension is the node itself. `table` contains the features
+ * of the nodes.
  * @see Hamilton, Ying, Leskovec, Inductive representation learning on large graphs, NeurIPS 2017, section 3.1
  */
 export function drawNeighbours(graph: Dataset, { fanOut, draws, seed }: DrawOptions): Dataset {
   const [, nodes, width] = graph.features.shape as [number, number, number]
   const joined = neighboursOf(nodes, graph.edges!.values)
   const draw = rng(seed, neighbourStream)
-  /** So many of a node's neighbours: none twice where there are enough, itself where there are none. */
+  /** Samples `count` neighbours, without replacement if there are enough. A node without neighbours yields itself. */
   const some = (node: number, count: number): number[] => {
     const others = joined[node].length > 0 ? joined[node] : [node]
     if (others.length < count) return Array.from({ length: count }, () => others[draw.integer(others.length)])

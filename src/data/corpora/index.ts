@@ -6,7 +6,7 @@ import { multi30k } from './multi30k.ts'
 import { ptb } from './ptb.ts'
 import { tinyShakespeare } from './tiny-shakespeare.ts'
 
-/** Data sets that are made out of several files, or by more than a file format says. */
+/** The datasets that need their own reading code. */
 export const corpora = {
   ptb,
   tinyshakespeare: tinyShakespeare,
@@ -18,5 +18,5 @@ export const corpora = {
   'cora-drawn': coraDrawn,
 } as const satisfies Readonly<Record<string, Corpus>>
 
-/** Id of a {@link corpora}. */
+/** An id in {@link corpora}. */
 export type CorpusId = keyof typeof corpora

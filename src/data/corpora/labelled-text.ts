@@ -11,11 +11,11 @@ interface LabelledText {
   readonly text: string
 }
 
-/** Returns undefined for a line that is none. */
+/** Returns undefined for an invalid line. */
 type LineReader = (line: string) => LabelledText | undefined
 
 /**
- * Film reviews, negative and positive in turn; a row is begin and the first words of a review.
+ * Film reviews, alternately negative and positive. A row is `<begin>` and the first words of a review.
  * @see A. Maas et al., Learning word vectors for sentiment analysis, ACL 2011
  */
 export const imdb: Corpus = labelledText(readReview, ['0', '1'], ['negative', 'positive'], true)
@@ -23,16 +23,16 @@ export const imdb: Corpus = labelledText(readReview, ['0', '1'], ['negative', 'p
 const newsClasses = ['acq', 'crude', 'earn', 'grain', 'interest', 'money-fx', 'ship', 'trade'] as const
 
 /**
- * News stories with one of eight topics; a row is begin and the first words of a story.
+ * News stories with one of eight topics. A row is `<begin>` and the first words of a story.
  * @see A. Cardoso-Cachopo, Improving methods for single-label text categorization, 2007
  */
 export const r8: Corpus = labelledText(readStory, newsClasses, newsClasses, false)
 
 /**
- * Texts of one class each, as ids of the words that are most frequent in the training part.
- * @param labels - As the files have them, in the order of their numbers
- * @param classes - Their names
- * @param alternates - Whether the files hold one class after the other: rows then take them in turn
+ * A text classification dataset. Its vocabulary contains the most frequent words of the training texts.
+ * @param labels - The classes as written in the files, ordered by class number
+ * @param classes - The names of the classes
+ * @param alternates - Whether to interleave the classes, because the files are sorted by class
  */
 function labelledText(readLine: LineReader, labels: readonly string[], classes: readonly string[], alternates: boolean): Corpus {
   return {

@@ -15,8 +15,8 @@ interface Rating {
 }
 
 /**
- * Ratings of films: a row is a user and a film, as numbers counted from 0 in the order of their ids, the target the stars. Rating i of the file
- * evaluates where u(0, 9, i, 0) < 0.1.
+ * Film ratings. A row is a user and a film, each numbered from 0 in the order of their ids. The target is the number of stars. Rating i of
+ * the file is a test row if u(0, 9, i, 0) < 0.1.
  * @see F. M. Harper, J. A. Konstan, The MovieLens datasets: history and context, ACM TiiS 5(4), 2015
  */
 export const movielens: Corpus = {
@@ -46,7 +46,7 @@ function parse(path: string, line: string, number: number): Rating {
   throw fileFault({ area: 'movielens', path, line: number, what: 'the line cannot be read', expected, got: excerpt(line), mend })
 }
 
-/** Id → number, by rising id. */
+/** Numbers the distinct ids from 0, in ascending order. */
 function ranks(ids: readonly number[]): ReadonlyMap<number, number> {
   return new Map([...new Set(ids)].sort((a, b) => a - b).map((id, rank) => [id, rank]))
 }

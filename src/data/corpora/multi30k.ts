@@ -7,12 +7,13 @@ import { type Corpus, wholeOption } from './corpus.ts'
 import { readLines } from './read-content.ts'
 import { beginId, countVocabulary, endId, tokenise, type Vocabulary } from './vocabulary.ts'
 
-/** Rows whose words make the vocabularies, however many are loaded. */
+/** The vocabularies come from this many rows, regardless of how many rows are loaded. */
 const vocabularyRows = 10_000
 
 /**
- * English sentences and their German translations. A row of length L = `length` + 1 each: source words and end, then begin and target words; the
- * target is target words and end, −1 after it. Vocabularies: words that come twice in the first 10,000 training rows.
+ * English sentences and their German translations. A row has two halves of `length` + 1 tokens: the source with `<end>`, then `<begin>`
+ * with the translation. The target is the translation with `<end>`, padded with −1. The vocabularies contain the words that occur at least
+ * twice in the first 10,000 training rows.
  *
  *     features   a dog runs . <end> <pad> … │ <begin> ein hund rennt . <pad> …
  *     target                                  ein hund rennt . <end> −1 …
@@ -49,7 +50,12 @@ function paired(
   const rows = sources.length
   if (translations.length !== rows) {
     throw new DataError(
-      faultText(`${name}: the languages differ`, `${rows} sentences in both`, translations.length, 'fetch the files again'),
+      faultText(
+        `${name}: the two languages have different numbers of sentences`,
+        `${rows} sentences in both`,
+        translations.length,
+        'fetch the files again',
+      ),
     )
   }
   const width = length + 1

@@ -7,15 +7,16 @@ import { type Corpus, type CorpusOptions, wholeOption } from './corpus.ts'
 import { readLines } from './read-content.ts'
 
 /**
- * Running text as rows that continue each other: the text is cut into B streams of n tokens, and those into windows of W tokens; row b·B + q is
- * window b of stream q, its target the same window one token on. A whole batch of B rows moves on all streams, so state can be carried.
+ * Penn Treebank, as rows that continue each other. The text is cut into B streams, and each stream into windows of W tokens. Row b·B + q is
+ * window b of stream q, and its target is that window shifted by one token. A batch of B rows advances all streams, so a model can carry
+ * its state from batch to batch.
  *
  *     text      │ a b c d e f g h │ i j k l m n o p │        B = 2 streams, W = 3
  *     batch 0   │ a b c │                │ i j k │           targets b c d, j k l
  *     batch 1         │ d e f │                │ l m n │
  *
- * Tokens are separated by blanks, with `<eos>` at every end of line; ids in the order of their first appearance in the training text. The
- * evaluation part is the validation text; its last windows are filled up, with target −1.
+ * Spaces separate the tokens, and `<eos>` ends each line. Ids follow the order of first appearance in the training text. The test rows come
+ * from the validation text, whose last windows are padded with the target −1.
  * @see T. Mikolov, M. Karafiát, L. Burget, J. Černocký, S. Khudanpur, Recurrent neural network based language model, Interspeech 2010
  */
 export const ptb: Corpus = {
@@ -49,11 +50,11 @@ function windowed(name: string, text: Int32Array, words: readonly string[], opti
   const streams = wholeOption(name, 'streams', options.streams ?? 20, 1)
   const width = wholeOption(name, 'window', options.window ?? 35, 1)
   const length = Math.floor(text.length / streams)
-  // A window needs one token more, its last target.
+  // A window needs one extra token as its last target.
   const windows = Math.max(keepsLast ? Math.ceil((length - 1) / width) : Math.ceil((length - width) / width), 0)
   if (windows === 0) {
-    const expected = `at least ${streams * (width + 1)} tokens for ${streams} streams of windows of ${width}`
-    throw new ConfigError(faultText(`${name}: there is no window`, expected, text.length, 'ask for more tokens or fewer streams'))
+    const expected = `at least ${streams * (width + 1)} tokens for ${streams} streams with windows of ${width}`
+    throw new ConfigError(faultText(`${name}: too few tokens for one window`, expected, text.length, 'use more tokens or fewer streams'))
   }
   const features = new Int32Array(windows * streams * width)
   const targets = new Int32Array(windows * streams * width).fill(-1)

@@ -10,9 +10,11 @@ const windowStream = 6
 const defaultRows = 32_000
 
 /**
- * A text by characters: ids in the order of their codes; a row is a window of W characters, its target the window one character on. Windows of
- * the first 90 % of the text are drawn and overlap: with B windows at a time, row t·B + q starts at ⌊(n − W)·u(seed, 6, t, q)⌋, in the order in
- * which training visits them. The last 10 % evaluate, window after window.
+ * A character-level text dataset. Ids follow the order of the character codes. A row is a window of W characters, and its target is that
+ * window shifted by one character.
+ *
+ * The training rows are random, overlapping windows of the first 90% of the text. With B windows per draw, row t·B + q starts at ⌊(n −
+ * W)·u(seed, 6, t, q)⌋, and training visits the rows in this order. The test rows are consecutive windows of the last 10%.
  * @see A. Karpathy, The unreasonable effectiveness of recurrent neural networks, 2015
  */
 export const tinyShakespeare: Corpus = {
@@ -33,7 +35,7 @@ export const tinyShakespeare: Corpus = {
     const evaluation = text.subarray(end)
     const following = Math.floor((evaluation.length - 1) / width)
     if (following === 0)
-      throw new ConfigError(faultText(`${name}: the windows are too wide`, `below ${evaluation.length}`, width, 'change window'))
+      throw new ConfigError(faultText(`${name}: the windows are too wide`, `below ${evaluation.length}`, width, 'use a smaller window'))
     const drawn = Int32Array.from({ length: rows }, (_, row) =>
       Math.floor((end - width) * u(seed, windowStream, Math.floor(row / streams), row % streams)),
     )

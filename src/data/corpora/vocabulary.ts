@@ -1,26 +1,26 @@
-/** Ids below those of words: filling, begin, end, and words that are in no vocabulary. */
+/** The tokens with the lowest ids: padding, begin, end, and the replacement for unknown words. */
 export const specialTokens = ['<pad>', '<begin>', '<end>', '<unknown>'] as const
 
-/** Id of {@link specialTokens}. */
+/** The ids of {@link specialTokens}. */
 export const [padId, beginId, endId, unknownId] = [0, 1, 2, 3] as const
 
 /** Words and their ids. */
 export interface Vocabulary {
-  /** Id → word, {@link specialTokens} first. */
+  /** The word of each id, starting with {@link specialTokens}. */
   readonly words: readonly string[]
-  /** Id of a word, {@link unknownId} where it has none. */
+  /** The id of a word, or {@link unknownId} if the word is not in the vocabulary. */
   idOf(word: string): number
 }
 
-/** How {@link countVocabulary} chooses. */
+/** Options of {@link countVocabulary}. */
 export interface VocabularyOptions {
-  /** Words that come less often have no id (default 1). */
+  /** Minimum number of occurrences that a word needs to get an id (default: 1). */
   readonly leastCount?: number
-  /** Ids at most, special tokens included (default: no bound). */
+  /** Maximum number of ids, including the special tokens (default: no limit). */
   readonly most?: number
 }
 
-/** The words of tokenised texts by falling frequency, ties by code units. */
+/** Builds a vocabulary from tokenised texts. Words are sorted by descending frequency, then by code units. */
 export function countVocabulary(texts: readonly (readonly string[])[], options: VocabularyOptions = {}): Vocabulary {
   const { leastCount = 1, most = Number.POSITIVE_INFINITY } = options
   const counts = new Map<string, number>()
@@ -33,7 +33,7 @@ export function countVocabulary(texts: readonly (readonly string[])[], options: 
 
 const tokenPattern = /[\p{L}\p{N}_]+|[^\p{L}\p{N}_\s]/gu
 
-/** Lower-cased words (letters, digits, underscores), and every other sign by itself. */
+/** Splits a text into lower-case words (letters, digits, underscores) and single punctuation characters. */
 export function tokenise(text: string): string[] {
   return text.toLowerCase().match(tokenPattern) ?? []
 }

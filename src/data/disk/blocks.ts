@@ -40,7 +40,7 @@ export function copyTensor(tensor: Tensor, numbers: RowNumbers, into: NumericArr
   else copyDense(tensor.values, rowLength(tensor), numbers, into, first)
 }
 
-/** {@link copyTensor} for the rows behind a lazy tensor. Reads each block at most once, in whichever order the rows are listed. */
+/** {@link copyTensor} for the rows behind a lazy tensor. Reads each block at most once, regardless of the order of `numbers`. */
 export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray, first = 0): void {
   const width = rowLength(lazy)
   const { rising, places } = numbers instanceof Int32Array ? sorted(numbers) : { rising: numbers, places: undefined }
@@ -55,7 +55,7 @@ export function copyLazy(lazy: LazyRows, numbers: RowNumbers, into: NumericArray
   }
 }
 
-/** Cuts rising row numbers into pieces that each lie within `blockRows` consecutive rows. */
+/** Cuts ascending row numbers into pieces that each span at most `blockRows` consecutive rows. */
 function* piecesOf(rising: RowNumbers, blockRows: number): Generator<{ readonly span: RowRange; readonly some: RowNumbers }> {
   if (!(rising instanceof Int32Array)) {
     for (const span of cutRange(rising, blockRows)) yield { span, some: span }
@@ -68,7 +68,7 @@ function* piecesOf(rising: RowNumbers, blockRows: number): Generator<{ readonly 
   }
 }
 
-/** Row numbers in rising order. `places` says where each one was, unless they were in order already. */
+/** Sorts row numbers in ascending order. `places` contains their original positions, unless they were already sorted. */
 function sorted(numbers: Int32Array): { readonly rising: Int32Array; readonly places?: Int32Array } {
   let at = 1
   while (at < numbers.length && numbers[at - 1] <= numbers[at]) at++
@@ -78,7 +78,7 @@ function sorted(numbers: Int32Array): { readonly rising: Int32Array; readonly pl
   return { rising: places.map((place) => numbers[place]), places }
 }
 
-/** A loop copies fewer elements than this faster than `set` does. */
+/** Below this number of elements, a loop copies faster than `set`. */
 const shortRun = 32
 
 /** {@link copyTensor} for an array with `width` elements in each row. */
@@ -106,7 +106,7 @@ export function valueReader(tensor: Tensor): (row: number, column: number) => nu
   }
 }
 
-/** Some rows of features without their zeros, in blocks. Lazy rows that are listed out of order are loaded first. */
+/** Yields the selected rows in sparse form, in blocks. If lazy rows are selected out of order, all rows are loaded first. */
 export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers, first = 0): Generator<SparseRows> {
   const thin = (block: Dataset['features']): SparseRows => sparseOf(block) ?? withoutZeros(block)
   const lazy = lazyOf(features)
@@ -121,7 +121,7 @@ export function* sparseBlocks(features: Dataset['features'], numbers: RowNumbers
   for (const range of cutRange({ start: 0, end: countOf(numbers) }, sparseBlockRows)) yield takeSparse(all, partOf(numbers, range), first)
 }
 
-/** Row lengths, columns and values of {@link sparseBlocks}. Each of the three sequences is the same for any size of the blocks. */
+/** Yields the row lengths, columns and values of {@link sparseBlocks}. These three sequences do not depend on the block size. */
 export function* sparseArrays(
   features: Dataset['features'],
   numbers: RowNumbers,
@@ -131,10 +131,10 @@ export function* sparseArrays(
     yield [starts.subarray(1).map((end, row) => end - starts[row]), columns, values]
 }
 
-/** Rows of a block of sparse rows. */
+/** Number of rows in a block of sparse rows. */
 export const sparseBlockRows = 1024
 
-/** A dense copy of some rows. @throws {MemoryError} if it does not fit */
+/** Returns a dense copy of the selected rows. @throws {MemoryError} if the copy does not fit into memory */
 export function copiedRows<T extends Tensor>(tensor: T, numbers: RowNumbers): T {
   const type = { dtype: tensor.dtype, shape: [countOf(numbers), ...tensor.shape.slice(1)] }
   requireLoadable(type)

@@ -50,7 +50,7 @@ it.each(['0', '400000'])('a table on the disk equals the table in memory, with a
   expect([lazyOf(table.features), lazyOf(table.target)]).not.toContain(undefined)
 })
 
-it('values loads the rows, and changes to them count from then on', async () => {
+it('reading values loads the rows, and later changes to them are kept', async () => {
   const table = await onDisk()
   const before = take(table, 5)
   const { values } = { ...table.features }
@@ -64,7 +64,7 @@ it('fingerprints depend on the rows, not on their scratch file', async () => {
   expect(await ofSplit(2)).not.toBe(await ofSplit(1))
 })
 
-it('scratch files have no name that could be left behind', async () => {
+it('scratch files are unlinked, so none can be left behind', async () => {
   vi.stubEnv('TUTTI_SCRATCH', folder)
   expect(lazyOf((await onDisk()).features)).toBeDefined()
   expect(readdirSync(folder)).toEqual(['table.csv'])

@@ -16,24 +16,24 @@ import type { RowRange } from '../row-numbers.ts'
 import { joinSparse, largestDenseBytes, type SparseRows, sparseFeatures, sparseOf } from '../sparse.ts'
 import type { Recipe } from './recipe.ts'
 
-/** The element kind and the shape of a tensor. */
+/** The dtype and the shape of a tensor. */
 export type TensorType = Pick<Tensor, 'dtype' | 'shape'>
 
 /** The rows behind a lazy tensor. */
 export interface LazyRows extends TensorType {
-  /** The most rows that one `read` may ask for. */
+  /** Maximum number of rows in one `read`. */
   readonly blockRows: number
-  /** Whether all blocks are sparse (default: none is). */
+  /** Whether the blocks are sparse (default: false). */
   readonly isSparse?: boolean
   /** How another process gets the same rows. Without a recipe, they are first written to a scratch file. */
   readonly recipe?: Recipe | undefined
-  /** Rows `[start, end)` in memory. The next call may overwrite them. */
+  /** Returns rows `[start, end)` in memory. The next call may overwrite them. */
   read(start: number, end: number): Tensor
 }
 
 const lazyRows = new WeakMap<TensorType, LazyRows>()
 
-/** A block of this size stays in the processor's cache. */
+/** A block of this size fits into the CPU cache. */
 const blockBytes = 2 ** 18
 
 /** Makes a tensor of rows that are not in memory. */
@@ -47,7 +47,7 @@ export function lazyTensor<T extends Tensor = Dataset['features']>(rows: LazyRow
   }
   const tensor = { dtype: rows.dtype, shape: rows.shape }
   const enumerable = rows.isSparse !== true
-  // A plain property takes the place of the accessors, which would slow down loops over `features.values[i]`.
+  // A plain property replaces the accessors, because they would slow down loops over `features.values[i]`.
   const set = (value: NumericArray): NumericArray => {
     lazyRows.delete(tensor)
     Reflect.defineProperty(tensor, 'values', { value, writable: true, enumerable })
@@ -89,17 +89,17 @@ export function denseRows(
   return { dtype, shape, blockRows, recipe, read }
 }
 
-/** Elements of one row. */
+/** Number of elements in one row. */
 export function rowLength({ shape }: Pick<Tensor, 'shape'>): number {
   return shape.slice(1).reduce((a, b) => a * b, 1)
 }
 
-/** Bytes of all rows if they are dense. */
+/** Size of all rows in dense form, in bytes. */
 export function denseBytes(tensor: TensorType): number {
   return tensor.shape[0] * rowLength(tensor) * bytesPerElement(tensor.dtype)
 }
 
-/** Rows of one block. Wide rows get larger blocks, because preprocessing has a fixed cost for each column of a block. */
+/** Number of rows in a block. Wide rows get larger blocks, because preprocessing has a fixed cost for each column of a block. */
 export function blockRowsOf(tensor: TensorType): number {
   const rowBytes = Math.max(1, rowLength(tensor)) * bytesPerElement(tensor.dtype)
   return Math.max(1, Math.floor(blockBytes / rowBytes), Math.min(256, Math.floor((16 * blockBytes) / rowBytes)))
@@ -122,7 +122,7 @@ export function requireLoadable(tensor: TensorType): void {
   const what = `an array of ${tensor.shape[0].toLocaleString('en')} rows × ${rowLength(tensor)}`
   requireRowMemory(askedBytes, what)
   if (askedBytes <= largestDenseBytes) return
-  const mend = 'ask for fewer rows with the option rows'
+  const mend = 'load fewer rows with the option rows'
   const text = faultText(`memory: ${what} does not fit`, `at most ${formatBytes(largestDenseBytes)}`, formatBytes(askedBytes), mend)
   throw new MemoryError(text, { what, askedBytes, freeBytes: largestDenseBytes })
 }

@@ -6,7 +6,7 @@ import { denseRows, type LazyRows, lazyTensor } from './lazy-tensor.ts'
 /** Words of `bits` between two entries of the index. */
 const indexWords = 32
 
-/** Some rows of a dataset in their original order, stored as one bit for each row. */
+/** A subset of the rows of a dataset in their original order, stored as one bit per row. */
 export class RowSet {
   /** Row r belongs to the set if bit r % 32 of word ⌊r / 32⌋ is 1. */
   readonly bits: Uint32Array
@@ -25,7 +25,7 @@ export class RowSet {
     this.size = size
   }
 
-  /** The listed rows of a dataset with `rows` rows; undefined unless their numbers rise. */
+  /** Makes a set of the listed rows of a dataset with `rows` rows. Returns undefined unless the numbers are strictly ascending. */
   static from(numbers: ArrayLike<number>, rows: number): RowSet | undefined {
     const bits = new Uint32Array(Math.ceil(rows / 32))
     for (let i = 0; i < numbers.length; i++) {
@@ -42,7 +42,7 @@ export class RowSet {
     return new RowSet(bits)
   }
 
-  /** The numbers in the dataset of rows `[start, end)` of the set. */
+  /** Converts positions `[start, end)` in the set to row numbers of the dataset. */
   numbers(start = 0, end = this.size, into = new Int32Array(end - start)): I32 {
     let [group, last] = [0, this.#before.length - 1]
     while (group < last) {
@@ -57,7 +57,7 @@ export class RowSet {
     return into.subarray(0, end - start)
   }
 
-  /** These rows of a lazy tensor, without a copy. */
+  /** Selects these rows of a lazy tensor without copying them. */
   of(all: LazyRows): LazyRows {
     const type = { dtype: all.dtype, shape: [this.size, ...all.shape.slice(1)] }
     const recipe = all.recipe && { ...type, kind: 'subset' as const, of: all.recipe, bits: this.bits }

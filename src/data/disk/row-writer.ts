@@ -13,20 +13,20 @@ import { freeScratchBytes, requireScratch, ScratchFile } from './scratch-file.ts
 /** Row numbers are int32. */
 export const mostRows = 2 ** 31 - 1
 
-/** Bytes that are collected for one write. */
+/** Number of bytes that are buffered for one write. */
 const writeBytes = 2 ** 18
 
-/** Features of more bytes go to a scratch file: `TUTTI_SCRATCH_ABOVE` (default: 16 MiB). */
+/** Features above this size go to a scratch file. `TUTTI_SCRATCH_ABOVE` sets it, in bytes (default: 16 MiB). */
 export function mostBytesInMemory(): number {
   const given = Number(process.env['TUTTI_SCRATCH_ABOVE'] || Number.NaN)
   return given >= 0 ? given : 2 ** 24
 }
 
-/** Collects the values of a tensor: in memory while they are few, and in a scratch file after that. */
+/** Collects the values of a tensor in memory, and moves them to a scratch file when they exceed a limit. */
 export class RowWriter<D extends DType> {
   readonly dtype: D
   #pending: GrowableArray<D>
-  /** Length of `#pending` above which it is written. */
+  /** `#pending` is written to the file when it reaches this length. */
   #limit: number
   #file: ScratchFile | undefined
   #written = 0
@@ -62,7 +62,7 @@ export class RowWriter<D extends DType> {
   /**
    * Returns all values as a tensor, which is lazy if they are on the disk.
    * @param rowShape - Shape of one row
-   * @param change - Changes whole rows in place first, one block at a time
+   * @param change - Called first on each block of complete rows, to change it in place
    */
   finish(rowShape: readonly number[], change?: (values: NumericArray) => void): Tensor<D> {
     const width = rowShape.reduce((a, b) => a * b, 1)
@@ -93,7 +93,7 @@ export class RowWriter<D extends DType> {
     else this.#pending.truncate(0)
   }
 
-  /** Without a usable disk, rows that fit into memory can still be read. */
+  /** If the disk cannot be written, this keeps the rows in memory, provided that they fit. */
   #keepInMemory(error: unknown): void {
     const size = bytesPerElement(this.dtype)
     if (!fitsInMemory(2 * this.length * size)) throw error
@@ -122,7 +122,7 @@ export function storedRows({ dtype, shape }: TensorType, file: ScratchFile, firs
 
 const mostSentWords = 100_000
 
-/** Notes where the stored rows of a dataset came from, so that workers on other hosts can read their rows from there. */
+/** Records the source of the stored rows of a dataset, so that workers on other hosts can read their rows from there. */
 export function withOrigin(dataset: Dataset, source: DatasetSource): Dataset {
   const { features, target, classes, categories, dates } = dataset
   // Workers would need all categories to read the file. If those are very many, it costs less to send them their rows.
@@ -158,5 +158,5 @@ function fitsInMemory(bytes: number): boolean {
 function requireRowCount(rows: number, what: string): void {
   if (rows <= mostRows) return
   const expected = `at most ${mostRows.toLocaleString('en')} rows`
-  throw new MemoryError(faultText(`memory: ${what} does not fit`, expected, 'more', 'ask for fewer rows with the option rows'), { what })
+  throw new MemoryError(faultText(`memory: ${what} does not fit`, expected, 'more', 'load fewer rows with the option rows'), { what })
 }

@@ -10,7 +10,7 @@ import { MemoryError } from '../../errors.ts'
 import { formatBytes } from '../../memory/machine.ts'
 import { faultText } from '../fault-text.ts'
 
-/** Tells other threads and processes where a scratch file is. Plain data. */
+/** Plain data with which other threads and processes can find a scratch file. */
 export interface ScratchRef {
   readonly name: string
   readonly pid: number
@@ -50,7 +50,7 @@ export class ScratchFile {
     }
   }
 
-  /** An open file of this thread. */
+  /** Finds a file that this thread has already opened. */
   static named(name: string): ScratchFile | undefined {
     return made.get(name)?.deref()
   }
@@ -101,10 +101,10 @@ function nextBytes({ buffer, byteOffset, byteLength }: ArrayBufferView, done: nu
   return new Uint8Array(buffer, byteOffset + done, Math.min(mostBytesAtOnce, byteLength - done))
 }
 
-/** The type that Linux reports for a file system in memory. */
+/** The file system type that Linux reports for tmpfs, which is stored in memory. */
 const tmpfs = 0x01021994
 
-/** `TUTTI_SCRATCH`, or the temporary folder of the system. If that folder is in memory, `/var/tmp` takes its place. */
+/** Returns `TUTTI_SCRATCH` or the system's temporary folder. If the temporary folder is on tmpfs, returns `/var/tmp` instead. */
 export function scratchFolder(): string {
   const isOnDisk = (folder: string): boolean => (fileSystemOf(folder)?.type ?? tmpfs) !== tmpfs
   return process.env['TUTTI_SCRATCH'] || ([tmpdir(), '/var/tmp'].find(isOnDisk) ?? tmpdir())
@@ -116,16 +116,16 @@ export function freeScratchBytes(): number {
   return bavail * bsize
 }
 
-/** @param what - `sales.csv, 20,000,000 rows × 50` @throws {MemoryError} if the scratch folder has less room */
+/** @param what - `sales.csv, 20,000,000 rows × 50` @throws {MemoryError} if the scratch folder has too little free space */
 export function requireScratch(askedBytes: number, what: string): void {
   const freeBytes = freeScratchBytes()
   if (askedBytes <= freeBytes) return
   const expected = `at most ${formatBytes(freeBytes)} (free in ${scratchFolder()})`
-  const text = faultText(`memory: ${what} does not fit on the disk`, expected, `a need of ${formatBytes(askedBytes)}`, moreRoom)
+  const text = faultText(`memory: ${what} does not fit on the disk`, expected, `${formatBytes(askedBytes)}`, moreRoom)
   throw new MemoryError(text, { what, askedBytes, freeBytes })
 }
 
-const moreRoom = 'set TUTTI_SCRATCH to a folder with more room, or ask for fewer rows with the option rows'
+const moreRoom = 'set TUTTI_SCRATCH to a folder with more free space, or load fewer rows with the option rows'
 
 function fileSystemOf(folder: string): { readonly type: number; readonly bavail: number; readonly bsize: number } | undefined {
   try {
@@ -138,5 +138,7 @@ function fileSystemOf(folder: string): { readonly type: number; readonly bavail:
 function writeFault(error: unknown): MemoryError {
   const { code = String(error) } = error as NodeJS.ErrnoException
   const got = code === 'ENOSPC' || code === 'EDQUOT' ? 'a full disk' : code
-  return new MemoryError(faultText(`memory: rows cannot be written to ${scratchFolder()}`, 'a writable folder with room', got, moreRoom))
+  return new MemoryError(
+    faultText(`memory: rows cannot be written to ${scratchFolder()}`, 'a writable folder with free space', got, moreRoom),
+  )
 }

@@ -1,17 +1,17 @@
 import type { U8 } from '../../memory/dtype.ts'
 
-/** Bytes of a `Block` in the footer: where a message begins (8), and the sizes of its head (4, and 4 unused) and its body (8). */
+/** Size of a `Block` in the footer: the offset of a message (8), the size of its header (4), padding (4) and the size of its body (8). */
 const blockBytes = 24
 
-/** Where the footer describes the messages of one kind. */
+/** The `Block` entries of one kind: their positions in the footer, and the offsets of their messages. */
 interface Blocks {
   readonly places: readonly number[]
   readonly starts: readonly number[]
 }
 
 /**
- * An Arrow file whose dictionaries come before its rows. The format allows any order, and Polars writes the dictionaries last, but the decoder expects them first. Any
- * other content comes back as it is.
+ * Reorders an Arrow file so that its dictionaries come before its rows, as the decoder expects. The format allows any order, and Polars
+ * writes the dictionaries last. Any other content is returned unchanged.
  * @see Apache Arrow, IPC File Format; format/File.fbs
  */
 export function dictionariesFirst(content: U8): U8 {
@@ -37,7 +37,7 @@ export function dictionariesFirst(content: U8): U8 {
   return ordered
 }
 
-/** @param field - Of the table `Footer`: 2 for dictionaries, 3 for rows */
+/** @param field - Field number in the table `Footer`: 2 for dictionaries, 3 for rows */
 function blocksOf(view: DataView, field: number): Blocks {
   const end = view.byteLength - 10
   const start = end - view.getInt32(end, true)

@@ -9,28 +9,28 @@ import { firstPackedBytes, type Packing, packingOf, unpacked } from './packing.t
 import { requireWhole, type WholeLimit } from './whole-limit.ts'
 
 const chunkBytes = 1 << 18
-/** Where memory is used again, and the next piece is read meanwhile. */
+/** Size of each of the two buffers of `reuseMemory`. The next piece is read into one while the caller uses the other. */
 const reusedBytes = 1 << 21
 
-/** An opened file: its content, unpacked where its first bytes say how, piece by piece. */
+/** An open file that yields its content piece by piece. Compressed content is detected by its first bytes and unpacked. */
 export interface ByteStream extends AsyncIterable<Uint8Array> {
   readonly path: string
-  /** Whether the file is compressed, by gzip, zstd or as the only file of a zip archive; its name does not matter. */
+  /** Whether the file is gzip, zstd or a zip archive with a single member. The file name does not matter. */
   readonly isPacked: boolean
   /** Bytes on disk. */
   readonly fileBytes: number
   /** Bytes read from disk so far. */
   readonly doneBytes: number
-  /** From now on the pieces of a file that is not compressed lie in the same memory, and come sooner: for who is done with one before the next. */
+  /** Reads all further pieces of an uncompressed file into reused buffers, which is faster. The caller must not keep a piece. */
   reuseMemory(): void
-  /** Goes on with the piece that begins at this byte. False for a compressed file, of which everything before has to be read. */
+  /** Continues reading at this byte. Returns false for a compressed file, which cannot be read out of order. */
   skipTo(byte: number): boolean
   close(): Promise<void>
 }
 
 /**
- * Opens a file for one pass over its content. Closing is done by the loop that reads it, also when it stops early.
- * @throws {DataError} when the file cannot be opened, is empty, or is compressed and cut short or damaged (while it is read).
+ * Opens a file for one pass over its content. The loop that reads the file closes it, even if the loop stops early.
+ * @throws {DataError} if the file cannot be opened or is empty; during reading, if compressed content is truncated or damaged
  */
 export async function openByteStream(path: string, context: ReadContext = {}): Promise<ByteStream> {
   const file = await openFile(path)
@@ -39,8 +39,15 @@ export async function openByteStream(path: string, context: ReadContext = {}): P
   try {
     const stats = await file.stat()
     if (stats.isDirectory())
-      throw fileFault({ area: 'data', path, what: 'cannot be read', expected: 'a file', got: 'a folder', mend: 'name the file in it' })
-    // Readers look at the beginning more than once.
+      throw fileFault({
+        area: 'data',
+        path,
+        what: 'cannot be read',
+        expected: 'a file',
+        got: 'a folder',
+        mend: 'name a file in the folder',
+      })
+    // Pipes are rejected, because readers read the beginning more than once.
     if (!stats.isFile())
       throw fileFault({
         area: 'data',
@@ -87,7 +94,7 @@ export async function openByteStream(path: string, context: ReadContext = {}): P
   }
 }
 
-/** Content that is in memory already. */
+/** A stream over content that is already in memory. */
 export function memoryStream(path: string, content: Uint8Array): ByteStream {
   let doneBytes = 0
   return {
@@ -110,7 +117,7 @@ export function memoryStream(path: string, content: Uint8Array): ByteStream {
   }
 }
 
-/** The whole content of a file, at most `limit` bytes of it. */
+/** Reads the first `limit` bytes of the content of a file. */
 export async function readHead(path: string, limit: number): Promise<Uint8Array> {
   const pieces: Uint8Array[] = []
   let length = 0
@@ -121,13 +128,16 @@ export async function readHead(path: string, limit: number): Promise<Uint8Array>
       if (length >= limit) break
     }
   } catch (error) {
-    // A damaged tail is the reader's to report; the head is enough to choose the reader.
+    // The head is enough to choose a reader, and that reader reports any damage further on.
     if (length === 0) throw error
   }
   return Buffer.concat(pieces).subarray(0, limit)
 }
 
-/** The whole content of a file. @throws {MemoryError} above the limit; at once, unless the file unpacks to more than its beginning suggests */
+/**
+ * Reads the whole content of a file.
+ * @throws {MemoryError} if it exceeds the limit. This happens before reading, unless the size estimate of a compressed file is too low.
+ */
 export async function readAll(path: string, limit: WholeLimit, context: ReadContext = {}): Promise<U8> {
   const stream = await openByteStream(path, context)
   try {
@@ -165,7 +175,7 @@ async function openFile(path: string): Promise<FileHandle> {
 
 interface Cursor {
   byte: number
-  /** What pieces are read into in turn, where nobody keeps one. */
+  /** Two buffers that are filled alternately, after `reuseMemory` was called. */
   chunks: readonly [Uint8Array, Uint8Array] | undefined
 }
 
@@ -192,8 +202,8 @@ async function* rawChunks(
     throwIfAborted(context.signal, `reading ${name}`)
     let piece = await ahead
     if (piece?.byte !== cursor.byte) {
-      // A fresh buffer per piece: a consumer (the inflater's queue) may still hold the previous one.
-      // Of a compressed file small pieces first: what was read ahead would say that more is done than is.
+      // Each piece gets a new buffer, because a consumer such as the inflater may still hold the previous one. A compressed file starts
+      // with small pieces, because reading far ahead would overstate the progress.
       const size = isPacked ? Math.min(chunkBytes, Math.max(firstPackedBytes, cursor.byte >> 4)) : chunkBytes
       piece = await read(cursor.chunks?.[turn] ?? new Uint8Array(size), cursor.byte)
     }
@@ -201,7 +211,7 @@ async function* rawChunks(
     if (bytes.length === 0) return
     cursor.byte += bytes.length
     ahead = cursor.chunks && cursor.byte < fileBytes ? read(cursor.chunks[1 - turn], cursor.byte) : undefined
-    // Who stops early does not learn of a fault behind.
+    // If the caller stops early, an error of the read-ahead is ignored.
     ahead?.catch(() => undefined)
     context.onProgress?.({ phase: 'read', name, done: cursor.byte, total: fileBytes, unit: 'bytes' })
     yield bytes

@@ -5,7 +5,7 @@ import { firstPackedBytes, type Packing, packingOf } from './packing.ts'
 /** The beginning of a file, unpacked. */
 export interface ContentSample {
   readonly head: Uint8Array
-  /** Bytes of the whole content; an estimate if the file is compressed. */
+  /** Size of the whole content in bytes. It is an estimate if the file is compressed. */
   readonly contentBytes: number
 }
 

@@ -5,11 +5,11 @@ import { type FileBytes, openFileBytes } from './file-bytes.ts'
 import { unpacked } from './packing.ts'
 import { headerBytes, type ZipEntry } from './zip-entries.ts'
 
-/** The unpacked bytes of a file or of a member of an archive, which are never all in memory. */
+/** Random access to the unpacked bytes of a file or an archive member, without loading all of them. */
 export interface Content extends AsyncDisposable {
-  /** Undefined if it is compressed. Then a read before the previous one unpacks it again from its beginning. */
+  /** Undefined for compressed content. In that case, reading backwards unpacks the content again from its beginning. */
   readonly sizeBytes: number | undefined
-  /** Fills an array with the bytes from a position on. Returns their number, which is smaller at the end of the content. */
+  /** Fills `into` with the bytes from position `byte` on. Returns the number of bytes read, which is smaller at the end of the content. */
   read(into: Uint8Array, byte: number): Promise<number>
 }
 

@@ -20,7 +20,7 @@ let base = ''
 let requests: { url: string; range: string | undefined }[] = []
 let answer: (request: IncomingMessage, response: ServerResponse) => void
 
-/** A server that keeps to HTTP Range. */
+/** A request handler that supports HTTP Range. */
 function ranged(body: Buffer, options: { cutAfter?: () => number | undefined } = {}): typeof answer {
   return (request, response) => {
     const from = Number(/bytes=(\d+)-/.exec(request.headers.range ?? '')?.[1] ?? 0)
@@ -66,7 +66,7 @@ const partExists = async (): Promise<boolean> =>
   )
 
 describe('download', () => {
-  it('fetches a file, with progress, and leaves no part behind', async () => {
+  it('fetches a file, reports progress and removes the partial file', async () => {
     answer = ranged(content)
     const seen: DataProgress[] = []
     await download([`${base}/file.bin`], path, { ...options, onProgress: (progress) => seen.push(progress) })
@@ -77,7 +77,7 @@ describe('download', () => {
     expect(fetched.every(({ done }, i) => i === 0 || done > fetched[i - 1].done)).toBe(true)
   })
 
-  it('goes on after a broken connection where it stopped', async () => {
+  it('resumes after a broken connection', async () => {
     let cuts = 0
     answer = ranged(content, { cutAfter: () => (cuts++ < 2 ? 100_000 : undefined) })
     await download([`${base}/file.bin`], path, options)
@@ -85,7 +85,7 @@ describe('download', () => {
     expect(requests.map(({ range }) => range)).toEqual([undefined, 'bytes=100000-', 'bytes=200000-'])
   })
 
-  it('goes on with the part of an earlier call', async () => {
+  it('resumes from the partial file of an earlier call', async () => {
     answer = ranged(content, { cutAfter: () => 120_000 })
     await expect(download([`${base}/file.bin`], path, { ...options, retries: 0 })).rejects.toThrow(/could not be fetched/)
     expect((await stat(`${path}.part`)).size).toBe(120_000)
@@ -95,7 +95,7 @@ describe('download', () => {
     await expectContent(path)
   })
 
-  it('keeps the part when it is stopped, and goes on from it', async () => {
+  it('keeps the partial file when aborted, and resumes from it', async () => {
     const stop = new AbortController()
     answer = (_, response) => {
       response.writeHead(200, { 'content-length': content.length })
@@ -114,7 +114,7 @@ describe('download', () => {
     await expectContent(path)
   })
 
-  it('starts again where the server has no Range', async () => {
+  it('restarts from the beginning if the server ignores Range', async () => {
     let cuts = 0
     answer = (_, response) => {
       response.writeHead(200, { 'content-length': content.length })
@@ -126,7 +126,7 @@ describe('download', () => {
     await expectContent(path)
   })
 
-  it('takes a part that is already whole', async () => {
+  it('accepts a partial file that is already complete', async () => {
     answer = ranged(content)
     await download([`${base}/other`], join(folder, 'other'), options)
     await writeFile(join(folder, 'whole.part'), content)
@@ -134,7 +134,7 @@ describe('download', () => {
     await expectContent(join(folder, 'whole'))
   })
 
-  it('throws a part of another file away', async () => {
+  it('discards a partial file with different content', async () => {
     answer = ranged(content)
     await writeFile(join(folder, 'stale.part'), Buffer.alloc(1000, 1))
     await download([`${base}/stale`], join(folder, 'stale'), options)
@@ -144,7 +144,7 @@ describe('download', () => {
     await expectContent(join(folder, 'long'))
   })
 
-  it('refuses another content and goes to the next address', async () => {
+  it('rejects a wrong checksum and tries the next URL', async () => {
     answer = (request, response) => (request.url === '/bad' ? response.end('something else') : ranged(content)(request, response))
     await expect(download([`${base}/bad`], path, options)).rejects.toThrow(
       new RegExp(`expected the file with SHA-256 ${sha256}, got .*/bad: another content, SHA-256 [0-9a-f]{64}`),
@@ -154,13 +154,13 @@ describe('download', () => {
     await expectContent(path)
   })
 
-  it('checks the content of a gzip, however it was packed', async () => {
+  it('verifies the unpacked content of a gzip file', async () => {
     answer = ranged(gzipSync(content, { level: 1 }))
     await download([`${base}/file.gz`], join(folder, 'file.gz'), options)
     expect((await readFile(join(folder, 'file.gz')))[0]).toBe(0x1f)
   })
 
-  it('asks once for a file that is not there', async () => {
+  it('does not retry after HTTP 404', async () => {
     answer = (_, response) => response.writeHead(404).end()
     const error: unknown = await download([`${base}/a`, `${base}/b`], path, options).catch((thrown: unknown) => thrown)
     expect(error).toBeInstanceOf(DataError)
@@ -168,18 +168,18 @@ describe('download', () => {
     expect(requests).toHaveLength(2)
   })
 
-  it('tries again while the server is busy, then says so', async () => {
+  it('retries after HTTP 503, then reports it', async () => {
     answer = (_, response) => response.writeHead(503).end()
     await expect(download([`${base}/a`], path, { ...options, retries: 2 })).rejects.toThrow(/HTTP 503/)
     expect(requests).toHaveLength(3)
   })
 
-  it('gives a silent server up', async () => {
+  it('times out if the server does not respond', async () => {
     answer = () => undefined
     await expect(download([`${base}/a`], path, { ...options, retries: 0, timeoutMs: 50 })).rejects.toThrow(/no answer for 50 ms/)
   })
 
-  it('says that nobody listens', async () => {
+  it('reports a refused connection', async () => {
     const closed = base
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))
@@ -188,7 +188,7 @@ describe('download', () => {
     await expect(download([`${closed}/a`], path, { ...options, retries: 1 })).rejects.toThrow(/ECONNREFUSED/)
   })
 
-  it('fetches once for two callers', async () => {
+  it('fetches only once for two concurrent callers', async () => {
     answer = ranged(content)
     await Promise.all([download([`${base}/file.bin`], path, options), download([`${base}/file.bin`], path, options)])
     expect(requests).toHaveLength(1)

@@ -8,34 +8,28 @@ import { isFile } from './search-path.ts'
 import { hashContent } from './verify-file.ts'
 import { faultText } from '../fault-text.ts'
 
-/** How a file is fetched. */
+/** Options of {@link download}. */
 export interface DownloadOptions extends ReadContext {
-  /** SHA-256 (hex) of the content, uncompressed where the file is a gzip. */
+  /** SHA-256 (hex) of the content. For a gzip file, it is the hash of the unpacked content. */
   readonly sha256: string
-  /** Further tries of each address after a broken connection (default 4); what has arrived is kept. */
+  /** Number of retries per URL after a broken connection; the received bytes are kept (default: 4). */
   readonly retries?: number
-  /** Pause before the first further try, doubled each time (default 500 ms). */
+  /** Delay before the first retry, which doubles with each retry, in ms (default: 500). */
   readonly retryDelayMs?: number
-  /** Longest silence of the server (default 30,000 ms). */
+  /** Maximum time to wait for data from the server, in ms (default: 30000). */
   readonly timeoutMs?: number
 }
 
 /**
- * Fetches a file from the first address that has it. It grows as `<path>.part`, from which a later call goes on (HTTP Range), and
- * gets its name only when its checksum is right. Several processes on one machine wait for each other. A file that is already at
- * `path` is left alone.
- * @throws {DataError} when no address gives the file; it says what each of them answered. {@link AbortError} when the signal is raised;
- * the part that has arrived stays.
+ * Downloads a file from the first URL that has it, unless `path` already exists. The data goes to `<path>.part`, which is renamed once its
+ * checksum is correct. A later call resumes a partial file with HTTP Range. Processes on the same machine wait for each other.
+ * @throws {DataError} if all URLs fail; the message lists the response of each
+ * @throws {AbortError} if the signal is aborted; the partial file is kept
  */
 export async function download(urls: readonly string[], path: string, options: DownloadOptions): Promise<void> {
   await mkdir(dirname(path), { recursive: true }).catch((error: NodeJS.ErrnoException) => {
     throw new DataError(
-      faultText(
-        `download: ${dirname(path)} cannot be made`,
-        'a folder that can be written',
-        error.code,
-        'set XDG_CACHE_HOME or TUTTI_DATA',
-      ),
+      faultText(`download: ${dirname(path)} cannot be created`, 'a writable folder', error.code, 'set XDG_CACHE_HOME or TUTTI_DATA'),
       {},
       error,
     )
@@ -52,7 +46,7 @@ export async function download(urls: readonly string[], path: string, options: D
     return false
   })
   if (isDone) return
-  const got = answers.length === 0 ? 'no address to fetch it from' : answers.join('; ')
+  const got = answers.length === 0 ? 'no URL to fetch it from' : answers.join('; ')
   throw new DataError(
     faultText(
       `download: ${basename(path)} could not be fetched`,
@@ -67,7 +61,7 @@ export async function download(urls: readonly string[], path: string, options: D
   )
 }
 
-/** Tries one address; returns what went wrong, or undefined. */
+/** Tries one URL. Returns the reason for a failure, or undefined on success. */
 async function fromAddress(url: string, path: string, options: DownloadOptions): Promise<string | undefined> {
   const { retries = 4, retryDelayMs = 500, signal, sha256 } = options
   const part = `${path}.part`
@@ -81,9 +75,9 @@ async function fromAddress(url: string, path: string, options: DownloadOptions):
     if (result.state === 'refused') return result.answer
     if (result.state === 'unreachable' || result.state === 'broken') {
       answer = result.answer
-      // Without a network every try ends like the first, and whoever waits has another way (generated data).
+      // Without a network, more retries would fail in the same way. The caller can fall back to generated data.
       if (result.state === 'unreachable' && attempt >= 1) return answer
-      // Progress earns a new set of tries: a slow line that drops now and then still ends.
+      // Progress resets the retry count, so that a download over an unreliable connection still finishes.
       if ((await sizeOf(part)) > had) attempt = 0
       continue
     }
@@ -96,8 +90,8 @@ async function fromAddress(url: string, path: string, options: DownloadOptions):
       return undefined
     }
     await rm(part, { force: true })
-    answer = `another content, SHA-256 ${found}`
-    // A part of an older version of the file is no reason to give the address up.
+    answer = `different content with SHA-256 ${found}`
+    // The partial file may have come from an older version of the file, so the URL gets one more try from the beginning.
     if (had === 0 || startedAfresh) return answer
     startedAfresh = true
   }
@@ -130,7 +124,7 @@ async function fetchRest(url: string, part: string, had: number, options: Downlo
     let position = goesOn ? had : 0
     const rest = Number(response.headers.get('content-length') ?? Number.NaN)
     const total = Number.isFinite(rest) ? position + rest : undefined
-    // A server without Range sends everything: what was there is overwritten from the start.
+    // A server that ignores Range sends the whole file, so the partial file is overwritten.
     file = await open(part, goesOn ? 'r+' : 'w')
     for await (const piece of response.body) {
       clearTimeout(timer)
@@ -152,23 +146,23 @@ async function fetchRest(url: string, part: string, had: number, options: Downlo
     if (signal?.aborted) throw new AbortError(`download: ${basename(part, '.part')} was stopped`)
     if (isDiskError(error))
       throw new DataError(
-        faultText(`download: ${part} cannot be written`, 'room for the file', error.code, 'free some space, or set XDG_CACHE_HOME'),
+        faultText(`download: ${part} cannot be written`, 'enough disk space', error.code, 'free some space, or set XDG_CACHE_HOME'),
         {},
         error,
       )
     const state = !file && unreachable.has(causeCode(error)) ? 'unreachable' : 'broken'
-    return { state, answer: silence.signal.aborted ? `no answer for ${timeoutMs} ms` : reasonOf(error) }
+    return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error) }
   } finally {
     clearTimeout(timer)
     await file?.close()
   }
 }
 
-// The part is already as long as the file (it was stopped before the check), or longer than another version of it.
+// Handles HTTP 416. The partial file is either complete but not yet verified, or it belongs to a longer version of the file.
 async function afterUnsatisfiable(response: Response, part: string, had: number): Promise<Outcome> {
   if (response.headers.get('content-range') === `bytes */${had}`) return { state: 'complete' }
   await rm(part, { force: true })
-  return { state: 'broken', answer: 'the part that was there does not belong to this file' }
+  return { state: 'broken', answer: 'a partial download that belongs to a different file' }
 }
 
 async function sizeOf(path: string): Promise<number> {
@@ -185,7 +179,7 @@ function reasonOf(error: unknown): string {
   return inner ? `${error.message} (${inner})` : error.message
 }
 
-/** Failures of finding or reaching the machine at all. */
+/** Error codes for a host that cannot be resolved or reached. */
 const unreachable: ReadonlySet<string> = new Set(['ENOTFOUND', 'EAI_AGAIN', 'ECONNREFUSED', 'ENETUNREACH', 'EHOSTUNREACH'])
 
 function causeCode(error: unknown): string {

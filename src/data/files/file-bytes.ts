@@ -2,18 +2,18 @@ import { open } from 'node:fs/promises'
 import type { ReadContext } from '../read-context.ts'
 import { openByteStream, readAll } from './byte-stream.ts'
 
-/** The content of a file, any part of it at any time. */
+/** Random access to the content of a file. */
 export interface FileBytes {
   readonly byteLength: number
-  /** Fills an array with what begins at this byte. @throws {Error} when the file ends before */
+  /** Fills `into` with the bytes from position `byte` on. @throws {Error} if the file ends too early */
   read(into: Uint8Array, byte: number): Promise<void>
   slice(start: number, end?: number): Promise<ArrayBuffer>
   close(): Promise<void>
 }
 
 /**
- * Opens a file for reading parts of it. A compressed file is unpacked in memory.
- * @throws {DataError} when it cannot be opened
+ * Opens a file for random access. A compressed file is unpacked into memory.
+ * @throws {DataError} if the file cannot be opened
  */
 export async function openFileBytes(path: string, context: ReadContext = {}): Promise<FileBytes> {
   const { isPacked, fileBytes, close } = await openByteStream(path)
@@ -22,11 +22,11 @@ export async function openFileBytes(path: string, context: ReadContext = {}): Pr
   const file = content ? undefined : await open(path, 'r')
   const byteLength = content?.length ?? fileBytes
   const read = async (into: Uint8Array, byte: number): Promise<void> => {
-    if (byte + into.length > byteLength) throw new Error(`an end at byte ${byteLength}`)
+    if (byte + into.length > byteLength) throw new Error(`the end of the file at byte ${byteLength}`)
     if (content) into.set(content.subarray(byte, byte + into.length))
     for (let done = 0; file && done < into.length; ) {
       const { bytesRead } = await file.read(into, done, into.length - done, byte + done)
-      if (bytesRead === 0) throw new Error(`an end at byte ${byte + done}`)
+      if (bytesRead === 0) throw new Error(`the end of the file at byte ${byte + done}`)
       done += bytesRead
     }
   }

@@ -2,7 +2,7 @@ import { lstatSync } from 'node:fs'
 import { DataError } from '../../errors.ts'
 import { shownText } from '../fault-text.ts'
 
-/** The parts of a sentence about a bad file. */
+/** The parts of an error message about an invalid file. */
 export interface FileFault {
   /** `csv`, `idx`, … */
   readonly area: string
@@ -14,13 +14,13 @@ export interface FileFault {
   readonly what: string
   readonly expected: string
   readonly got: string
-  /** How to mend it. */
+  /** How to fix the problem. */
   readonly mend: string
-  /** Columns that no table can have: without them the file can be read. */
+  /** Columns of an unsupported type. The file can be read if they are left out. */
   readonly unreadable?: readonly (string | number)[]
 }
 
-/** `area: file line n: what — expected …, got … (how to mend)`, on one line whatever the file contained. */
+/** Builds the error `area: file line n: what — expected …, got … (how to fix)`. The message is always one line. */
 export function fileFault(fault: FileFault, cause?: unknown): DataError {
   const { area, path, line, byte, what, expected, got, mend } = fault
   const where = line !== undefined ? ` line ${line}` : byte !== undefined ? ` byte ${byte}` : ''
@@ -28,17 +28,17 @@ export function fileFault(fault: FileFault, cause?: unknown): DataError {
   return new DataError(shownText(message.replaceAll(/\s*[\r\n]+\s*/g, ' ')), { ...fault }, cause)
 }
 
-/** Codes of the operating system for files that cannot be opened, as text, with the fix. */
+/** The description and the fix for each system error code of a file that cannot be opened. */
 const refusals: Readonly<Record<string, readonly [got: string, mend: string]>> = {
   ENOENT: ['no such file', 'check the path'],
   ENOTDIR: ['no such file', 'check the path'],
-  ELOOP: ['links that lead in a circle', 'name the file itself'],
+  ELOOP: ['a loop of symbolic links', 'name the file itself'],
   EACCES: ['no permission to read it', 'allow it with chmod, or copy the file'],
   EPERM: ['no permission to read it', 'allow it with chmod, or copy the file'],
-  EISDIR: ['a folder', 'name the file in it'],
+  EISDIR: ['a folder', 'name a file in the folder'],
 }
 
-/** An error of the operating system as one about the file; any other error as it is. */
+/** Converts a system error to a `DataError` about the file. Returns any other error unchanged. */
 export function openFault(path: string, error: unknown): unknown {
   const { code, syscall } = (error ?? {}) as NodeJS.ErrnoException
   if (error instanceof DataError || typeof code !== 'string' || syscall === undefined) return error
@@ -47,7 +47,7 @@ export function openFault(path: string, error: unknown): unknown {
   return fileFault({ area: 'data', path, what: 'cannot be opened', expected: 'a readable file', got, mend }, error)
 }
 
-/** A piece of a file for an error message: quoted, at most 40 characters, without control characters. */
+/** Quotes text from a file for an error message: at most 40 characters, without control characters. */
 export function excerpt(text: string): string {
   const clean = shownText(text)
   return `'${clean.length > 40 ? `${clean.slice(0, 37)}…` : clean}'`

@@ -1,6 +1,6 @@
 import { excerpt, fileFault } from './file-fault.ts'
 
-/** Formats that are no text, by the bytes with which they begin, and what to do with them. */
+/** Binary formats: their magic bytes, their name and advice for the user. */
 const kinds: readonly (readonly [magic: string, name: string, mend: string])[] = [
   ['BZh', 'a file compressed with bzip2', 'unpack it with bunzip2, or save it as gzip'],
   ['\xFD7zXZ', 'a file compressed with xz', 'unpack it with unxz, or save it as gzip'],
@@ -29,7 +29,7 @@ const kinds: readonly (readonly [magic: string, name: string, mend: string])[] =
   ['\xFF\xD8\xFF', 'a JPEG image', 'name a table'],
 ]
 
-/** @throws {DataError} that names the format, where the first bytes of a file are those of no text. */
+/** @throws {DataError} if the first bytes of a file are not text; the message names the format */
 export function requireText(area: string, path: string, head: Uint8Array): void {
   const start = Buffer.from(head.subarray(0, 1024)).toString('latin1')
   const known = knownKind(head)
@@ -37,16 +37,16 @@ export function requireText(area: string, path: string, head: Uint8Array): void 
   if (!known && !isPage && !start.includes('\0')) return
   const [, name, mend] =
     known ?? (isPage ? ['', 'a web page', 'download the file itself'] : ['', `binary content ${excerpt(start)}`, 'check the path'])
-  throw fileFault({ area, path, byte: 0, what: 'the file is no text', expected: 'text', got: name, mend })
+  throw fileFault({ area, path, byte: 0, what: 'the file is not text', expected: 'text', got: name, mend })
 }
 
-/** The format that the first bytes of a file belong to, of those that are no text. */
+/** Finds the binary format that starts with these bytes. */
 function knownKind(head: Uint8Array): (typeof kinds)[number] | undefined {
   const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
   return kinds.find(([magic]) => start.startsWith(magic))
 }
 
-/** @throws {DataError} that names the format of a file that no reader knows, and what to do with it */
+/** @throws {DataError} if the file has a known binary format; the message names it and says how to convert it */
 export function refuseKnownKind(path: string, head: Uint8Array): void {
   const [, got, mend] = knownKind(head) ?? []
   if (got !== undefined)

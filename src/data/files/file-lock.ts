@@ -4,12 +4,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { AbortError } from '../../errors.ts'
 
 const pollMs = 100
-/** After this long a lock counts as left behind, whoever made it. */
+/** A lock of this age is stale, regardless of its owner. */
 const staleMs = 3_600_000
 
 /**
- * Runs `work` while this process holds the lock file; other processes wait. A lock whose process has ended is taken over.
- * Where the folder does not allow lock files the work runs without.
+ * Runs `work` while this process holds the lock file. Other processes wait, and take over the lock if its owner has ended. If the lock file
+ * cannot be created, `work` runs without a lock.
  */
 export async function withFileLock<R>(path: string, signal: AbortSignal | undefined, work: () => Promise<R>): Promise<R> {
   for (;;) {
@@ -36,7 +36,7 @@ async function isLeftBehind(path: string): Promise<boolean> {
   try {
     const [host, pid] = (await readFile(path, 'utf8')).split(' ')
     const age = performance.timeOrigin + performance.now() - (await stat(path)).mtimeMs
-    // Just made, its owner's name not written yet.
+    // The lock may be so new that its owner has not yet written its name.
     if (host === '' || pid === undefined) return age > 10_000
     if (age > staleMs) return true
     if (host !== hostname() || Number(pid) === process.pid) return false

@@ -1,7 +1,7 @@
 import type { U8 } from '../../memory/dtype.ts'
 
 /**
- * The content of an LZ4 frame, whose blocks may refer to earlier ones.
+ * Decompresses an LZ4 frame, whose blocks may refer to earlier blocks.
  * @see Y. Collet, LZ4 Frame Format Description 1.6
  */
 export function decompressLz4Frame(frame: Uint8Array, length: number): U8 {
@@ -25,14 +25,14 @@ export function decompressLz4Frame(frame: Uint8Array, length: number): U8 {
   return output
 }
 
-/** The content of a block by itself. */
+/** Decompresses a single LZ4 block without a frame. */
 export function decompressLz4Block(block: Uint8Array, length: number): U8 {
   const output = new Uint8Array(length)
   decompressBlock(block, output, 0)
   return output
 }
 
-/** Literals, then a copy of what came before, again and again. Returns where the output ends. */
+/** A block alternates between literal bytes and copies of earlier output. Returns the end position in `output`. */
 function decompressBlock(block: Uint8Array, output: Uint8Array, start: number): number {
   let into = start
   let at = 0

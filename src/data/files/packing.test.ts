@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { readFile } from '../readers/read-file.ts'
 
 const text = 'a,b,y\n1,2,x\n3,4,z\n'
-/** Written by Python. The first archive has a file of macOS beside the table; the text of the zstd file comes 40 times. */
+/** Written with Python. The first archive also has a macOS metadata file. The zstd file repeats the text 40 times. */
 const files = {
   gzip: gzipSync(text).toString('base64'),
   zip: 'UEsDBBQAAAAIAAAAIVhecEb0FAAAABIAAAAFAAAAdC5jc3ZL1EnSqeQy1DHSqeAy1jHRqeICAFBLAwQUAAAACAAAACFYgxbcjAMAAAABAAAAEAAAAF9fTUFDT1NYLy5fdC5jc3arAABQSwECFAMUAAAACAAAACFYXnBG9BQAAAASAAAABQAAAAAAAAAAAAAAgAEAAAAAdC5jc3ZQSwECFAMUAAAACAAAACFYgxbcjAMAAAABAAAAEAAAAAAAAAAAAAAAgAE3AAAAX19NQUNPU1gvLl90LmNzdlBLBQYAAAAAAgACAHEAAABoAAAAAAA=',
@@ -29,7 +29,7 @@ const put = async (name: string, content: string | Uint8Array): Promise<string> 
   return join(folder, name)
 }
 
-it.each(Object.entries(files))('reads a table as %s, whatever the name of the file', async (_, content) => {
+it.each(Object.entries(files))('reads a table compressed as %s, regardless of the file name', async (_, content) => {
   for (const name of ['t.csv.packed', 't']) {
     const { features, featureNames, classes } = await readFile(await put(name, content), { label: 'y', rows: 2 })
     expect([[...features.values], featureNames, classes]).toEqual([
@@ -40,12 +40,12 @@ it.each(Object.entries(files))('reads a table as %s, whatever the name of the fi
   }
 })
 
-it.each(['gzip', 'zip', 'zstd'] as const)('refuses a %s that is cut short in one line', async (kind) => {
+it.each(['gzip', 'zip', 'zstd'] as const)('rejects a truncated %s file with a one-line error', async (kind) => {
   const whole = Buffer.from(files[kind], 'base64')
   const fault = /(ends too early|damaged|zip archive of several files)[^\n]*$/
   await expect(readFile(await put('cut.csv', whole.subarray(0, whole.length >> 1)))).rejects.toThrow(fault)
 })
 
-it('refuses an archive of several files', async () => {
+it('rejects an archive with several files', async () => {
   await expect(readFile(await put('two.zip', twoFiles))).rejects.toThrow(/got a zip archive of several files.* \(unpack it/)
 })

@@ -4,7 +4,7 @@ import { createGunzip, createInflateRaw } from 'node:zlib'
 import { fileFault } from './file-fault.ts'
 import { onlyMember } from './zip-entries.ts'
 
-/** How a file is compressed, and which of its bytes hold the content. */
+/** The compression of a file, and the byte range of its compressed content. */
 export interface Packing {
   readonly kind: 'gzip' | 'zstd' | 'zip' | 'stored'
   readonly start: number
@@ -12,10 +12,10 @@ export interface Packing {
 }
 
 const chunkBytes = 1 << 18
-/** Small pieces at first: they may unpack to a thousand times their bytes. */
+/** The first pieces are small, because they may unpack to a thousand times their size. */
 export const firstPackedBytes = 1 << 12
 
-/** The compression by the first bytes of a file. A zip archive counts if it has one file, which is no array of NumPy. Undefined for all others. */
+/** Detects the compression from the first bytes. A zip archive counts only if it has a single member that is not a NumPy array. */
 export async function packingOf(file: FileHandle, fileBytes: number): Promise<Packing | undefined> {
   const magic = Buffer.alloc(4)
   await file.read(magic, 0, 4, 0)
@@ -27,7 +27,7 @@ export async function packingOf(file: FileHandle, fileBytes: number): Promise<Pa
   return { kind: member.isStored ? 'stored' : 'zip', start: member.start, end: member.start + member.packedBytes }
 }
 
-/** The content of a compressed file, piece by piece. @param doneBytes - Where the reading has arrived, for messages */
+/** Yields the unpacked content piece by piece. @param doneBytes - Returns the current file position, for error messages */
 export async function* unpacked(
   raw: AsyncIterable<Uint8Array>,
   path: string,
@@ -59,7 +59,7 @@ export async function* unpacked(
 
 async function* inflated(raw: AsyncIterable<Uint8Array>, inflate: Transform): AsyncGenerator<Uint8Array> {
   const source = Readable.from(raw, { objectMode: false, highWaterMark: firstPackedBytes })
-  // Not `pipeline`: when the consumer stops early it would report a premature close that nobody waits for.
+  // This avoids `pipeline`, which would report an unhandled premature close if the consumer stops early.
   source.on('error', (error) => inflate.destroy(error))
   source.pipe(inflate)
   try {

@@ -3,7 +3,7 @@ import { decompress } from 'fzstd'
 import type { Compressors } from 'hyparquet'
 import { decompressLz4Block } from './lz4-frame.ts'
 
-/** What pages of a Parquet file are packed with, beside Snappy. */
+/** Decompressors for Parquet pages, in addition to the built-in Snappy. */
 export const pageCodecs: Compressors = {
   GZIP: (packed) => gunzipSync(packed),
   BROTLI: (packed) => brotliDecompressSync(packed),

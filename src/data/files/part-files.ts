@@ -2,7 +2,7 @@ import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { fileFault, openFault } from './file-fault.ts'
 
-/** Names of image files. */
+/** Matches the names of image files. */
 export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
 
 /** Files that Spark, Hive and others write beside the parts: `_SUCCESS`, `_temporary`, `.part-0.crc`. */
@@ -17,9 +17,9 @@ export function isPattern(path: string): boolean {
 }
 
 /**
- * The files that a pattern or a folder stands for, in natural order (`part-2` before `part-10`). Empty files are left out.
+ * Lists the files of a pattern or a folder in natural order (`part-2` before `part-10`). Empty files are left out.
  * @returns undefined for a single file, and for a folder that has images or no files
- * @throws {DataError} if a pattern matches nothing, or if the parts have different endings
+ * @throws {DataError} if a pattern matches nothing, or if the files have different extensions
  */
 export function partFiles(path: string): readonly string[] | undefined {
   try {
@@ -36,7 +36,7 @@ export function partFiles(path: string): readonly string[] | undefined {
     if (!hasWildcards) refuseTestRows(path, files)
     if (files.length > 0) return sameFormat(path, files)
     const got = found.size > 0 ? 'only empty files' : 'no file that matches'
-    throw fileFault({ area: 'data', path, what: 'there are no parts', expected: 'at least one file', got, mend: 'check the path' })
+    throw fileFault({ area: 'data', path, what: 'no data files found', expected: 'at least one file', got, mend: 'check the path' })
   } catch (error) {
     throw openFault((error as NodeJS.ErrnoException).path ?? path, error)
   }
@@ -60,17 +60,17 @@ function refuseTestRows(path: string, files: readonly string[]): void {
   })
 }
 
-/** Bytes on disk of a file, of all parts, or of a folder of images. @throws {DataError} if the path does not exist */
+/** Size on disk of a file, of all parts, or of a folder of images, in bytes. @throws {DataError} if the path does not exist */
 export function sourceBytes(path: string): number {
   return totalBytes(partFiles(path) ?? (isFolder(path) ? [...filesBelow(path)] : [path]))
 }
 
-/** Bytes on disk of some files. */
+/** Total size of the files on disk, in bytes. */
 export function totalBytes(files: readonly string[]): number {
   return files.reduce((sum, file) => sum + sizeOf(file), 0)
 }
 
-/** A name without wildcards: that of the file or folder, and `sales` for `sales/*.csv`. */
+/** The name of a file or folder. For a pattern, it is the last name without wildcards: `sales` for `sales/*.csv`. */
 export function sourceName(path: string): string {
   let plain = resolve(path)
   while (/[*?[{]/.test(plain) && !existsSync(plain)) plain = dirname(plain)
@@ -102,13 +102,13 @@ function entriesOf(folder: string): readonly Dirent[] {
   return isFolder(folder) ? readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !marker.test(name)) : []
 }
 
-/** Links to folders are not followed, because they may form a circle. */
+/** Links to folders are not followed, because they may form a loop. */
 function* foldersFrom(folder: string): Generator<string> {
   yield folder
   for (const entry of entriesOf(folder)) if (entry.isDirectory()) yield* foldersFrom(join(folder, entry.name))
 }
 
-/** A circle of links ends with the operating system's error. */
+/** Links to folders are followed. If they form a loop, the operating system throws an error. */
 function* filesBelow(folder: string): Generator<string> {
   for (const entry of entriesOf(folder)) {
     const path = join(folder, entry.name)
@@ -117,7 +117,7 @@ function* filesBelow(folder: string): Generator<string> {
   }
 }
 
-/** `{a,b}.csv` is `a.csv` and `b.csv`. */
+/** Expands `{a,b}.csv` to `a.csv` and `b.csv`. */
 function alternatives(pattern: string): string[] {
   const [, before, list, after] = /^(.*?)\{([^{}]*,[^{}]*)\}(.*)$/.exec(pattern) ?? []
   return list === undefined ? [pattern] : list.split(',').flatMap((each) => alternatives(`${before}${each}${after}`))

@@ -2,14 +2,14 @@ import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 
-/** The user's cache folder: `$XDG_CACHE_HOME/tutti`, else `~/.cache/tutti`. */
+/** The user's cache folder: `$XDG_CACHE_HOME/tutti`, or `~/.cache/tutti` if the variable is not set. */
 export function cacheFolder(environment: NodeJS.ProcessEnv = process.env): string {
   return join(environment['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'tutti')
 }
 
 /**
- * Folders in which data sets are looked for, in this order: those of `TUTTI_DATA` (several are separated as in PATH), `./data`,
- * `../shared/data`, the user's cache.
+ * The folders that are searched for datasets, in this order: those in `TUTTI_DATA` (separated as in PATH), `./data`, `../shared/data` and
+ * the user's cache.
  */
 export function dataRoots(environment: NodeJS.ProcessEnv = process.env, workingFolder: string = process.cwd()): string[] {
   const own = (environment['TUTTI_DATA'] ?? '').split(delimiter).filter((folder) => folder !== '')
@@ -17,10 +17,7 @@ export function dataRoots(environment: NodeJS.ProcessEnv = process.env, workingF
   return [...new Set([...roots, cacheFolder(environment)])]
 }
 
-/**
- * Places where a data set's file may lie: `<root>/<folder>/<file>` for each of the folder names, then `<root>/<file>`, each as
- * written and with or without `.gz`.
- */
+/** The possible paths of a dataset's file: `<root>/<folder>/<file>` for each folder, then `<root>/<file>`, each with and without `.gz`. */
 export function candidates(root: string, folders: readonly string[], file: string): string[] {
   const names = file.endsWith('.gz') ? [file, file.slice(0, -3)] : [file, `${file}.gz`]
   return [...folders.map((folder) => join(root, folder)), root].flatMap((folder) => names.map((name) => join(folder, name)))

@@ -5,10 +5,10 @@ import { requireText } from './file-kinds.ts'
 import { windows1252 } from './windows-1252.ts'
 
 /**
- * The content of a text file as UTF-8, or as it is where it has one byte a letter: {@link Letters} decides between these, text by text.
- * Byte-order marks are dropped; UTF-16 is known by them, or by its zeros.
- * @param encoding - What the file is written in, where that is known.
- * @throws {DataError} that names the format, where it is no text.
+ * Yields the content of a text file without its byte-order mark. UTF-16 and any given encoding are converted to UTF-8. Other bytes pass
+ * unchanged, and {@link Letters} later decides between UTF-8 and Windows-1252. UTF-16 is detected by its mark or its zero bytes.
+ * @param encoding - The encoding of the file, if it is known
+ * @throws {DataError} if the file is not text; the message names the format
  */
 export async function* textBytes(
   pieces: AsyncIterable<Uint8Array>,
@@ -38,17 +38,17 @@ function startsWith(bytes: Uint8Array, start: readonly number[]): boolean {
   return start.every((byte, i) => bytes[i] === byte)
 }
 
-/** Whether a text begins like UTF-16, with a mark or without. */
+/** Whether the bytes look like UTF-16, with or without a byte-order mark. */
 export function isUtf16(head: Uint8Array): boolean {
   return markedEncoding(head)?.startsWith('utf-16') === true
 }
 
-/** The encoding that the first bytes of a text declare. */
+/** The encoding that the byte-order mark declares, or that the zero bytes suggest. */
 export function markedEncoding(head: Uint8Array): string | undefined {
   if (startsWith(head, [0xef, 0xbb, 0xbf])) return 'utf-8'
   if (startsWith(head, [0xff, 0xfe])) return 'utf-16le'
   if (startsWith(head, [0xfe, 0xff])) return 'utf-16be'
-  // Without a mark: every other byte of plain letters is zero.
+  // UTF-16 without a mark is recognisable, because every second byte of ASCII text is zero.
   const some = head.subarray(0, Math.min(64, head.length) & ~1)
   const zeros = [0, 0]
   for (let i = 0; i < some.length; i++) if (some[i] === 0) zeros[i % 2]++
@@ -64,13 +64,13 @@ function decoderOf(encoding: string): Pick<TextDecoder, 'decode'> {
     return decoder.encoding === 'windows-1252' ? windows1252 : decoder
   } catch {
     const expected = 'utf-8, windows-1252, windows-1250, shift_jis or another name of the Encoding Standard'
-    throw new ConfigError(faultText(`data: there is no encoding '${encoding}'`, expected, `'${encoding}'`, 'correct the option encoding'))
+    throw new ConfigError(faultText(`data: unknown encoding '${encoding}'`, expected, `'${encoding}'`, 'correct the option encoding'))
   }
 }
 
 const strict = new TextDecoder('utf-8', { fatal: true })
 
-/** Bytes as text where they are UTF-8 without control characters; any other value as it is. Many programs save texts as plain bytes. */
+/** Decodes bytes that are UTF-8 without control characters, because many programs store text as bytes. Other values are unchanged. */
 export function textOfBytes(value: unknown): unknown {
   if (!(value instanceof Uint8Array) || value.some((byte) => byte < 32 && byte !== 9 && byte !== 10 && byte !== 13)) return value
   try {
@@ -80,27 +80,27 @@ export function textOfBytes(value: unknown): unknown {
   }
 }
 
-/** What Windows-1252 does not have, and runs of letters that no language has that is written in it. */
+/** Signs that a text is not Windows-1252: unassigned codes, or runs of non-ASCII letters that its languages do not have. */
 const foreign = /[\u0080-\u009F]|[À-ÿ]{3}|[^\0-\x7F]{4}/
 
-/** Turns bytes into text: UTF-8, or Windows-1252 where they are not. A file has one of the two. */
+/** Decodes bytes as UTF-8, or as Windows-1252 if they are not valid UTF-8. All texts of a file must have the same encoding. */
 export class Letters {
   readonly #path: string
   readonly #isKnown: boolean
   #found: 'utf-8' | 'windows-1252' | undefined
 
-  /** @param isKnown - Whether the caller named the encoding: then what is no UTF-8 is a damaged letter. */
+  /** @param isKnown - Whether the caller named the encoding. If so, invalid UTF-8 is treated as a damaged character. */
   constructor(path: string, isKnown: boolean) {
     this.#path = path
     this.#isKnown = isKnown
   }
 
-  /** What letters beyond ASCII are written in; undefined while there were none. */
+  /** The detected encoding. It is undefined until the first non-ASCII character. */
   get encoding(): string | undefined {
     return this.#found
   }
 
-  /** @throws {DataError} where the bytes are in neither, or not in that of the texts before. */
+  /** @throws {DataError} if the bytes are in neither encoding, or in a different one than the earlier texts */
   decode(bytes: Uint8Array): string {
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8')
     const isUtf8 = !text.includes('\uFFFD')
@@ -114,10 +114,10 @@ export class Letters {
     throw fileFault({
       area: 'csv',
       path: this.#path,
-      what: 'the encoding cannot be told',
+      what: 'the encoding cannot be detected',
       expected: 'UTF-8, UTF-16 or Windows-1252 throughout',
       got: `'${letters.slice(0, 40)}'`,
-      mend: "give it with the option encoding, such as 'windows-1250', or 'utf-8' where only some letters are damaged",
+      mend: "set the option encoding, such as 'windows-1250', or 'utf-8' if only some characters are damaged",
     })
   }
 }

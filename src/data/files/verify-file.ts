@@ -13,8 +13,8 @@ interface Verified {
 const known = new Map<string, Verified>()
 
 /**
- * SHA-256 (hex) of a file's content, gunzipped where it is a gzip: the same for every compression of the same data. The result is
- * remembered by path, size and time of change, in this process and (where the folder can be written) in `<cache>/verified.json`.
+ * {@link hashContent} with a cache. Results are keyed by path, size and modification time. They are kept in this process and, if the folder
+ * is writable, in `<cache>/verified.json`.
  */
 export async function contentSha256(path: string, cache: string | undefined, context: ReadContext = {}): Promise<string> {
   const absolute = resolve(path)
@@ -35,7 +35,7 @@ export async function contentSha256(path: string, cache: string | undefined, con
   return sha256
 }
 
-/** SHA-256 (hex) of a file's content, gunzipped where it is a gzip; always computed. */
+/** Computes the SHA-256 (hex) of the unpacked content of a file, so the hash does not depend on the compression. */
 export async function hashContent(path: string, context: ReadContext): Promise<string> {
   const hash = createHash('sha256')
   const { onProgress } = context
@@ -60,7 +60,7 @@ async function readStore(cache: string): Promise<Record<string, Verified>> {
   }
 }
 
-// The store only saves time: a folder that cannot be written costs a check per process, nothing else.
+// Errors are ignored, because the store only saves time. Without it, each process hashes the file once.
 async function writeStore(cache: string, store: Record<string, Verified>): Promise<void> {
   const path = storePath(cache)
   const temporary = `${path}.${process.pid}.tmp`

@@ -4,7 +4,7 @@ import { formatBytes, memoryFor } from '../../memory/machine.ts'
 import { faultText } from '../fault-text.ts'
 import { largestDenseBytes } from '../sparse.ts'
 
-/** The limit of a format that has to be loaded whole. */
+/** The size limit for a format that must be loaded into memory at once. */
 export interface WholeLimit {
   /** Largest unpacked size (default: 4 GiB). */
   readonly mostBytes?: number
@@ -13,7 +13,7 @@ export interface WholeLimit {
   readonly mend: string
 }
 
-/** The longest string of JavaScript: 512 MiB. */
+/** The maximum length of a JavaScript string: 512 MiB. */
 export const mostTextBytes = constants.MAX_STRING_LENGTH
 
 /** @param slack - Factor by which an estimate of `askedBytes` may be too high @throws {MemoryError} above the limit or the free memory */
@@ -22,7 +22,7 @@ export function requireWhole(what: string, askedBytes: number, limit: WholeLimit
   if (askedBytes <= 2 ** 22) return
   const freeBytes = Math.min(mostBytes, Math.floor(memoryFor(copies * askedBytes).freeBytes / copies))
   if (askedBytes <= slack * freeBytes) return
-  const failure = `memory: ${what} does not fit, because its format is loaded whole`
+  const failure = `memory: ${what} does not fit, because its format must be loaded at once`
   throw new MemoryError(faultText(failure, `at most ${formatBytes(freeBytes)}`, formatBytes(askedBytes), mend), {
     what,
     askedBytes,

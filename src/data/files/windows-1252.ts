@@ -1,4 +1,4 @@
-/** The characters that Windows-1252 has at 128 to 159, where Latin-1 has control characters. Five places are free. */
+/** The characters of Windows-1252 from 128 to 159, where Latin-1 has control characters. Five codes are unassigned. */
 const own = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008DŽ\u008F\u0090‘’“”•–—˜™š›œ\u009DžŸ'
 
 /** Decodes Windows-1252. The `TextDecoder` of some versions of Node reads it as Latin-1, without the euro sign and quotation marks. */

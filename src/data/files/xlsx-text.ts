@@ -1,11 +1,11 @@
 /**
- * A sheet of an Excel workbook as separated text, which is read like any other.
+ * Converts a sheet of an Excel workbook to CSV text, which the CSV reader then parses.
  * @see ECMA-376, Office Open XML File Formats, part 1, chapter 18
  * @packageDocumentation
  */
 import { textOfDays } from '../day-count.ts'
 
-/** The text of a sheet, and the names of the others. */
+/** A sheet as CSV text, and the names of the other sheets. */
 export interface SheetText {
   readonly name: string
   readonly text: string
@@ -13,7 +13,7 @@ export interface SheetText {
 }
 
 type Find = (name: string) => string | undefined
-/** How a format shows a number: as a date, as a time without a date, or as a percent. */
+/** How a cell format displays a number: as a date, as a time without a date, or as a percentage. */
 type Shown = 'date' | 'time' | 'percent' | undefined
 
 const patterns = new Map<string, RegExp>()
@@ -24,7 +24,7 @@ function pattern(source: string, flags: string): RegExp {
   return known
 }
 
-/** Matches of an element: its attributes, and its content. Programs may put a prefix before all names. */
+/** Finds all XML elements with this name and any namespace prefix. Each match has the attributes and the content. */
 const elements = (xml: string, name: string): RegExpExecArray[] => [
   ...xml.matchAll(pattern(`<(?:\\w+:)?${name}\\b([^>]*?)(?:/>|>([\\s\\S]*?)</(?:\\w+:)?${name}>)`, 'g')),
 ]
@@ -36,7 +36,7 @@ function attribute(attributes: string, name: string): string | undefined {
 
 const entities: Readonly<Record<string, string>> = { lt: '<', gt: '>', amp: '&', quot: '"', apos: "'" }
 
-/** Text without the escapes of XML, and those of Excel for control characters. */
+/** Decodes XML entities, and Excel's escapes for control characters. */
 function plain(text: string): string {
   if (!text.includes('&') && !text.includes('_x')) return text
   return text
@@ -46,7 +46,7 @@ function plain(text: string): string {
     .replaceAll(/_x([\dA-F]{4})_/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }
 
-/** The text in an element. Readings of Japanese words are left out. */
+/** The text in an element, without the phonetic guides of Japanese words. */
 function textIn(xml: string): string {
   const shown = xml.replaceAll(/<(\w+:)?rPh\b[\s\S]*?<\/(\w+:)?rPh>/g, '')
   return elements(shown, 't')
@@ -54,7 +54,7 @@ function textIn(xml: string): string {
     .join('')
 }
 
-/** Numbers of the formats that every workbook has. */
+/** Classifies Excel's built-in number formats by their id. */
 const builtIn = (id: number): Shown =>
   (id >= 14 && id <= 17) || id === 22 || (id >= 27 && id <= 36) || (id >= 50 && id <= 58)
     ? 'date'
@@ -64,7 +64,7 @@ const builtIn = (id: number): Shown =>
         ? 'percent'
         : undefined
 
-/** By style of a cell, what its format shows. */
+/** Classifies the number format of each cell style. */
 function formatsIn(styles = ''): readonly Shown[] {
   const codes = new Map(
     elements(styles, 'numFmt').map(([, attributes = '']) => [attribute(attributes, 'numFmtId'), attribute(attributes, 'formatCode') ?? '']),
@@ -82,9 +82,9 @@ function formatsIn(styles = ''): readonly Shown[] {
 }
 
 /**
- * The first sheet of a workbook that is not hidden and has a table: two columns and two rows at least.
- * @param find - A file of the archive by its name
- * @throws {Error} when there is none, or its formulas have no results
+ * Returns the first visible sheet that has at least two columns and two rows.
+ * @param find - Returns a file of the archive by its name
+ * @throws {Error} if there is no such sheet, or if its formulas have no stored results
  */
 export function sheetText(find: Find): SheetText {
   const workbook = find('xl/workbook.xml') ?? ''
@@ -111,7 +111,7 @@ export function sheetText(find: Find): SheetText {
   throw new Error('a workbook without a table')
 }
 
-/** The rows of a sheet as separated text; undefined where there are no two rows and columns. */
+/** Converts a sheet to CSV text. Returns undefined if it has fewer than two rows or two columns. */
 function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[], is1904: boolean): string | undefined {
   const rows: string[][] = []
   let row: string[] = []
@@ -120,7 +120,7 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   for (let part = parts.exec(xml); part; part = parts.exec(xml)) {
     const [, isRow, ofRow = '', attributes = '', content = ''] = part
     if (isRow) {
-      // Lines of the text are rows of the sheet.
+      // Empty rows are kept, so that line numbers equal the row numbers of the sheet.
       const number = Number(attribute(ofRow, 'r') ?? rows.length + 1)
       while (rows.length < number) rows.push([])
       row = rows.at(-1)!
@@ -139,8 +139,8 @@ function tableIn(xml: string, texts: readonly string[], formats: readonly Shown[
   const present = rows.slice(0, last)
   if (most <= least || present.filter((cells) => cells.length > 0).length < 2) return undefined
   const width = most + 1 - least
-  if (last * width > 1000 * filled) throw new Error('cells that lie far apart')
-  // A table may begin anywhere.
+  if (last * width > 1000 * filled) throw new Error('a few cells that are very far apart')
+  // The table may start in any column, so empty columns on the left are dropped.
   return present
     .map((cells) => (cells.length === 0 ? '' : Array.from({ length: width }, (_, i) => cells[least + i] ?? '').join(',')))
     .join('\n')
@@ -152,7 +152,7 @@ function columnOf(place: string | undefined): number | undefined {
   return letters === undefined ? undefined : [...letters].reduce((number, letter) => 26 * number + letter.charCodeAt(0) - 64, 0) - 1
 }
 
-/** A cell as a field of separated text. */
+/** Converts a cell to a CSV field. */
 function cellText(attributes: string, content: string, texts: readonly string[], formats: readonly Shown[], is1904: boolean): string {
   const type = attribute(attributes, 't') ?? 'n'
   const value = elements(content, 'v')[0]?.[2]
@@ -166,7 +166,7 @@ function cellText(attributes: string, content: string, texts: readonly string[],
   const shown = formats[Number(attribute(attributes, 's') ?? 0)]
   if (!shown || value === '') return value
   if (shown === 'percent') return percents.format(Number(value))
-  // Excel counts a 29th of February in 1900.
+  // Excel wrongly treats 1900 as a leap year.
   const [serial, first] = [Number(value), is1904 ? 24_107 : Number(value) < 60 ? 25_568 : 25_569]
   const isTime = shown === 'time'
   return textOfDays(Math.round((serial - (isTime ? 0 : first)) * 86_400_000) / 86_400_000, isTime)

@@ -9,19 +9,19 @@ export interface ZipEntry {
   readonly isStored: boolean
   readonly packedBytes: number
   readonly sizeBytes: number
-  /** Where its own header begins, in the archive. */
+  /** Offset of the local header in the archive. */
   readonly header: number
 }
 
-/** What follows the directory, without a comment. */
+/** Size of the end record that follows the directory, without its comment. */
 const endBytes = 22
-/** A comment can have as many bytes. */
+/** The tail of an archive must be large enough for the longest comment (64 KiB) and the directory. */
 const mostTailBytes = 2 ** 16 + 2 ** 12
 
 /**
- * The files of a zip archive by name. Undefined where there is no archive.
+ * Unpacks the files of a zip archive and returns them by name. Returns undefined if the bytes are not an archive.
  * @param isWanted - Whether a file is needed
- * @throws {MemoryError} for one that does not fit unpacked
+ * @throws {MemoryError} if an unpacked file does not fit into memory
  */
 export function zipEntries(archive: U8, limit: WholeLimit, isWanted: (name: string) => boolean): ReadonlyMap<string, U8> | undefined {
   const directory = directoryOf(archive, 0)
@@ -37,7 +37,7 @@ export function zipEntries(archive: U8, limit: WholeLimit, isWanted: (name: stri
   return entries
 }
 
-/** The file in an archive that has no other, and where its content begins. What macOS adds to each file does not count. */
+/** Returns the member of a single-file archive with the offset of its content. Metadata files of macOS are ignored. */
 export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(ZipEntry & { readonly start: number }) | undefined> {
   const tail = new Uint8Array(Math.min(fileBytes, mostTailBytes))
   await file.read(tail, 0, tail.length, fileBytes - tail.length)
@@ -49,7 +49,7 @@ export async function onlyMember(file: FileHandle, fileBytes: number): Promise<(
   return { ...member, start: member.header + headerBytes(header) }
 }
 
-/** Undefined for a damaged archive: whoever reads its content says so. */
+/** Returns undefined for a damaged archive. The reader of the content reports the damage later. */
 function readable<T>(read: () => T): T | undefined {
   try {
     return read()
@@ -59,7 +59,7 @@ function readable<T>(read: () => T): T | undefined {
   }
 }
 
-/** The members of an archive; undefined if the `tail` has no directory. @param from - Byte of the archive with which the `tail` begins */
+/** Lists the members of an archive. Returns undefined if `tail` has no directory. @param from - Offset of `tail` in the archive */
 export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[] | undefined {
   const view = new DataView(tail.buffer, tail.byteOffset, tail.length)
   let end = tail.length - endBytes
@@ -67,7 +67,7 @@ export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[]
   if (end < 0) return undefined
   const entries: ZipEntry[] = []
   const long = (byte: number): number => Number(view.getBigUint64(byte, true))
-  // Large archives (ZIP64) have a second end record, and the 20 bytes before the first one say where.
+  // ZIP64 archives have a second end record. The 20 bytes before the first record contain its offset.
   const isLarge = end >= 20 && view.getUint32(end - 20, true) === 0x0706_4b50
   let at = (isLarge ? long(long(end - 12) - from + 48) : view.getUint32(end + 16, true)) - from
   if (at < 0) return undefined
@@ -77,7 +77,7 @@ export function directoryOf(tail: Uint8Array, from: number): readonly ZipEntry[]
       number,
       number,
     ]
-    // Numbers above 32 bits follow each other in the extra field with the id 1.
+    // Values above 32 bits are stored consecutively in the extra field with id 1.
     let extra = at + 46 + nameBytes
     while (extra < at + 46 + nameBytes + extraBytes && view.getUint16(extra, true) !== 1) extra += 4 + view.getUint16(extra + 2, true)
     let longs = 0

@@ -3,7 +3,7 @@ import { philoxBlock, u, z } from '../../rng.ts'
 import { fillNormals, fillUniforms } from './bulk.ts'
 
 describe('fillUniforms and fillNormals', () => {
-  it('begin with the published words for zeros', () => {
+  it('match the published Philox output for a zero key and counter', () => {
     const words = new Uint32Array(4)
     philoxBlock(0, 0, 0, 0, 0, 0, words)
     expect([...words].map((value) => value.toString(16))).toEqual(['6627e8d5', 'e169c58d', 'bc57ac4c', '9b00dbd8'])
@@ -12,7 +12,7 @@ describe('fillUniforms and fillNormals', () => {
     expect([...into]).toEqual([0x6627e8d5, 0xe169c58d, 0xbc57ac4c, 0x9b00dbd8].map((value) => (value + 0.5) / 2 ** 32))
   })
 
-  it('give the numbers that rng.ts gives one by one, for any count and row', () => {
+  it('equal the values of rng.ts for any count and row', () => {
     for (const row of [0, 11, 2 ** 31 + 5, 5 * 2 ** 32 + 7]) {
       for (let count = 0; count < 14; count++) {
         const some = new Float64Array(14).fill(-9)
@@ -25,7 +25,7 @@ describe('fillUniforms and fillNormals', () => {
     }
   })
 
-  it('go on over the end of a chunk', () => {
+  it('continue across the end of a chunk', () => {
     for (const count of [50, 4096, 4099, 9001]) {
       const some = new Float64Array(count)
       fillUniforms(3, 1, 77, count, some)

@@ -1,7 +1,7 @@
 /**
- * The suite's counter-based random numbers, many of one row at a time: u(seed, stream, row, j) and z(seed, stream, row, j) for
- * j = 0, 1, …, the same values as `u` and `z` of rng.ts give one by one, with a quarter of the blocks and four blocks at once. A number
- * depends on its four indices only, so rows can be made in any order, anywhere.
+ * Generates many counter-based random numbers of one row at once: u(seed, stream, row, j) and z(seed, stream, row, j) for j = 0, 1, …. The
+ * values equal those of `u` and `z` in rng.ts. This code is faster, because it uses all four words of each Philox block and computes four
+ * blocks at once. A number depends only on its four indices, so any worker can generate rows in any order.
  * @packageDocumentation
  */
 import { BackendError } from '../../errors.ts'
@@ -11,7 +11,7 @@ import { plainKernels } from '../../kernels/plain.ts'
 import { allocationBytes } from '../../memory/handle.ts'
 import { Segment } from '../../memory/segment.ts'
 
-/** Words of one call of the kernel, and the step in which it is fastest. */
+/** Maximum number of words per kernel call. The kernel is fastest for multiples of `stepWords`. */
 const chunkWords = 4096
 const stepWords = 16
 
@@ -48,11 +48,11 @@ export function fillNormals(seed: number, stream: number, row: number, count: nu
 interface Scratch {
   readonly kernels: Kernels
   readonly words: Uint32Array
-  /** `words` as the kernel takes them, cut to n·16 words at index n. */
+  /** Views of `words` for the kernel. The view at index n has n·16 words. */
   readonly views: readonly Int32Array[]
 }
 
-/** One per thread, for its life. */
+/** Each thread allocates this once and keeps it. */
 let scratch: Scratch | undefined
 
 function makeScratch(): Scratch {
@@ -62,7 +62,7 @@ function makeScratch(): Scratch {
   return { kernels: kernelsOf(segment), words: new Uint32Array(whole.buffer, whole.byteOffset, chunkWords), views }
 }
 
-// Sources that were not built have no kernels.wasm: the plain twin gives the same words, later.
+// kernels.wasm is missing if the sources were not built. The JavaScript kernels give the same words, but more slowly.
 function kernelsOf(segment: Segment): Kernels {
   try {
     return kernelsFor(segment)

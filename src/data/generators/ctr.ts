@@ -5,9 +5,11 @@ import type { Generator } from './generator.ts'
 const fields = 20
 
 /**
- * Clicks on 20 categorical fields of C values each, the small ones far more frequent: c_f = ⌊C·u(1, i, f)⁴⌋, feature f is the id
- * f·C + c_f. With a weight θ(q) = z(0, q, 0) of every id, P(y = 1) = σ(−2 + 0.4 Σθ(id_f) + θ((31·c₀ + c₁) mod C)): 20 linear terms and one
- * product of two fields; y = 1 if u(2, i, 0) < P. Targets are 0 and 1 as values. With C = 50,000 the least possible log loss is 0.365.
+ * Click prediction from 20 categorical fields with C values each. Small values are far more frequent: c_f = ⌊C·u(1, i, f)⁴⌋, and feature f
+ * is the id f·C + c_f.
+ *
+ * Each id has a weight θ(q) = z(0, q, 0), and P(y = 1) = σ(−2 + 0.4 Σθ(id_f) + θ((31·c₀ + c₁) mod C)): 20 linear terms and one interaction
+ * of two fields. The target y is the value 1 if u(2, i, 0) < P, and 0 otherwise. For C = 50,000, the best possible log loss is 0.365.
  */
 export const ctr: Generator = {
   id: 'ctr',

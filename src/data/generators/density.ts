@@ -8,9 +8,11 @@ const waves = 64
 const largest = 8
 
 /**
- * Volumes of 32³ voxels whose spectrum falls off like a power law, and its exponent to guess: e = ½ + 3·u(1, i, 0), 64 waves m with
- * k = ⌊17·u(1, i, 4 + 3m …)⌋ − 8 on the three axes ((0, 0, 0) becomes (1, 0, 0)), phase 2π·u(1, i, 196 + m) and amplitude |k|^(−e/2); their
- * sum is standardised, and 0.3·z(2, i, 1024a + 32b + c) of noise added at voxel (a, b, c). The target is (e − ½)/3.
+ * Volumes of 32³ voxels with a power-law spectrum. The task is to predict the exponent e = ½ + 3·u(1, i, 0); the target is (e − ½)/3.
+ *
+ * A volume is the sum of 64 waves. Wave m has k = ⌊17·u(1, i, 4 + 3m …)⌋ − 8 on the three axes, where (0, 0, 0) becomes (1, 0, 0). Its
+ * phase is 2π·u(1, i, 196 + m) and its amplitude |k|^(−e/2). The sum is standardised, and voxel (a, b, c) gets the noise 0.3·z(2, i, 1024a
+ * + 32b + c).
  */
 export const density: Generator = {
   id: 'density',
@@ -38,8 +40,8 @@ export const density: Generator = {
 }
 
 /**
- * The sum of the waves, Σ amplitude·cos(2π(k·(a, b, c))/32 + phase). It is separable: waves of one |k| along the last axis are first added up
- * on a plane, as the factors of cos and of sin, so that the volume costs 9 planes instead of 64.
+ * Computes Σ amplitude·cos(2π(k·(a, b, c))/32 + phase). The sum is separable, so waves with the same |k| on the last axis are first summed
+ * on a plane, as coefficients of cos and sin. Only 9 planes are then expanded to the volume, instead of 64.
  */
 function waveSum(): (drawn: Float64Array, exponent: number, into: Float64Array) => void {
   const cosines = Float64Array.from({ length: side }, (_, n) => Math.cos((2 * Math.PI * n) / side))
@@ -92,7 +94,7 @@ function waveNumber(drawn: Float64Array, wave: number): [number, number, number]
   return k.every((part) => part === 0) ? [1, 0, 0] : k
 }
 
-/** Mean 0 and (population) standard deviation 1, in place. */
+/** Scales the values in place to mean 0 and population standard deviation 1. */
 function standardise(values: Float64Array): void {
   let sum = 0
   for (const value of values) sum += value

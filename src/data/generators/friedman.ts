@@ -3,8 +3,8 @@ import { fillUniforms } from './bulk.ts'
 import type { Generator } from './generator.ts'
 
 /**
- * Friedman's first problem: x_j = u(1, i, j), y = 10 sin(π x₀ x₁) + 20 (x₂ − ½)² + 10 x₃ + 5 x₄ + noise·z(2, i, 0); the columns from
- * 5 on mean nothing.
+ * Friedman's first problem: x_j = u(1, i, j), y = 10 sin(π x₀ x₁) + 20 (x₂ − ½)² + 10 x₃ + 5 x₄ + noise·z(2, i, 0). The columns from 5 on
+ * do not affect the target.
  * @see J. H. Friedman, Multivariate adaptive regression splines, Annals of Statistics 19, 1991
  */
 export const friedman: Generator = {

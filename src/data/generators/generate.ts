@@ -11,21 +11,21 @@ import { type GeneratorId, generators } from './index.ts'
 import type { Generator, GeneratorParameters } from './generator.ts'
 import { faultText } from '../fault-text.ts'
 
-/** What to generate. Defaults are the generator's own. */
+/** Options of {@link generate}. Each generator has its own defaults. */
 export interface GenerateOptions {
   readonly rows?: number
-  /** Evaluation rows, made from row number 2³¹ on (default the generator's, mostly 20,000; 0: none). */
+  /** Number of test rows, generated from row number 2³¹ on; 0 for none (default: 20000 for most generators). */
   readonly testRows?: number
   readonly dims?: number
-  /** Classes or clusters. */
+  /** Number of classes or clusters. */
   readonly classes?: number
-  /** Different values of a categorical field. */
+  /** Number of distinct values in a categorical field. */
   readonly values?: number
-  /** Standard deviation of the noise; `led-24`: chance that a segment flips. */
+  /** Standard deviation of the noise. For `led-24`, the probability that a segment flips. */
   readonly noise?: number
-  /** Whole number below 2³² (default 1). */
+  /** An integer below 2³² (default: 1). */
   readonly seed?: number
-  /** Element kind of features and regression targets, rounded from float64 (default float32). */
+  /** The dtype of features and regression targets, which are rounded from float64 (default: float32). */
   readonly dtype?: 'float32' | 'float64'
 }
 
@@ -41,21 +41,21 @@ const generateOptions = {
 } as const
 
 const firstTestRow = 2 ** 31
-/** Evaluation rows of a generator that does not say how many. */
+/** Number of test rows for a generator that does not define `testRows`. */
 export const defaultTestRows = 20_000
 
-/** Tasks whose targets are values; the others have class numbers. */
+/** Tasks whose targets are values instead of class numbers. */
 const valueTasks: ReadonlySet<string> = new Set(['regression', 'click prediction'])
 
 /**
- * Makes a synthetic data set. The same options give the same bits everywhere; fewer rows are the first of more.
- * @remarks About half a second per 10 million normal values; the event loop runs on in between.
- * @throws {ConfigError} when an option is out of range or fixed for this generator.
+ * Generates a synthetic dataset. The same options give identical bits on every machine, and a smaller dataset is a prefix of a larger one.
+ * @remarks Takes about half a second per 10 million normal values, without blocking the event loop.
+ * @throws {ConfigError} if an option is out of range, or cannot be changed for this generator
  */
 export async function generate(id: GeneratorId, options: GenerateOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   if (!Object.hasOwn(generators, id)) {
     throw new ConfigError(
-      faultText(`data: there is no generator '${id}'`, `one of ${Object.keys(generators).join(', ')}`, `'${id}'`, 'correct the id'),
+      faultText(`data: unknown generator '${id}'`, `one of ${Object.keys(generators).join(', ')}`, `'${id}'`, 'correct the id'),
     )
   }
   requireOptions(`data: ${id}`, options, generateOptions)
@@ -116,7 +116,7 @@ async function makeRows(
   const row = new Float64Array(dims)
   const targets = new Float64Array(targetWidth)
   const makeRow = generator.prepare(parameters)
-  // A slice of some ten milliseconds, so that heartbeats and signals are served in between.
+  // This yields to the event loop every few tens of milliseconds, so that heartbeats and signals are handled.
   const slice = Math.max(1, Math.floor(65_536 / dims))
   for (let start = 0; start < rows; start += slice) {
     const end = Math.min(rows, start + slice)
@@ -134,8 +134,8 @@ async function makeRows(
 }
 
 /**
- * Some rows of what {@link generate} makes by the same options, without the others: the same bits.
- * @param part - `test`: of the evaluation rows
+ * Generates only a range of the rows that {@link generate} returns for the same options. With `part: 'test'`, the range refers to the test
+ * rows.
  */
 export async function generateRows(
   id: GeneratorId,
@@ -154,11 +154,11 @@ function settle(generator: Generator, options: GenerateOptions): GeneratorParame
     const value = options[name]
     if (value === undefined || value === (defaults[name] ?? 0)) continue
     const limit = limits[name]
-    if (!limit) throw new ConfigError(faultText(`${id}: ${name} is fixed`, defaults[name] ?? 0, value, `leave ${name} out`))
+    if (!limit) throw new ConfigError(faultText(`${id}: ${name} is fixed`, defaults[name] ?? 0, value, `omit ${name}`))
     if (name === 'noise') {
       if (value >= limit.min && value <= limit.max) continue
       throw new ConfigError(
-        faultText(`${id}: noise cannot be ${value}`, `${limit.min} to ${limit.max}`, value, `leave it out for ${defaults.noise}`),
+        faultText(`${id}: noise cannot be ${value}`, `${limit.min} to ${limit.max}`, value, `omit it to use ${defaults.noise}`),
       )
     }
     checkWhole(id, name, value, limit.min, limit.max)
@@ -171,5 +171,5 @@ function settle(generator: Generator, options: GenerateOptions): GeneratorParame
 
 function checkWhole(id: string, name: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return
-  throw new ConfigError(faultText(`${id}: ${name} cannot be ${value}`, `a whole number from ${min} to ${max}`, value, `correct ${name}`))
+  throw new ConfigError(faultText(`${id}: ${name} cannot be ${value}`, `an integer from ${min} to ${max}`, value, `correct ${name}`))
 }

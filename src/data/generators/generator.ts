@@ -1,44 +1,44 @@
 import type { Task } from '../task.ts'
 
-/** Parameters of a generated data set; each generator has its own defaults and ignores none silently. */
+/** Parameters of a generated dataset. Each generator has its own defaults, and rejects parameters that it would ignore. */
 export interface GeneratorParameters {
-  /** Features d. */
+  /** Number of features, d. */
   readonly dims: number
-  /** Classes or clusters K (0 for regression). */
+  /** Number of classes or clusters, K (0 for regression). */
   readonly classes: number
-  /** Different values of a categorical field C (0 where there is none). */
+  /** Number of distinct values in a categorical field, C (0 if there is no such field). */
   readonly values: number
-  /** Standard deviation of the noise, or the chance that a bit flips. */
+  /** Standard deviation of the noise, or the probability that a bit flips. */
   readonly noise: number
-  /** Whole number below 2³². */
+  /** An integer below 2³². */
   readonly seed: number
 }
 
-/** Parameters that a user may choose, and the limits within which. */
+/** The parameters that a user may set, with their ranges. */
 export type GeneratorLimits = { readonly [K in 'dims' | 'classes' | 'noise' | 'values']?: { readonly min: number; readonly max: number } }
 
-/** A published synthetic problem. Each one passes the contract in generator-contract. */
+/** A published synthetic problem. generators.test.ts checks the same contract for every generator. */
 export interface Generator {
   readonly id: string
   readonly title: string
   readonly task: Task
-  /** Values of the parameters that are not given (`values`: 0); what has no entry in `limits` is fixed. */
+  /** Default parameters (`values` defaults to 0). A parameter without an entry in `limits` cannot be changed. */
   readonly defaults: Omit<GeneratorParameters, 'seed' | 'values'> & Partial<Pick<GeneratorParameters, 'values'>>
   readonly limits: GeneratorLimits
-  /** Rows when the caller asks for none. */
+  /** Default number of training rows. */
   readonly rows: number
-  /** Evaluation rows when the caller asks for none (default 20,000). */
+  /** Default number of test rows (default: 20000). */
   readonly testRows?: number
-  /** Shape of a row, of `dims` values in all (default `[dims]`). */
+  /** Shape of a row, with `dims` values in total (default: `[dims]`). */
   readonly rowShape?: readonly number[]
-  /** True where features are ids: they become int32. */
+  /** Whether the features are ids, which are stored as int32. */
   readonly ids?: boolean
-  /** Targets of a row (default 1, a shape `[rows]`). */
+  /** Number of targets per row (default: 1, which gives the shape `[rows]`). */
   readonly targetWidth?: number
   /**
-   * Prepares what all rows share and returns the function that makes one row: writes its features (`dims` values, before rounding)
-   * and returns its class number or target; where a row has several targets, it writes them to `targets`. A row depends on seed and row
-   * number only.
+   * Precomputes the values that all rows share, and returns a function that generates one row. That function writes `dims` unrounded
+   * features to `into` and returns the target. If a row has several targets, it writes them to `targets`. A row depends only on the seed
+   * and its row number.
    */
   prepare(parameters: GeneratorParameters): (row: number, into: Float64Array, targets: Float64Array) => number
 }

@@ -15,16 +15,16 @@ const rowOf = (dataset: Dataset, row: number): number[] => {
   return [...dataset.features.values.subarray(row * width, (row + 1) * width)]
 }
 
-/** The contract of every generator in the table. */
+/** The contract that every generator must meet. */
 describe.each(ids)('generator %s', (id) => {
   const generator: Generator = generators[id]
   const { ids: areIds = false, targetWidth = 1, task, defaults } = generator
-  // Of images and volumes a few.
+  // Images and volumes are large, so the tests use only a few rows.
   const isLarge = defaults.dims > 1000
   const options = isLarge ? ({ rows: 6, testRows: 4, dtype: 'float64' } as const) : ({ rows: 300, testRows: 50, dtype: 'float64' } as const)
   const fewer = isLarge ? { rows: 3, testRows: 2 } : { rows: 40, testRows: 10 }
 
-  it('gives the same bits for the same seed, others for another', async () => {
+  it('gives identical bits for the same seed, and different bits for another', async () => {
     const first = await generate(id, { ...options, seed: 7 })
     const again = await generate(id, { ...options, seed: 7 })
     const other = await generate(id, { ...options, seed: 8 })
@@ -35,7 +35,7 @@ describe.each(ids)('generator %s', (id) => {
     expect(other.features.values).not.toEqual(first.features.values)
   })
 
-  it('gives the first rows of a larger set', async () => {
+  it('a smaller dataset is a prefix of a larger one', async () => {
     const small = await generate(id, { ...options, ...fewer })
     const large = await generate(id, options)
     expect(small.features.values).toEqual(large.features.values.subarray(0, small.features.values.length))
@@ -43,7 +43,7 @@ describe.each(ids)('generator %s', (id) => {
     expect(small.test!.features.values).toEqual(large.test!.features.values.subarray(0, small.test!.features.values.length))
   })
 
-  it('takes evaluation rows from row 2^31 on, none of them a training row', async () => {
+  it('test rows start at row 2^31 and differ from all training rows', async () => {
     const { test, features, target } = await generate(id, options)
     const into = new Float64Array(defaults.dims)
     const targets = new Float64Array(targetWidth)
@@ -51,7 +51,7 @@ describe.each(ids)('generator %s', (id) => {
     expect(rowOf(test!, 3)).toEqual([...into])
     if (targetWidth === 1) expect(test!.target!.values[3]).toBe(label)
     else expect([...test!.target!.values.subarray(3 * targetWidth, 4 * targetWidth)]).toEqual([...targets])
-    // Displays of bits repeat by nature.
+    // led-24 has only binary features, so equal rows occur by chance.
     if (id === 'led-24') return
     const seen = new Set(Array.from({ length: features.shape[0] }, (_, row) => rowOf({ features } as Dataset, row).join()))
     for (let row = 0; row < test!.rows; row++) expect(seen.has(rowOf(test!, row).join())).toBe(false)
@@ -66,25 +66,25 @@ describe.each(ids)('generator %s', (id) => {
     expect([...single.target!.values]).toEqual(double.classes ? [...double.target!.values] : [...Float32Array.from(double.target!.values)])
   })
 
-  it('names its classes and has rows of all of them', async () => {
+  it('names its classes and generates rows for each', async () => {
     const { classes, target } = await generate(id, { ...options, rows: isLarge ? 30 : 3000 })
     expect(classes?.length).toBe(task === 'regression' || task === 'click prediction' ? undefined : defaults.classes)
     if (classes) expect(new Set(target!.values).size).toBe(defaults.classes)
   })
 
-  it('refuses parameters that are fixed or out of range', async () => {
+  it('rejects parameters that are fixed or out of range', async () => {
     await expect(generate(id, { rows: 0 })).rejects.toThrow(ConfigError)
     await expect(generate(id, { seed: -1 })).rejects.toThrow(/seed cannot be -1 — expected a whole number from 0/)
     await expect(generate(id, { noise: -1 })).rejects.toThrow(/noise (is fixed|cannot be)/)
     await expect(generate(id, { dims: 1.5 })).rejects.toThrow(/dims (is fixed|cannot be)/)
   })
 
-  it('stops when asked to', async () => {
+  it('throws AbortError if the signal is aborted', async () => {
     await expect(generate(id, options, { signal: AbortSignal.abort() })).rejects.toBeInstanceOf(AbortError)
   })
 })
 
-it('refuses what cannot fit before a row is made', async () => {
+it('generate rejects a dataset that is too large before it generates a row', async () => {
   const started: unknown[] = []
   const huge = generate('linear', { rows: 2 ** 30, dims: 65_536 }, { onProgress: (progress) => started.push(progress) })
   await expect(huge).rejects.toThrow(/^memory: linear, 1,073,761,824 rows × 65536 does not fit.* 256 TiB/)
@@ -111,7 +111,7 @@ describe('formulas', () => {
     }
   })
 
-  it('blobs: rows scatter around their centre by stream 2', async () => {
+  it('blobs: a row is its centre plus the noise of stream 2', async () => {
     const { features, target } = await generate('blobs', { rows: 50, testRows: 0, dims: 3, classes: 4, seed, dtype: 'float64' })
     const centers = blobCenters(seed, 4, 3)
     const z = new Float64Array(3)
@@ -123,7 +123,7 @@ describe('formulas', () => {
     }
   })
 
-  it('friedman', async () => {
+  it('friedman: the target follows the formula', async () => {
     const { features, target } = await generate('friedman', { rows: 10, testRows: 0, dims: 7, seed, dtype: 'float64' })
     const x = new Float64Array(7)
     const z = new Float64Array(1)
@@ -159,7 +159,7 @@ describe('formulas', () => {
     }
   })
 
-  it('twonorm: the best rule errs as often as Φ(−2)', async () => {
+  it('twonorm: the Bayes classifier has the error rate Φ(−2)', async () => {
     const { features, target } = await generate('twonorm', { rows: 40_000, testRows: 0, seed })
     let errors = 0
     for (let i = 0; i < 40_000; i++) {
@@ -169,7 +169,7 @@ describe('formulas', () => {
     expect(Math.abs(errors / 40_000 - 0.02275)).toBeLessThan(0.003)
   })
 
-  it('ringnorm: the best rule errs as often as that of a = 2/√d', async () => {
+  it('ringnorm: the Bayes error matches a = 2/√d', async () => {
     const { features, target } = await generate('ringnorm', { rows: 40_000, testRows: 0, seed })
     const a = 2 / Math.sqrt(20)
     let errors = 0
@@ -183,7 +183,7 @@ describe('formulas', () => {
     expect(Math.abs(errors / 40_000 - 0.0127)).toBeLessThan(0.0025)
   })
 
-  it('led-24: a tenth of the segments flips, the best rule is right in 74 %', async () => {
+  it('led-24: 10% of the segments flip, and the Bayes accuracy is 74%', async () => {
     const { features, target } = await generate('led-24', { rows: 40_000, testRows: 0, seed, dtype: 'float64' })
     const digits = ['1110111', '0010010', '1011101', '1011011', '0111010', '1101011', '1101111', '1010010', '1111111', '1111011']
     let flips = 0
@@ -201,7 +201,7 @@ describe('formulas', () => {
     expect(Math.abs(right / 40_000 - 0.74)).toBeLessThan(0.01)
   })
 
-  it('spirals: points lie on the curve, the classes are reflections', async () => {
+  it('spirals: points are on the curve, and the classes are reflections of each other', async () => {
     const { features, target } = await generate('spirals', { rows: 500, testRows: 0, seed, noise: 0, dtype: 'float64' })
     for (let i = 0; i < 500; i++) {
       const sign = target!.values[i] === 0 ? 1 : -1

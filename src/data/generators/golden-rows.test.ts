@@ -23,7 +23,7 @@ function rowOf(dataset: Dataset, row: number): { features: Float64Array; targets
   return { features: cut(part.features.values), targets: cut(part.target!.values) }
 }
 
-it('ctr gives the ids and clicks of a second implementation', async () => {
+it('ctr matches the ids and clicks of the reference implementation', async () => {
   const ctr = await generate('ctr', { rows: 500, testRows: 4 })
   expect(ctr.features).toMatchObject({ dtype: 'int32', shape: [500, 20] })
   expect(ctr.target!.dtype).toBe('float32')
@@ -31,11 +31,11 @@ it('ctr gives the ids and clicks of a second implementation', async () => {
   expect([...ctr.target!.values]).toEqual(golden.ctr.targets)
   const wide = await generate('ctr', { rows: 2000, testRows: 0, values: 50_000 })
   expect(Math.max(...wide.features.values)).toBeLessThan(1_000_000)
-  // Of 2,000 clicks by the same rule, counted elsewhere.
+  // The reference implementation counts 456 clicks in 2,000 rows.
   expect(Array.from(wide.target!.values).filter((click) => click === 1)).toHaveLength(456)
 })
 
-it('shapes gives the pixels and labels of a second implementation', async () => {
+it('shapes matches the pixels and classes of the reference implementation', async () => {
   const shapes = await generate('shapes', { rows: 2, testRows: 2, dtype: 'float64' })
   expect(shapes.features.shape).toEqual([2, 1, 64, 64])
   expect(shapes.target).toMatchObject({ dtype: 'int32', shape: [2, 4096] })
@@ -47,7 +47,7 @@ it('shapes gives the pixels and labels of a second implementation', async () => 
   }
 })
 
-it('density gives the voxels and targets of a second implementation', async () => {
+it('density matches the voxels and targets of the reference implementation', async () => {
   const density = await generate('density', { rows: 1, testRows: 2, dtype: 'float64' })
   expect(density.features.shape).toEqual([1, 1, 32, 32, 32])
   for (const [row, { voxels, last, target }] of Object.entries(golden.density)) {

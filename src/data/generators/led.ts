@@ -6,8 +6,8 @@ import type { Generator } from './generator.ts'
 const segments = ['1110111', '0010010', '1011101', '1011011', '0111010', '1101011', '1101111', '1010010', '1111111', '1111011'] as const
 
 /**
- * A seven-segment display whose segments fail with chance 0.1, and 17 columns of fair coins: digit ⌊10·u(1, i, 0)⌋, segment j flips
- * if u(2, i, j) < 0.1 (j < 7), coin j is u(2, i, j) < ½ (7 ≤ j < 24). Bayes accuracy 0.740.
+ * A seven-segment display whose segments flip with probability 0.1, and 17 columns of random bits. The digit is ⌊10·u(1, i, 0)⌋. Segment j
+ * flips if u(2, i, j) < 0.1 (j < 7), and bit j is u(2, i, j) < ½ (7 ≤ j < 24). The Bayes accuracy is 0.740.
  * @see L. Breiman, J. Friedman, R. Olshen, C. Stone, Classification and regression trees, 1984, section 2.6.1
  */
 export const led: Generator = {

@@ -3,9 +3,9 @@ import { fillNormals } from './bulk.ts'
 import type { Generator } from './generator.ts'
 
 /**
- * A narrow normal class inside a wide one: class 0 is N(0, 4I), class 1 is N(a·1, I), a = 2/√d; class ⌊2·u(1, i, 0)⌋, values from
- * z(2, i, j). Of the two versions in circulation this is that of the DELVE and UCI files (Bayes error 1.27 % for d = 20); the R
- * package mlbench has a = 1/√d (1.53 %).
+ * A narrow normal class inside a wide one: class 0 is N(0, 4I), and class 1 is N(a·1, I) with a = 2/√d. The class is ⌊2·u(1, i, 0)⌋, and
+ * the values come from z(2, i, j). This is the version of the DELVE and UCI files (Bayes error 1.27% for d = 20). The R package mlbench
+ * uses a = 1/√d instead (1.53%).
  * @see L. Breiman, Bias, variance, and arcing classifiers, 1996
  */
 export const ringnorm: Generator = {

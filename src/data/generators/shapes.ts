@@ -5,9 +5,11 @@ const side = 64
 const pixels = side * side
 
 /**
- * Noisy images of 64 × 64 pixels with one to three discs, squares and diamonds, and the map that says what every pixel belongs to
- * (0: nothing, 1 to 3: the kind). 1 + ⌊3·u(1, i, 0)⌋ shapes; shape q from u(1, i, 1 + 5q …): kind ⌊3u⌋ (the ball of L2, L∞, L1), centre
- * y, x = 8 + 48u, radius 4 + 8u, value 0.4 + 0.6u; later ones cover earlier ones; 0.2·z(2, i, 64y + x) of noise is added.
+ * Noisy images of 64 × 64 pixels with one to three discs, squares and diamonds. The target is the class of each pixel: 0 for the
+ * background, and 1 to 3 for the kind of shape.
+ *
+ * An image has 1 + ⌊3·u(1, i, 0)⌋ shapes, and later shapes cover earlier ones. Shape q uses u(1, i, 1 + 5q …) for its kind ⌊3u⌋ (the L2, L∞
+ * or L1 ball), centre y, x = 8 + 48u, radius 4 + 8u and value 0.4 + 0.6u. Each pixel gets the noise 0.2·z(2, i, 64y + x).
  */
 export const shapes: Generator = {
   id: 'shapes',

@@ -2,9 +2,9 @@ import { u, z } from '../../rng.ts'
 import type { Generator } from './generator.ts'
 
 /**
- * Two spirals of one turn, one the other's reflection in the origin: turn w = u(1, i, 1), radius r = (2w + 1)/3, angle 2πw, class
- * ⌊2·u(1, i, 0)⌋ (1 is reflected), and noise·z(2, i, 0) along the curve's normal (noise 0.05).
- * mlbench puts w on a grid of as many points as there are rows; here it is drawn, so that fewer rows are the first of more.
+ * Two spirals of one turn, which are reflections of each other in the origin. With w = u(1, i, 1), the radius is (2w + 1)/3 and the angle
+ * 2πw. The class is ⌊2·u(1, i, 0)⌋, and class 1 is reflected. noise·z(2, i, 0) is added along the normal of the curve (noise 0.05). mlbench
+ * places w on a regular grid. Here w is random, so that a smaller dataset is a prefix of a larger one.
  * @see F. Leisch, E. Dimitriadou, mlbench: machine learning benchmark problems (R package), function mlbench.spirals
  */
 export const spirals: Generator = {
@@ -22,7 +22,7 @@ export const spirals: Generator = {
       const cos = Math.cos(angle)
       const sin = Math.sin(angle)
       const r = (2 * w + 1) / 3
-      // Derivative of (r cos, r sin) by w, up to a factor: the normal stands at a right angle to it.
+      // The tangent is the derivative of (r cos, r sin) with respect to w, up to a factor. The noise is perpendicular to it.
       const tangentX = cos - Math.PI * (2 * w + 1) * sin
       const tangentY = sin + Math.PI * (2 * w + 1) * cos
       const offset = (noise * z(seed, 2, row, 0)) / Math.hypot(tangentX, tangentY)

@@ -3,7 +3,7 @@ import type { DateOrder } from '../date-text.ts'
 import { dayColumn, type TimeUnit as Unit } from '../day-count.ts'
 import { textOfBytes } from '../files/text-bytes.ts'
 
-/** What `tableFromIPC` has to be told for {@link arrowColumn}: numbers that a float64 does not keep come whole. */
+/** The options of `tableFromIPC` that {@link arrowColumn} needs. They keep 64-bit integers exact. */
 export const extraction = { useBigInt: true, useBigIntTimestamp: true } as const
 
 const units: Readonly<Record<number, Unit>> = {
@@ -14,7 +14,7 @@ const units: Readonly<Record<number, Unit>> = {
 }
 const binary: readonly number[] = [Type.Binary, Type.LargeBinary, Type.BinaryView, Type.FixedSizeBinary]
 
-/** The type of the values, however they are encoded. */
+/** The type of the values behind a dictionary or run-end encoding. */
 function valueType(type: DataType): DataType {
   if (type.typeId === Type.Dictionary) return valueType(type.dictionary)
   return type.typeId === Type.RunEndEncoded ? valueType(type.children[1].type) : type
@@ -28,7 +28,7 @@ export function dayUnit(columnType: DataType): { readonly order: DateOrder; read
   return type.typeId === Type.Time || type.typeId === Type.Duration ? { order: 'time', unit: units[type.unit] } : undefined
 }
 
-/** The values of a column as tables take them: numbers, texts, and dates and times as days. */
+/** Converts a column to values that tables accept: numbers and texts. Dates and times become days. */
 export function arrowColumn(column: Column<unknown>): ArrayLike<unknown> {
   const values: ArrayLike<unknown> = column.toArray()
   const days = dayUnit(column.type)
@@ -36,7 +36,7 @@ export function arrowColumn(column: Column<unknown>): ArrayLike<unknown> {
   return binary.includes(valueType(column.type).typeId) ? Array.from(values, textOfBytes) : values
 }
 
-/** The columns that hold dates or times, of those at some places of the schema. */
+/** Finds the date and time columns among the schema fields at `places`. The keys are indices into `places`. */
 export function dayColumns({ schema }: Table, places: readonly number[]): ReadonlyMap<number, DateOrder> {
   const found = places.map((place) => dayUnit(schema.fields[place].type)?.order)
   return new Map(found.flatMap((order, column) => (order ? [[column, order]] : [])))

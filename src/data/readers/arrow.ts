@@ -11,7 +11,7 @@ import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
-/** Reads Arrow files and streams, and Feather (version 2), which is the same. The index of a pandas frame is left out. */
+/** Reads Arrow files and streams, and Feather version 2, which is the same format. The index of a pandas frame is left out. */
 export const arrow: Reader<TableOptions> = {
   id: 'arrow',
   title: 'Apache Arrow, Feather',
@@ -23,7 +23,7 @@ export const arrow: Reader<TableOptions> = {
     readColumnFiles({ area: 'arrow', path, parts }, (file) => openArrow(file, options, context), options),
 }
 
-/** A stream begins with a mark, the bytes of its first message, and where in these the schema begins. */
+/** A stream begins with a marker, the length of its first message, and the offset of the schema within that message. */
 function isStream(head: Uint8Array): boolean {
   if (head.length < 16) return false
   const view = new DataView(head.buffer, head.byteOffset)
@@ -36,14 +36,14 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
   const [{ CompressionType, setCompressionCodec, tableFromIPC }, { decompress }, { arrowColumn, dayColumns, extraction }] =
     await Promise.all([import('@uwdata/flechette'), import('fzstd'), import('./arrow-columns.ts')])
   const encode = (): never => {
-    throw new Error('nothing is written')
+    throw new Error('writing is not supported')
   }
   setCompressionCodec(CompressionType.LZ4_FRAME, { decode: decompressLz4Frame, encode })
   setCompressionCodec(CompressionType.ZSTD, { decode: (packed: Uint8Array) => decompress(packed).slice(), encode })
   try {
     const table = tableFromIPC(dictionariesFirst(content), extraction)
     const index = indexNames(table.schema.metadata?.get('pandas'), options)
-    // Several columns may have one name.
+    // Columns are selected by position, because several may have the same name.
     const places = table.names.flatMap((name, place) => (index.includes(name) ? [] : [place]))
     const names = places.map((place) => table.names[place])
     const rows = table.numRows
@@ -62,8 +62,8 @@ async function openArrow(path: string, options: TableOptions, context: ReadConte
     }
   } catch (error) {
     if (error instanceof TuttiError) throw error
-    const got = (error instanceof Error ? error.message : String(error)) || 'another content'
+    const got = (error instanceof Error ? error.message : String(error)) || 'different content'
     const mend = 'fetch or write the file again'
-    throw fileFault({ area: 'arrow', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Arrow file', got, mend }, error)
+    throw fileFault({ area: 'arrow', path, byte: 0, what: 'the file cannot be read', expected: 'a complete Arrow file', got, mend }, error)
   }
 }

@@ -6,7 +6,7 @@ import { makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 
-/** How files of the binary CIFAR-10 version are read. */
+/** Options for reading the binary version of CIFAR-10. */
 export type CifarOptions = ReadOptions
 
 const pixels = 3 * 32 * 32
@@ -14,8 +14,8 @@ const recordBytes = 1 + pixels
 const names = ['airplane', 'automobile', 'bird', 'cat', 'deer', 'dog', 'frog', 'horse', 'ship', 'truck'] as const
 
 /**
- * Reads records of one label byte and 3,072 bytes of a red, a green and a blue plane of 32 × 32 pixels. Bytes stay bytes; the model's input is
- * (x − 120)/64, unless `normalize` says otherwise.
+ * Reads records of one class byte and 3,072 pixel bytes: a red, a green and a blue plane of 32 × 32. The pixels stay uint8. The input of
+ * the model is (x − 120)/64, unless `normalize` is set.
  * @see A. Krizhevsky, Learning multiple layers of features from tiny images, 2009
  */
 export const cifar: Reader<CifarOptions> = {
@@ -36,7 +36,7 @@ function isCifar(head: Uint8Array): boolean {
 async function readCifar(path: string, options: CifarOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   const { skipRows = 0, rows: limit = Number.POSITIVE_INFINITY, classes = names } = options
   const { records, count } = await readRecords(path, skipRows, limit, context)
-  if (count === 0) throw fault(path, 0, 'there are no rows', 'at least one', `none after ${skipRows} left out`)
+  if (count === 0) throw fault(path, 0, 'there are no rows', 'at least one', `none after skipping ${skipRows}`)
   const values = new Uint8Array(count * pixels)
   const labels = new Int32Array(count)
   for (let row = 0; row < count; row++) {
@@ -58,7 +58,7 @@ async function readCifar(path: string, options: CifarOptions = {}, context: Read
   })
 }
 
-/** Up to `limit` records after `skip`; the rest of the file is not read. */
+/** Reads up to `limit` records after the first `skip`. The rest of the file is not read. */
 async function readRecords(
   path: string,
   skip: number,
@@ -68,7 +68,7 @@ async function readRecords(
   const pieces: Uint8Array[] = []
   const end = (skip + limit) * recordBytes
   const stream = await openByteStream(path, context)
-  // Of a gzip file what is left out is read all the same.
+  // A gzip file cannot seek, so its skipped records are read, too.
   const start = stream.skipTo(skip * recordBytes) ? skip * recordBytes : 0
   let length = start
   for await (const piece of stream) {
@@ -85,5 +85,5 @@ async function readRecords(
 }
 
 function fault(path: string, byte: number, what: string, expected: string, got: string): Error {
-  return fileFault({ area: 'cifar', path, byte, what, expected, got, mend: 'check that this is the right file, and whole' })
+  return fileFault({ area: 'cifar', path, byte, what, expected, got, mend: 'check that the file is the right one and is complete' })
 }

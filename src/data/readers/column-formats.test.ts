@@ -1,4 +1,4 @@
-/** Formats that know which of their values are numbers. */
+/** Tests for formats with typed values. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,7 @@ testReader({
   },
 })
 
-/** The same table as pyarrow writes it, with snappy; in the second one the last label is missing. */
+/** The same table, written by pyarrow with Snappy. The second file lacks the last target. */
 const [good, unlabelled] = [
   'UEFSMRUAFTwVOiwVBhUAFQYVBhwAAAAeHAIAAAAGAQEACQE8AwAAAAAAAAAFAAAAAAAAABUAFTwVOCwVBhUAFQYVBhwAAAAeGAIAAAAGAQAFAQQEQAUHKAAQwAAAAAAAcL' +
     'dAFQAVNBU4LBUGFQAVBhUGHAAAABpkAgAAAAYBAwAAAHllcwIAAABubwMAAAB5ZXMVBBlMNQAYBnNjaGVtYRUGABUEJQIYAWEAFQolAhgBYgAVDCUCGAF5JQBMHAAAABYG' +
@@ -154,7 +154,7 @@ describe('json', () => {
     expect([...dataset.target!.values]).toEqual([1, 0, 1])
   })
 
-  it('keeps numbers among words, and numbers that stand for words, as words', async () => {
+  it('reads numbers in categorical columns as text', async () => {
     const mixed = ['a', 5, 'b', 0, 'c'].map((code, i) => ({ code, zip: 90_210 + (i % 2), tags: [i], y: i }))
     await writeFile(join(folder, 'x.json'), JSON.stringify(mixed))
     const { features: found, categories } = await json.read(join(folder, 'x.json'), { categorical: ['code', 'zip'], ignore: ['tags'] })
@@ -166,7 +166,7 @@ describe('json', () => {
     expect((await read(mixed.map(({ code, y }) => ({ code, y })))).categories).toEqual([['0', '5', 'a', 'b', 'c']])
   })
 
-  it('takes keys that come late: the records before have no value there', async () => {
+  it('a key that first appears late is missing in the earlier records', async () => {
     const many = Array.from({ length: 3000 }, (_, i) => ({
       x: i,
       text: 'long '.repeat(200),
@@ -186,14 +186,14 @@ describe('json', () => {
     await expect(json.read(join(folder, 'x.jsonl'), options)).rejects.toThrow(/line 3001: a record is not like the first ones/)
   })
 
-  it('takes any key, and misses what a record does not have itself', async () => {
+  it('accepts keys such as __proto__, and ignores inherited properties', async () => {
     await writeFile(join(folder, 'x.jsonl'), '{"__proto__":1,"constructor":"a","y":2.5}\n{"y":3.5}\n')
     const { features: found, featureNames } = await json.read(join(folder, 'x.jsonl'))
     expect(featureNames).toEqual(['__proto__', 'constructor'])
     expect([...found.values]).toEqual([1, 0, Number.NaN, Number.NaN])
   })
 
-  it('reads what Python and Windows write, and refuses other encodings', async () => {
+  it('reads NaN, CRLF and UTF-16, and rejects other encodings', async () => {
     const path = join(folder, 'other.jsonl')
     const text = '{"a":NaN,"b":2,"y":"é"}\r\n{"a":3,"b":4,"y":"z"}\r\n'
     for (const content of [text, Buffer.from(`\uFEFF${text}`, 'utf16le')]) {
@@ -210,7 +210,7 @@ describe('json', () => {
     await expect(json.read(path)).rejects.toThrow(/line 1: the text is in another encoding — expected UTF-8, got .* \(save it as UTF-8\)/)
   })
 
-  it('says that numbers may be moments, as pandas writes them', async () => {
+  it('notes that large numbers may be timestamps from pandas', async () => {
     const { features, assumed } = await read([
       { t: 1_706_688_900_000, y: 0.5 },
       { t: 1_706_688_960_000, y: 1.5 },
@@ -221,7 +221,7 @@ describe('json', () => {
     )
   })
 
-  it('names what holds no table', async () => {
+  it('rejects JSON without a table, and names nested columns', async () => {
     await expect(read({ a: 1, b: 'two' })).rejects.toThrow(/x\.json line 1: the JSON has no table/)
     await expect(read([{ a: [1, 2], y: 1 }])).rejects.toThrow(/line 1: column 0 \(a\) holds lists or objects/)
     const nested = [{ a: [1, 2], b: 3, c: { d: 1 }, y: 1 }]
@@ -231,7 +231,7 @@ describe('json', () => {
 })
 
 describe('numpy', () => {
-  it('keeps whole numbers that float32 rounds, and names absent labels and a damaged archive', async () => {
+  it('keeps integers that float32 would round, and reports a missing target and a damaged archive', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'tutti-numpy-'))
     const header = `{'descr': '<f8', 'fortran_order': False, 'shape': (2, 1), }`.padEnd(117)
     const times = Float64Array.of(1_700_000_001, 1_700_000_002)
@@ -245,7 +245,7 @@ describe('numpy', () => {
       /there are no such labels — expected one of x, y, got 'z'/,
     )
     const damaged = Buffer.from(npz)
-    // Where the list of its files begins.
+    // The offset of the zip directory.
     damaged.writeUInt32LE(0xff_ffff, damaged.length - 6)
     await writeFile(join(folder, 'x.npz'), damaged)
     await expect(numpy.read(join(folder, 'x.npz'))).rejects.toThrow(

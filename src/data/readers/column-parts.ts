@@ -17,11 +17,11 @@ export interface ColumnFile extends AsyncDisposable {
   /** Columns whose numbers are days. */
   readonly days: ReadonlyMap<number, DateOrder>
   readonly assumed?: readonly Assumption[]
-  /** @param order - For each column of the blocks, its place in the file */
+  /** @param order - The position in the file of each column of the blocks */
   blocks(order: readonly number[], wanted: Wanted): AsyncIterable<Omit<ColumnBlock, 'path'>>
 }
 
-/** Reads one or several files as one table. Columns are matched by name. @throws {DataError} naming a part with other columns */
+/** Reads one or several files as one table, and matches columns by name. @throws {DataError} if a file has different columns */
 export function readColumnFiles(
   { area, path, parts }: { readonly area: string; readonly path: string; readonly parts: Parts },
   open: (file: string) => Promise<ColumnFile>,

@@ -10,12 +10,12 @@ import { manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { Table } from './table.ts'
 
-/** Consecutive rows of a format that knows which of its values are numbers: by column, one value a row. */
+/** Consecutive rows of a format with typed values, stored by column. */
 export interface ColumnBlock {
   /** The file that has these rows. */
   readonly path: string
   readonly columns: readonly (ArrayLike<unknown> | undefined)[]
-  /** Where the numbers of columns lie that are undefined, missing ones as NaN. The next block may overwrite them. */
+  /** The numbers of the columns that are undefined in `columns`, with NaN for missing values. The next block may overwrite them. */
   readonly cells?: CellBlock
   readonly rows: number
   /** Line or number of the first row, counted from 1. */
@@ -24,38 +24,38 @@ export interface ColumnBlock {
 
 /** What the table still needs. A source may yield empty columns for everything else. */
 export interface Wanted {
-  /** The next so many rows are left out. */
+  /** Number of rows that are still to be skipped. */
   skip: number
-  /** Columns that are left out; undefined until the first rows have been judged. */
+  /** The ignored columns. Undefined until the column types have been detected. */
   ignored?: ReadonlySet<number>
 }
 
 /** What a source knows about its columns. */
 interface ColumnFacts {
-  /** Undefined where the columns go by their numbers. */
+  /** Undefined if the columns have only numbers. */
   readonly names: readonly string[] | undefined
-  /** By column, the values by which it is judged (default: those of the first rows). */
+  /** For each column, the values from which its type is detected (default: those of the first rows). */
   readonly sample?: readonly ArrayLike<unknown>[]
   /** Columns whose numbers are days, because the format has types for dates and times. */
   readonly days?: ReadonlyMap<number, DateOrder>
   readonly assumed?: readonly Assumption[]
-  /** An estimate of all rows. */
+  /** The estimated total number of rows. */
   readonly rows?: number | undefined
 }
 
-/** Where columns come from. */
+/** A source of column blocks. */
 export interface ColumnSource {
   readonly area: string
   readonly path: string
   readonly parts: Parts
   blocks(wanted: Wanted): AsyncIterable<ColumnBlock>
-  /** Called when the first blocks are there. */
+  /** Called after the first blocks have been read. */
   facts(): ColumnFacts
 }
 
 const sampledRows = 1000
 
-/** The first blocks together, until they have enough rows to judge the columns. Then each block alone. */
+/** Groups the first blocks until they have enough rows to detect the column types. Then yields each block alone. */
 async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<readonly ColumnBlock[]> {
   const held: ColumnBlock[] = []
   let rows = 0
@@ -77,12 +77,12 @@ function firstValues({ columns, cells, rows }: ColumnBlock, c: number, most: num
 function judgeColumns({ area, path, facts }: ColumnSource, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
   const { names, sample, days } = facts()
   const { columns, line } = blocks[0]
-  // Numbers need no closer look, unless the first column may be an index.
+  // Numeric columns need only a small sample, unless the first column may be an index.
   const areNumbers = columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
   const judged = sample ?? columns.map((_, c) => blocks.flatMap((block) => firstValues(block, c, length)))
-  // An infinite number is refused where it stands, and makes no words of its column.
+  // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
   const textAt = (r: number, c: number): string => {
     const value = judged[c][r]
     return (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY ? undefined : textOf(value, days?.get(c))) ?? ''
@@ -91,7 +91,7 @@ function judgeColumns({ area, path, facts }: ColumnSource, blocks: readonly Colu
   return findColumns({ area, path, width: columns.length, names, rows, lineOf: (row) => line + row, point: '.', days }, options)
 }
 
-/** Reads named columns of values into a data set, as a table of text with the same options would be. */
+/** Reads columns of typed values into a dataset, with the same result as for a CSV file with the same options. */
 export async function readColumns(source: ColumnSource, options: TableOptions): Promise<Dataset> {
   const { area, path, parts } = source
   const limit = options.rows ?? Number.POSITIVE_INFINITY
@@ -103,7 +103,7 @@ export async function readColumns(source: ColumnSource, options: TableOptions): 
       const found = parts.settled ? settledColumns(area, path, parts.settled.columns) : judgeColumns(source, blocks, options)
       const cells = new ValueCells(found, days)
       const label = found.roles.indexOf('label')
-      // Days are values, and need not become texts first.
+      // A target of dates is a regression target, so it need not be converted to text.
       const task = days?.has(label) && found.dates.has(label) ? { task: 'regression' as const } : {}
       const table = new Table(found, { ...options, ...task }, (number) => cells.texts[number], rows)
       reading = { table, cells, assumed: [...assumed, ...found.assumed] }
@@ -142,7 +142,7 @@ export async function readColumns(source: ColumnSource, options: TableOptions): 
   })
 }
 
-/** A value as text; undefined for none, and for lists and objects. @param order - Of a column whose numbers are days */
+/** Converts a value to text. Returns undefined for missing values, lists and objects. @param order - Set if the numbers are days */
 function textOf(value: unknown, order?: DateOrder): string | undefined {
   if (typeof value === 'string') return value.trim().normalize('NFC')
   if (typeof value === 'number') return Number.isNaN(value) ? undefined : order ? textOfDays(value, order === 'time') : String(value)
@@ -154,12 +154,12 @@ function written(value: object): string {
   return JSON.stringify(plain, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part))
 }
 
-/** Values as cells of a {@link Table}. */
+/** Converts typed values to the cells of a {@link Table}. */
 class ValueCells {
-  /** For sources that bring no cells. */
+  /** The cell buffer for sources that do not provide one. */
   #own: CellBlock | undefined
   readonly texts: string[] = ['']
-  /** By value as it came; equal texts may have several. */
+  /** The index in `texts` of each raw value. Different raw values may have equal texts. */
   readonly #numbers = new Map<unknown, number>([['', 0]])
   readonly #table: TableColumns
   readonly #days: ColumnFacts['days']
@@ -169,7 +169,7 @@ class ValueCells {
     this.#days = days
   }
 
-  /** Numbers the texts anew if there are many, and returns whether it did. */
+  /** Clears `texts` if it has grown too large, and returns whether it did. */
   forgetIfMany(): boolean {
     if (this.texts.length < manyTexts) return false
     this.texts.length = 1
@@ -178,7 +178,9 @@ class ValueCells {
     return true
   }
 
-  /** Makes cells from `at` on of some rows: categories as text, and labels too where they are wanted so. */
+  /**
+   * Writes `count` rows, starting at row `from`, to the cells from `at` on. Categories become text, as does the target if `areLabelsText`.
+   */
   fill(block: ColumnBlock, at: number, from: number, count: number, areLabelsText: boolean): CellBlock {
     if (!block.cells) this.#own ??= CellBlock.ofColumns(block.columns.length, recordsAtOnce)
     const filled = block.cells ?? this.#own!
@@ -205,7 +207,7 @@ class ValueCells {
     return filled
   }
 
-  /** Undefined for lists and objects. */
+  /** The index of a value in `texts`. Undefined for lists and objects. */
   #numberOf(value: unknown): number | undefined {
     const known = this.#numbers.get(value)
     if (known !== undefined) return known
@@ -219,7 +221,7 @@ class ValueCells {
     const { area, names, roles } = this.#table
     const value = columns[column]![row] as object
     const isBinary = value instanceof Uint8Array
-    const what = `${nameOfColumn(names, column)} holds ${isBinary ? 'binary data' : 'lists or objects'}`
+    const what = `${nameOfColumn(names, column)} contains ${isBinary ? 'binary data' : 'lists or objects'}`
     const places = columns.flatMap((each, c) => (roles[c] !== 'ignored' && (c === column || isNested(each?.[row])) ? [c] : []))
     const mend = `${isBinary ? 'save them as numbers or texts' : 'make a column of each of their values'}, or leave out columns with ignore: [${places.map((c) => named(names, c)).join(', ')}]`
     return fileFault({

@@ -5,7 +5,10 @@ import { csvRecords } from './csv-records.ts'
 import type { CsvOptions } from './csv.ts'
 import { Table } from './table.ts'
 
-/** The features of a table of text as data sets of consecutive rows: memory does not grow with the file. Each numbers its words for itself. The first one has what was assumed of the text. */
+/**
+ * Yields the features of a CSV file as datasets of consecutive rows, so memory use stays bounded. Each dataset has its own category codes.
+ * The first one carries the reader's assumptions.
+ */
 export async function* csvBlocks(path: string, options: CsvOptions, context: ReadContext = {}): AsyncGenerator<Dataset> {
   let assumed: readonly Assumption[] | undefined
   for await (const { path: file, layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, {
@@ -21,12 +24,12 @@ export async function* csvBlocks(path: string, options: CsvOptions, context: Rea
   }
 }
 
-/** The columns of a table of text that are neither label nor left out: their numbers in the file, and their names where it has some. */
+/** Lists the feature columns of a CSV file, with their positions and, if the file has a header, their names. */
 export async function csvColumns(
   path: string,
   options: CsvOptions,
 ): Promise<readonly { readonly column: number; readonly name?: string }[]> {
-  // Whatever is not said to hold words is no question then.
+  // The empty lists turn off type detection, so every feature column gets the role `numeric`.
   for await (const { columns } of csvRecords(path, { ...options, categorical: [], dates: [] }, {})) {
     const { names, roles } = columns
     return roles.flatMap((role, column) => (role === 'numeric' ? [{ column, ...(names ? { name: names[column] } : {}) }] : []))

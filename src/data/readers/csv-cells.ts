@@ -1,12 +1,12 @@
 import { CellParser, type CellSyntax } from '../../kernels/cells.ts'
 import type { Letters } from '../files/text-bytes.ts'
 
-/** Anything but letters, digits, signs and blanks of ASCII. */
+/** Matches any character outside printable ASCII. */
 const notPlain = /[^ -~]/
-/** Later texts are decoded each time, so that ids do not fill the heap. */
+/** Only this many texts are cached, so that a column of ids does not fill the heap. */
 const keptTexts = 2 ** 19
 
-/** The texts of a parser by number, each decoded once: without blanks around it, in one Unicode form, with LF as its line ends. */
+/** Decodes and caches the texts of a parser by their number. Texts are trimmed and normalised to NFC with LF line ends. */
 export class Texts {
   readonly #parser: CellParser
   readonly #letters: Letters
@@ -17,7 +17,7 @@ export class Texts {
     this.#letters = letters
   }
 
-  /** What letters beyond ASCII were written in, as far as texts were read. */
+  /** The encoding that was detected in the texts so far. */
   get encoding(): string | undefined {
     return this.#letters.encoding
   }
@@ -36,7 +36,7 @@ export class Texts {
   }
 }
 
-/** The beginning of a text, which can be cut in several ways. */
+/** The beginning of a text file, which can be parsed repeatedly with different syntaxes. */
 export class TextHead {
   readonly bytes: Uint8Array
   readonly isWhole: boolean
@@ -50,7 +50,7 @@ export class TextHead {
     this.#letters = letters
   }
 
-  /** Its first records, of the first `mostBytes`. One that the end may have cut short is left out. */
+  /** Parses up to `limit` records from the first `mostBytes` bytes. A last record that may be incomplete is left out. */
   records(syntax: CellSyntax, limit: number, mostBytes = Number.POSITIVE_INFINITY): { fields: string[]; line: number }[] {
     this.#parser ??= new CellParser(this.bytes.length, syntax, new Uint8Array(0))
     const parser = this.#parser

@@ -1,4 +1,4 @@
-/** Tables as people, spreadsheets and other programs save them. */
+/** Tests with the CSV variants that people, spreadsheets and other programs write. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { csv, type CsvOptions } from './csv.ts'
 
 type Cell = number | string | null
 
-/** Rows as their texts and numbers, the target last. */
+/** Converts a dataset to rows of texts and numbers, with the target last. */
 function rowsOf({ rows, features, categories, target, classes }: Dataset): Cell[][] {
   const width = features.values.length / rows
   return Array.from({ length: rows }, (_, r) => {
@@ -361,7 +361,7 @@ describe('csv', () => {
     expect(rowsOf(await read(content, options))).toEqual(rows)
   })
 
-  it.each(Object.entries(refused))('refuses %s in one line', async (_, [content, message]) => {
+  it.each(Object.entries(refused))('rejects %s with a one-line error', async (_, [content, message]) => {
     await expect(read(content)).rejects.toThrow(message)
   })
 
@@ -390,12 +390,12 @@ describe('csv', () => {
     expect(await numberNotes(fields.split(','))).toEqual([])
   })
 
-  it('decides by all sampled rows where the first can be read in two ways', async () => {
+  it('uses all sampled rows to find the decimal separator if the first rows are ambiguous', async () => {
     const { features } = await read(`a;y\n${'77.516;x\n'.repeat(400)}1.033.222;z\n`)
     expect([features.values[0], features.values[400]]).toEqual([77_516, 1_033_222])
   })
 
-  it('takes the comma of a price for thousands, whatever parts the columns', async () => {
+  it('reads the comma in a price as a thousands separator, regardless of the delimiter', async () => {
     const rows = ['$2,651;10/05/2024;30%;a', '$104;11/05/2024;5%;b', '$1,100,000;12/05/2024;15%;a', '$3,000;13/05/2024;10%;b']
     const { features } = await read(`price;when;off;y\n${rows.join('\n')}\n`, { numeric: ['price', 'off'], ignore: ['when'] })
     expect([...features.values]).toEqual([2651, 30, 104, 5, 1_100_000, 15, 3000, 10])
@@ -403,13 +403,13 @@ describe('csv', () => {
     expect([...euros.features.values]).toEqual([2651.5, Math.fround(104.1)])
   })
 
-  it('keeps a number that float32 cannot hold, or names it', async () => {
+  it('rejects a number that overflows float32, and keeps it with float64', async () => {
     const text = 'a,y\n16777217,1\n1e39,2\n'
     await expect(read(text)).rejects.toThrow(/line 3: column 0 \(a\) has a number that float32 cannot hold .* dtype: 'float64' keeps it/)
     expect([...(await read(text, { dtype: 'float64' })).features.values]).toEqual([16777217, 1e39])
   })
 
-  it('keeps control characters in texts, and out of what is shown', async () => {
+  it('keeps control characters in the data, but removes them from messages', async () => {
     const [name, word] = ['a\x1B[31mb', 'x\x1B]0;y\x07']
     const {
       featureNames,
@@ -427,7 +427,7 @@ describe('csv', () => {
     expect(unread).toMatch(/^csv: \P{Cc}* line 3: column 1 \(a \[31mb\) is not a number — \P{Cc}*$/u)
   })
 
-  it('says what it assumed', async () => {
+  it('reports its assumptions', async () => {
     const rows = Array.from({ length: 24 }, (_, i) => `${i + 1};1,234;${1_700_000_001 + i};${i % 2}`)
     const { assumed } = await read(`id;size;time;y\n${rows.join('\n')}\n`)
     expect(assumed?.map(({ kind, column }) => [kind, column])).toEqual([
@@ -441,15 +441,15 @@ describe('csv', () => {
     expect(pointed.assumed?.[0]?.text).toBe("1.200 is read as 1.2: decimal: ',' reads it as 1200")
   })
 
-  it('reads percents without a zero before the point', async () => {
+  it('reads percentages without a leading zero', async () => {
     expect([...(await read('a\n12%\n.5%\n', { label: 'none' })).features.values]).toEqual([12, 0.5])
   })
 
-  it('takes single quotes as quotes if some fields are empty', async () => {
+  it('detects single quotes even if some fields are empty', async () => {
     expect((await read("x,y\n'a',1\n,2\n'b',3\n", { label: 'none' })).categories).toEqual([['a', 'b'], null])
   })
 
-  it('reads numbers that can be meant in two ways as usualDecimal says', async () => {
+  it('reads ambiguous numbers according to usualDecimal', async () => {
     const first = async (text: string, usualDecimal: '.' | ','): Promise<number> =>
       (await read(text, { label: 'none', usualDecimal })).features.values[0]
     expect(await first('a\n1.200\n', ',')).toBe(1200)

@@ -4,15 +4,15 @@ import type { TextRecord } from './csv-layout.ts'
 import { type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import { missingWords } from './table-columns.ts'
 
-/** Whether the first record names the columns, and how. */
+/** Whether the first record is a header, and the column names. */
 export interface Header {
   readonly isThere: boolean
   readonly names: readonly string[] | undefined
-  /** What was assumed, where it could be a row. */
+  /** A note for the user, if the first record could also be a row. */
   readonly assumed?: string
 }
 
-/** Looks at the first records. What is said by `header`, `columns` or a label by name counts first. */
+/** Detects a header from the first records. The options `header` and `columns`, and a `label` given by name, take precedence. */
 export function findHeader(records: readonly TextRecord[], width: number, point: DecimalPoint, options: CsvOptions): Header {
   const [first, ...rest] = records.map(({ fields }) => fields)
   const none: Header = { isThere: false, names: undefined }
@@ -26,18 +26,18 @@ export function findHeader(records: readonly TextRecord[], width: number, point:
   const evidence = evidenceOf(first, rest, point, new Set(options.missingValues ?? missingWords))
   if (evidence === 'none') return none
   if (evidence === 'sure') return { isThere: true, names }
-  return { isThere: true, names, assumed: `line ${records[0].line} is read as the names of the columns: header: false reads it as a row` }
+  return { isThere: true, names, assumed: `line ${records[0].line} is read as the header; header: false reads it as a row` }
 }
 
-/** Whether a label stands in the first record as a name, not as one of the values of its column. */
+/** Whether `label` occurs in the first record as a column name, and not as an ordinary value of that column. */
 function isNameIn(label: string, names: readonly string[], rest: readonly (readonly string[])[]): boolean {
   const column = names.indexOf(label.normalize('NFC'))
   return column >= 0 && (/^-?\d+$/.test(label) || !rest.some((row) => row[column] === names[column]))
 }
 
-/** By column. A frame of R has no name for its first, and some rows end with a delimiter where the header does not. */
+/** The name of each column. The header may be one field short: R omits the name of the first column, or the rows end with a delimiter. */
 function namesOf(record: readonly string[], rest: readonly (readonly string[])[], width: number): readonly string[] {
-  // NumPy writes names as a comment.
+  // NumPy writes the header as a comment.
   const first =
     record[0] === '#' && record.length > width ? record.slice(1) : record.map((name, i) => (i === 0 ? name.replace(/^# +/, '') : name))
   if (first.length !== width - 1) return first.slice(0, width)
@@ -62,11 +62,12 @@ function evidenceOf(
   if (numbers.length === 0) {
     if (words.length === 0) return 'none'
     if (overNumbers.length > 0) return words.length === first.filter((field) => field !== '').length ? 'sure' : 'none'
-    // Text above text: the names of columns do not come again below them.
+    // If all columns are text, the first record is a header unless one of its fields recurs below.
     return recurs ? 'none' : 'guess'
   }
   if (rest.length === 0) return 'none'
-  // Columns that only have numbers as names, which may come again below them: 0, 1, 2, … above an index, or many of them above fractions.
+  // The names may be the numbers 0, 1, 2, …, which can recur below. They count as a header above an index, or above fractions if there are
+  // many.
   const isIndexed = first[0] === ''
   const counted = isIndexed ? first.slice(1) : first
   if (counted.every((field, i) => field === String(i))) {

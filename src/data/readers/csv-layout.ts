@@ -6,41 +6,41 @@ import type { TextHead } from './csv-cells.ts'
 import { findHeader } from './csv-header.ts'
 import { findPoint, numberOf } from './number-text.ts'
 
-/** Consecutive fields, and the line in which they begin. */
+/** The fields of one record, and the line on which it begins. */
 export interface TextRecord {
   readonly fields: readonly string[]
   readonly line: number
 }
 
-/** How a text is to be read, settled on its first records. */
+/** The format of a CSV file, as detected from its first records. */
 export interface CsvLayout extends CellSyntax {
   readonly point: '.' | ','
-  /** Records before the first row: titles and the header. */
+  /** Number of records before the first row: titles and the header. */
   readonly skip: number
-  /** The line in which the last of them begins, or 0. */
+  /** The line on which the last skipped record begins, or 0. */
   readonly skipLines: number
   /** The fields of the header, as they are written. */
   readonly header: readonly string[] | undefined
-  /** Fields of a row. */
+  /** Number of fields in a row. */
   readonly width: number
-  /** Names by column; absent where neither header nor option gives them. */
+  /** The column names. Undefined if neither a header nor an option gives them. */
   readonly names: readonly string[] | undefined
   /** The first rows. */
   readonly sample: readonly TextRecord[]
   readonly assumed: readonly Assumption[]
 }
 
-/** In the order of preference where several cut a text equally well. */
+/** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const
 const comparedRecords = 50
 const comparedBytes = 2 ** 16
-/** Rows by which the decimal point is found. */
+/** Number of rows from which the decimal separator is detected. */
 const comparedRows = 200
 const sampledRecords = 1000
-/** So that very wide tables are not read twice. */
+/** Limits the sample, so that very wide tables are not read twice. */
 const sampledFields = 200_000
 
-/** Finds out by the beginning of a text how it is cut, where its rows begin and what they are called. Undefined where there is no record. */
+/** Detects the delimiter, the first row and the column names from the beginning of a file. Returns undefined if it has no records. */
 export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | undefined {
   const { bytes } = head
   const newline = bytes.includes(10) || !bytes.includes(13) ? '\n' : '\r'
@@ -56,7 +56,10 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
   const records = head.records(syntax, sampledRows({ width, skip: 0 }))
   const titles = countTitles(records, width, declared !== undefined)
   if (titles > (declared === undefined ? 0 : 1))
-    assumed.push({ kind: 'rows', text: `the rows begin below line ${records[titles].line - 1}: what stands above was taken for a title` })
+    assumed.push({
+      kind: 'rows',
+      text: `the table begins after line ${records[titles].line - 1}; the lines before it were skipped as a title`,
+    })
   const body = records.slice(titles)
   const { point, notes } = settlePoint(body, delimiter, options)
   const header = findHeader(body, width, point, options)
@@ -67,12 +70,12 @@ export function findLayout(head: TextHead, options: CsvOptions): CsvLayout | und
   return { ...syntax, ...above, point, width, names: options.columns ?? header.names, sample, assumed: [...assumed, ...notes] }
 }
 
-/** How many rows decide what the columns hold. */
+/** The number of rows from which the column types are detected. */
 export function sampledRows({ width, skip }: Pick<CsvLayout, 'width' | 'skip'>): number {
   return Math.max(20, Math.min(sampledRecords + 1, Math.floor(sampledFields / width))) - skip
 }
 
-/** A layout with a longer sample, which may show another decimal point. */
+/** Replaces the sample of a layout with a longer one, which may reveal a different decimal separator. */
 export function withSample(layout: CsvLayout, sample: readonly TextRecord[], options: CsvOptions): CsvLayout {
   const { point, notes } = settlePoint(sample, layout.delimiter, options)
   return { ...layout, point, sample, assumed: [...layout.assumed.filter(({ kind }) => kind !== 'numbers'), ...notes] }
@@ -92,7 +95,7 @@ function settlePoint(
   return { point, notes: [{ kind: 'numbers', text }] }
 }
 
-/** The decimal point of some rows. If the first of them can be read in two ways, the others may decide. */
+/** Detects the decimal separator. If the first rows are ambiguous, it looks at all given rows. */
 function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean): ReturnType<typeof findPoint> {
   const fieldsOf = (some: readonly TextRecord[]): string[] => some.flatMap(({ fields }) => fields)
   const found = findPoint(fieldsOf(rows.slice(0, comparedRows)), isCommaUsual)
@@ -100,8 +103,8 @@ function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean): ReturnType
 }
 
 /**
- * The delimiter that cuts the first records into the same number of fields, more than one, and makes most of them numbers; where several do, the one that
- * makes most fields. A comma when there is a single column.
+ * Finds the delimiter that splits the first records into a constant number of fields, at least two. If several do, it prefers the one that
+ * gives the most numbers, then the most fields. Returns a comma for a single column.
  */
 function findDelimiter(head: TextHead, newline: string, quote: string): string {
   const commas = Buffer.from(head.bytes.subarray(0, comparedBytes)).toString('latin1').match(/.?,.?/g) ?? []
@@ -112,12 +115,13 @@ function findDelimiter(head: TextHead, newline: string, quote: string): string {
     if (fields < 2 || (delimiter === ',' && best.isSteady && best.fields > 1 && areDecimal(commas))) continue
     const rows = records.slice(records.findIndex((record) => record.length === fields))
     const isSteady = rows.filter((row) => row.length === fields).length * 10 >= rows.length * 9
-    // A single column, whose values the delimiter would cut. A tab cuts none of them.
+    // The file has a single column whose values contain the delimiter. A tab leaves them intact.
     if (best.fields === 0 && isInsideValues(records, delimiter)) return '\t'
     const cells = rows.flat()
     const isNumber = (cell: string): boolean => !Number.isNaN(numberOf(cell)) || !Number.isNaN(numberOf(cell, ',')) || isDate(cell)
     const numbers = cells.filter(isNumber).length / cells.length
-    // Blanks also stand inside text, and set thousands apart. They go before another delimiter only where a tab stands among blanks and numbers.
+    // Spaces also occur in text and as thousands separators. They win over a consistent delimiter only if that is a tab among
+    // space-separated numbers.
     const isBehindTabs = best.delimiter === '\t' && best.numbers === 0 && numbers > 0.5
     if (delimiter === ' ' && (!isSteady || numbers === 0 || (best.isSteady && !isBehindTabs))) continue
     const order = Number(isSteady) - Number(best.isSteady) || numbers - best.numbers || fields - best.fields
@@ -127,8 +131,8 @@ function findDelimiter(head: TextHead, newline: string, quote: string): string {
 }
 
 /**
- * Whether a blank or a comma is part of the values of a single column, such as `3 kg`, `12 mars 2024`, `1 200` or `3,50`. Then one name stands above them, or a
- * blank stands before the same unit in all rows. A table has more numbers than that.
+ * Whether a space or a comma belongs to the values of a single column, such as `3 kg`, `12 mars 2024`, `1 200` or `3,50`. The signs are a
+ * header with one name, or the same unit in all rows. A real table has a higher fraction of numbers.
  */
 function isInsideValues(records: readonly (readonly string[])[], delimiter: string): boolean {
   if (delimiter !== ' ' && delimiter !== ',') return false
@@ -137,7 +141,7 @@ function isInsideValues(records: readonly (readonly string[])[], delimiter: stri
   const rows = isNamed ? others : records
   if (rows.length === 0) return false
   const isNumber = (text: string): boolean => !Number.isNaN(numberOf(text)) || !Number.isNaN(numberOf(text, ','))
-  // R numbers the rows of a table, without a name above the numbers.
+  // R writes row numbers as a first column without a name.
   const areCounted = rows.every((row, i) => row[0] === String(i + 1))
   const values = rows.map((row) => row.join(delimiter))
   if (values.every((value) => isDate(value) || (isNamed && isNumber(value)))) return !areCounted
@@ -149,8 +153,8 @@ function isInsideValues(records: readonly (readonly string[])[], delimiter: stri
 }
 
 /**
- * Whether 'single quotes' stand around texts: around at least one field of nearly all lines, and around all fields that begin with one, so that an apostrophe or a
- * title in quotes stays part of its text.
+ * Whether the file uses 'single quotes'. There must be a quoted field for at least half of the lines, and every field that begins with a
+ * quote must end with one. This keeps apostrophes and quoted titles as part of their text.
  */
 function areSingleQuoted({ bytes }: TextHead): boolean {
   const text = Buffer.from(bytes.subarray(0, comparedBytes)).toString('latin1')
@@ -159,16 +163,16 @@ function areSingleQuoted({ bytes }: TextHead): boolean {
   const begun = lines.match(/(?<=^|[\n\r,;|\t]) *'/g)?.length ?? 0
   const quoted = lines.match(/(?<=^|[\n\r,;|\t]) *'(?:[^'\n\r]|'')*' *(?=$|[\n\r,;|\t])/g)?.length ?? 0
   const rows = (lines.match(/[^\n\r]+/g)?.length ?? 0) - 1
-  // Other cells may be empty.
+  // Half of the lines are enough, because fields may be empty.
   return quoted === begun && quoted * 2 >= Math.max(1, rows)
 }
 
-/** Whether nearly all commas stand between digits, as in `1,5`: where something else cuts the records, they cut none. */
+/** Whether nearly all commas are between digits, as in `1,5`. If another delimiter fits, such commas are decimal separators. */
 function areDecimal(commas: readonly string[]): boolean {
   return commas.filter((each) => /^\d,\d$/.test(each)).length >= 0.9 * commas.length
 }
 
-/** The number of fields that most records have; of several the first. */
+/** The most frequent number of fields in a record. In a tie, the first one wins. */
 function usualWidth(records: readonly (readonly string[])[]): number {
   const counts = new Map<number, number>()
   for (const { length } of records) counts.set(length, (counts.get(length) ?? 0) + 1)
@@ -177,7 +181,7 @@ function usualWidth(records: readonly (readonly string[])[]): number {
   return best
 }
 
-/** Records above the header: a title has one field, or fills one, where rows have more; or it is shorter than the names that follow it. */
+/** Counts the title records above the header. A title has only one non-empty field, or fewer fields than the header that follows it. */
 export function countTitles(records: readonly TextRecord[], width: number, isDeclared: boolean): number {
   const hasNumbers = ({ fields }: TextRecord): boolean => fields.some((field) => !Number.isNaN(numberOf(field)))
   const isTitle = (record: TextRecord, i: number): boolean => {

@@ -1,5 +1,5 @@
 /**
- * The beginnings of the files that make one table of text: they tell its layout, and where the rows of each file start.
+ * Reads the beginnings of the files that form one CSV table, to detect the layout and the first row of each file.
  * @packageDocumentation
  */
 import { CellParser } from '../../kernels/cells.ts'
@@ -14,10 +14,10 @@ import type { CsvOptions } from './csv.ts'
 import { withoutEmptyEnd } from './empty-end.ts'
 import { columnOrder, partFault } from './parts.ts'
 
-/** What is looked at before the first row is read: as many lines, or as many bytes. */
+/** The layout is detected from this many lines or bytes, whichever limit is reached first. */
 const headLines = 1001
 const headBytes = 2 ** 22
-/** Rows without which nothing can be said of columns. */
+/** Minimum number of rows needed to detect the column types. */
 const leastRows = 10
 
 /** An open text file. */
@@ -55,13 +55,13 @@ export class TextFile implements AsyncDisposable {
   }
 }
 
-/** How the rows lie in one part. */
+/** Where the rows of one file begin, and the order of its columns. */
 export interface PartStart extends Pick<CsvLayout, 'skipLines' | 'sample'> {
-  /** For each column of the table, its place in the part (default: the same). */
+  /** For each column of the table, its position in this file (default: the same position). */
   readonly order?: readonly number[]
 }
 
-/** Looks at the beginnings of files. */
+/** Detects the layout of CSV files from their beginnings. */
 export class CsvHeads {
   readonly #options: CsvOptions
   readonly #letters: Letters
@@ -73,7 +73,7 @@ export class CsvHeads {
     this.#letters = letters
   }
 
-  /** The layout of the first file with rows. If it has few, later files add to the sample. @throws {DataError} if all are empty */
+  /** Detects the layout from the first file with rows, and from later files if it has few. @throws {DataError} if all are empty */
   async layoutOf(path: string, files: readonly string[], open: (file: string) => Promise<TextFile>): Promise<CsvLayout> {
     let layout: CsvLayout | undefined
     let got = 'an empty file'
@@ -83,7 +83,7 @@ export class CsvHeads {
       if (wanted <= 0) break
       await using file = await open(name)
       const own = (layout?.sample.length ?? 0) + more.length === 0 ? await this.#ownLayout(file) : undefined
-      // Rows tell more about a layout than a header alone.
+      // A file with rows gives a more reliable layout than a file with only a header.
       if (!layout || own?.header) layout = own
       else more.push(...this.startOf(file, layout, wanted).sample)
       if (file.head.length > 0) got = file.head.includes(34) ? 'a quoted field that does not end' : 'empty lines'
@@ -108,7 +108,7 @@ export class CsvHeads {
     const hasNames = own.filter((name) => name !== '' && names.has(name)).length * 2 > own.length
     if (!hasNames && !findHeader(records.slice(titles), width, point, { ...this.#options, header: 'auto' }).isThere) return from(titles)
     const order = columnOrder('csv', path, header, own)
-    if (order.length !== width) throw partFault('csv', path, `the columns ${listed(header)}`, 'another order')
+    if (order.length !== width) throw partFault('csv', path, `the columns ${listed(header)}`, 'a different order')
     const { skipLines, sample } = from(titles + 1)
     return { skipLines, order, sample: sample.map(({ fields, line }) => ({ fields: order.map((place) => fields[place] ?? ''), line })) }
   }
@@ -117,7 +117,7 @@ export class CsvHeads {
     for (;;) {
       const layout = findLayout(new TextHead(file.head, file.isWhole, this.#letters), this.#options)
       if (file.isWhole || (layout?.sample.length ?? 0) >= leastRows) return layout
-      // One of the first records may be longer than any beginning.
+      // The head is doubled, because a single record may be longer than the head.
       await file.takeHead(2 * file.head.length, Number.POSITIVE_INFINITY)
     }
   }

@@ -12,7 +12,7 @@ import type { CsvOptions } from './csv.ts'
 import { Parts, withProgress } from './parts.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
 
-/** Consecutive records of a text, `layout.width` cells each. */
+/** Consecutive records of a CSV file, with `layout.width` cells each. */
 export interface RecordBlock {
   /** The file that has these records. Each file numbers its `texts` anew. */
   readonly path: string
@@ -20,12 +20,12 @@ export interface RecordBlock {
   readonly columns: TableColumns
   readonly parser: CellParser
   readonly texts: Texts
-  /** Records of the parser that are rows: titles and the header lie before `first`. */
+  /** The parser's records `[first, end)` are rows. Titles and the header come before `first`. */
   readonly first: number
   readonly end: number
-  /** Cell with which `first` begins. */
+  /** Index of the first cell of record `first`. */
   readonly at: number
-  /** How much of the files was read for all blocks so far, 0 to 1. */
+  /** The fraction of all files that has been read so far, 0 to 1. */
   readonly share: number
   /** Makes the parser read a column as numbers in the rest of this file. */
   readonly readAsNumbers: (column: number) => void
@@ -35,18 +35,18 @@ export interface RecordBlock {
 export interface RecordSource {
   /** Whether rows without any value count, so that predictions match the rows. Those at the end of a file never do. */
   readonly keepsEmpty?: boolean
-  /** The text, where it is not that of the file. */
+  /** The text to parse instead of the content of the file. */
   readonly content?: Uint8Array | undefined
-  /** The files (default: those that the path stands for). */
+  /** The files to read (default: those that the path matches). */
   readonly parts?: Parts
 }
 
-/** More bytes and rows than these are worth another thread. */
+/** Above these numbers of bytes and rows, the parser uses a second thread. */
 const [longBytes, manyRows] = [2 ** 24, 2 ** 13]
 
 /**
- * The records of a separated text or of its parts, block by block, and how they are laid out.
- * @throws {DataError} when there is none, or one has another width than the others
+ * Yields the records of one or several CSV files in blocks, with their layout.
+ * @throws {DataError} if there are no records, or if a record has the wrong number of fields
  */
 export async function* csvRecords(
   path: string,
@@ -80,7 +80,7 @@ export async function* csvRecords(
       const { stream } = file
       const start: PartStart = isAlone ? layout : heads.startOf(file, layout)
       if (!parser) {
-        // UTF-8 can be half as long again as UTF-16, and three times as long as other encodings.
+        // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.
         const contentBytes = stream.isPacked || !isAlone ? Number.POSITIVE_INFINITY : allBytes * (options.encoding === undefined ? 1.5 : 3)
         parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined)
         if (isLong && availableParallelism() > 1) parser.getHelp()
@@ -117,7 +117,8 @@ async function* recordsOf(
     if (end === 'no-room') fault = tooLong(path, line)
     isDone = end === 'needs-bytes' && isWhole
     if (end === 'needs-bytes' && !isWhole) {
-      // Before the records are looked at: another thread reads on meanwhile. A fault comes after them.
+      // The next piece is pushed before the records are yielded, so that the second thread can parse it meanwhile. Any error is thrown
+      // after them.
       const next = await pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
       isWhole = next.done === true
       fault =
@@ -131,7 +132,9 @@ async function* recordsOf(
   }
 }
 
-/** Moves the cells of records into the table's order. It copies words, because a copy of a NaN may lose the number of its text. */
+/**
+ * Moves the cells of records into the table's column order. It copies 32-bit words, because copying a NaN may lose the text number in it.
+ */
 function reorder(words: Uint32Array, at: number, count: number, order: readonly number[]): void {
   const row = new Uint32Array(2 * order.length)
   for (let r = 0, start = 2 * at; r < count; r++, start += row.length) {
@@ -140,7 +143,7 @@ function reorder(words: Uint32Array, at: number, count: number, order: readonly 
   }
 }
 
-/** Sees to it that every record has `width` cells; empty ones beyond are cut off. Returns where the first begins. */
+/** Ensures that each record has `width` cells, and drops empty extra cells. Returns the index of the first cell of record `first`. */
 function square(parser: CellParser, first: number, width: number, path: string): number {
   const { records, numRecords, block } = parser
   const { cells, words } = block
@@ -160,10 +163,10 @@ function square(parser: CellParser, first: number, width: number, path: string):
         area: 'csv',
         path,
         line: records[2 * r + 1],
-        what: 'another number of fields',
-        expected: `${width} as in the first line`,
+        what: 'wrong number of fields',
+        expected: `${width}, as in the first line`,
         got: `${length}`,
-        mend: 'mend the line; a file cut short ends like this',
+        mend: 'fix the line, or check whether the file is complete',
       })
     }
     if (at > into) cells.copyWithin(into, at, at + width)
@@ -179,14 +182,14 @@ function openQuote(path: string, line: number): Error {
 }
 
 function tooLong(path: string, line: number): Error {
-  const got = 'more than 1 GiB of them, or of one record'
+  const got = 'more than 1 GiB of text, in total or in one record'
   return fileFault({
     area: 'csv',
     path,
     line,
-    what: 'the texts do not fit',
+    what: 'the file has too much text',
     expected: 'a table of numbers and classes',
     got,
-    mend: 'ignore columns of texts',
+    mend: 'ignore the text columns',
   })
 }

@@ -8,18 +8,18 @@ import { numberOf } from './number-text.ts'
 export interface RowBlock {
   /** Number of rows. */
   readonly rows: number
-  /** Row after row; used again for the next block. */
+  /** The rows in row-major order. The next block reuses the array. */
   readonly values: Float32Array
 }
 
-/** Options of {@link csvRows}: which columns are no features, and how the text is cut. */
+/** Options of {@link csvRows}: the columns to leave out, and the format of the file. */
 export type CsvRowOptions = Pick<CsvOptions, 'header' | 'delimiter' | 'label' | 'columns' | 'ignore' | 'decimal' | 'encoding'>
 
 /**
- * The features of a table of numbers, block by block: memory does not grow with the file. No column is the label unless one is named.
- * @param width - Features that every row must have
- * @param blockRows - Rows of a block; the last one may be shorter
- * @throws {DataError} naming file and line when a row has another width, or a field is no finite number
+ * Yields the features of a numeric CSV file in blocks, so memory use stays bounded. There is no target column unless `label` names one.
+ * @param width - Number of features that every row must have
+ * @param blockRows - Number of rows in a block; the last one may have fewer
+ * @throws {DataError} with the file and the line, if a row has the wrong width or a field is not a finite number
  */
 export async function* csvRows(
   path: string,
@@ -40,10 +40,10 @@ export async function* csvRows(
         area: 'csv',
         path,
         line: 1,
-        what: 'the rows do not fit',
+        what: 'wrong number of features',
         expected: `${width} features`,
         got: `${features.length} of ${columns.roles.length} columns`,
-        mend: 'name the label column, or ignore others',
+        mend: 'name the target column, or ignore the extra columns',
       })
     }
     for (let r = block.first; r < block.end; r++) {
@@ -65,10 +65,10 @@ export async function* csvRows(
             area: 'csv',
             path: block.path,
             line: parser.records[2 * r + 1],
-            what: `column ${features[j]} is no number`,
+            what: `column ${features[j]} is not a number`,
             expected: 'a finite number',
             got: excerpt(text),
-            mend: 'mend the line',
+            mend: 'fix the line',
           })
         }
         values[rows * width + j] = read

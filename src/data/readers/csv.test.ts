@@ -100,7 +100,7 @@ describe('csv', () => {
     )
   })
 
-  it('treats missing values as it is told', async () => {
+  it('keeps, drops or fills missing values according to the option missing', async () => {
     const path = await put('1,?,a\n3,4,b\n,8,a\n')
     const kept = await csv.read(path)
     expect(kept.missingValues).toBe(2)
@@ -117,7 +117,7 @@ describe('csv', () => {
     expect(coded.features.values).toEqual(Float32Array.of(Number.NaN, 1, 2, 3))
   })
 
-  it('fills a category with the most frequent', async () => {
+  it('fills a missing category with the most frequent one', async () => {
     const dataset = await csv.read(await put('x,1,a\n?,1,a\ny,1,a\ny,1,b\n'), { missing: 'mean' })
     expect([...dataset.features.values].filter((_, i) => i % 2 === 0)).toEqual([0, 1, 1, 1])
   })
@@ -129,7 +129,7 @@ describe('csv', () => {
     await expect(csv.read(await put('1,0\n1e999,1\n3,1'))).rejects.toThrow(/line 2: column 0 is not a number/)
   })
 
-  it('reads quoted fields, over several lines too', async () => {
+  it('reads quoted fields, including those with line breaks', async () => {
     const dataset = await csv.read(await put('name,v,y\n"a, ""b""",1,p\n"two\nlines",2,q\nplain,3,p\n'))
     expect(dataset.categories).toEqual([['a, "b"', 'plain', 'two\nlines'], null])
     expect(dataset.rows).toBe(3)
@@ -137,7 +137,7 @@ describe('csv', () => {
     await expect(csv.read(await put('1,"2\n",p\n3,4\n'))).rejects.toThrow(/line 3: another number of fields/)
   })
 
-  it('tells classes from values', async () => {
+  it('detects whether the target has classes or values', async () => {
     expect((await csv.read(await put('1,0\n2,5\n'))).classes).toEqual(['0', '5'])
     expect((await csv.read(await put('1,0.5\n2,5\n'))).classes).toBeUndefined()
     const many = Array.from({ length: 30 }, (_, i) => `1,${i}`).join('\n')
@@ -149,7 +149,7 @@ describe('csv', () => {
     )
   })
 
-  it('reads more rows than it looks at first, with a late fault', async () => {
+  it('reads beyond the sampled rows, and reports an error in a late row', async () => {
     const lines = Array.from({ length: 40_000 }, (_, i) => `${i},${i * 2},${i % 3}`)
     const dataset = await csv.read(await put(lines.join('\n')))
     expect(dataset.rows).toBe(40_000)
@@ -159,7 +159,7 @@ describe('csv', () => {
     await expect(csv.read(await put(lines.join('\n')))).rejects.toThrow(/line 30001: column 1 is not a number/)
   })
 
-  it('refuses text without columns', async () => {
+  it('rejects text without feature columns', async () => {
     await expect(csv.read(await put('one line of prose\nanother one\n'), { delimiter: ',' })).rejects.toThrow(
       /line 1: there are no features/,
     )
@@ -174,29 +174,29 @@ describe('csv', () => {
     expect(features.values.every((value, i) => value === Math.floor(i / width) + ((i % width) % 7))).toBe(true)
   })
 
-  it('refuses a table that cannot fit by its size and first records', async () => {
+  it('rejects a table that is too large, based on the file size and the first records', async () => {
     const path = await put('1,2,3\n'.repeat(1200))
-    // A hole at the end: a terabyte that takes no disk.
+    // A sparse file of one terabyte, which uses no disk space.
     await truncate(path, 2 ** 40)
     await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most 2,147,483,647 rows/)
     expect((await csv.read(path, { rows: 1100 })).rows).toBe(1100)
   })
 
-  it('refuses a gzip that unpacks to more than the memory, with figures', async () => {
+  it('rejects a gzip file that unpacks to too many rows, and states the limit', async () => {
     const path = join(folder, 'x.csv.gz')
     await writeFile(path, gzipSync('1.5,2.5,0\n'.repeat(200_000)))
     await truncate(path, 2 ** 40)
     await expect(csv.read(path)).rejects.toThrow(/rows × 2 does not fit — expected at most 2,147,483,647 rows/)
   })
 
-  it('reads fields that are longer than what it looks at first', async () => {
+  it('reads fields that are longer than the sampled head', async () => {
     const long = 'two\nlines '.repeat(500_000)
     const dataset = await csv.read(await put(`a,b,y\n1,"${long}",x\n2,short,z\n`))
     expect(dataset.categories?.[1]).toEqual(['short', long.trim()])
     expect(dataset.features.values).toEqual(Float32Array.of(1, 1, 2, 0))
   })
 
-  it('refuses a file with a header only', async () => {
+  it('rejects a file that has only a header', async () => {
     await expect(csv.read(await put('a,b\n'), { header: true })).rejects.toThrow(/there are no rows .* got only a header/)
   })
 
@@ -206,7 +206,7 @@ describe('csv', () => {
     expect(dataset.features.values).toEqual(Float32Array.of(1, 2))
   })
 
-  it('reads what was joined by RFC 4180', async () => {
+  it('reads any fields that are quoted according to RFC 4180', async () => {
     const quote = (field: string): string => `"${field.replaceAll('"', '""')}"`
     const field = fc.string({ minLength: 1 }).filter((text) => text.trim() !== '')
     await fc.assert(

@@ -18,19 +18,22 @@ import { Table } from './table.ts'
 import { refusesNumbers } from './table-columns.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
-/** How a table of text is read. Everything has a default that fits most files. */
+/** Options for reading a CSV file. The defaults fit most files. */
 export interface CsvOptions extends TableOptions {
-  /** Whether the first line names the columns (default `auto`: found by comparing it with the lines below). */
+  /** Whether the first line contains the column names (default: `auto`, which compares it with the lines below). */
   readonly header?: boolean | 'auto'
-  /** One character; `' '` stands for runs of blanks and tabs (default `auto`: comma, tab, semicolon, bar or blanks, whichever fits). */
+  /** One character; `' '` means any run of spaces and tabs (default: `auto`, which detects comma, tab, semicolon, bar or spaces). */
   readonly delimiter?: string
-  /** Names of all columns of the file, where it has no header. */
+  /** The names of all columns, for a file without a header. */
   readonly columns?: readonly string[]
-  /** What stands before the fraction of a number (default: found by the first rows; the other one may set thousands apart). */
+  /** The decimal separator. The other character may separate thousands (default: detected from the first rows). */
   readonly decimal?: '.' | ','
-  /** What stands before the fraction if the first rows can be read in two ways, such as `1.200` (default: a comma in files parted by semicolons, else a point). */
+  /**
+   * The decimal separator if the numbers are ambiguous, such as `1.200` (default: a comma if the delimiter is a semicolon, otherwise a
+   * point).
+   */
   readonly usualDecimal?: '.' | ','
-  /** What the text is written in, such as `windows-1250` or `shift_jis` (default: UTF-8, UTF-16 or Windows-1252, whichever fits). */
+  /** The text encoding, such as `windows-1250` or `shift_jis` (default: detects UTF-8, UTF-16 or Windows-1252). */
   readonly encoding?: string
 }
 
@@ -49,13 +52,13 @@ export const csvOptions: KnownOptions = {
 }
 
 /**
- * Reads comma-, tab-, semicolon-, bar- or blank-separated text. Categorical columns become codes whose names are kept in
- * `Dataset.categories`; text labels become class numbers whose names are kept in `Dataset.classes`, both in sorted order. What was assumed
- * where the text can be meant in two ways stands in `Dataset.assumed`.
+ * Reads text separated by commas, tabs, semicolons, bars or spaces. Categories become codes, with their sorted names in
+ * `Dataset.categories`. A text target becomes class numbers, with their sorted names in `Dataset.classes`. `Dataset.assumed` lists the
+ * reader's assumptions about an ambiguous file.
  */
 export const csv: Reader<CsvOptions> = {
   id: 'csv',
-  title: 'separated text (comma, tab, semicolon, bar, blanks), with or without header',
+  title: 'delimited text (comma, tab, semicolon, bar, spaces), with or without header',
   extensions: ['.csv', '.data', '.txt', '.dat'],
   options: csvOptions,
   detect: (head) => head.length > 0 && (!head.includes(0) || isUtf16(head)),
@@ -63,7 +66,7 @@ export const csv: Reader<CsvOptions> = {
   read: readTable,
 }
 
-/** {@link csv} with a tab as delimiter, whatever the fields contain. */
+/** {@link csv} with a tab as the delimiter, regardless of the content. */
 export const tsv: Reader<CsvOptions> = {
   id: 'tsv',
   title: 'tab-separated text, with or without header',
@@ -74,7 +77,7 @@ export const tsv: Reader<CsvOptions> = {
   read: (path, options, context, parts) => readTable(path, { delimiter: '\t', ...options }, context, parts),
 }
 
-/** @param content - The text, where it is not that of the file */
+/** @param content - The text to parse instead of the content of the file */
 export async function readTable(
   path: string,
   options: CsvOptions = {},
@@ -123,7 +126,7 @@ export async function readTable(
   if (texts?.encoding === 'windows-1252')
     assumed = [
       ...assumed,
-      { kind: 'encoding', text: 'letters beyond ASCII are read as Windows-1252, because they are no UTF-8: encoding names another' },
+      { kind: 'encoding', text: 'the file is not UTF-8, so it is read as Windows-1252; the option encoding selects another encoding' },
     ]
   const dataset = table.finish(assumed)
   parts.settled = { columns: table.settle(dataset), layout: settled! }
@@ -131,8 +134,8 @@ export async function readTable(
 }
 
 /**
- * Rows of the file, somewhat more than its first records let expect. They may be shorter than the others, so a
- * table is refused at once only where it needs far more than there is. What is closer shows as rows are read.
+ * Estimates the number of rows from the first records, with a small margin. These records may be shorter than the rest, so the caller
+ * rejects a table at once only if it is far too large. Closer cases are detected during reading.
  */
 async function expectedRows(files: readonly string[], { sample }: CsvLayout, options: CsvOptions): Promise<number> {
   if (sample.length === 0) return options.rows ?? 16
@@ -147,7 +150,7 @@ function requireRows(path: string, rows: number, width: number, { dtype }: CsvOp
   requireRoomToStore(
     rows,
     width * (dtype === 'float64' ? 8 : 4),
-    `${basename(path)}, some ${rows.toLocaleString('en')} rows × ${width}`,
+    `${basename(path)}, about ${rows.toLocaleString('en')} rows × ${width}`,
     slack,
   )
 }

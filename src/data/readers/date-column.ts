@@ -2,11 +2,11 @@ import { type DateOrder, daysOf, isDate, readDates } from '../date-text.ts'
 import { excerpt } from '../files/file-fault.ts'
 import type { TableOptions } from './table-options.ts'
 
-/** What all texts of a column say whose first ones are dates: its order and the number of each text, or that it stays one of words. */
+/** The result of parsing a column that looks like dates. `order` and `days` are absent if the column stays categorical. */
 export interface DateColumn {
   readonly order?: DateOrder
   readonly days?: Float64Array
-  /** What is said of the column. */
+  /** A note for the user about how the column is read. */
   readonly note: string
 }
 
@@ -15,7 +15,7 @@ export function areMostlyDates(texts: readonly string[]): boolean {
   return texts.filter(isDate).length * 2 > texts.length
 }
 
-/** Dates and times are numbers where every text is one, and the day of the dates can be distinguished from the month. */
+/** Converts a column to days if every text is a date or time, and the order of day and month is known. */
 export function dateColumn(texts: readonly string[], options: TableOptions): DateColumn {
   const { dates } = options
   const found = readDates(texts, typeof dates === 'string' ? dates : undefined)
@@ -25,14 +25,14 @@ export function dateColumn(texts: readonly string[], options: TableOptions): Dat
   }
   if (found) {
     const isOther = typeof dates === 'string' && found.order !== 'year' && found.order !== dates
-    const order = isOther ? ` with the ${found.order} first, because the ${dates} cannot be` : ''
+    const order = isOther ? ` with the ${found.order} first, because the ${dates} cannot come first` : ''
     return { ...found, note: `has dates${order}: they are read as days since 1970-01-01` }
   }
   const isTime = (text: string): boolean => !Number.isNaN(daysOf(text, 'time'))
   const other = texts.find((text) => !isDate(text) || isTime(text) !== isTime(texts[0]))
   if (other !== undefined)
-    return { note: `has dates, but also ${excerpt(other)}: it is read as words, missingValues lists what is no date` }
+    return { note: `has dates, but also ${excerpt(other)}: it is read as text; list values that are not dates in missingValues` }
   const example = excerpt(texts.find((text) => Number.isNaN(daysOf(text, 'year')))!)
-  const way = "write 2024-12-31, or say what comes first with dates: 'day' or 'month'"
-  return { note: `has dates such as ${example}, which can be read in several ways: it is read as words, ${way}` }
+  const way = "write them as 2024-12-31, or set the order with dates: 'day' or 'month'"
+  return { note: `has ambiguous dates such as ${example}: it is read as text; ${way}` }
 }

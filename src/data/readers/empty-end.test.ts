@@ -7,9 +7,9 @@ it.each([
   ['a,b\n,\n1,2', 'a,b\n,\n1,2'],
   ['a,b\n1,"x\n,"\n', 'a,b\n1,"x\n,"\n'],
   ['\n\n', ''],
-])('%j keeps %j, however it is cut into pieces', async (text, kept) => {
+])('%j becomes %j for any piece size', async (text, kept) => {
   async function* cut(size: number): AsyncGenerator<Uint8Array> {
-    // As when a file is read, all pieces lie in the same memory.
+    // All pieces share one buffer, as they do when a file is read.
     const memory = new Uint8Array(size)
     for (let at = 0; at < text.length; at += size) {
       const bytes = Buffer.from(text.slice(at, at + size))

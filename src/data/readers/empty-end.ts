@@ -1,8 +1,8 @@
 const lineFeed = 10
-/** Bytes of rows without any value: line ends, and what may stand between fields. */
+/** The bytes that an empty row can contain: line ends and delimiters. */
 const empty = new Set(Buffer.from('\r\n\t ,;|'))
 
-/** A text without the empty rows at its end, such as the `;;;` that spreadsheets save below a table. */
+/** Drops the empty rows at the end of a text, such as the `;;;` that spreadsheets save below a table. */
 export async function* withoutEmptyEnd(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let held: readonly Uint8Array[] = []
   let isInRow = false
@@ -11,7 +11,7 @@ export async function* withoutEmptyEnd(pieces: AsyncGenerator<Uint8Array>): Asyn
     const row = last >= 0 ? last : isInRow ? 0 : piece.length
     const line = piece.indexOf(lineFeed, row)
     const end = line < 0 ? piece.length : line + 1
-    // The next piece may lie in the same memory.
+    // The rest is copied, because the next piece may reuse the buffer.
     const rest = piece.slice(row < piece.length ? end : 0)
     if (row < piece.length) {
       yield* held

@@ -1,10 +1,10 @@
 import { contentSample } from '../files/content-sample.ts'
 import { totalBytes } from '../files/part-files.ts'
 
-/** Parts that are opened for an estimate. */
+/** Number of files that are opened for an estimate. */
 const sampledParts = 4
 
-/** Estimates the rows of all files from those of a few. Each of the few stands for an equal share of the bytes. */
+/** Estimates the rows of all files from a sample of files. Each sampled file represents an equal fraction of the bytes. */
 export async function extrapolate(files: readonly string[], rowsOf: (file: string) => Promise<number>): Promise<number> {
   let rows = 0
   if (files.length <= sampledParts) {
@@ -22,13 +22,13 @@ export async function extrapolate(files: readonly string[], rowsOf: (file: strin
   return Math.round(rows)
 }
 
-/** Estimates the lines of a text that are not empty. @param hasQuotes - Whether line ends between double quotes belong to a field */
+/** Estimates the number of non-empty lines. @param hasQuotes - Whether line ends between double quotes belong to a field */
 export async function estimateLines(file: string, hasQuotes = false): Promise<number> {
   const { head, contentBytes } = await contentSample(file)
   const whole = Buffer.from(head.buffer, head.byteOffset, head.length).toString('latin1')
   const isWhole = contentBytes === head.length
   const text = isWhole ? whole : whole.slice(0, Math.max(whole.lastIndexOf('\n'), whole.lastIndexOf('\r')) + 1 || undefined)
-  // UTF-16 has zeros between the letters.
+  // UTF-16 has zero bytes between ASCII characters.
   const letters = text.replaceAll('\0', '')
   const plain = hasQuotes && letters.includes('"') ? letters.replaceAll(/(?<!\w)"[^"]*(?:""[^"]*)*"/g, '_') : letters
   const lines = plain.match(/[^\r\n]+/g)?.length ?? 0

@@ -64,7 +64,7 @@ describe('readIdxArray', () => {
     return join(folder, name)
   }
 
-  it('reads every element kind, big-endian', async () => {
+  it('reads every element type as big-endian', async () => {
     const kinds: readonly (readonly [number, number, (view: DataView, byte: number, value: number) => void, string])[] = [
       [9, 1, (view, byte, value) => view.setInt8(byte, value), 'int32'],
       [11, 2, (view, byte, value) => view.setInt16(byte, value), 'int32'],
@@ -84,7 +84,7 @@ describe('readIdxArray', () => {
     }
   })
 
-  it('keeps bytes as bytes, scaled to 0..1 on use', async () => {
+  it('keeps bytes as uint8, with a normalisation to 0..1', async () => {
     const dataset = await idx.read(await put('bytes', images))
     expect(dataset.features.dtype).toBe('uint8')
     expect(dataset.features.shape).toEqual([3, 2, 2])
@@ -92,13 +92,13 @@ describe('readIdxArray', () => {
     expect(dataset.target).toBeUndefined()
   })
 
-  it('refuses a file that goes on after its rows', async () => {
+  it('rejects a file with extra bytes after its rows', async () => {
     await expect(readIdxArray(await put('longer', Uint8Array.from([...images, 1])))).rejects.toThrow(
       /byte 28: the file goes on after its last row/,
     )
   })
 
-  it('refuses labels of another number', async () => {
+  it('rejects a label file with a different number of rows', async () => {
     const path = await put('images', images)
     await put('few', labels(1, 2))
     await expect(idx.read(path, { labels: join(folder, 'few') })).rejects.toThrow(
@@ -106,7 +106,7 @@ describe('readIdxArray', () => {
     )
   })
 
-  it('refuses a header that asks for more than can be', async () => {
+  it('rejects a header that declares more data than the file can contain', async () => {
     const content = Uint8Array.from(header(14, 0xffffffff, 0xffff))
     await expect(readIdxArray(await put('huge', content))).rejects.toThrow(/the header asks for too much/)
   })

@@ -12,17 +12,17 @@ import type { ReadContext } from '../read-context.ts'
 import { LabelColumn } from './label-column.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 
-/** How IDX files (MNIST's format) are read. */
+/** Options for reading IDX files, the format of MNIST. */
 export interface IdxOptions extends ReadOptions {
-  /** File of labels, itself IDX. Default `auto`: the sibling named with `labels` for `images` and `idx1` for `idx3`, if there. */
+  /** The IDX file with the labels (default: `auto`, the same name with `labels` for `images` and `idx1` for `idx3`, if it exists). */
   readonly labels?: 'auto' | 'none' | (string & {})
 }
 
-/** An array as an IDX file holds it, in the element kind that keeps its values exactly. */
+/** The array of an IDX file, in a dtype that preserves its values exactly. */
 export interface IdxArray {
   readonly dtype: Exclude<DType, 'bool'>
   readonly shape: readonly number[]
-  /** Bytes of one element in the file. */
+  /** Size of one element in the file, in bytes. */
   readonly fileBytes: number
   readonly values: U8 | I32 | F32 | F64
 }
@@ -33,7 +33,7 @@ interface Element {
   readonly read: (view: DataView, byte: number) => number
 }
 
-/** By the third byte of the file. All numbers are big-endian. */
+/** The element types, keyed by the third byte of the file. All numbers are big-endian. */
 const elements: Readonly<Record<number, Element>> = {
   8: { sizeBytes: 1, dtype: 'uint8', read: (view, byte) => view.getUint8(byte) },
   9: { sizeBytes: 1, dtype: 'int32', read: (view, byte) => view.getInt8(byte) },
@@ -47,7 +47,7 @@ const arrays = { uint8: Uint8Array, int32: Int32Array, float32: Float32Array, fl
 const blockBytes = 2 ** 18
 
 /**
- * Reads IDX images (or any IDX array of rows), with their labels from a second file. Bytes stay bytes.
+ * Reads IDX images, or any IDX array of rows, with their labels from a second file. Bytes stay uint8.
  * @see Y. LeCun, C. Cortes, C. Burges, The MNIST database of handwritten digits (description of the format)
  */
 export const idx: Reader<IdxOptions> = {
@@ -63,7 +63,7 @@ async function readImages(path: string, options: IdxOptions = {}, context: ReadC
   const { tensor: images } = await readIdxTensor(path, options, context, 'float64')
   const labelPath = labelFile(path, options.labels ?? 'auto')
   const labels = labelPath === undefined ? undefined : await readLabels(labelPath, options, images.shape[0], context)
-  // Images of bytes are pixels; other integers have no natural scale.
+  // Only uint8 images are scaled to 0..1, because other integers have no natural range.
   const isImage = images.dtype === 'uint8' && images.shape.length >= 3
   return makeDataset({
     name: options.name ?? basename(path),
@@ -87,10 +87,10 @@ async function readLabels(
       area: 'idx',
       path,
       byte: 4,
-      what: 'the labels do not fit the images',
+      what: 'the labels do not match the images',
       expected: `${rows} labels`,
       got,
-      mend: 'give the label file of the same set',
+      mend: 'use the label file of the same dataset',
     })
   }
   const column = new LabelColumn({ task: 'classification', ...options })
@@ -121,7 +121,7 @@ function labelFile(path: string, labels: string): string | undefined {
 
 /**
  * Reads one IDX file as an array.
- * @throws {DataError} naming the byte when the magic number is wrong, or the file is shorter or longer than its header says.
+ * @throws {DataError} with the byte offset, if the magic number is wrong or the file length does not match the header
  */
 export async function readIdxArray(
   path: string,
@@ -132,7 +132,7 @@ export async function readIdxArray(
   return { ...tensor, fileBytes }
 }
 
-/** @param integers - The element kind for integers other than unsigned bytes */
+/** @param integers - The dtype for integers other than unsigned bytes */
 async function readIdxTensor(
   path: string,
   options: Pick<ReadOptions, 'rows' | 'skipRows'>,
@@ -141,8 +141,13 @@ async function readIdxTensor(
 ): Promise<{ readonly tensor: Tensor<IdxArray['dtype']>; readonly fileBytes: number }> {
   const stream = await openByteStream(path, context)
   const iterator = stream[Symbol.asyncIterator]()
-  const fault = (byte: number, what: string, expected: string, got: string, mend = 'check that this is the right file, and whole'): Error =>
-    fileFault({ area: 'idx', path, byte, what, expected, got, mend })
+  const fault = (
+    byte: number,
+    what: string,
+    expected: string,
+    got: string,
+    mend = 'check that the file is the right one and is complete',
+  ): Error => fileFault({ area: 'idx', path, byte, what, expected, got, mend })
   try {
     let pending: Uint8Array = new Uint8Array(0)
     let position = 0
@@ -176,10 +181,10 @@ async function readIdxTensor(
     const skip = options.skipRows ?? 0
     const rows = Math.max(0, Math.min(total - skip, options.rows ?? total))
     if (rows === 0 || rowElements === 0)
-      throw fault(4, 'there are no rows', 'at least one', `${sizes.join(' × ')} in the header, ${skip} left out`)
+      throw fault(4, 'there are no rows', 'at least one', `${sizes.join(' × ')} in the header, with ${skip} skipped`)
     const sizeBytes = rows * rowElements * element.sizeBytes
     if (sizeBytes > Math.max(2 ** 32, stream.fileBytes * (stream.isPacked ? 2 ** 16 : 1)))
-      throw fault(4, 'the header asks for too much', 'no more than the file holds', `${sizes.join(' × ')} elements`)
+      throw fault(4, 'the header declares too much data', 'no more than the file contains', `${sizes.join(' × ')} elements`)
     const dtype = element.dtype === 'int32' ? integers : element.dtype
     requireRoomToStore(rows, rowElements * bytesPerElement(dtype), `${basename(path)}, ${rows.toLocaleString('en')} rows × ${rowElements}`)
     const firstByte = position + skip * rowElements * element.sizeBytes
@@ -196,7 +201,7 @@ async function readIdxTensor(
       writer.append(decode(bytes, element))
     }
     if (rows + skip === total && (pending.length > 0 || !(await iterator.next()).done)) {
-      throw fault(position, 'the file goes on after its last row', `${position} bytes as its header says`, 'more')
+      throw fault(position, 'the file continues after its last row', `${position} bytes, as its header declares`, 'more')
     }
     return { tensor: writer.finish(sizes.slice(1)), fileBytes: element.sizeBytes }
   } finally {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { resolveSource } from '../resolve-source.ts'
 import { readFile } from './read-file.ts'
 
-/** A pixel of cyan, magenta, yellow and black, as Pillow saves it as JPEG. */
+/** One CMYK pixel, saved as JPEG by Pillow. */
 const printed =
   '/9j/7gAOQWRvYmUAZAAAAAAA/9sAQwABAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB/8AAFAgAAQABBEMRAE0R' +
   'AFkRAEsRAP/EABUAAQEAAAAAAAAAAAAAAAAAAAoI/8QAFBABAAAAAAAAAAAAAAAAAAAAAP/aAA4EQwBNAFkASwAAPwB/A262CYH/2Q=='
@@ -34,7 +34,7 @@ describe('images', () => {
       .toFile(join(folder, name))
   }
 
-  it('reads planes of bytes, and folders as classes', async () => {
+  it('reads images as uint8 planes, and folders as classes', async () => {
     const dataset = await readFile(join(folder, 'pets'))
     expect(dataset.features.shape).toEqual([3, 3, 2, 4])
     expect(dataset.classes).toEqual(['cat', 'dog'])
@@ -44,7 +44,7 @@ describe('images', () => {
     expect((await resolveSource(dataset.source!)).hash).toBe(dataset.hash)
   })
 
-  it('stretches to one size, in grey where asked', async () => {
+  it('resizes to size, and converts to grey with channels: 1', async () => {
     const options = { reader: 'images', size: 3, channels: 1 } as const
     expect((await readFile(join(folder, 'mixed'), options)).features.shape).toEqual([2, 1, 3, 3])
     await expect(readFile(join(folder, 'mixed'))).rejects.toThrow(
@@ -52,7 +52,7 @@ describe('images', () => {
     )
   })
 
-  it('has the pixels of Pillow: in grey the brightness, of transparent pixels the colour, and no orientation', async () => {
+  it('matches Pillow for grey values and transparent pixels, and ignores the EXIF orientation', async () => {
     const file = async (name: string, make: (image: Sharp) => Sharp): Promise<number[]> => {
       const own = join(folder, 'pixels', name)
       await mkdir(own, { recursive: true })
@@ -72,13 +72,13 @@ describe('images', () => {
     expect([...(await readFile(join(folder, 'inks'))).features.values]).toEqual([204, 44, 124])
   })
 
-  it('takes test rows from a folder of their own, with the classes of the others', async () => {
+  it('reads test rows from their own folder, with the classes of the training rows', async () => {
     const { rows, test } = await readFile(join(folder, 'parts'))
     expect([rows, test!.rows, ...test!.target!.values]).toEqual([2, 1, 1])
     expect(test!.features.shape).toEqual([1, 3, 3, 3])
   })
 
-  it('names what is no image, and a folder without any', async () => {
+  it('rejects a target option, an invalid image and a folder without images', async () => {
     const target = { label: 'y' } as object
     await expect(readFile(join(folder, 'pets'), target)).rejects.toThrow(
       "images: pets has no columns to choose the target from — expected no target, because the folder of an image is its class, got 'y' (leave out label)",

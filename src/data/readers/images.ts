@@ -11,35 +11,35 @@ import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 import { loadSharp } from '../../memory/optional-packages.ts'
 
-/** How a folder of images is read. */
+/** Options for reading a folder of images. */
 export interface ImagesOptions extends ReadOptions {
-  /** Pixels of a side, or `[height, width]`, to which every image is stretched (default: that of the first; others must have it too). */
+  /** Resize all images to this side length or `[height, width]`, in pixels (default: no resizing; all must have the same size). */
   readonly size?: number | readonly [height: number, width: number]
-  /** 3 for red, green and blue (default), 1 for grey, which is their brightness. */
+  /** 3 for red, green and blue, or 1 for grey (default: 3). */
   readonly channels?: 1 | 3
 }
 
-/** Files that may have the four colours of a printer. */
+/** Files that may be CMYK images. */
 const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
-/** Images that are decoded at a time, each on a thread of the decoder. */
+/** Number of images that are decoded concurrently, each on a thread of the decoder. */
 const atOnce = 8
 
 const formats = 'PNG, JPEG, WebP, TIFF or GIF'
 
 const isSide = (value: unknown): boolean => kinds.count.fits(value)
 const size: Kind = {
-  expected: 'pixels of a side, or [height, width]',
+  expected: 'a side length in pixels, or [height, width]',
   fits: (value) => isSide(value) || (Array.isArray(value) && value.length === 2 && value.every(isSide)),
 }
 
 /**
- * Reads images, `[rows, channels, height, width]` as bytes. Their pixels are those of Pillow and torchvision: transparency, colour profiles and the orientation that a
- * camera noted are ignored. The folder in which an image lies is its class; where there are folders `train` and
- * `test` (or `val`), with classes in them, the latter become test rows.
+ * Reads images as uint8 with shape `[rows, channels, height, width]`. The pixels equal those of Pillow and torchvision: transparency,
+ * colour profiles and the EXIF orientation are ignored. The folder of an image is its class. If the class folders are inside `train` and
+ * `test` (or `val`), the latter provides the test rows.
  */
 export const images: Reader<ImagesOptions> = {
   id: 'images',
-  title: 'a folder of PNG, JPEG, WebP, TIFF or GIF images, one folder a class',
+  title: 'a folder of PNG, JPEG, WebP, TIFF or GIF images, with one subfolder per class',
   extensions: [],
   options: { ...readOptions, size, channels: { expected: '1 or 3', fits: (value) => value === 1 || value === 3 } },
   detect: () => false,
@@ -65,7 +65,14 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   const unknown = options.classes && found.find((name) => !classes.includes(name))
   if (unknown !== undefined) {
     const expected = `one of the classes ${listed(classes)}`
-    throw fileFault({ area: 'images', path, what: 'a folder is no class', expected, got: `'${unknown}'`, mend: 'add it to classes' })
+    throw fileFault({
+      area: 'images',
+      path,
+      what: 'a folder is not a known class',
+      expected,
+      got: `'${unknown}'`,
+      mend: 'add it to classes',
+    })
   }
   const labelled = classes.flatMap((name, label) =>
     found.includes(name) ? filesIn(join(path, name)).map((file) => ({ file, label })) : [],
@@ -100,13 +107,13 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   })
 }
 
-/** Every image as its planes, one after the other. */
+/** Decodes all images, each as consecutive channel planes. */
 async function decodeAll(
   files: readonly string[],
   { size: asked, channels = 3 }: ImagesOptions,
   { signal, onProgress }: ReadContext,
 ): Promise<Tensor<'uint8'>> {
-  // Loaded where it is needed: other formats do without.
+  // sharp is loaded on demand, because other formats do not need it.
   const sharp = await loadSharp()
   const fault = (path: string, what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
     fileFault({ area: 'images', path, what, expected, got, mend }, cause)
@@ -129,7 +136,7 @@ async function decodeAll(
     } catch (error) {
       const got = error instanceof Error ? error.message : String(error)
       const mend = /\.(bmp|p[bgp]m)$/i.test(file) ? 'save it as PNG' : 'fetch it again, or remove it'
-      throw fault(file, 'the image cannot be read', `a whole ${formats} image`, got, mend, error)
+      throw fault(file, 'the image cannot be read', `a complete ${formats} image`, got, mend, error)
     }
   }
   const { height, width } = await decode(files[0])
@@ -145,11 +152,11 @@ async function decodeAll(
       throwIfAborted(signal, 'reading images')
       const image = await decode(files[row])
       if (image.height !== height || image.width !== width) {
-        const mend = `size: [${height}, ${width}] stretches all to one`
+        const mend = `resize all of them with size: [${height}, ${width}]`
         throw fault(
           files[row],
           'the images have different sizes',
-          `${height} × ${width} as the first`,
+          `${height} × ${width}, like the first image`,
           `${image.height} × ${image.width}`,
           mend,
         )
@@ -169,7 +176,7 @@ async function decodeAll(
   return writer.finish([channels, height, width])
 }
 
-/** Cyan, magenta, yellow and black as red, green and blue, rounded as in Pillow. */
+/** Converts CMYK to RGB, rounded as in Pillow. */
 function screenColours(inks: Uint8Array): Uint8Array {
   const colours = new Uint8Array((inks.length / 4) * 3)
   for (let from = 0, at = 0; from < inks.length; from += 4) {
@@ -193,7 +200,7 @@ function filesIn(folder: string): readonly string[] {
     .map(({ name }) => join(folder, name))
 }
 
-/** By name, without hidden ones. */
+/** The entries of a folder, sorted by name, without hidden ones. */
 function entriesOf(folder: string): readonly Dirent[] {
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory()) {
     throw fileFault({

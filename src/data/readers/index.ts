@@ -29,12 +29,12 @@ export interface ReaderOptions {
 /** Id of a reader. */
 export type ReaderId = keyof ReaderOptions
 
-/** Every reader; each takes its files plain or as gzip. */
+/** All readers. Each one accepts plain and gzipped files. */
 export const readers = { idx, cifar, csv, tsv, libsvm, xlsx, json, parquet, arrow, numpy, images } satisfies {
   [K in ReaderId]: Reader<ReaderOptions[K]>
 }
 
-/** The reader with an id, or undefined. Options are checked by whoever wrote them down, not by type. */
+/** Finds a reader by its id. The type does not check the reader's options, so the caller must check them. */
 export function readerById(id: string): Reader<ReadOptions> | undefined {
   return Object.hasOwn(readers, id) ? (readers[id as ReaderId] as Reader<ReadOptions>) : undefined
 }

@@ -17,11 +17,13 @@ import { type TableOptions, tableOptions } from './table-options.ts'
 import { textLines } from './text-lines.ts'
 
 type Fields = Readonly<Record<string, unknown>>
-/** Keys in the order in which they appear, with the first values of each: a rare one has none in the first records. */
+/**
+ * The keys in order of appearance, each with its first values. These are collected per key, because the first records may lack a rare key.
+ */
 type Keys = Map<string, unknown[]>
 const judgedValues = 1000
 
-/** Records with the line of the first. */
+/** Consecutive records, and the line of the first one. */
 interface Records {
   readonly path: string
   readonly records: readonly unknown[]
@@ -29,8 +31,8 @@ interface Records {
 }
 
 /**
- * Reads JSON Lines (a record a line), and JSON that is a list of records, of lists, or columns by name (`{ "a": [1, 2], "b": [3, 4] }`, as pandas writes
- * them too). A key that a record does not have is a missing value.
+ * Reads JSON Lines, and JSON with a list of records, a list of lists, or columns by name, such as `{ "a": [1, 2], "b": [3, 4] }` from
+ * pandas. A key that a record lacks is a missing value.
  */
 export const json: Reader<TableOptions> = {
   id: 'json',
@@ -42,7 +44,7 @@ export const json: Reader<TableOptions> = {
   read: readJson,
 }
 
-/** Thrown where a key appears behind the rows that have been read without it. */
+/** Thrown if a new key appears after rows have already been read without it. The reader then starts again. */
 const lateKey = new Error('json: a key appears late')
 
 async function readJson(path: string, options: TableOptions = {}, context: ReadContext = {}, parts = new Parts([path])): Promise<Dataset> {
@@ -52,7 +54,7 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   const isLong = totalBytes(files) > 2 ** 22 && (await startsWithRecord(files[0]))
   const rows = isLong ? Math.min(limit, await extrapolate(files, estimateLines)) : undefined
   const facts = () => {
-    const what = `${basename(path)}, some ${rows?.toLocaleString('en')} rows × ${keys.size}`
+    const what = `${basename(path)}, about ${rows?.toLocaleString('en')} rows × ${keys.size}`
     if (rows !== undefined) requireRoomToStore(rows, keys.size * (options.dtype === 'float64' ? 8 : 4), what, 1.5)
     return { names: [...keys.keys()], sample: [...keys.values()], rows }
   }
@@ -71,7 +73,9 @@ async function readJson(path: string, options: TableOptions = {}, context: ReadC
   }
 }
 
-/** Records as columns. Finds the keys unless they are known; where one comes late, it looks for all others and throws {@link lateKey}. */
+/**
+ * Yields records as columns, and finds the keys unless they are known. After a late key, it finds all others and throws {@link lateKey}.
+ */
 async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: number, context: ReadContext): AsyncGenerator<ColumnBlock> {
   const isKnown = keys.size > 0
   let areLists: boolean | undefined
@@ -86,12 +90,12 @@ async function* blocksOf(files: readonly string[], keys: Keys, searchedRows: num
       const isRecord = typeof record === 'object' && record !== null && Array.isArray(record) === areLists
       const own = isRecord ? Object.keys(record) : []
       const extra = isKnown ? undefined : own.find((key) => !keys.has(key))
-      // The columns of lists have no names but their places: one more is a mistake.
+      // The columns of lists are identified by position, so an extra element is an error.
       if (!isRecord || (areLists && extra !== undefined && keys.size > 0)) {
         const got = isRecord ? `'${extra}'` : excerpt(JSON.stringify(record))
         const expected = `records with ${listed([...keys.keys()])}`
-        const what = 'a record is not like the first ones'
-        throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'mend the record' })
+        const what = 'a record differs from the first ones'
+        throw fileFault({ area: 'json', path, line: line + i, what, expected, got, mend: 'fix the record' })
       }
       if (extra !== undefined && last !== undefined) isLate = true
       if (!isKnown && (seen < judgedValues || isLate)) addValues(keys, record as Fields, own)
@@ -120,7 +124,7 @@ async function* recordsOfAll(files: readonly string[], all: ReadContext): AsyncG
   for (const { file, context } of withProgress(files, all)) yield* recordsOf(file, context)
 }
 
-/** The last column is the target where nobody names one: a rare key is not meant. */
+/** The last key that at least half of the records have. The last column is the default target, and a rare key is unlikely to be one. */
 function usualLast(keys: Keys, records: readonly Fields[]): string {
   const names = [...keys.keys()]
   const isUsual = (name: string): boolean => records.filter((record) => Object.hasOwn(record, name)).length * 2 >= records.length
@@ -142,7 +146,7 @@ function addValues(keys: Keys, record: Fields, own: readonly string[]): void {
   }
 }
 
-/** Line by line where the first one is a record of its own, otherwise as a whole. */
+/** Parses line by line if the first line is a complete record. Otherwise parses the file as one document. */
 async function* recordsOf(path: string, context: ReadContext): AsyncGenerator<Records> {
   const isLines = await startsWithRecord(path)
   const whole: string[] = []
@@ -191,20 +195,20 @@ function parsed(text: string, path: string, line: number): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    // Python writes numbers that JSON does not have.
+    // Python writes NaN and Infinity, which are not valid JSON.
     const mended = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word])
     if (mended !== text) return parsed(mended, path, line)
     const got = error instanceof Error ? error.message : excerpt(text)
-    const mend = 'mend the line; a file cut short ends like this'
+    const mend = 'fix the line, or check whether the file is complete'
     throw fileFault({ area: 'json', path, line, what: 'the JSON cannot be read', expected: 'a record', got, mend }, error)
   }
 }
 
-/** The index of a pandas frame counts its rows, and is no column. */
+/** Removes the index of a pandas frame, which only numbers the rows. */
 const withoutIndex = (record: Fields, index: readonly string[]): Fields =>
   Object.fromEntries(Object.entries(record).filter(([name]) => !index.includes(name)))
 
-/** Whether an object has rows by their numbers, `{ "0": { "a": 1 }, "1": { "a": 2 } }`, and not columns by their names. */
+/** Whether an object contains numbered rows, `{ "0": { "a": 1 }, "1": { "a": 2 } }`, instead of named columns. */
 function areRowsByNumber(fields: Fields): boolean {
   const isCounted = (value: unknown): boolean => Object.keys(value as object).every((key, i) => key === String(i))
   return isCounted(fields) && !Object.values(fields).some((row) => Array.isArray(row) || isCounted(row))
@@ -227,7 +231,7 @@ function recordsIn(document: unknown, path: string): readonly unknown[] {
     return areRowsByNumber(fields)
       ? Object.values(fields)
       : Array.from({ length }, (_, r) => Object.fromEntries(columns.map(([name, values]) => [name, values[r]])))
-  const expected = 'a list of records, or columns of one length by name'
+  const expected = 'a list of records, or named columns of equal length'
   const got = excerpt(JSON.stringify(document))
   throw fileFault({ area: 'json', path, line: 1, what: 'the JSON has no table', expected, got, mend: 'save the records as a list' })
 }

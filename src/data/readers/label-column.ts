@@ -8,35 +8,35 @@ import type { ReadOptions } from './reader.ts'
 
 const autoClassLimit = 20
 const distinctLimit = 1000
-/** More different labels are ids, which would fill the heap. */
+/** Maximum number of classes. A column with more distinct values contains ids, which would fill the heap. */
 const mostClasses = 2_000_000
 
-/** What {@link LabelColumn.add} expected where there is none. */
+/** The result of {@link LabelColumn.add} for a missing target. */
 export const noLabel = 'a label'
 
 /**
- * Labels become class numbers or values; decides between the two when it has seen them all. Where all are plain numbers, `+1`, `1.0` and `1` are one class;
- * names are kept letter for letter: `01` is not `1`, and `5E1` not `50`.
+ * Collects the target column, and decides at the end whether it contains classes or regression values. If all targets are plain numbers,
+ * `+1`, `1.0` and `1` are the same class. Otherwise the texts are kept exactly: `01` differs from `1`, and `5E1` from `50`.
  */
 export class LabelColumn {
   readonly #task: 'auto' | 'classification' | 'regression'
   readonly #fixed: ReadonlyMap<string, number> | undefined
   readonly #classNames: readonly string[] | undefined
   readonly #read: (text: string) => number
-  /** By label as it is written, in order of appearance; undefined when they can only be values. */
+  /** The code of each target text, in order of appearance. Undefined once the task is known to be regression. */
   #codes: Map<string, number> | undefined = new Map()
   #rowCodes: RowWriter<'int32'> | undefined = new RowWriter('int32', 1024, 'target')
-  /** By code. */
+  /** The numeric value of each code. */
   readonly #numbers: number[] = []
-  /** Whether they can be values: all are numbers, and none is a code with zeros in front. */
+  /** Whether the targets could be regression values: all are numbers, and none has leading zeros. */
   #areNumbers: boolean
-  /** Once they can only be values. */
+  /** The targets, once the task is known to be regression. */
   readonly #values: RowWriter<'float64'>
   #rows = 0
 
   /**
-   * @param read - The number that a label stands for, NaN where it is none.
-   * @param expectedRows - Room is made for them; memory is used as they come.
+   * @param read - Converts a target to a number, or to NaN if it is not one
+   * @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive
    */
   constructor(options: Pick<ReadOptions, 'task' | 'classes'>, read: (text: string) => number = numberOf, expectedRows = 1024) {
     this.#values = new RowWriter('float64', expectedRows, 'target')
@@ -45,7 +45,7 @@ export class LabelColumn {
     this.#task = options.classes ? 'classification' : (options.task ?? 'auto')
     if (options.classes) {
       const names = options.classes.map((name) => name.normalize('NFC'))
-      // What a number or a truth is called in another file does not matter.
+      // Another file may spell the same number or boolean differently.
       const others = names.every(isPlain) ? (name: string) => [canonical(name)] : spellingsOf
       const spellings = names.flatMap((name, code) => others(name).map((spelling) => [spelling, code] as const))
       this.#fixed = new Map([...spellings, ...names.map((name, code) => [name, code] as const)])
@@ -61,12 +61,12 @@ export class LabelColumn {
     return this.#rows
   }
 
-  /** Whether labels have to come as they are written: numbers will do once they can only be values. */
+  /** Whether targets must be passed as text. Numbers are enough once the task is known to be regression. */
   get wantsText(): boolean {
     return this.#codes !== undefined
   }
 
-  /** Takes the next label; returns `undefined`, or what was expected when it cannot be used. */
+  /** Adds the next target. Returns undefined on success, and otherwise a description of what was expected. */
   add(text: string): string | undefined {
     if (this.#fixed) {
       const code = this.#fixed.get(text) ?? (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined)
@@ -96,13 +96,13 @@ export class LabelColumn {
     return undefined
   }
 
-  /** Takes the next label of those that are values. */
+  /** Adds the next regression target. */
   addNumber(value: number): void {
     this.#values.push(value)
     this.#rows++
   }
 
-  /** Takes the next labels, all of them values. */
+  /** Adds several regression targets. */
   addNumbers(values: ArrayLike<number>): void {
     this.#values.append(values)
     this.#rows += values.length
@@ -115,8 +115,8 @@ export class LabelColumn {
   }
 
   /**
-   * The target of all rows, and the class names when it is one of class numbers.
-   * @param areGrades - Whether numbers are values though they are few and whole.
+   * Returns the target of all rows, with the class names if the task is classification.
+   * @param areGrades - Treat the numbers as regression values, even if they are a few distinct integers
    */
   finish(dtype: 'float32' | 'float64', areGrades = false): { target: Tensor<TargetDType>; classes?: readonly string[] } {
     if (this.#fixed) return { target: this.#rowCodes!.finish([]), classes: this.#classNames! }
@@ -144,17 +144,19 @@ export class LabelColumn {
   }
 }
 
-/** A whole number with zeros in front: a code. */
+/** Whether a text is an integer with leading zeros, which indicates a code. */
 function isPadded(text: string): boolean {
   return /^[+-]?0\d+$/.test(text)
 }
 
-/** A whole number that nobody takes for a code: without zeros in front, with a point where it has an exponent, and not so long that it would be rounded. */
+/**
+ * Whether a text is an integer that cannot be a code: it has no leading zeros, has a point if it has an exponent, and is exact in float64.
+ */
 function isPlain(text: string): boolean {
   return /^[+-]?((0|[1-9]\d*)(\.0*)?|\d\.\d*[eE][+-]?\d+)$/.test(text) && Number.isSafeInteger(Number(text))
 }
 
-/** `+1`, `1.0` and `1` are one class. */
+/** Maps `+1`, `1.0` and `1` to the same class name. */
 function canonical(text: string): string {
   const value = Number(text)
   return String(value === 0 ? 0 : value)

@@ -48,7 +48,7 @@ describe('libsvm', () => {
     return join(folder, 'x')
   }
 
-  it('takes the number of features as given', async () => {
+  it('uses dims as the number of features', async () => {
     const dataset = await libsvm.read(await put('1 1:1\n0 2:1\n'), { dims: 4, dtype: 'float64' })
     expect(dataset.features.shape).toEqual([2, 4])
     expect(dataset.features.values).toEqual(Float64Array.of(1, 0, 0, 0, 0, 1, 0, 0))
@@ -57,7 +57,7 @@ describe('libsvm', () => {
     )
   })
 
-  it('counts features from 0 where a line does, also when only other lines are read', async () => {
+  it('counts features from 0 if any line has index 0, even when reading only other lines', async () => {
     const path = await put('1 1:3\n0 0:1 1:2\n')
     const dataset = await readFile(path, { reader: 'libsvm', task: 'regression' })
     expect([...dataset.features.values]).toEqual([0, 3, 1, 2])
@@ -79,11 +79,11 @@ describe('libsvm', () => {
     expect(dataset.target).toEqual({ dtype: 'float32', shape: [2], values: Float32Array.of(0.25, 1.5) })
   })
 
-  it('refuses a line without a label', async () => {
+  it('rejects a line without a label', async () => {
     await expect(libsvm.read(await put('1:1 2:1\n'))).rejects.toThrow(/line 1: the line has no label/)
   })
 
-  it('reads rows of any width, and refuses them where somebody wants them dense', async () => {
+  it('reads very wide rows, and throws if their dense form is requested', async () => {
     const { features } = await libsvm.read(await put('1 2000000000:1\n'))
     expect(features.shape).toEqual([1, 2_000_000_000])
     expect(() => features.values).toThrow(/do not fit as dense ones — expected at most .*, got 1 × 2000000000 values, 7.45 GiB/)

@@ -12,21 +12,21 @@ import { type Reader, type ReadOptions, readOptions } from './reader.ts'
 import { SparseWriter } from './sparse-writer.ts'
 import { textLines } from './text-lines.ts'
 
-/** How LIBSVM text is read. */
+/** Options for reading LIBSVM text. */
 export interface LibsvmOptions extends ReadOptions {
   /** `none` leaves out the labels, and accepts lines without one. */
   readonly label?: 'none'
   /** Number of features d (default: the largest index found). A larger index is an error. */
   readonly dims?: number
-  /** The number of the first feature (default: 0 if a line has an index 0, as in files of scikit-learn, otherwise 1). */
+  /** The index of the first feature (default: 0 if any line has index 0, as in files of scikit-learn, otherwise 1). */
   readonly indexBase?: 0 | 1
-  /** Element kind of features and regression targets (default float32). */
+  /** The dtype of features and regression targets (default: float32). */
   readonly dtype?: 'float32' | 'float64'
 }
 
 /**
- * Reads `label index:value index:value …` lines: features `[rows, d]` that stay sparse where fewer than a quarter of their values are named; the others are 0. Text after `#` is a
- * comment; the query of a row (`qid:3`) is left out, and labels are grades then. Indices must rise within a line.
+ * Reads lines of `label index:value index:value …`, with ascending indices. The features `[rows, d]` stay sparse if fewer than a quarter of
+ * their values are given. Text after `#` is a comment. Query ids (`qid:3`) are left out, and make the labels regression values.
  */
 export const libsvm: Reader<LibsvmOptions> = {
   id: 'libsvm',
@@ -44,7 +44,7 @@ export const libsvm: Reader<LibsvmOptions> = {
   read: readLibsvmText,
 }
 
-/** Comments, then a label that is no date, then `index:value`. */
+/** Matches optional comments, a label that is not a date, and `index:value` pairs. */
 function isLibsvm(head: string): boolean {
   const text = head.replace(/^(\s*#.*(\r?\n|$))+/, '')
   return /^\s*(?!\d+[-/.]\d+[-/.])[^\s:]+([ \t]+qid:\d+)?([ \t]+\d+:[^\s,;:]+)+[ \t]*(#.*)?\r?(\n|$)/.test(text)
@@ -92,21 +92,21 @@ async function readLibsvmText(
   return makeDataset({
     name,
     features: rows.features(name),
-    // Some rows alone may not tell the number of the first feature.
+    // A range of rows may not reveal the index base, so the source records it.
     source: rows.indexBase === 0 ? { kind: 'file', path, reader: 'libsvm', options: { indexBase: 0 } } : undefined,
     target,
     classes,
-    assumed: rows.hasQueries ? [{ kind: 'rows', text: 'which query a row belongs to (qid) was left out' }] : undefined,
+    assumed: rows.hasQueries ? [{ kind: 'rows', text: 'the query ids (qid) were left out' }] : undefined,
     normalize: options.normalize ?? { scale: 1, shift: 0 },
   })
 }
 
-/** Rows as (starts, indices, values) until their number of features is known. */
+/** Collects sparse rows until the number of features is known. */
 class LibsvmRows {
   readonly label: LabelColumn | undefined
   count = 0
   hasQueries = false
-  /** The file that lines come from now. */
+  /** The current file, for error messages. */
   path = ''
   readonly #base: 0 | 1 | undefined
   #hasZero = false
@@ -136,9 +136,9 @@ class LibsvmRows {
       throw this.#fault(line, 'the line has no label', 'a label before the first index', excerpt(label), 'put the label first')
     const expected = this.label?.add(label)
     if (expected !== undefined)
-      throw this.#fault(line, 'the label cannot be used', expected, excerpt(label), 'mend the line or give its class in classes')
+      throw this.#fault(line, 'the label cannot be used', expected, excerpt(label), 'fix the line, or add its class to classes')
     const base = this.#base ?? 0
-    // Until a 0 comes, the largest index is one more.
+    // Until an index 0 appears, the file may count from 1, so the limit is one higher.
     const most = this.#dims === undefined ? Number.POSITIVE_INFINITY : this.#dims - (this.#base === undefined && !this.#hasZero ? 0 : 1)
     let previous = -1
     if (entries[0]?.startsWith('qid:')) {
@@ -150,15 +150,21 @@ class LibsvmRows {
       const index = Number(entry.slice(0, colon)) - base
       const value = Number(entry.slice(colon + 1))
       if (colon <= 0 || colon === entry.length - 1 || !Number.isInteger(index) || !Number.isFinite(value)) {
-        throw this.#fault(line, 'an entry cannot be read', 'index:value', excerpt(entry), 'mend the line; a file cut short ends like this')
+        throw this.#fault(
+          line,
+          'an entry cannot be read',
+          'index:value',
+          excerpt(entry),
+          'fix the line, or check whether the file is complete',
+        )
       }
       if (index <= previous) {
         const got = index < 0 ? `index ${index + base}` : `${index + base} after ${previous + base}`
-        const mend = index < 0 ? 'files that count from 0 are read with indexBase: 0' : 'sort the entries of the line'
-        throw this.#fault(line, 'the indices do not rise', `indices from ${base} on, rising`, got, mend)
+        const mend = index < 0 ? 'set indexBase: 0 if the file counts from 0' : 'sort the entries of the line'
+        throw this.#fault(line, 'the indices are not ascending', `ascending indices of at least ${base}`, got, mend)
       }
       if (index > most)
-        throw this.#fault(line, 'an index is too large', `at most ${most + base}`, `${index + base}`, `raise dims, or leave it out`)
+        throw this.#fault(line, 'an index is too large', `at most ${most + base}`, `${index + base}`, 'raise dims, or omit it')
       if (index === 0) this.#hasZero = true
       previous = index
       const stored = this.#rounds ? Math.fround(value) : value
@@ -170,7 +176,7 @@ class LibsvmRows {
     this.count++
   }
 
-  /** The rows as they are when most of their values are 0, otherwise dense. */
+  /** Returns sparse features if most values are 0, and dense features otherwise. */
   features(name: string): Dataset['features'] {
     const first = this.#base === undefined ? this.indexBase : 0
     // An index 0 may have come after the largest one.
@@ -180,7 +186,7 @@ class LibsvmRows {
         'an index is too large',
         `at most ${this.#dims! - 1}`,
         `${this.#largest}`,
-        'raise dims, or leave it out',
+        'raise dims, or omit it',
       )
     return this.#writer.finish(this.#dims ?? this.#largest + 1 - first, first, name)
   }

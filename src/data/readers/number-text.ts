@@ -1,17 +1,17 @@
-/** What stands before a fraction. */
+/** The decimal separator. */
 export type DecimalPoint = '.' | ','
 
-/** Thousands set apart; nobody writes `0,123` for 123. */
+/** Numbers with thousands separators. The first digit is not 0, because `0,123` never means 123. */
 const grouped = {
   '.': /^[+-]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d*)?$/,
   ',': /^[+-]?[1-9]\d{0,2}(?:\.\d{3})+(?:,\d*)?$/,
 } as const
 const spaced = /^[+-]?[1-9]\d{0,2}(?:[ '’\u00A0\u202F]\d{3})+(?:[.,]\d*)?$/
-/** Where a sign stands before the number, a comma sets thousands apart: $1,200. */
+/** After one of these currency signs, a comma separates thousands: $1,200. */
 const priced = /^[-+(\s]*[$£¥₹]\s*[-+]?[1-9]\d{0,2}(?:,\d{3})+(?:\.\d*)?\s*\)?$/
 const amount = /^[-+(]*\s*\p{Sc}?\s*[-+]?[.,]?\d[\d.,'’\s]*[\p{Sc}%]?\s*\)?$/u
 
-/** The number that a text stands for, thousands set apart or not; NaN where it is none that is finite. */
+/** Parses a number, with or without thousands separators. Returns NaN if the text is not a finite number. */
 export function numberOf(text: string, point: DecimalPoint = '.'): number {
   const plain = point === '.' ? Number(text) : Number.NaN
   if (Number.isFinite(plain) && (plain !== 0 || text.trim() !== '')) return plain
@@ -24,7 +24,7 @@ export function numberOf(text: string, point: DecimalPoint = '.'): number {
   return Number.isFinite(value) ? value : Number.NaN
 }
 
-/** Whether a text is a number with a currency or per cent sign: `$1,200`, `30%`, `(12 €)`. */
+/** Whether a text is a number with a currency or percent sign: `$1,200`, `30%`, `(12 €)`. */
 export function isAmount(text: string): boolean {
   return /[\p{Sc}%]/u.test(text) && amount.test(text.trim())
 }
@@ -40,8 +40,8 @@ export function amountOf(text: string, point: DecimalPoint): number {
 }
 
 /**
- * Whether numbers in these texts have a point or a comma before their fraction, and whether that is a guess.
- * @param isCommaUsual - Whether other numbers of the same origin probably have a comma
+ * Detects the decimal separator of the numbers in these texts. If the result is a guess, `example` is an ambiguous number.
+ * @param isCommaUsual - Whether a comma is the more likely separator for this file
  */
 export function findPoint(
   texts: Iterable<string>,
@@ -58,7 +58,7 @@ export function findPoint(
       continue
     }
     const text = isAmount(written) ? withoutSigns(written) : written
-    // A fraction of three digits, or thousands.
+    // This is ambiguous: the three digits are either a fraction or a group of thousands.
     if (/^[+-]?[1-9]\d{0,2},\d{3}$/.test(text)) example ??= text
     else if (isCommaUsual && /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(text)) pointed ??= text
     else if (!Number.isNaN(numberOf(text, '.'))) points++

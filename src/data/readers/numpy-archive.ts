@@ -9,11 +9,11 @@ import { directoryOf, type ZipEntry } from '../files/zip-entries.ts'
 import type { NumpyArray, StoredArray } from './numpy-array.ts'
 import { type SparseMatrix, sparseFormats, sparseMatrix } from './numpy-sparse.ts'
 
-/** Usual names of the arrays with the rows, and with their labels. */
+/** Common names of the arrays that contain the rows and the targets. */
 const rowNames = ['x_train', 'train_images', 'x', 'data', 'features', 'images', 'arr_0']
 const labelNames = ['y', 'target', 'targets', 'labels', 'label']
 
-/** The end of an archive that is searched for its directory. */
+/** Number of bytes at the end of an archive that are searched for its directory. */
 const tailBytes = 2 ** 22
 
 /** A sparse matrix in a file. */
@@ -22,7 +22,7 @@ export interface StoredMatrix {
   loadSparse(): Promise<SparseMatrix>
 }
 
-/** The arrays of a file that make a data set. */
+/** The arrays of a file that form a dataset. */
 export interface ArchiveArrays {
   readonly rows: StoredArray | StoredMatrix
   readonly labels: StoredArray | undefined
@@ -30,10 +30,10 @@ export interface ArchiveArrays {
 }
 
 /**
- * Finds the rows of an `.npz` archive and their labels by name.
- * @param asked - The name of the labels, or a file with them
+ * Finds the rows and the targets of an `.npz` archive by name.
+ * @param asked - The name of the target array, or a file that contains it
  * @param open - Opens another file, or a member of the archive
- * @throws {DataError} when the archive is damaged, or has no array of such a name
+ * @throws {DataError} if the archive is damaged, or has no array with that name
  */
 export async function archiveArrays(
   file: FileBytes,
@@ -53,7 +53,7 @@ export async function archiveArrays(
     const from = Math.max(0, file.byteLength - tailBytes)
     entries = directoryOf(new Uint8Array(await file.slice(from)), from)
   } catch (error) {
-    throw damaged('a whole .npz archive', error)
+    throw damaged('a complete .npz archive', error)
   }
   const names = new Map(entries?.map((entry) => [entry.name.replace(/\.npy$/, '').toLowerCase(), entry]))
   const find = async (name: string | undefined): Promise<StoredArray | undefined> => {
@@ -61,7 +61,7 @@ export async function archiveArrays(
     try {
       return entry && (await open(entry))
     } catch (error) {
-      throw damaged('a whole .npz archive', error)
+      throw damaged('a complete .npz archive', error)
     }
   }
   const load = async (name: string): Promise<NumpyArray | undefined> => (await find(name))?.load()
@@ -69,7 +69,7 @@ export async function archiveArrays(
   const isFile = asked !== undefined && !names.has(asked.toLowerCase()) && existsSync(asked)
   if (typeof format === 'string' && sparseFormats.includes(format)) {
     const labels = await (isFile ? open(asked) : find(asked))
-    if (asked !== undefined && !labels) throw fault('there are no such labels', 'a .npy file', `'${asked}'`, 'correct the option labels')
+    if (asked !== undefined && !labels) throw fault('the labels were not found', 'a .npy file', `'${asked}'`, 'correct the option labels')
     const loadSparse = async (): Promise<SparseMatrix> => {
       const sizeBytes = [...names.values()].reduce((sum, entry) => sum + entry.sizeBytes, 0)
       requireWhole(basename(path), sizeBytes, { copies: 5, mend: 'save the rows as LIBSVM text, with sklearn.datasets.dump_svmlight_file' })
@@ -90,14 +90,14 @@ export async function archiveArrays(
   const others = [...names.keys()].filter((name) => name !== asked?.toLowerCase() && !labelNames.includes(name))
   const rows = rowNames.find((name) => names.has(name)) ?? (others.length === 1 ? others[0] : undefined)
   if (rows === undefined) {
-    const got = entries ? [...names.keys()].join(', ') || 'an empty archive' : 'another content'
+    const got = entries ? [...names.keys()].join(', ') || 'an empty archive' : 'different content'
     const expected = entries ? 'arrays x and y, or x_train and y_train' : 'a .npy array or an .npz archive'
-    throw fault('there are no rows', expected, got, 'save the arrays by these names')
+    throw fault('there are no rows', expected, got, 'save the arrays under these names')
   }
   const usual = rows === 'arr_0' ? ['arr_1'] : rows.includes('train') ? ['y_train', 'train_labels'] : labelNames
   const labels = isFile ? await open(asked) : await find(asked ?? usual.find((name) => names.has(name)))
   if (asked !== undefined && !labels)
-    throw fault('there are no such labels', `one of ${listed([...names.keys()])}`, `'${asked}'`, 'correct the option labels')
+    throw fault('the labels were not found', `one of ${listed([...names.keys()])}`, `'${asked}'`, 'correct the option labels')
   const test = rows.includes('train') ? await find(rows.replace('train', 'test')) : undefined
   const testLabels = usual.find((name) => names.has(name))?.replace('train', 'test')
   return { rows: (await find(rows))!, labels, test: test && { rows: test, labels: await find(testLabels) } }

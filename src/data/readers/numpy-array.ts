@@ -6,7 +6,7 @@ import { fileFault } from '../files/file-fault.ts'
 import { requireWhole } from '../files/whole-limit.ts'
 import { type NumpyElement, numpyElement } from './numpy-element.ts'
 
-/** An array as NumPy saved it, or some of its rows, row after row. */
+/** The values of a NumPy array, or of some of its rows, in row-major order. */
 export interface NumpyArray {
   readonly shape: readonly number[]
   readonly values: U8 | F32 | F64 | readonly string[]
@@ -26,7 +26,7 @@ export interface StoredArray {
   readonly shape: readonly number[]
   /** The names of the fields of a structured array. */
   readonly names: readonly string[] | undefined
-  /** One for each field, or the only one. */
+  /** The element type of each field, or the single type of a plain array. */
   readonly elements: readonly NumpyElement[]
   /** Rows `[start, end)`. The next block may overwrite a block. */
   blocks(start: number, end: number): AsyncGenerator<NumpyArray>
@@ -41,7 +41,7 @@ const mostHeaderBytes = 2 ** 24
 
 /**
  * Reads the header of a `.npy` file.
- * @throws {DataError} when it is cut short, or of a kind that only Python can read
+ * @throws {DataError} if the file is truncated, or has a type that only Python can read
  * @see NumPy Enhancement Proposal 1, A simple file format for NumPy arrays
  */
 export async function openArray(content: Content, path: string): Promise<StoredArray> {
@@ -103,7 +103,7 @@ export async function openArray(content: Content, path: string): Promise<StoredA
     const blockRows = Math.max(1, Math.min(endRow - firstRow, Math.floor(size / Math.max(1, rowBytes))))
     const mend = 'save it without compression, or as np.ascontiguousarray(array)'
     const whole = isByColumns && content.sizeBytes === undefined ? await allBytes(mend, 1) : undefined
-    requireWhole(`a row of ${basename(path)}`, rowBytes, { mend: 'save an array whose first dimension counts the rows' })
+    requireWhole(`a row of ${basename(path)}`, rowBytes, { mend: 'save an array with one row per index of its first dimension' })
     const buffer = new Uint8Array(blockRows * rowBytes)
     for (const range of cutRange({ start: firstRow, end: endRow }, blockRows)) {
       const count = range.end - range.start
@@ -135,7 +135,7 @@ function valuesOf(
   return values
 }
 
-/** The Python literal in a header: a dict of texts, truths, and tuples and lists of them. */
+/** Parses the Python literal in a header: a dict of strings, booleans, tuples and lists. */
 function headerIn(text: string): Header {
   const words: Readonly<Record<string, string>> = { '(': '[', ')': ']', True: 'true', False: 'false' }
   const json = text.replaceAll(
@@ -152,7 +152,7 @@ function headerIn(text: string): Header {
   }
 }
 
-/** Elements that lie column after column, row after row. */
+/** Converts column-major order to row-major order. */
 function byRows(values: NumpyArray['values'], shape: readonly number[]): NumpyArray['values'] {
   const result = values.slice() as typeof values & { [place: number]: string | number }
   const index = shape.map(() => 0)

@@ -1,7 +1,7 @@
 import type { DateOrder } from '../date-text.ts'
 import { daysIn, type TimeUnit } from '../day-count.ts'
 
-/** A kind of element, as a header calls it. */
+/** An element type of a NumPy array. */
 export interface NumpyElement {
   readonly sizeBytes: number
   readonly read: (view: DataView, at: number) => number | string
@@ -9,13 +9,13 @@ export interface NumpyElement {
   /** Whether a `Float32Array` or `Float64Array` can use the bytes as they are. */
   readonly isNativeFloat?: boolean
   readonly isText?: boolean
-  /** Of dates and durations, which are read as days. */
+  /** Set for dates and durations, which are read as days. */
   readonly order?: DateOrder
 }
 
 type Read = (view: DataView, at: number, isLittle: boolean) => number
 
-/** Numbers by kind and bytes. */
+/** The function that reads each numeric type, keyed by kind and size in bytes. */
 const numbers: Readonly<Record<string, Read>> = {
   b1: (view, at) => view.getUint8(at),
   u1: (view, at) => view.getUint8(at),
@@ -47,7 +47,7 @@ const timeUnits: Readonly<Record<string, readonly [count: number, unit: TimeUnit
 /** `NaT`. */
 const noTime = -(2n ** 63n)
 
-/** What `<f8`, `|S3` or `<M8[ns]` stands for; undefined for what only Python can read. */
+/** Parses a type such as `<f8`, `|S3` or `<M8[ns]`. Returns undefined for types that only Python can read. */
 export function numpyElement(descr: string): NumpyElement | undefined {
   const [, order, kind, digits, many = '1', time] = /^([<>|=])([a-zA-Z])(\d+)(?:\[(\d*)([a-zA-Z]+)\])?$/.exec(descr) ?? []
   if (order === undefined) return undefined
@@ -87,7 +87,7 @@ function unicode(view: DataView, at: number, letters: number, isLittle: boolean)
   return text
 }
 
-/** Bytes up to the zeros that fill the rest. */
+/** Decodes a byte string without its trailing zeros. */
 function plainText(view: DataView, at: number, size: number): string {
   return Buffer.from(view.buffer, view.byteOffset + at, size)
     .toString()

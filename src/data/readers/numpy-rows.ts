@@ -27,7 +27,7 @@ export interface DenseSource {
   readonly path: string
   readonly parts: Parts
   readonly open: OpenArrays
-  /** The arrays of the first part, which all others must be like. */
+  /** The arrays of the first file. All other files must have the same row shape and type. */
   readonly first: ArchiveArrays & { readonly rows: StoredArray }
 }
 
@@ -56,7 +56,7 @@ export async function denseDataset(source: DenseSource, options: TableOptions, i
     const range = { start: Math.min(skip, rows), end: Math.min(skip + left, rows) }
     for await (const { values } of file.rows.blocks(range.start, range.end)) {
       if (typeof values[0] === 'string')
-        throw fault(name, 'the rows are no numbers', 'an array of numbers', excerpt(values[0]), 'save numbers')
+        throw fault(name, 'the rows are not numbers', 'an array of numbers', excerpt(values[0]), 'save numbers')
       if (values instanceof Float64Array && options.dtype === undefined && !isExact) {
         if (hasBlurred(values)) return await denseDataset(source, options, true)
         extremes = extremesOf(Float64Array.of(...extremes, ...extremesOf(values)))
@@ -75,12 +75,12 @@ export async function denseDataset(source: DenseSource, options: TableOptions, i
     features: writer.finish(row.length > 0 ? row : [1]),
     ...(first.labels && labels.finish('float32')),
     normalize: options.normalize ?? { scale: dtype === 'uint8' && row.length > 1 ? 1 / 255 : 1, shift: 0 },
-    // Some rows alone may not show that float32 loses too much.
+    // A range of rows may not reveal that float32 loses too much, so the source records the dtype.
     source: isExact ? { kind: 'file', path, reader: 'numpy', options: { dtype } } : undefined,
   })
 }
 
-/** A sparse matrix of SciPy, which is loaded whole. */
+/** Reads a SciPy sparse matrix, which must be loaded at once. */
 export async function sparseDataset(
   path: string,
   matrix: StoredMatrix,
@@ -103,14 +103,14 @@ export async function sparseDataset(
   })
 }
 
-/** What all parts must have in common. */
+/** Describes the properties that all parts must share. */
 function kindOf({ rows, labels }: ArchiveArrays): string {
   if ('loadSparse' in rows) return 'a sparse matrix'
   const elements = rows.names ? 'records' : rows.elements[0].isByte ? 'bytes' : 'numbers'
   return `rows of ${rows.shape.slice(1).join(' × ') || 1} ${elements} ${labels ? 'with' : 'without'} labels`
 }
 
-/** The smallest value, the largest, and the one that float32 changes most. `losesRange` judges these three like all values. */
+/** The minimum, the maximum, and the value that float32 rounds most. `losesRange` gives the same result for these as for all values. */
 function extremesOf(values: Float64Array): readonly number[] {
   let [least, most, worst, largestError] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NaN, 0]
   for (let at = 0; at < values.length; at++) {
@@ -126,7 +126,7 @@ function extremesOf(values: Float64Array): readonly number[] {
 async function addLabels(column: LabelColumn, path: string, labels: StoredArray, rows: number, { start, end }: RowRange): Promise<void> {
   const width = rowLength(labels)
   const count = labels.names ? 0 : (labels.shape[0] ?? 1) * width
-  if (count !== rows) throw fault(path, 'the labels do not fit the rows', `${rows} labels`, `${count}`, 'give one label a row')
+  if (count !== rows) throw fault(path, 'the labels do not match the rows', `${rows} labels`, `${count}`, 'give one label per row')
   // The labels may have any shape, such as 1 × rows.
   let row = start - (start % width)
   for await (const { values } of labels.blocks(row / width, Math.ceil(end / width)))
@@ -134,7 +134,7 @@ async function addLabels(column: LabelColumn, path: string, labels: StoredArray,
       const value = values[at]
       if (row < start) continue
       if (typeof value === 'number' && !column.wantsText && Number.isFinite(value)) {
-        // Adding 0 turns −0 into 0, as the way through a text does.
+        // Adding 0 turns −0 into 0, as a conversion to text and back would.
         column.addNumber(value + 0)
         continue
       }

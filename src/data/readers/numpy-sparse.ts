@@ -58,9 +58,9 @@ function compressed(
 export const sparseFormats: readonly string[] = Object.keys(formats)
 
 /**
- * The rows of a sparse matrix of SciPy. Values at the same place are added, as SciPy does it.
- * @param find - An array of the archive by its name
- * @throws {RangeError} when a value lies outside of the matrix
+ * Converts a SciPy sparse matrix to sparse rows. Duplicate entries are summed, as in SciPy.
+ * @param find - Returns an array of the archive by its name
+ * @throws {RangeError} if an entry is outside the matrix
  */
 export function sparseMatrix(format: string, find: (name: string) => NumpyArray): SparseMatrix {
   const [numRows = 0, width = 0] = find('shape').values as Float64Array
@@ -82,7 +82,7 @@ export function sparseMatrix(format: string, find: (name: string) => NumpyArray)
   return { width, rows: tidy({ starts, columns, values }) }
 }
 
-/** Rows by rising columns, each there once, without zeros. */
+/** Sorts each row by column, sums duplicates and removes zeros. */
 function tidy({ starts, columns, values }: SparseRows & { readonly values: Float64Array }): SparseRows {
   const ends = new Int32Array(starts.length)
   let into = 0

@@ -76,14 +76,14 @@ const structured =
   'ICd8UzInKV0sICdmb3J0cmFuX29yZGVyJzogRmFsc2UsICdzaGFwZSc6ICgyLCksIH0gICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAKAQAAAAAAAABAIAAA' +
   'YQAAAAAAAAAAAAAA4OG5ZQAAAAAIAAAAAAAAAHgAAgAAAAAAAAB/wAAAYgAAAN8AAAAAAAAAAAAAAAAAAID//////////3kA'
 
-/** A `.npy` file of bytes. */
+/** Builds a `.npy` file from a header and raw bytes. */
 function npy(header: string, bytes: readonly number[]): Uint8Array {
   const text = `${header}${' '.repeat(117 - header.length)}\n`
   return Buffer.concat([Buffer.from('\x93NUMPY\x01\x00\x76\x00', 'latin1'), Buffer.from(text), Uint8Array.from(bytes)])
 }
 
 describe('sparse matrices of SciPy', () => {
-  it.each(Object.entries(matrices))('are sparse rows from %s', async (format, content) => {
+  it.each(Object.entries(matrices))('are read as sparse rows from the format %s', async (format, content) => {
     const path = put(`${format}.npz`, Buffer.from(content, 'base64'))
     const { features } = await readFile(path)
     expect(features.shape).toEqual([4, 4])
@@ -110,7 +110,7 @@ describe('sparse matrices of SciPy', () => {
   })
 })
 
-it('bytes in the order of Fortran are images like others', async () => {
+it('an array in Fortran order equals the same array in C order', async () => {
   const header = (order: string) => `{'descr': '|u1', 'fortran_order': ${order}, 'shape': (2, 2, 3), }`
   const plain = await readFile(put('c.npy', npy(header('False'), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])))
   const fortran = await readFile(put('f.npy', npy(header('True'), [0, 6, 3, 9, 1, 7, 4, 10, 2, 8, 5, 11])))
@@ -140,7 +140,7 @@ it('fields of a structured array are columns', async () => {
   })
 })
 
-it('a column of an array can be the target, and numbers may begin with their highest byte', async () => {
+it('a column of a big-endian array can be the target', async () => {
   const path = put('t.npy', npy("{'descr': '>i2', 'fortran_order': False, 'shape': (2, 3), }", [0, 1, 0, 2, 0, 7, 0, 3, 1, 0, 0, 8]))
   expect([...(await readFile(path)).features.values]).toEqual([1, 2, 7, 3, 256, 8])
   const { features, target } = await readFile(path, { label: 0, task: 'regression' })

@@ -17,15 +17,15 @@ import { partFault, Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { type TableOptions, tableOptions } from './table-options.ts'
 
-/** How NumPy files are read. Options of columns are for structured arrays, and for arrays of two dimensions whose `label` is one of their columns. */
+/** Options for reading NumPy files. The column options apply to structured arrays, and to 2-D arrays whose `label` is a column. */
 export interface NumpyOptions extends TableOptions {
-  /** File of the labels, itself `.npy`; of an `.npz` the name of their array. */
+  /** A `.npy` file with the targets, or the name of their array in an `.npz` archive. */
   readonly labels?: string
 }
 
 /**
- * Reads one array of rows (`.npy`), rows and their labels by name (`.npz`: `x` and `y`, `x_train` and `y_train`, with `x_test` and `y_test` as test rows), or a
- * sparse matrix of SciPy. The fields of a structured array are columns.
+ * Reads an array of rows (`.npy`), a SciPy sparse matrix, or an `.npz` archive. An archive contains `x` and `y`, or `x_train` and `y_train`
+ * with optional `x_test` and `y_test`. The fields of a structured array are columns.
  */
 export const numpy: Reader<NumpyOptions> = {
   id: 'numpy',
@@ -107,7 +107,7 @@ function datasetOf(
   return denseDataset({ path, parts, open, first: { rows: array, labels } }, options)
 }
 
-/** A label by name is an array of the archive, or a file beside the rows: only structured arrays have columns with names. */
+/** Reads a `label` given by name as an array of the archive or as a separate file, because plain arrays have no column names. */
 function withLabels(path: string, { label, ...options }: NumpyOptions): NumpyOptions {
   const isName = typeof label === 'string' && !/^(first|last|none|-?\d+)$/.test(label)
   if (options.labels === undefined && isName && (/\.npz$/i.test(path) || existsSync(label))) return { ...options, labels: label }

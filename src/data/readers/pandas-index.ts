@@ -2,8 +2,8 @@ import type { Assumption } from '../assumption.ts'
 import type { TableOptions } from './table-options.ts'
 
 /**
- * Columns that pandas wrote as the index of its frame, and that no option names.
- * @param note - What it notes under `pandas` in a file's metadata
+ * The columns that pandas wrote as the index of its frame, except those that an option names.
+ * @param note - The entry `pandas` of the file's metadata
  */
 export function indexNames(note: string | undefined, { label, categorical, numeric = [] }: TableOptions): readonly unknown[] {
   if (note === undefined) return []
@@ -11,7 +11,7 @@ export function indexNames(note: string | undefined, { label, categorical, numer
   return ((JSON.parse(note) as { index_columns?: unknown[] }).index_columns ?? []).filter((name) => !named.includes(name as string))
 }
 
-/** What to say of those that a file has. */
+/** A note for each index column that the file contains. */
 export function indexNote(names: readonly string[], index: readonly unknown[]): Assumption[] {
   return names
     .filter((name) => index.includes(name))

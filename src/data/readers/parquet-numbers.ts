@@ -7,16 +7,16 @@ import type { FileBytes } from '../files/file-bytes.ts'
 import { pageCodecs } from '../files/page-codecs.ts'
 
 const knownEncodings = ['PLAIN', 'RLE', 'PLAIN_DICTIONARY', 'RLE_DICTIONARY']
-/** What a vector at a time may write and read beyond. */
+/** Padding, because vector instructions may read and write beyond the end of the data. */
 const slackBytes = 16
-/** What is read of a column at a time, where its pages are smaller: memory that is used again costs least. */
+/** Number of bytes to read from a column at once, unless a page is larger. A small reused buffer is fastest. */
 const windowBytes = 2 ** 17
-/** Buffers have more address space than a file needs, so that the next part fits too. */
+/** Buffers are larger than one file needs by this factor, so that the next file also fits. */
 const spare = 1.25
-/** Headers of pages of numbers are smaller. */
+/** An upper bound for the size of the header of a numeric page. */
 const headerBytes = 2 ** 14
 
-/** Whether the values of a column are numbers as a float64 holds them, stored in a way that a kernel reads; and what they are. */
+/** The number type of a column, if float64 stores its values exactly and a kernel can decode its encoding. Otherwise undefined. */
 export function numberType(element: SchemaElement, chunks: readonly ColumnMetaData[]): (typeof numberTypes)[number] | undefined {
   const { type, converted_type: converted, logical_type: logical, repetition_type: repetition } = element
   const isPlain = /^(U?INT_\d+)?$/.test(converted ?? '') && (logical === undefined || logical.type === 'INTEGER')
@@ -30,7 +30,7 @@ export function numberType(element: SchemaElement, chunks: readonly ColumnMetaDa
   return chunks.every(({ statistics }) => isExact(statistics?.min_value) && isExact(statistics?.max_value)) ? 'int64' : undefined
 }
 
-/** A column of numbers: its bytes go from the file to a segment, and from there to cells. */
+/** Decodes a numeric column. It reads the bytes from the file into a segment, and converts them to cells. */
 export class ParquetNumbers {
   readonly #isOptional: boolean
   readonly #packed: U8
@@ -40,15 +40,15 @@ export class ParquetNumbers {
   readonly #valueBytes: number
   #file: FileBytes | undefined
   #codec: ColumnMetaData['codec'] = 'UNCOMPRESSED'
-  /** The next byte to read from the file, and where the column's part of the row group ends. */
+  /** The next byte to read from the file, and the end of the column chunk. */
   #next = 0
   #end = 0
-  /** What was read. */
+  /** The bytes that were read from the file, and the position within them. */
   #reader = { view: new DataView(new ArrayBuffer(0)), offset: 0 }
-  /** Values of the page that were not read yet. */
+  /** Number of unread values in the current page. */
   #left = 0
 
-  /** Address space that a column takes. */
+  /** The address space that a column needs, in bytes. */
   static sizeBytes(chunks: readonly ColumnMetaData[]): number {
     const { packed, unpacked } = largest(chunks, spare)
     return packed + 2 * unpacked + 1024
@@ -70,7 +70,7 @@ export class ParquetNumbers {
     return packed + slackBytes <= this.#packed.length && unpacked + slackBytes <= this.#unpacked.length
   }
 
-  /** Goes on with the column's part of the next row group. */
+  /** Continues with the column chunk of the next row group. */
   load(file: FileBytes, chunk: ColumnMetaData): void {
     this.#file = file
     this.#codec = chunk.codec
@@ -80,7 +80,7 @@ export class ParquetNumbers {
     this.#left = 0
   }
 
-  /** Writes the next `count` values from cell `at` on. @throws {Error} where the column is damaged */
+  /** Writes the next `count` values to the cells from `at` on. @throws {Error} if the column is damaged */
   async read(cells: Float64Array, at: number, count: number): Promise<void> {
     for (let done = 0; done < count; ) {
       while (this.#left === 0) await this.#nextPage()
@@ -91,7 +91,7 @@ export class ParquetNumbers {
     }
   }
 
-  /** Sees to it that so many bytes are there, or all that are left. */
+  /** Ensures that `sizeBytes` bytes are buffered, or all remaining bytes of the chunk. */
   async #need(sizeBytes: number): Promise<void> {
     const { view, offset } = this.#reader
     const kept = view.byteLength - offset
@@ -121,7 +121,7 @@ export class ParquetNumbers {
       const { num_values: count } = header.dictionary_page_header!
       const values = this.#unpack(packed, size, this.#dictionary)
       require(count * this.#valueBytes <= values.length)
-      // What was read gives way to what comes next.
+      // An uncompressed dictionary is copied, because the next read overwrites the buffer.
       if (values === packed) this.#dictionary.set(packed)
       this.#pages.takeDictionary(this.#dictionary, count)
     } else if (first) {
@@ -151,7 +151,7 @@ export class ParquetNumbers {
     if (codec === 'SNAPPY') require(this.#pages.unpackSnappy(packed, page))
     else {
       const unpack = pageCodecs[codec]
-      if (!unpack) throw new Error(`compression by ${codec}`)
+      if (!unpack) throw new Error(`the unsupported compression ${codec}`)
       page.set(unpack(packed, size))
     }
     return page

@@ -18,22 +18,22 @@ import { textOfBytes } from '../files/text-bytes.ts'
 import type { ColumnBlock, Wanted } from './column-table.ts'
 import { numberType, ParquetNumbers } from './parquet-numbers.ts'
 
-/** Values that are read at a time, of a column and of all: many, because those of a column share a dictionary. */
+/** Number of values to read at once, per column and in total. Blocks are large, because the values of a column share a dictionary. */
 const columnValues = 2 ** 14
 const blockValues = 2 ** 20
-/** Rows of the columns without a kernel that are decoded at a time. Usual row groups are no longer. */
+/** Number of rows to decode at once for columns without a kernel. Typical row groups are not longer. */
 const valueRows = 2 ** 20
-/** Address space for columns of numbers; others are read as values. */
+/** Address space for the kernels' numeric columns. Further columns are decoded without a kernel. */
 const mostNumberBytes = 3 * 2 ** 30
 
 interface Column {
   readonly name: string
   readonly element: SchemaElement
-  /** Whether it has one value a row. */
+  /** Whether the column has one value per row. */
   readonly isFlat: boolean
   /** The unit of a time of day or a duration. */
   readonly timeUnit: TimeUnit | undefined
-  /** By row group. */
+  /** One chunk per row group. */
   readonly chunks: readonly ColumnMetaData[]
 }
 
@@ -43,7 +43,7 @@ interface Decoders {
   readonly numbers: readonly (ParquetNumbers | undefined)[]
 }
 
-/** Lets the parts of a table use the same memory, because that of a decoder is released late. */
+/** Reuses the decoders across the files of a table, because the memory of a decoder is released late. */
 export class ParquetBuffers {
   readonly #byTypes = new Map<string, Decoders>()
 
@@ -84,7 +84,7 @@ export class ParquetTable {
       timeUnit: timeUnit(element) ?? durations.get(element.name),
       chunks: metadata.row_groups.map(({ columns }) => {
         const chunk = columns.find(({ meta_data: each }) => each?.path_in_schema[0] === element.name)?.meta_data
-        if (!chunk || !isWithin(chunk, file.byteLength)) throw new Error('a column that does not lie in the file')
+        if (!chunk || !isWithin(chunk, file.byteLength)) throw new Error('a column that is outside the file')
         return chunk
       }),
     }))
@@ -102,12 +102,12 @@ export class ParquetTable {
     return this.#columns.map(({ name }) => name)
   }
 
-  /** What a program has noted in the file under its name. */
+  /** The value of a key in the file's metadata. */
   note(key: string): string | undefined {
     return this.#metadata.key_value_metadata?.find((note) => note.key === key)?.value
   }
 
-  /** The columns that hold dates or times, by their places among these names. */
+  /** Finds the date and time columns. The keys are indices into `names`. */
   days(names: readonly string[]): ReadonlyMap<number, DateOrder> {
     const days = new Map<number, DateOrder>()
     for (const { name, element, timeUnit: unit } of this.#columns) {
@@ -118,7 +118,7 @@ export class ParquetTable {
     return days
   }
 
-  /** The rows of some columns: numbers as cells, everything else as values. @param check - Called now and then; throws to stop */
+  /** Yields the rows of the named columns: numbers as cells, and all else as values. @param check - Called regularly; throws to stop */
   async *blocks(
     names: readonly string[],
     wanted: Wanted,
@@ -138,7 +138,7 @@ export class ParquetTable {
           yield { columns: columns.map(() => []), rows: rows - start, line: first + start + 1 }
           break
         }
-        // The first rows come alone, because they may be all that the caller wants, and they tell which columns it ignores.
+        // The first block is short, because the caller may need only these rows, and uses them to decide which columns to ignore.
         end = Math.min(rows, start + (wanted.ignored ? valueRows : blockRows))
         const values = await Promise.all(
           columns.map(async (column, c) =>
@@ -156,7 +156,7 @@ export class ParquetTable {
     }
   }
 
-  /** Values of any type, as a table takes them: numbers, texts, and dates and times as days. The rows are of one row group. */
+  /** Decodes rows of one row group to values that tables accept: numbers and texts. Dates and times become days. */
   async #values(
     { name, element, timeUnit: unit }: Column,
     rowStart: number,
@@ -169,7 +169,7 @@ export class ParquetTable {
       rowStart,
       rowEnd,
       compressors: pageCodecs,
-      // Impala, Hive and old versions of Spark do not mark texts as such.
+      // Impala, Hive and old versions of Spark store text as unmarked bytes.
       utf8: false,
       parsers,
     })
@@ -200,7 +200,7 @@ function timeUnit({ converted_type: converted, logical_type: logical }: SchemaEl
   return converted === 'TIME_MILLIS' ? 'ms' : converted === 'TIME_MICROS' ? 'us' : undefined
 }
 
-/** Durations are plain whole numbers in Parquet. Only the schema of the Arrow table that was saved says what they are. */
+/** Finds the duration columns. Parquet stores them as plain integers, so only the embedded Arrow schema identifies them. */
 async function durationsIn({ key_value_metadata: notes, schema }: FileMetaData): Promise<ReadonlyMap<string, TimeUnit>> {
   const note = notes?.find(({ key }) => key === 'ARROW:schema')?.value
   if (note === undefined || !schema.some(({ type, logical_type: logical }) => type === 'INT64' && !logical)) return new Map()

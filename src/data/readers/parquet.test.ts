@@ -8,7 +8,7 @@ import { TuttiError } from '../../errors.ts'
 import { rng } from '../../rng.ts'
 import { parquet } from './parquet.ts'
 
-/** Files one after the other, and the bytes of each. */
+/** The concatenated files, with the size of each in bytes. */
 const files = [
   ['entries of dictionaries, Snappy', 2704],
   ['plain values in small pages, gzip', 3670],
@@ -134,7 +134,7 @@ it.each(files)('reads %s', async (name) => {
   expect([...some.features.values]).toEqual(whole.slice(0, 20).flatMap((row) => row.slice(0, 5)))
 })
 
-it('reads columns that are longer than what is read at a time', async () => {
+it('reads columns that are longer than the read buffer', async () => {
   const path = join(folder, 'long.parquet')
   const packed =
     'eNrt3cFyHEcZB/Be7Xp648SOJnFvdp2Nozi2snbWihTsYEDgcQCTA4dU3sAVXEUocIwToLhNcaGKKvYBKA4unoIjj0Jx6iPXcIEZqzdUyJJgMAfbv3/Np9/X3ZJG3SvpMlXSu9ff' +
@@ -162,13 +162,13 @@ it('reads columns that are longer than what is read at a time', async () => {
   expect(wrong).toBe(-1)
 })
 
-it('reads a file that is packed as a whole', async () => {
+it('reads a gzipped file', async () => {
   const path = join(folder, 'x.parquet.gz')
   await writeFile(path, gzipSync(contentOf(files[0][0])))
   expect([...(await parquet.read(path, { dtype: 'float64' })).features.values]).toEqual(rows.flat())
 })
 
-it('reads damaged files, or says so in one line', async () => {
+it('a damaged file is either read or rejected with a one-line error', async () => {
   const random = rng(1)
   const path = join(folder, 'damaged.parquet')
   const messages = new Set<string>()

@@ -39,7 +39,10 @@ function unreadable(path: string, error: unknown): Error {
   if (error instanceof TuttiError) return error
   const got = (error instanceof Error ? error.message : String(error)).split('\n')[0]
   const mend = 'fetch or write the file again'
-  return fileFault({ area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a whole Parquet file', got, mend }, error)
+  return fileFault(
+    { area: 'parquet', path, byte: 0, what: 'the file cannot be read', expected: 'a complete Parquet file', got, mend },
+    error,
+  )
 }
 
 async function readParquet(
@@ -48,7 +51,7 @@ async function readParquet(
   context: ReadContext = {},
   parts = new Parts([path]),
 ): Promise<Dataset> {
-  // Loaded where it is needed: other formats do without.
+  // The decoder is loaded on demand, because other formats do not need it.
   const { ParquetBuffers, ParquetTable } = await import('./parquet-table.ts')
   const buffers = new ParquetBuffers()
   const check = (): void => throwIfAborted(context.signal, `reading ${basename(path)}`)

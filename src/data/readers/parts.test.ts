@@ -61,27 +61,30 @@ describe('parts', () => {
     expect(sourceBytes(folder)).toBe(4)
   })
 
-  it.each([{}, { skipRows: 1 }, { missing: 'drop' }] as const)('of CSV equal one file, and are read alone: %j', async (options) => {
-    const folder = folderOf({
-      '0.csv.gz': '',
-      '1.csv': 'x,city,day,y\n',
-      '2.csv': 'x,city,day,y\n1,,13/01/2024,no\n2,,14/01/2024,no',
-      '3.csv.gz': 'x,city,day,y\n',
-      '4.csv': '3,Rome,15/01/2024,no\n',
-      '10.csv.gz': 'y,day,x,city\nyes,01/02/2024,4,Bonn\nmaybe,02/02/2024,5,7\n',
-    })
-    const joined = 'x,city,day,y\n1,,13/01/2024,no\n2,,14/01/2024,no\n3,Rome,15/01/2024,no\n4,Bonn,01/02/2024,yes\n5,7,02/02/2024,maybe\n'
-    const whole = await readFile(folder, options)
-    expect(factsOf(whole)).toEqual(factsOf(await readCsv(fileOf('all.csv', joined), options)))
-    await expectRange(whole, 0, whole.rows)
-    for (const name of ['1.csv', '2.csv', '4.csv']) rmSync(join(folder, name))
-    await expectRange(whole, whole.rows - 1, whole.rows)
-  })
+  it.each([{}, { skipRows: 1 }, { missing: 'drop' }] as const)(
+    'of CSV equal one joined file, and can be read separately: %j',
+    async (options) => {
+      const folder = folderOf({
+        '0.csv.gz': '',
+        '1.csv': 'x,city,day,y\n',
+        '2.csv': 'x,city,day,y\n1,,13/01/2024,no\n2,,14/01/2024,no',
+        '3.csv.gz': 'x,city,day,y\n',
+        '4.csv': '3,Rome,15/01/2024,no\n',
+        '10.csv.gz': 'y,day,x,city\nyes,01/02/2024,4,Bonn\nmaybe,02/02/2024,5,7\n',
+      })
+      const joined = 'x,city,day,y\n1,,13/01/2024,no\n2,,14/01/2024,no\n3,Rome,15/01/2024,no\n4,Bonn,01/02/2024,yes\n5,7,02/02/2024,maybe\n'
+      const whole = await readFile(folder, options)
+      expect(factsOf(whole)).toEqual(factsOf(await readCsv(fileOf('all.csv', joined), options)))
+      await expectRange(whole, 0, whole.rows)
+      for (const name of ['1.csv', '2.csv', '4.csv']) rmSync(join(folder, name))
+      await expectRange(whole, whole.rows - 1, whole.rows)
+    },
+  )
 
   it.each([
     ['jsonl', '{"a":1,"y":"no"}\n{"a":2,"y":"no"}\n', '{"y":"yes","b":"u","a":3}\n{"a":4,"y":"no"}\n'],
     ['svm', '1 0:1 30:2\n1 4:1\n', '2 3:5\n3 7:1\n'],
-  ])('of %s equal one file, and are read alone', async (ending, first, second) => {
+  ])('of %s equal one joined file, and can be read separately', async (ending, first, second) => {
     const folder = folderOf({ [`1.${ending}`]: first, [`2.${ending}`]: second })
     const whole = await readFile(join(folder, `*.${ending}`))
     expect(factsOf(whole)).toEqual(factsOf(await readFile(fileOf(`all.${ending}`, first + second))))
@@ -90,8 +93,8 @@ describe('parts', () => {
     await expectRange(whole, 3, 4)
   })
 
-  it('of Parquet equal one file, and are read alone', async () => {
-    // The first part has no city. The second has another order of columns, and three row groups.
+  it('of Parquet equal one joined file, and can be read separately', async () => {
+    // The first part has no city. The second has a different column order and three row groups.
     const folder = folderOf({
       'year=1/a.parquet': unpack(
         'eNqVkr9Lw0AUx99dyxFChrT0HTnIkKVHC7ZUoeqQxT1DKQ4OXUIoWNAkpvVHHcS5s7N/iTg49i/xz/Bd0ohiF3O5e8fL+97n+45MzqaH2EQXOxFyhDaA5cPuQYE22jMK' +
@@ -129,7 +132,7 @@ describe('parts', () => {
     ['2.csv', 'a,c,y\n1,2,3\n', /2\.csv: the part does not fit the first one — expected the columns a, b, y, got no b, but also c/],
     ['2.csv', 'a,b,y\n1,2,3\n1,oops,3\n', /2\.csv line 3: column 1 \(b\) is not a number/],
     ['2.json', '{"a":1}', /the parts have different formats — .* got .*2\.json/],
-  ])('are named if they do not fit: %s %j', async (name, text, message) => {
+  ])('that differ from the first are named in the error: %s %j', async (name, text, message) => {
     await expect(readFile(folderOf({ '1.csv': 'a,b,y\n1,2,3\n4,5,6\n', [name]: text }))).rejects.toThrow(message)
   })
 })
@@ -165,7 +168,7 @@ describe('large data', () => {
     ['dense LIBSVM', () => readFile(fileOf('a.svm', '1 1:1\n0 2:2\n0 1:4\n'))],
     ['means', () => readCsv(fileOf('a.csv', 'a,y\n1,0\n,1\n3,0\n'), { missing: 'mean' })],
     ['an iterable', () => fromAsyncIterable(['b', 'a', 'b'].map((target, row) => ({ features: [row, 1], target })))],
-  ])('of %s stays on the disk, and comes in blocks', async (_, read) => {
+  ])('in %s stays on the disk and is read in blocks', async (_, read) => {
     const small = await read()
     vi.stubEnv('TUTTI_SCRATCH_ABOVE', '0')
     const large = await read()
@@ -194,7 +197,7 @@ describe('large data', () => {
     expect(features.values.findIndex((code, row) => code !== Math.floor(row / 3000))).toBe(-1)
   })
 
-  it('is counted from the beginning of a compressed file', async () => {
+  it('has its rows estimated from the beginning of a compressed file', async () => {
     const path = fileOf(
       'a.csv.gz',
       lines(100_000, (row) => `${Math.sin(row)},"two\nlines"`),
@@ -205,7 +208,7 @@ describe('large data', () => {
   it.each([
     ['a.json', '[{"a":1},', 'JSON Lines'],
     ['a.arrow', 'ARROW1', 'Parquet'],
-  ])('is rejected if it has to be loaded whole: %s', async (name, start, advice) => {
+  ])('is rejected if its format must be loaded at once: %s', async (name, start, advice) => {
     const path = fileOf(name, start)
     truncateSync(path, 2 ** 33)
     await expect(readFile(path)).rejects.toThrow(new RegExp(`its format is loaded whole — .* got 8.00 GiB .*${advice}`))

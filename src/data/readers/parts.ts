@@ -13,7 +13,7 @@ export interface PartRows {
   readonly skipped: number
 }
 
-/** What a reader has concluded from all parts. With it, any part can be read without the others. Plain data. */
+/** The column types and the layout that a reader detected from all parts, as plain data. With them, any part can be read alone. */
 export interface Settled {
   readonly columns: PlainColumns
   readonly layout?: CsvLayout
@@ -25,7 +25,7 @@ export interface PartIndex {
   readonly settled?: Settled
 }
 
-/** The files that a reader joins to one dataset. The reader notes here what it has found. */
+/** The files that a reader joins into one dataset. The reader also records its results here. */
 export class Parts {
   readonly files: readonly string[]
   settled: Settled | undefined
@@ -53,7 +53,7 @@ export class Parts {
   }
 }
 
-/** Each file with the bytes before it, and a context that reports the progress through all files. */
+/** Yields each file with the total size of the files before it, and a context that reports progress across all files. */
 export function* withProgress(
   files: readonly string[],
   context: ReadContext,
@@ -70,11 +70,11 @@ export function* withProgress(
 
 /** The error for a part that differs from the first one. */
 export function partFault(area: string, path: string, expected: string, got: string): Error {
-  const mend = 'correct the part, or choose the others with a pattern'
-  return fileFault({ area, path, what: 'the part does not fit the first one', expected, got, mend })
+  const mend = 'correct this file, or select the other files with a pattern'
+  return fileFault({ area, path, what: 'the file does not match the first one', expected, got, mend })
 }
 
-/** For each of `names`, its place among a part's `own` names. @throws {DataError} if the part has other columns */
+/** The position of each of `names` among a part's `own` names. @throws {DataError} if the part has different columns */
 export function columnOrder(area: string, path: string, names: readonly string[], own: readonly string[]): readonly number[] {
   const places = new Map<string, number[]>()
   for (const [place, name] of own.entries()) places.set(name, [...(places.get(name) ?? []), place])

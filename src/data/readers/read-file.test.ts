@@ -32,7 +32,7 @@ describe('readFile', () => {
     other: [idx, 'idx'],
   } as const
 
-  it.each(Object.entries(files))('finds the reader of %s by name or content, packed or not', async (name, [content, reader]) => {
+  it.each(Object.entries(files))('finds the reader of %s by name or content, with and without gzip', async (name, [content, reader]) => {
     for (const path of [await put(name, content), await put(`${name}.gz`, gzipSync(content))]) {
       const dataset = await readFile(path)
       expect([...dataset.features.values]).toEqual([1, 2, 3, 4])
@@ -41,7 +41,7 @@ describe('readFile', () => {
     }
   })
 
-  it('takes the reader and its options as they are given', async () => {
+  it('uses the given reader and options', async () => {
     const dataset = await readFile(await put('odd.bin', 'y,a\n1,2\n'), { reader: 'csv', header: true, label: 'y' })
     expect(dataset.featureNames).toEqual(['a'])
     expect((await resolveSource(dataset.source!)).hash).toBe(dataset.hash)
@@ -50,12 +50,12 @@ describe('readFile', () => {
     expect((await readIdx(await put('i', idx))).features.shape).toEqual([2, 2])
   })
 
-  it('goes by the content where tabs are only in the name', async () => {
+  it('uses the content if a .tsv file has no tabs', async () => {
     const dataset = await readFile(await put('x.tsv', 'a;y\n1;2\n3;4\n'))
     expect([[...dataset.features.values], dataset.source]).toMatchObject([[1, 3], { reader: 'csv' }])
   })
 
-  it('refuses what no reader knows', async () => {
+  it('rejects unknown formats and empty files', async () => {
     await expect(readFile(await put('x', Uint8Array.of(7, 0, 0, 1)))).rejects.toThrow(
       /the format is not known — expected idx, cifar, csv, tsv, libsvm/,
     )
@@ -64,7 +64,7 @@ describe('readFile', () => {
     await expect(readCsv(join(folder, 'z'), { rows: 0 })).rejects.toThrow(/rows cannot be 0/)
   })
 
-  it('refuses options that it does not have, with a hint', async () => {
+  it('rejects unknown options and suggests the right one', async () => {
     const path = await put('hint.csv', '1,2\n')
     await expect(readCsv(path, { target: 1 } as never)).rejects.toThrow(/^csv: no option target — .* \(did you mean label\?\)$/)
     await expect(readFile(path, { separator: ';' } as never)).rejects.toThrow(/did you mean delimiter\?/)
@@ -73,7 +73,7 @@ describe('readFile', () => {
     )
   })
 
-  it('says in one line why a file cannot be opened', async () => {
+  it('explains in one line why a file cannot be opened', async () => {
     const link = async (name: string, target: string): Promise<string> => {
       await symlink(target, join(folder, name))
       return join(folder, name)
@@ -86,7 +86,7 @@ describe('readFile', () => {
     await expect(readFile('/dev/null')).rejects.toThrow(DataError)
   })
 
-  it('has every reader under its own id', () => {
+  it('each reader is registered under its own id', () => {
     for (const [id, reader] of Object.entries(readers)) expect(reader.id).toBe(id)
   })
 })

@@ -19,13 +19,13 @@ import type { Reader, ReadOptions } from './reader.ts'
 import type { TableOptions } from './table-options.ts'
 import { faultText } from '../fault-text.ts'
 
-/** Options of {@link readFile}: those of the reader, and optionally which reader (default: by name, then by content). */
+/** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = { readonly reader?: R } & ReaderOptions[R]
 
 /**
- * Reads a file of any known format, plain or compressed (gzip, zstd, or the only file of a zip archive), or a folder of images.
- * A pattern or a folder of parts is read like one joined file.
- * @throws {DataError} when no reader knows it, or its content is not what its format says.
+ * Reads a file of any known format, or a folder of images. The file may be compressed with gzip or zstd, or be the only member of a zip
+ * archive. A pattern or a folder of parts is read like one joined file.
+ * @throws {DataError} if the format is unknown or the content is invalid
  */
 export async function readFile<R extends ReaderId = ReaderId>(
   path: string,
@@ -36,12 +36,12 @@ export async function readFile<R extends ReaderId = ReaderId>(
   const reader = id === undefined ? await findReader(path) : readerById(id)
   if (!reader)
     throw new ConfigError(
-      faultText(`data: there is no reader '${id}'`, `one of ${Object.keys(readers).join(', ')}`, `'${id}'`, 'correct the option reader'),
+      faultText(`data: unknown reader '${id}'`, `one of ${Object.keys(readers).join(', ')}`, `'${id}'`, 'correct the option reader'),
     )
   return readWith(reader, path, rest, context)
 }
 
-/** Reads separated text with a header or without; see {@link CsvOptions}. */
+/** Reads delimited text, with or without a header; see {@link CsvOptions}. */
 export function readCsv(path: string, options?: CsvOptions, context: ReadContext = {}): Promise<Dataset> {
   return readWith(readers.csv, path, options ?? {}, context)
 }
@@ -51,7 +51,7 @@ export function readIdx(path: string, options?: IdxOptions, context: ReadContext
   return readWith(readers.idx, path, options ?? {}, context)
 }
 
-/** Reads LIBSVM text into rows that stay sparse where most values are 0; see {@link LibsvmOptions}. */
+/** Reads LIBSVM text. The rows stay sparse if most values are 0; see {@link LibsvmOptions}. */
 export function readLibsvm(path: string, options?: LibsvmOptions, context: ReadContext = {}): Promise<Dataset> {
   return readWith(readers.libsvm, path, options ?? {}, context)
 }
@@ -60,7 +60,7 @@ async function readWith<O extends ReadOptions>(reader: Reader<O>, path: string, 
   const { label } = options as TableOptions
   if (label !== undefined && !('ignore' in reader.options) && !(label === 'none' && 'label' in reader.options)) {
     const what = `${reader.id}: ${basename(path)} has no columns to choose the target from`
-    const why = reader.id === 'images' ? 'the folder of an image is its class' : 'the format says which values are targets'
+    const why = reader.id === 'images' ? 'the folder of an image is its class' : 'the format defines which values are targets'
     throw new ConfigError(faultText(what, `no target, because ${why}`, `'${label}'`, 'leave out label'))
   }
   requireOptions(reader.id, options, reader.options)
@@ -68,9 +68,9 @@ async function readWith<O extends ReadOptions>(reader: Reader<O>, path: string, 
   const files = reader.id === 'images' ? undefined : partFiles(path)
   const parts = files && new Parts(files)
   const dataset = await readParts(reader, path, files ? { name: sourceName(path), ...options } : options, context, parts)
-  // The reader has seen all rows, so its assumptions hold for some of them.
+  // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
-  // Absolute, because another process may have another working directory.
+  // The paths are absolute, because another process may have a different working directory.
   const counts = parts?.counts.map((part) => ({ ...part, path: resolve(part.path) })) ?? []
   const index = counts.length > 0 ? { parts: { files: counts, ...(parts?.settled && { settled: parts.settled }) } } : {}
   const source = { kind: 'file', path: resolve(path), reader: reader.id, options: { ...options, ...settled }, ...index } as const
@@ -110,25 +110,20 @@ function partitionNote(files: readonly string[], { featureNames = [], targetName
 
 function checkOptions(area: string, { rows, skipRows }: ReadOptions): void {
   if (rows !== undefined && !(Number.isInteger(rows) && rows > 0)) {
-    throw new ConfigError(faultText(`${area}: rows cannot be ${rows}`, 'a whole number from 1 on', rows, 'leave rows out to read all'))
+    throw new ConfigError(faultText(`${area}: rows cannot be ${rows}`, 'an integer of at least 1', rows, 'omit rows to read all rows'))
   }
   if (skipRows !== undefined && !(Number.isInteger(skipRows) && skipRows >= 0)) {
     throw new ConfigError(
-      faultText(
-        `${area}: skipRows cannot be ${skipRows}`,
-        'a whole number from 0 on',
-        skipRows,
-        'leave it out to begin with the first row',
-      ),
+      faultText(`${area}: skipRows cannot be ${skipRows}`, 'an integer of at least 0', skipRows, 'omit it to start at the first row'),
     )
   }
 }
 
-/** The reader of a file or of its first part, by its name and its first bytes. @throws {DataError} when none knows it */
+/** Finds the reader for a file or its first part, from the name and the first bytes. @throws {DataError} if the format is unknown */
 export async function findReader(path: string): Promise<Reader> {
   const files = partFiles(path)
   if (!files) return isFolder(path) ? (readers.images as Reader) : await readerOfFile(path)
-  // An empty part has some bytes if it is compressed.
+  // This skips empty parts by their content, because a compressed empty file is not 0 bytes long.
   for (const file of files) if ((await readHead(file, 64)).some((byte) => byte !== 10 && byte !== 13)) return await readerOfFile(file)
   return await readerOfFile(files[0])
 }
@@ -150,12 +145,12 @@ async function readerOfFile(path: string): Promise<Reader> {
     })
   const all: readonly Reader[] = Object.values(readers) as Reader[]
   const named = all.find((reader) => reader.extensions.some((end) => name.endsWith(end)))
-  // Some programs save commas or semicolons under the name of tabs.
+  // Some programs write commas or semicolons to a `.tsv` file.
   const byName = named === readers.tsv && !named.detect(head) ? readers.csv : named
-  // These begin with a mark that nothing else has.
+  // These formats have unique magic bytes.
   const marked = [readers.parquet, readers.arrow, readers.numpy, readers.xlsx].find((reader) => reader.detect(head)) as Reader | undefined
   if (marked) return marked
-  // A name like `.data` or `.txt` says little: LIBSVM text goes by it too.
+  // Extensions such as `.data` and `.txt` are not reliable, because LIBSVM files use them too.
   const byContent = [readers.json, readers.idx, readers.cifar, readers.libsvm, readers.csv].find((reader) => reader.detect(head))
   const found = byName && byName.id !== 'csv' ? byName : ((byContent as Reader | undefined) ?? byName)
   if (!found?.detect(head)) refuseKnownKind(path, head)

@@ -3,22 +3,22 @@ import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { Parts } from './parts.ts'
 
-/** What every reader takes. Plain data, so that another process can read the same rows by the same options. */
+/** The options that all readers accept. They are plain data, so that another process can read the same rows with them. */
 export interface ReadOptions {
-  /** Name of the data set (default: the file's name). */
+  /** Name of the dataset (default: the file name). */
   readonly name?: string
-  /** Read only the first so many rows (after `skipRows`; default: all). */
+  /** Maximum number of rows to read, after `skipRows` (default: all). */
   readonly rows?: number
-  /** Leave out the first so many rows (default 0). */
+  /** Number of rows to skip at the start (default: 0). */
   readonly skipRows?: number
-  /** Class names in the order of their numbers, for instance the training file's; another label is an error. Default: found, sorted. */
+  /** The name of each class number, such as those of the training file. Any other class is an error (default: those found, sorted). */
   readonly classes?: readonly string[]
   /**
-   * What the label is (default `auto`: text is a class; whole numbers with at most 20 different values are classes, other numbers
-   * are regression targets).
+   * How to read the target (default: `auto`, which reads text and at most 20 distinct integers as classes, and other numbers as regression
+   * values).
    */
   readonly task?: 'auto' | 'classification' | 'regression'
-  /** What turns a stored element into the model's input (default: 1, 0; images of bytes: 1/255, 0). */
+  /** Converts a stored value to the input of a model: value·scale + shift (default: 1 and 0; for uint8 images 1/255 and 0). */
   readonly normalize?: { readonly scale: number; readonly shift: number }
 }
 
@@ -32,22 +32,22 @@ export const readOptions: KnownOptions = {
   normalize: kinds.object,
 }
 
-/** A file format. Each one passes `testReader` of tests/contracts/reader-contract.ts. */
+/** The reader of a file format. Each reader passes `testReader` of tests/contracts/reader-contract.ts. */
 export interface Reader<O extends ReadOptions = ReadOptions> {
   readonly id: string
   /** One line for the command line's help. */
   readonly title: string
-  /** Ends of file names, without `.gz`. */
+  /** File name endings, without `.gz`. */
   readonly extensions: readonly string[]
-  /** Its options: any others are refused. */
+  /** The options that the reader accepts. All others are rejected. */
   readonly options: KnownOptions
   /** Whether `read` joins the files of its argument `parts` to one dataset (default: false). */
   readonly joinsParts?: boolean
   /** Whether the first bytes of the (uncompressed) content look like this format. */
   detect(head: Uint8Array): boolean
   /**
-   * Reads a file, gzip or not.
-   * @throws {DataError} naming file and line or byte when the content is not what the format and the options say.
+   * Reads a plain or compressed file.
+   * @throws {DataError} with the file and the line or byte, if the content does not match the format and the options
    */
   read(path: string, options?: O, context?: ReadContext, parts?: Parts): Promise<Dataset>
 }

@@ -5,7 +5,9 @@ import { lazyTensor } from '../disk/lazy-tensor.ts'
 import { mostBytesInMemory, RowWriter } from '../disk/row-writer.ts'
 import { sparseFeatures } from '../sparse.ts'
 
-/** Sparse rows stay on the disk from a size that is so many times that for dense rows, because most learners load them anyway. */
+/**
+ * Sparse rows may use this many times more memory than dense rows before they stay on the disk, because most estimators load them anyway.
+ */
 const memoryFactor = 16
 
 /** Collects sparse rows. Many entries go to scratch files first, so that no array has to grow by copying. */
@@ -29,7 +31,9 @@ export class SparseWriter {
     this.#starts.push(this.#columns.length)
   }
 
-  /** The rows: sparse if fewer than a quarter of their values are entries, otherwise dense. @param firstColumn - Becomes column 0 */
+  /**
+   * Returns sparse rows if fewer than a quarter of the values are stored, and otherwise dense rows. @param firstColumn - Becomes column 0
+   */
   finish(width: number, firstColumn: number, name: string): Dataset['features'] {
     const [rows, entries, { dtype }] = [this.#starts.length - 1, this.#values.length, this.#values]
     const [starts, values] = [this.#starts.finish([]), this.#values.finish([])]

@@ -1,4 +1,4 @@
-/** What the columns of a table mean, in every format that has them. */
+/** Tests of column detection in all table formats. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,18 +37,18 @@ describe.each(formats)('rows without a target in %s', (format) => {
     [4, 7, 'NA'],
   ]
 
-  it('are refused with the way out', async () => {
+  it('are rejected with advice', async () => {
     await expect(read(format, 'a b y', rows)).rejects.toThrow(/line \d: column 2 \(y\) cannot be used as label .* \(unlabelled: 'drop' /)
   })
 
-  it('are left out alone, and counted', async () => {
+  it("are dropped and counted with unlabelled: 'drop'", async () => {
     const dataset = await read(format, 'a b y', rows, { unlabelled: 'drop' })
     expect([...dataset.features.values]).toEqual([1, Number.NaN, 3, 6])
     expect(dataset.classes).toEqual(['x', 'z'])
     expect(notes(dataset, 'unlabelled')).toEqual(['2 rows were left out: the target, column 2 (y), has no value there'])
   })
 
-  it('are those without a number where the target is one', async () => {
+  it('include rows with None in a regression target', async () => {
     const prices = rows.map(([a, b], i) => [a!, b!, i === 1 ? 'None' : i + 0.5])
     const dataset = await read(format, 'a b y', prices, { unlabelled: 'drop', task: 'regression' })
     expect([...dataset.target!.values]).toEqual([0.5, 2.5, 3.5])
@@ -70,7 +70,7 @@ describe.each(formats)('dates in %s', (format) => {
     ])
   })
 
-  it('are numbers where other columns are named as words, and words where they are named', async () => {
+  it('stay text only if categorical lists their column', async () => {
     const table = rows('2024-01-31', '2024-02-01')
     expect((await read(format, 'when kind y', table, { categorical: ['kind'] })).dates).toEqual(['year', null])
     const dataset = await read(format, 'when kind y', table, { categorical: ['when', 'kind'] })
@@ -83,7 +83,7 @@ describe.each(formats)('dates in %s', (format) => {
     expect(dataset.dates).toBeUndefined()
   })
 
-  it('with the day or the month first are numbers where the column says which, however late', async () => {
+  it('with the day or month first become numbers, even if only a late row shows the order', async () => {
     const early = Array.from({ length: 1200 }, (_, i) => `${1 + (i % 12)}/2/2024`)
     for (const [late, order, first] of [
       ['13/2/2024', 'day', '2024-02-01'],
@@ -95,7 +95,7 @@ describe.each(formats)('dates in %s', (format) => {
     }
   })
 
-  it('stay words where that cannot be told, unless the options say it', async () => {
+  it('stay text if the order is ambiguous, unless the option dates gives it', async () => {
     const table = rows('03/04/2024', '05/06/2024')
     const dataset = await read(format, 'when kind y', table, { label: 'y' })
     expect(dataset.categories?.[0]).toEqual(['03/04/2024', '05/06/2024'])
@@ -109,14 +109,14 @@ describe.each(formats)('dates in %s', (format) => {
     expect(notes(short, 'dates')).toHaveLength(1)
   })
 
-  it('are not changed by the option, which says so', async () => {
+  it('are reported if the option dates has no effect', async () => {
     for (const table of [rows('2024-01-31', '2024-02-01'), rows('soon', 'late')])
       expect(notes(await read(format, 'when kind y', table, { label: 'y', dates: 'month' }), 'dates').at(-1)).toBe(
         'the option dates changed nothing: no column has only dates such as 03/04/2024',
       )
   })
 
-  it('stay words beside other texts, which are named', async () => {
+  it('stay text if the column has other values, and the note names one', async () => {
     const dataset = await read(format, 'when kind y', rows('2024-01-31', '2024-02-01', 'soon'), { label: 'y' })
     expect(dataset.categories?.[0]).toEqual(['2024-01-31', '2024-02-01', 'soon'])
     expect(notes(dataset, 'dates')).toEqual([
@@ -124,7 +124,7 @@ describe.each(formats)('dates in %s', (format) => {
     ])
   })
 
-  it('are values as target, however few, and classes where that is said', async () => {
+  it('are regression values as the target, unless the task is classification', async () => {
     const table = ['2024-01-31', '2024-02-01', '2024-01-31'].map((date, i) => [i / 2, date])
     const dataset = await read(format, 'x y', table)
     expect([...dataset.target!.values]).toEqual([19_753, 19_754, 19_753])
@@ -150,7 +150,7 @@ const datesInParquet = [
   'FQAVABUCADwpBhkmAAQAAAAWuAIWBCYIFoADACggcGFycXVldC1jcHAtYXJyb3cgdmVyc2lvbiAyNi4wLjEZTBwAABwAABwAABwAAABLAQAAUEFSMQ==',
 ].join('')
 
-it('dates of Parquet and Arrow are those of texts', async () => {
+it('dates in Parquet and Arrow equal dates in text', async () => {
   const path = join(folder, 'dates')
   writeFileSync(`${path}.parquet`, Buffer.from(datesInParquet, 'base64'))
   const times = [new Date('2024-01-31T06:00Z'), new Date('1969-12-31T06:00Z')]
@@ -167,13 +167,13 @@ it('dates of Parquet and Arrow are those of texts', async () => {
   }
 })
 
-it('a column that tells the rows apart is one by all rows', async () => {
+it('id columns are detected from all rows, not only the sample', async () => {
   const rows = Array.from({ length: 1500 }, (_, i) => [100 + i, `n${i % 1400}`, `m${i}`, i % 7, 0.5])
   const dataset = await read('csv', 'number name code kind y', rows)
   expect(dataset.assumed?.filter(({ kind }) => kind === 'id').map(({ column }) => column)).toEqual([0, 2])
 })
 
-it('true and false are what they were in a file of another format', async () => {
+it('true and false get the same codes in files of different formats', async () => {
   const asked = [
     [true, 1, false],
     [false, 2, true],

@@ -12,13 +12,13 @@ import { unitNote } from './units.ts'
 /** What a column is read as. */
 export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
 
-/** Fields that stand for a missing value unless `missingValues` says otherwise. */
+/** The texts that mark a missing value, unless `missingValues` is set. */
 export const missingWords: readonly string[] = [
   ...['', '?', 'NA', 'N/A', 'n/a', '#N/A', '#NA', '<NA>', 'NaN', 'nan', '-NaN', '-nan', 'NaT', 'null', 'NULL', 'Null', 'None'],
   ...['#DIV/0!', '#VALUE!', '#REF!', '#NAME?', '#NUM!', '#NULL!'],
 ]
 
-/** Of a label `None` is an answer like others. */
+/** The texts that mark a missing target. `None` is not among them, because it can be a class. */
 export const missingLabels: readonly string[] = ['', '?', 'NA', 'N/A', 'NaN', 'nan', 'null']
 
 /** What is known of a table before its rows are read. */
@@ -27,25 +27,25 @@ export interface TableSample {
   readonly path: string
   readonly width: number
   readonly names: readonly string[] | undefined
-  /** The first rows, as text without blanks around it. */
+  /** The first rows, as trimmed text. */
   readonly rows: readonly (readonly string[])[]
   /** The line of one of these rows, for messages. */
   readonly lineOf: (row: number) => number
   readonly point: DecimalPoint
-  /** Columns whose numbers are days, because the format says so. */
+  /** Columns whose numbers are days, because the format has date and time types. */
   readonly days?: ReadonlyMap<number, DateOrder> | undefined
 }
 
 /** Columns of a table and what they are read as. */
 export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names' | 'point'> {
   readonly roles: readonly ColumnRole[]
-  /** Numeric columns whose numbers have something around them. */
+  /** Numeric columns whose numbers have extra characters, such as `$1,200`. */
   readonly amounts: ReadonlySet<number>
-  /** Numeric columns that the option `numeric` does not list, because all of their numbers are percents. */
+  /** Columns that were detected as numeric because all their values are percentages. */
   readonly percents: ReadonlySet<number>
-  /** Columns of dates, and what stands first in them. */
+  /** The date columns, with the order of their parts. */
   readonly dates: ReadonlyMap<number, DateOrder>
-  /** Columns of words that are dates, as far as was seen: all of their rows decide. */
+  /** Text columns whose sampled values are mostly dates. The decision is made after all rows have been read. */
   readonly perhapsDates: ReadonlySet<number>
   readonly assumed: readonly Assumption[]
 }
@@ -57,13 +57,13 @@ export interface PlainColumns extends Pick<TableColumns, 'names' | 'point' | 'ro
   readonly dates: readonly (readonly [column: number, order: DateOrder])[]
 }
 
-/** The columns for reading a file as other files were read. */
+/** Restores the columns that were detected from other files, to read this file in the same way. */
 export function settledColumns(area: string, path: string, plain: PlainColumns): TableColumns {
   const sets = { amounts: new Set(plain.amounts), percents: new Set(plain.percents), dates: new Map(plain.dates) }
   return { ...plain, ...sets, area, path, perhapsDates: new Set(), assumed: [] }
 }
 
-/** The number that a text stands for in a column, NaN where it is none. */
+/** Parses a text according to the type of its column. Returns NaN if it is not a valid value. */
 export function valueIn({ amounts, percents, dates, point }: TableColumns, column: number, text: string): number {
   const order = dates.get(column)
   if (order) return daysInColumn(text, order)
@@ -75,12 +75,12 @@ const percent = /\s*%$/
 
 const isPercent = (text: string): boolean => percent.test(text) && isAmount(text) && !/[\p{Sc}(]/u.test(text)
 
-/** Whether a column has percents or dates, so that a plain number is none of its values: `12` may be 12 % or 1200 %. */
+/** Whether a column has percentages or dates, in which a plain number is invalid. For example, `12` could mean 12% or 1200%. */
 export function refusesNumbers({ percents, dates }: TableColumns, column: number): boolean {
   return percents.has(column) || dates.has(column)
 }
 
-/** What to say of a field that is no percent, in a column of percents. */
+/** The error for a field that is not a percentage, in a column of percentages. */
 export function percentFault(
   { names, point }: Pick<TableColumns, 'names' | 'point'>,
   column: number,
@@ -92,11 +92,11 @@ export function percentFault(
   const mend = Number.isNaN(value)
     ? `correct the field, or list it in missingValues, ${otherwise}`
     : `add the percent sign, or numeric: [${named(names, column)}] reads the field as ${value}`
-  const what = `${nameOfColumn(names, column)} has percents, but not in this line`
+  const what = `${nameOfColumn(names, column)} has percentages, but not in this line`
   return { what, expected: `a field such as ${example}`, got: excerpt(text), mend }
 }
 
-/** Whether a first column of this name tells the rows apart, if it can. */
+/** Whether a first column with this name is an index, provided that its values are unique. */
 export function mayBeIndex(name: string): boolean {
   return /^(Unnamed: 0)?$/.test(name)
 }
@@ -104,12 +104,13 @@ export function mayBeIndex(name: string): boolean {
 /** Milliseconds since 1970 from 2001 to 2033, as pandas and JavaScript write a moment as a number. */
 const milliseconds = /^1\d{12}$/
 
-/** A column of numbers has fewer different words. */
+/** A mostly numeric column with this many distinct texts is read as categories. */
 const mostWords = 10
 
 /**
- * Settles by the first rows and the options what each column is.
- * @throws {ConfigError} when an option names a column that is not there; {@link DataError} when a column can only be guessed.
+ * Decides the role of each column from the first rows and the options.
+ * @throws {ConfigError} if an option names an unknown column
+ * @throws {DataError} if the type of a column is ambiguous
  */
 export function findColumns(sample: TableSample, options: TableOptions): TableColumns {
   const { area, path, width, names, rows, point, days } = sample
@@ -131,14 +132,14 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const isIndex = names !== undefined && mayBeIndex(names[0]) && width - dropped.size > 1 && new Set(columns[0]).size === rows.length
   if (isIndex && namedLabel !== 0 && !words?.has(0)) {
     dropped.add(0)
-    assumed.push({ kind: 'index', column: 0, text: 'the first column has no name and tells the rows apart: it was left out as an index' })
+    assumed.push({ kind: 'index', column: 0, text: 'the first column has no name and unique values: it was left out as an index' })
   }
   const kept = columns.map((_, column) => column).filter((column) => !dropped.has(column))
   const label = labelColumn(options.label, kept, columnOf)
   const ignored = listed(options.ignore)
   if (ignored.has(label))
     throw new ConfigError(
-      faultText(`${area}: column ${label} is the label and ignored`, 'one of the two', 'both', 'change label or ignore'),
+      faultText(`${area}: column ${label} is both the target and ignored`, 'one of the two', 'both', 'change label or ignore'),
     )
   const nameOf = (column: number): string => nameOfColumn(names, column)
   if (options.label === undefined && kept.length > 1) {
@@ -150,11 +151,11 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const arePercents = (column: number, present: readonly string[]): boolean => {
     if (present.length === 0 || !present.every(isPercent) || numeric.has(column) || words?.has(column)) return false
     percents.add(column)
-    const text = `${nameOf(column)} has percents: ${present[0]} is read as ${amountOf(present[0], point)}`
+    const text = `${nameOf(column)} has percentages: ${present[0]} is read as ${amountOf(present[0], point)}`
     assumed.push({ kind: 'numbers', column, text })
     return true
   }
-  /** Names the first field that is no percent, in a column where most are. */
+  /** Throws for the first field that is not a percentage, if most fields are. */
   const requirePercents = (column: number, present: readonly string[], otherwise: string): void => {
     const examples = present.filter(isPercent)
     if (examples.length * 2 <= present.length) return
@@ -180,16 +181,16 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
       if (!isClass && areMostlyDates(present)) {
         const { order, note } = dateColumn(present, options)
         if (order) dates.set(column, order)
-        const text = order ? "has dates: days since 1970-01-01 are learned, task: 'classification' takes them as classes" : note
+        const text = order ? "has dates: the target is days since 1970-01-01; task: 'classification' reads them as classes" : note
         assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${text}` })
         return 'label'
       }
       if (!isClass && arePercents(column, present)) return 'label'
       const isSettled = options.classes !== undefined || (options.task ?? 'auto') !== 'auto' || numeric.has(column) || words?.has(column)
-      const otherwise = "task: 'classification' takes them as classes"
+      const otherwise = "task: 'classification' reads them as classes"
       if (!isSettled) requirePercents(column, present, otherwise)
       const fault = isSettled ? undefined : doubt(texts, point, named(names, column), otherwise)
-      if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be meant as values or as classes`, ...fault })
+      if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be read as values or as classes`, ...fault })
       if (!isClass) noteUnits(column, present)
       return 'label'
     }
@@ -216,7 +217,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
       }
       const padded = present.find((text) => /^0\d+$/.test(text))
       if (padded !== undefined) {
-        const text = `${nameOf(column)} has numbers with zeros in front, such as ${padded}: they are read without them`
+        const text = `${nameOf(column)} has numbers with leading zeros, such as ${padded}: the zeros are dropped`
         assumed.push({ kind: 'numbers', column, text })
       }
       if (new Set(others).size < mostWords) return 'numeric'
@@ -224,17 +225,17 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
       assumed.push({ kind: 'numbers', column, text })
       return 'categorical'
     }
-    const otherwise = 'categorical lists columns of words'
+    const otherwise = 'categorical lists the text columns'
     requirePercents(column, present, otherwise)
     const fault = doubt(present, point, named(names, column), otherwise)
-    if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be read as numbers or as words`, ...fault })
+    if (fault) throw fileFault({ area, path, what: `${nameOf(column)} can be read as numbers or as text`, ...fault })
     noteUnits(column, present)
     return 'categorical'
   })
   return { area, path, names, point, roles, amounts: new Set([...numeric, ...percents]), percents, dates, perhapsDates, assumed }
 }
 
-/** What to say of texts that a person takes for numbers, but that are none as they stand. */
+/** The error for texts that look like numbers to a person, but do not parse as numbers. Undefined for other texts. */
 function doubt(
   texts: readonly string[],
   point: DecimalPoint,
@@ -255,19 +256,19 @@ function doubt(
   return undefined
 }
 
-/** `column 3 (price)` */
+/** Describes a column for a message, such as `column 3 (price)`. */
 export function nameOfColumn(names: readonly string[] | undefined, column: number): string {
   const name = names?.[column]
   return name === undefined ? `column ${column}` : `column ${column} (${name})`
 }
 
-/** What is said of a column that tells rows apart. */
+/** The note for a column that only identifies rows. */
 export function idNote(names: readonly string[] | undefined, column: number): Assumption {
   const text = `${nameOfColumn(names, column)} is different in every row, like an id: leave it out with ignore: [${named(names, column)}]`
   return { kind: 'id', column, text }
 }
 
-/** A column as options take it. */
+/** Formats a column as the user would write it in an option. */
 export function named(names: readonly string[] | undefined, column: number): string {
   return names ? `'${names[column]}'` : String(column)
 }
@@ -279,12 +280,12 @@ function labelColumn(label: TableOptions['label'], kept: readonly number[], colu
   return columnOf(label)
 }
 
-/** The number of a column that is told by its name or number. @throws {ConfigError} when it is not there */
+/** Resolves a column name or number to its position. @throws {ConfigError} if there is no such column */
 export function columnIndex(area: string, column: string | number, width: number, names: readonly string[] | undefined): number {
   if (typeof column === 'number') {
     const index = column < 0 ? column + width : column
     if (Number.isInteger(index) && index >= 0 && index < width) return index
-    throw new ConfigError(faultText(`${area}: there is no column ${column}`, `0 to ${width - 1}`, column, 'columns are counted from 0'))
+    throw new ConfigError(faultText(`${area}: unknown column ${column}`, `0 to ${width - 1}`, column, 'columns are counted from 0'))
   }
   const name = column.normalize('NFC')
   const index = names?.indexOf(name) ?? -1
@@ -295,5 +296,5 @@ export function columnIndex(area: string, column: string | number, width: number
   const expected = names ? `one of ${names.slice(0, 20).join(', ')}` : 'a number, because the file has no header'
   const nearest = nearestName(column, names ?? [])
   const mend = nearest ? `did you mean '${nearest}'?` : 'columns are counted from 0'
-  throw new ConfigError(faultText(`${area}: there is no column '${column}'`, expected, `'${column}'`, mend))
+  throw new ConfigError(faultText(`${area}: unknown column '${column}'`, expected, `'${column}'`, mend))
 }

@@ -10,35 +10,35 @@ import type { TableOptions } from './table-options.ts'
 /** A column that becomes a feature. */
 export interface Feature {
   readonly column: number
-  /** Text → code in order of appearance (or as given); undefined for numbers. */
+  /** The code of each text, in order of appearance or as given. Undefined for a numeric column. */
   codes: Map<string, number> | undefined
-  /** Whether other texts than the given ones are errors. */
+  /** Whether the categories were given, so that any other text is an error. */
   readonly isClosed: boolean
-  /** Numbers that had to be read out of their text. */
+  /** A cache of the numbers that had to be parsed from text, such as amounts and dates. */
   readonly values: Map<string, number>
   isRounded: boolean
-  /** Of a column that turned out to have dates before its end. */
+  /** Set if the column was recognised as dates before all rows were read. */
   settled?: FeatureFacts
 }
 
-/** What a data set says of a feature. */
+/** The final description of a feature in the dataset. */
 interface FeatureFacts {
-  /** By code, the number that it becomes; codes stay where there are none. */
+  /** The final number of each code. If it is absent, the codes are kept. */
   readonly numbers?: Float64Array
-  /** The rows that hold codes (default: all). */
+  /** Number of leading rows that contain codes (default: all). */
   readonly codedRows?: number
   readonly words: readonly string[] | undefined
   readonly date: DateOrder | undefined
   readonly notes: readonly Assumption[]
 }
 
-/** A column with so many different texts is judged before its end: it may hold timestamps or ids. */
+/** A column with this many distinct texts is examined before all rows are read, because it may contain timestamps or ids. */
 export const manyTexts = 2 ** 18
 /** A column of ids is rejected early in a table with more rows. */
 const mostIds = 4_000_000
-/** A `Map` holds no more than 2²⁴ entries, and float32 no larger codes. */
+/** A `Map` has at most 2²⁴ entries, and float32 cannot store larger codes exactly. */
 const mostCategories = 16_000_000
-/** Heap that a category needs beside its letters, including the copies for sorting. */
+/** Heap bytes that a category needs in addition to its characters, including the copies for sorting. */
 const entryBytes = 128
 
 /** Keeps the categories of a table from filling the heap. */
@@ -56,7 +56,7 @@ export class CategoryLimit {
     this.#listed = new Set(typeof categorical === 'object' ? categorical.map((each) => columnIndex(area, each, roles.length, names)) : [])
   }
 
-  /** Counts a new category. @param size - Categories of its column @throws {DataError} if there is no room for it */
+  /** Counts a new category. @param size - Number of categories in its column @throws {DataError} if the heap limit is reached */
   add(text: string, size: number): void {
     this.#freeBytes -= entryBytes + 2 * text.length
     if (this.#freeBytes > 0 && size < mostCategories) return
@@ -85,7 +85,7 @@ export class CategoryLimit {
   }
 }
 
-/** What the rows so far say of a feature. */
+/** Describes a feature based on the rows read so far. */
 export function factsOf(
   { column, codes, isClosed, settled }: Feature,
   { dates, perhapsDates, names }: TableColumns,
@@ -103,7 +103,7 @@ export function factsOf(
   return found?.days ? { numbers: found.days, words: undefined, date: found.order, notes } : { ...sorted(texts), date: undefined, notes }
 }
 
-/** Names in sorted order, and the place of each there. */
+/** Sorts the names, and returns the sorted position of each original name. */
 function sorted(names: readonly string[]): { readonly words: readonly string[]; readonly numbers: Float64Array } {
   const words = [...names].sort()
   const rank = new Map(words.map((name, position) => [name, position]))

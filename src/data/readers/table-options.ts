@@ -2,41 +2,43 @@ import { kinds, type Kind, type KnownOptions, oneOf } from '../../option-checks.
 import type { DateOrder } from '../date-text.ts'
 import { type ReadOptions, readOptions } from './reader.ts'
 
-/** How the columns of a table are read, whatever its format. */
+/** Options for the columns of a table in any format. */
 export interface TableOptions extends ReadOptions {
   /**
-   * Which column is the target: `first`, `last` (default), `none`, its name in the header, or its number from 0 (negative: from the
-   * end). A column that is called first, last or none is named by its number.
+   * The target column: `first`, `last`, `none`, a name in the header, or a number from 0, where negative numbers count from the end
+   * (default: `last`). To select a column that is called first, last or none, use its number.
    */
   readonly label?: 'first' | 'last' | 'none' | (string & {}) | number
   /** Columns to leave out, by name or number. */
   readonly ignore?: readonly (string | number)[]
   /**
-   * Columns whose fields are categories, by name or number; all others must be numbers or dates (default `auto`: those in which fewer
-   * than half of the first 1,000 fields are numbers, and those of numbers and many different codes).
+   * Columns to read as categories, by name or number. All others must contain numbers or dates (default: `auto`, which selects columns
+   * where fewer than half of the first 1000 fields are numbers, and columns that mix numbers with many different codes).
    */
   readonly categorical?: 'auto' | readonly (string | number)[]
-  /** Columns whose fields are numbers with something around them, by name or number: `$1,200` is 1200, `30%` is 30. */
+  /** Columns of numbers with extra characters, by name or number: `$1,200` is read as 1200, and `30%` as 30. */
   readonly numeric?: readonly (string | number)[]
-  /** By feature column, the categories in the order of their codes, for instance those of the training file; another is an error. */
+  /** For each feature column: the name of each category code, such as those of the training file. Any other category is an error. */
   readonly categories?: readonly (readonly string[] | null)[]
   /**
-   * What stands first in dates such as 03/04/2024, which are otherwise words unless the column has a day above 12; or by feature column, what does in the training
-   * file (`null`: no dates).
+   * Whether the day or the month comes first in dates such as 03/04/2024. Without it, such dates stay text, unless the column has a day
+   * above 12. You can also pass the `dates` of the training dataset: one order per feature column, or `null` for other columns.
    */
   readonly dates?: 'day' | 'month' | readonly (DateOrder | null)[]
-  /** Fields that stand for a missing value (default: empty, `?`, and `NA`, `NaN`, `null`, `None` in their usual spellings). */
+  /** The texts that mark a missing value (default: the empty text, `?`, and common spellings of `NA`, `NaN`, `null` and `None`). */
   readonly missingValues?: readonly string[]
   /**
-   * What becomes of a missing value: `nan` (default; counted in `Dataset.missingValues`), `mean` of its column in this file (of a
-   * categorical column: the most frequent), `drop` the row, or `error`.
+   * How to handle a missing value (default: `nan`). `nan` keeps it and counts it in `Dataset.missingValues`. `mean` fills in the mean of
+   * its column in this file, or the most frequent category. `drop` removes the row, and `error` throws.
    */
   readonly missing?: 'nan' | 'mean' | 'drop' | 'error'
-  /** What becomes of a row without a target: an `error` (default), or `drop` it; how many were dropped stands in `Dataset.assumed`. */
+  /**
+   * Whether a row without a target is an `error` or is dropped (default: `error`). `Dataset.assumed` reports the number of dropped rows.
+   */
   readonly unlabelled?: 'error' | 'drop'
-  /** Text that is cut off the end of a label (UCI Adult's test file writes `>50K.`). */
+  /** A suffix to remove from each target. For example, the test file of UCI Adult has `>50K.` instead of `>50K`. */
   readonly stripLabel?: string
-  /** Element kind of features and regression targets (default float32). */
+  /** The dtype of features and regression targets (default: float32). */
   readonly dtype?: 'float32' | 'float64'
 }
 

@@ -28,18 +28,18 @@ import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts } from '.
 import type { TableOptions } from './table-options.ts'
 import { unitOf } from './units.ts'
 
-/** Collects records into one row-major array, codes for categories, and labels. */
+/** Collects records into a row-major array of features, category codes and a target column. */
 export class Table {
   readonly label: LabelColumn
   readonly labelColumn: number
   rows = 0
-  /** An estimate of all rows, which the reader may improve. */
+  /** The estimated total number of rows, which the reader may refine. */
   expectedRows: number
   #columns: TableColumns
-  /** The file that records come from now. */
+  /** The current file, for error messages. */
   #path: string
   readonly #limit: CategoryLimit
-  /** The number of rows at which columns of texts are judged next. */
+  /** The number of rows at which the text columns are next checked for timestamps and ids. */
   #judgedRows = manyTexts
   readonly #options: TableOptions
   readonly #textAt: (number: number) => string
@@ -52,7 +52,7 @@ export class Table {
   #missingCount = 0
   #unlabelledCount = 0
 
-  /** @param expectedRows - Room is made for them; memory is used as they come. */
+  /** @param expectedRows - Number of rows to reserve address space for; memory is used only as rows arrive */
   constructor(columns: TableColumns, options: TableOptions, textAt: (number: number) => string, expectedRows = 1024) {
     const { roles } = columns
     this.#columns = columns
@@ -82,9 +82,9 @@ export class Table {
         ...this.#area,
         line: 1,
         what: 'there are no features',
-        expected: 'at least one column beside the label',
+        expected: 'at least one column besides the target',
         got: `${roles.length} column(s), none of them a feature`,
-        mend: "give the delimiter, or label: 'none'",
+        mend: "set the delimiter, or label: 'none'",
       })
     }
     this.#limit = new CategoryLimit(this.#features, columns, options)
@@ -98,27 +98,27 @@ export class Table {
     return this.#features.length
   }
 
-  /** Says which file the next records come from. */
+  /** Sets the file that the next records come from. */
   enter(path: string): void {
     if (path !== this.#path) this.forgetTexts()
     this.#path = path
   }
 
-  /** Call this when texts get other numbers. A block of cells remembers what they stand for until it gets a new plan. */
+  /** Call this when the texts are renumbered. A cell block caches the meaning of each text number until it gets a new plan. */
   forgetTexts(): void {
     this.#plan = { ...this.#plan }
   }
 
   /**
-   * Takes `count` records until there are `limit` rows. The first begins with cell `at`, the next one `step` cells behind it.
-   * @param lineOf - Line of a record, for messages
+   * Adds `count` records, but stops at `limit` rows. The first record begins at cell `at`, and each next one `step` cells later.
+   * @param lineOf - Returns the line of a record, for error messages
    */
   add(block: CellBlock, at: number, step: number, count: number, lineOf: (record: number) => number, limit = Infinity): void {
     const { width } = this
     const label = at + this.labelColumn * block.columnStep
     block.start(this.#plan, at, step, count)
     let record = 0
-    // Records from here on become rows together, up to the next one that is left out.
+    // The records from `first` up to the next dropped record are appended in one copy.
     let first = 0
     for (;;) {
       const isDone = block.run()
@@ -142,7 +142,7 @@ export class Table {
     if (this.rows >= this.#judgedRows) this.#judgeTexts()
   }
 
-  /** The data set, with categories numbered in sorted order. */
+  /** Returns the dataset, with its categories numbered in sorted order. */
   finish(assumed: readonly Assumption[]): Dataset {
     const { path, names, amounts, dates, point } = this.#columns
     const options = this.#options
@@ -187,7 +187,7 @@ export class Table {
     return options.missing === 'mean' && this.#missingCount > 0 ? imputeMean(dataset) : dataset
   }
 
-  /** How the columns were read in the end. @param dataset - The result of `finish` */
+  /** The final column types, as plain data. @param dataset - The result of `finish` */
   settle(dataset: Dataset): PlainColumns {
     const { names, point, amounts, percents } = this.#columns
     const dates = new Map(this.#columns.dates)
@@ -200,7 +200,7 @@ export class Table {
     return { area: this.#columns.area, path: this.#path }
   }
 
-  /** Timestamps and ids are too many to keep. So timestamps become numbers from now on, and ids are rejected. */
+  /** Timestamps and ids have too many distinct texts to keep. So timestamps are stored as numbers from now on, and ids are rejected. */
   #judgeTexts(): void {
     this.#judgedRows = 2 * this.rows
     for (const feature of this.#features) {
@@ -215,7 +215,7 @@ export class Table {
     this.#limit.forecast(this.rows, this.expectedRows)
   }
 
-  /** Whether records have all their values and plain numbers as labels, as most have: takes them at once. */
+  /** The fast path: adds all records at once if none has a missing value and all targets are plain numbers. Returns whether it did. */
   #takesAll({ cells, missing }: CellBlock, label: number, step: number, count: number): boolean {
     for (let record = 0; record < count; record++) if (missing[record] > 0) return false
     if (this.labelColumn >= 0) {
@@ -227,7 +227,7 @@ export class Table {
     return true
   }
 
-  /** Whether a record becomes a row: takes its label, and looks at what is missing. */
+  /** Applies the policy for missing values and adds the target. Returns whether the record becomes a row. */
   #takes({ cells, words, missing }: CellBlock, record: number, label: number, lineOf: (record: number) => number): boolean {
     const count = missing[record]
     const { missing: policy } = this.#options
@@ -241,13 +241,13 @@ export class Table {
     return true
   }
 
-  /** A whole number that float32 rounds; a text's code, or the number that is written in it. */
+  /** Resolves a cell that the kernel could not: an integer that float32 rounds, a category, or a number within a text. */
   #read(feature: Feature, number: number, textNumber: number, line: number): number {
     if (Number.isNaN(number)) return this.#meaning(feature, this.#textAt(textNumber), line)
     if (!Number.isFinite(number)) return this.#meaning(feature, String(number), line)
     if (!Number.isFinite(Math.fround(number))) {
-      const what = `${this.#nameOf(feature.column)} has a number that float32 cannot hold`
-      throw this.#fault(line, what, 'up to 3.4e38', String(number), "mend the field, or dtype: 'float64' keeps it")
+      const what = `${this.#nameOf(feature.column)} has a number that is too large for float32`
+      throw this.#fault(line, what, 'up to 3.4e38', String(number), "fix the field, or keep it with dtype: 'float64'")
     }
     feature.isRounded = true
     return number
@@ -296,17 +296,17 @@ export class Table {
     const value = order || area !== 'csv' ? Number.NaN : numberOf(text, other)
     const unit = order ? undefined : unitOf(text)
     const mend = Number.isNaN(value)
-      ? `${unit ? `write the number without '${unit}'` : 'mend the field'}, or list it in missingValues, or ${this.#asWords(column)}`
+      ? `${unit ? `write the number without '${unit}'` : 'fix the field'}, or list it in missingValues, or ${this.#asWords(column)}`
       : `decimal: '${other}' reads it as ${value}, or ${this.#asWords(column)}`
     return this.#fault(line, `${this.#nameOf(column)} ${what}`, expected, excerpt(text), mend)
   }
 
-  /** How a column of numbers and words can be read. */
+  /** Advice on how to read a column that mixes numbers and text as categories. */
   #asWords(column: number): string {
     const { roles, names, perhapsDates } = this.#columns
     const isWords = (role: string, other: number): boolean => (role === 'categorical' && !perhapsDates.has(other)) || other === column
     const words = roles.flatMap((role, other) => (isWords(role, other) ? [names ? `'${names[other]}'` : other] : []))
-    return words.length > 12 ? 'name the column in categorical' : `read it as words with categorical: [${words.join(', ')}]`
+    return words.length > 12 ? 'name the column in categorical' : `read it as text with categorical: [${words.join(', ')}]`
   }
 
   #addLabel(value: number, number: number, record: number, lineOf: (record: number) => number): boolean {
@@ -326,16 +326,16 @@ export class Table {
       throw this.#unreadable(this.labelColumn, text, lineOf(record))
     const expected = isGap ? noLabel : this.label.add(text)
     if (expected === undefined) return true
-    // `None` is a class like others, but no number.
+    // `None` is a valid class, but in a regression target it is a missing value.
     const isMissing = expected === noLabel || this.#missing.has(text)
     if (isMissing && (missing === 'drop' || unlabelled === 'drop')) {
       this.#unlabelledCount++
       return false
     }
     const got = text === '' ? 'an empty field' : excerpt(text)
-    const way = isMissing ? "unlabelled: 'drop' leaves out rows without a target" : 'mend the line'
+    const way = isMissing ? "unlabelled: 'drop' leaves out rows without a target" : 'fix the line'
     const mend = `${way}, label names another column`
-    throw this.#fault(lineOf(record), `${this.#nameOf(this.labelColumn)} cannot be used as label`, expected, got, mend)
+    throw this.#fault(lineOf(record), `${this.#nameOf(this.labelColumn)} cannot be used as the target`, expected, got, mend)
   }
 
   #unlabelled(): Assumption[] {
@@ -346,7 +346,7 @@ export class Table {
     return [{ kind: 'unlabelled', column: this.labelColumn, text }]
   }
 
-  /** The option `dates` is for dates such as 03/04/2024. */
+  /** A note if the option `dates` had no effect. It applies only to dates such as 03/04/2024. */
   #unusedOrder(found: readonly (DateOrder | undefined)[]): Assumption[] {
     const { dates } = this.#options
     if (typeof dates !== 'string' || found.includes('day') || found.includes('month')) return []
@@ -359,7 +359,7 @@ export class Table {
       .map(({ column }) => ({
         kind: 'precision',
         column,
-        text: `${this.#nameOf(column)} has whole numbers that float32 rounds: dtype: 'float64' keeps them`,
+        text: `${this.#nameOf(column)} has integers that float32 rounds: dtype: 'float64' keeps them`,
       }))
   }
 

@@ -1,7 +1,7 @@
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 
-/** Consecutive lines, without their ends. */
+/** Consecutive lines, without their line ends. */
 export interface LineBlock {
   /** 1-based number of `lines[0]`. */
   readonly first: number
@@ -9,9 +9,9 @@ export interface LineBlock {
 }
 
 /**
- * The lines of a UTF-8 text, in blocks of the size in which the bytes arrive (one object per line would cost more than parsing it).
- * Ends of line may be LF or CR LF; a byte-order mark is dropped.
- * @throws {DataError} for bytes in another encoding
+ * Yields the lines of a UTF-8 text in blocks, one per piece of bytes, because one object per line would cost more than parsing it. Lines
+ * may end with LF or CR LF. A byte-order mark is dropped.
+ * @throws {DataError} if the bytes are not UTF-8
  */
 export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string): AsyncGenerator<LineBlock> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
@@ -22,7 +22,7 @@ export async function* textLines(bytes: AsyncIterable<Uint8Array>, path: string)
       const text = Buffer.from(piece ?? []).toString()
       const broken = text.indexOf('\uFFFD')
       const [line, got] = [first + text.slice(0, broken).split('\n').length - 1, excerpt(text.slice(Math.max(0, broken - 12), broken + 12))]
-      const what = 'the text is in another encoding'
+      const what = 'the text has the wrong encoding'
       throw fileFault({ area: 'data', path, line, what, expected: 'UTF-8', got, mend: 'save it as UTF-8' }, error)
     }
   }

@@ -1,4 +1,4 @@
-/** Formats whose columns have types: every value must be the number or the text that other formats give for it. */
+/** Tests for formats with typed columns. Each value must equal the number or text that other formats give for it. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ const put = (name: string, content: string | Uint8Array): string => {
   return join(folder, name)
 }
 
-/** As pyarrow writes them: times in ms, µs and ns, durations in ns, texts without a mark, and a whole number beyond 2⁵³. */
+/** Written by pyarrow: times in ms, µs and ns, durations in ns, texts as unmarked bytes, and an integer above 2⁵³. */
 const timesInParquet = [
   'UEFSMRUAFRwVRCwVBBUAFQYVBhwAAAAfiwgAAAAAAAIDY2JgYGBhZCjZznjhUgQLAJS8m9EOAAAAFQAVLBVQLBUEFQAVBhUGHAAAAB+LCAAAAAAAAgNjYmBgYGFkUJi7hQ3Iaqj5',
   '/ksASAMAZ/fnehYAAAAVABUsFVIsFQQVABUGFQYcAAAAH4sIAAAAAAACA2NiYGBgYWRgONpqKAVkhuwLC3FiYAAA6ib2RRYAAAAVABUsFVIsFQQVABUGFQYcAAAAH4sIAAAAAAAC',
@@ -30,7 +30,7 @@ const timesInParquet = [
   'QUFRQUJBQUVBQUFBQUFBQUFBPT0AGCBwYXJxdWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI2LjAuMRlsHAAAHAAAHAAAHAAAHAAAHAAAAMQDAABQQVIx',
 ].join('')
 
-/** Polars writes the dictionary of a column behind its rows. */
+/** Polars writes the dictionary of a column after its rows. */
 const fromPolars = [
   'QVJST1cxAAAEAAAA8v///xQAAAAEAAEAAAAKAAsACAAKAAQANP///wQAAAACAAAARAAAAAQAAADs////MAAAACAAAAAYAAAAAQMAABAAEgAEABAAEQAIAAAADAAAAAAA+v///wIA',
   'BgAGAAQAAQAAAHkAAADm////mAAAAIwAAABoAAAAYAAAABgAAAABGBIAGgAEABgAGQAIAAwAEAAUAAEAAAAEAAAA9P///yAAAAAMAAAACAAMAAQACAAIAAAAMDswO3UzMjsAAAAA',
@@ -48,7 +48,7 @@ const fromPolars = [
 
 const hour = 1 / 24
 
-it('times and durations are days, whatever the format and its unit', async () => {
+it('times and durations become days in every format and unit', async () => {
   const expected = [
     8 * hour,
     8 * hour,
@@ -85,7 +85,7 @@ it('times and durations are days, whatever the format and its unit', async () =>
   }
 })
 
-it('times are words where they are listed as such, and values as target', async () => {
+it('times are text if categorical lists them, and regression values as the target', async () => {
   const path = put('w.parquet', Buffer.from(timesInParquet, 'base64'))
   const words = await readFile(path, { categorical: ['ms', 'long', 'word'], label: 'y' })
   expect(words.categories).toEqual([['08:00:00', '20:15:30'], null, null, ['-23:00:00', '08:00:00'], ['a', 'b']])
@@ -94,7 +94,7 @@ it('times are words where they are listed as such, and values as target', async 
   expect(target!.values[0]).toBeCloseTo(8 * hour, 14)
 })
 
-it('whole numbers beyond 2⁵³ are the nearest that there are', async () => {
+it('integers above 2⁵³ are rounded to the nearest float64', async () => {
   const table = tableFromArrays({ id: [1n, 2n ** 60n], y: [0.5, 1.5] }, { types: { id: int64() } })
   for (const path of [put('i.arrow', tableToIPC(table, { format: 'file' })!), put('i.parquet', Buffer.from(timesInParquet, 'base64'))]) {
     const { features, target } = await readFile(path, { dtype: 'float64', label: 'y', task: 'regression' })
@@ -103,7 +103,7 @@ it('whole numbers beyond 2⁵³ are the nearest that there are', async () => {
   }
 })
 
-it('infinite numbers are refused, however many there are, and columns may share a name', async () => {
+it('infinite numbers are rejected, and columns may share a name', async () => {
   const read = (columns: [string, number[]][]) => readFile(put('n.arrow', tableToIPC(tableFromArrays(columns), { format: 'file' })!))
   const infinite = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1]
   await expect(
@@ -120,7 +120,7 @@ it('infinite numbers are refused, however many there are, and columns may share 
   expect([...features.values]).toEqual([1, 3, 2, 4])
 })
 
-it('bytes are text where they are UTF-8, and are refused where they are not', async () => {
+it('bytes are read as text if they are UTF-8, and rejected otherwise', async () => {
   const bytes = (...texts: string[]) => texts.map((text) => Buffer.from(text, 'latin1'))
   const read = (values: Uint8Array[]) => {
     const table = tableFromArrays({ word: values, y: [0.5, 1.5] }, { types: { word: binary() } })
@@ -131,7 +131,7 @@ it('bytes are text where they are UTF-8, and are refused where they are not', as
   expect((await readFile(put('w.parquet', Buffer.from(timesInParquet, 'base64')))).categories?.at(-1)).toEqual(['a', 'b'])
 })
 
-it('dictionaries may lie behind the rows that use them', async () => {
+it('dictionaries may come after the rows that use them', async () => {
   const { categories, features, target } = await readFile(put('p.arrow', Buffer.from(fromPolars, 'base64')))
   expect(categories).toEqual([['a', 'b']])
   expect([...features.values, ...target!.values]).toEqual([1, 0, 1, 0.5, 1.5, 2.5])

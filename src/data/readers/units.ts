@@ -1,12 +1,12 @@
 import { excerpt } from '../files/file-fault.ts'
 
-/** A number with letters behind it, or with three capitals before it: `12kg`, `3.5 km/h`, `EUR 12`. */
+/** A number followed by letters, or preceded by three capitals: `12kg`, `3.5 km/h`, `EUR 12`. */
 const behind = /^[-+−]?[.,]?\d(?:[\d.,'’\s]*\d)?(\s*)([\p{L}°][\p{L}°²³/]{0,11}[23.]?)$/u
 const before = /^([A-Z]{3})\s*[-+−]?\d[\d.,'’\s]*$/
 /** Endings of ordinals and of codes such as seat `12A`. */
 const codeEnding = /^(?:st|nd|rd|th|[a-fA-F]\d?)$/
 const currencies = new Set(Intl.supportedValuesOf('currency'))
-/** A column with more different units has codes or addresses. */
+/** A column with more distinct units than this contains codes or addresses. */
 const mostUnits = 3
 
 /** The unit or currency code of a number such as `12kg` or `EUR 12`; undefined for all other texts. */

@@ -8,7 +8,7 @@ import { readFile } from './read-file.ts'
 const folder = mkdtempSync(join(tmpdir(), 'tutti-xlsx-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-/** A zip archive, with the sums left out that the reader does not look at. */
+/** Builds a zip archive without checksums, which the reader ignores. */
 function zip(files: Readonly<Record<string, string>>): Buffer {
   const [bodies, entries]: [Buffer[], Buffer[]] = [[], []]
   let at = 0
@@ -73,13 +73,13 @@ it('reads the first sheet with a table, wherever it begins', async () => {
   expect(dataset.assumed?.[0]?.text).toBe('only the sheet Data is read: save Cover, More as CSV to read it')
 })
 
-it('reads dates that count from 1904, and names with a prefix', async () => {
+it('reads dates that count from 1904, and XML names with a prefix', async () => {
   const prefixed = table.replaceAll(/<(\/?)/g, '<$1x:')
   const { features } = await readFile(workbook({ Data: prefixed }, 'date1904="1"'), { dtype: 'float64' })
   expect(features.values[1]).toBe(19_753.25 + 1462)
 })
 
-it('reads percents as CSV does: 28% is 28', async () => {
+it('reads percentages as CSV does: 28% is 28', async () => {
   const rows = [
     [0.28, 0.0000001],
     [0.07, -0.024],
@@ -93,7 +93,7 @@ it('reads percents as CSV does: 28% is 28', async () => {
   expect(dataset.assumed?.map(({ text }) => text)).toContain('column 0 (a) has percents: 28% is read as 28')
 })
 
-it('says in one line what cannot be read', async () => {
+it('explains in one line what cannot be read', async () => {
   const row = (cell: string): string => sheet(`<row><c t="str"><v>a</v></c><c t="str"><v>y</v></c></row><row><c><v>1</v></c>${cell}</row>`)
   await expect(readFile(workbook({ Data: row('<c r="B2"><f>A2*2</f></c>') }))).rejects.toThrow(
     /^xlsx: .*got a formula without its result in B2 \(save it again, or save the sheet as CSV\)$/,
@@ -104,7 +104,7 @@ it('says in one line what cannot be read', async () => {
   await expect(readFile(old)).rejects.toThrow(/got an Excel file that is old \(xls\) or has a password \(save the sheet as CSV\)$/)
 })
 
-it('tells a damaged file from a workbook without a table', async () => {
+it('distinguishes a damaged file from a workbook without a table', async () => {
   const whole = readFileSync(workbook({ Data: table }))
   const path = join(folder, 'damaged.xlsx')
   const damaged = { half: whole.subarray(0, whole.length / 2), text: 'hello', document: zip({ '[Content_Types].xml': '<Types/>' }) }

@@ -11,12 +11,12 @@ import type { ReadContext } from '../read-context.ts'
 import { type CsvOptions, csvOptions, readTable } from './csv.ts'
 import type { Reader } from './reader.ts'
 
-/** How a workbook is read. */
+/** Options for reading an Excel workbook. */
 export type XlsxOptions = Omit<CsvOptions, 'delimiter' | 'decimal' | 'encoding'>
 
 const { delimiter: _, decimal: __, encoding: ___, ...xlsxOptions } = csvOptions
 
-/** Reads the first sheet of an Excel workbook as if it had been saved as separated text, but with all digits of its numbers. */
+/** Reads the first sheet of an Excel workbook as if it had been saved as CSV, but with all digits of its numbers. */
 export const xlsx: Reader<XlsxOptions> = {
   id: 'xlsx',
   title: 'Excel workbooks (.xlsx), the first sheet',
@@ -34,10 +34,10 @@ const limit = { mostBytes: mostTextBytes, copies: 4, mend: 'save the sheet as CS
 async function readXlsx(path: string, options: XlsxOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   const archive = await readAll(path, limit, context)
   let sheet: SheetText
-  let [expected, mend] = ['a whole Excel file (.xlsx)', 'fetch or write the file again, or save the sheet as CSV']
+  let [expected, mend] = ['a complete Excel file (.xlsx)', 'fetch or write the file again, or save the sheet as CSV']
   try {
     const files = zipEntries(archive, limit, (name) => /^xl\/.*\.(xml|rels)$/.test(name))
-    if (!files) throw new Error('a file that is cut short or has another format')
+    if (!files) throw new Error('a file that is truncated or has a different format')
     if (!files.has('xl/workbook.xml')) throw new Error('an archive without xl/workbook.xml')
     ;[expected, mend] = ['a sheet with a table', 'save it again, or save the sheet as CSV']
     sheet = sheetText((name) => {
