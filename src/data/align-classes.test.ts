@@ -16,6 +16,6 @@ test('alignClasses matches classes by name', () => {
   const numbers = rowsOf(Int32Array.of(0, 1))
   expect(alignClasses(numbers, learned)).toBe(numbers)
   expect(() => alignClasses(rowsOf(['cat', 'wolf']), learned)).toThrow(
-    /has a class that is not learned — expected the classes of .*, cat, dog, fox, got wolf/,
+    /has a class that is not in the training rows — expected the classes of .*, cat, dog, fox, got wolf/,
   )
 })

@@ -55,7 +55,7 @@ describe('Batches, shared order', () => {
     const a = resumed.next(new Int32Array(4))
     const b = whole.next(new Int32Array(4))
     expect(a).toEqual(b)
-    expect(() => resumed.restore({ epoch: 0, batch: 6 })).toThrow(/the cursor does not fit — expected a batch below 6/)
+    expect(() => resumed.restore({ epoch: 0, batch: 6 })).toThrow(/the cursor is out of range — expected a batch below 6/)
   })
 
   it('next writes the row numbers into the given array', () => {
@@ -70,7 +70,7 @@ describe('Batches, shared order', () => {
       /an epoch has no batch — expected at least globalBatchSize 11 rows, got 10/,
     )
     expect(() => new Batches({ rows: 10, globalBatchSize: 1, worldSize: 2 })).toThrow(ConfigError)
-    expect(() => new Batches({ rows: 10, globalBatchSize: 4, worldSize: 2, rank: 2 })).toThrow(/no such rank/)
+    expect(() => new Batches({ rows: 10, globalBatchSize: 4, worldSize: 2, rank: 2 })).toThrow(/rank is out of range/)
     expect(() => new Batches({ rows: [Int32Array.of(1)], globalBatchSize: 4, worldSize: 2 })).toThrow(/the partition does not fit/)
   })
 })
@@ -111,7 +111,9 @@ describe('Batches, datasets with their own order', () => {
         [first + 2, first + 3],
       ])
     }
-    expect(() => new Batches({ rows: 14, globalBatchSize: 7, order })).toThrow(/streams that continue — expected globalBatchSize 4, got 7/)
+    expect(() => new Batches({ rows: 14, globalBatchSize: 7, order })).toThrow(
+      /differs from the number of streams — expected globalBatchSize 4, got 7/,
+    )
     expect(() => new Batches({ rows: [Int32Array.of(0, 1), Int32Array.of(2, 3)], globalBatchSize: 4, worldSize: 2, order })).toThrow(
       /got a partition/,
     )

@@ -55,14 +55,14 @@ describe('fromArrays', () => {
   it('rejects inconsistent arrays and options', () => {
     expect(() => fromArrays({ features: new Float32Array(5), shape: [2, 3] })).toThrow(ShapeError)
     expect(() => fromArrays({ features: new Float32Array(6), shape: [2, 3], target: Int32Array.of(1) })).toThrow(
-      /expected 2 entries for 2 rows, got 1/,
+      /expected 2 values for 2 rows, got 1/,
     )
     expect(() => fromArrays({ features: [[1, 2], [3]], target: [1, 2] })).toThrow(/row 1 of arrays has another length — expected 2, got 1/)
     expect(() => fromArrays({ features: new BigInt64Array(2) as unknown as Float32Array, target: [1, 2] })).toThrow(DTypeError)
     expect(() => fromArrays({ features: [[1], [2]], target: [1, Number.NaN] })).toThrow(/target 1 of arrays is NaN/)
     expect(() => fromArrays({ features: [[1], [2]], target: ['a', 'z'], classes: ['a', 'b'] })).toThrow(DataError)
     expect(() => fromArrays({ features: [[1], [2]], target: Int32Array.of(0, 2), classes: ['a', 'b'] })).toThrow(
-      /expected a whole number from 0 to 1, got 2/,
+      /expected an integer from 0 to 1, got 2/,
     )
     expect(() => fromArrays({ features: new Float32Array(0), target: [] })).toThrow(ShapeError)
   })
@@ -73,7 +73,7 @@ describe('fromArrays', () => {
     expect(data.features).toEqual({ dtype: 'int32', shape: [2, 3], values: ids })
     expect(data.target).toEqual({ dtype: 'int32', shape: [2, 2], values: Int32Array.of(2, -1, 0, 1) })
     expect(data.classes).toEqual(['0', '1', '2'])
-    expect(() => fromArrays({ features: ids, rowShape: [3], target: Int32Array.of(0, -1) })).toThrow(/label 1 of arrays is no class/)
+    expect(() => fromArrays({ features: ids, rowShape: [3], target: Int32Array.of(0, -1) })).toThrow(/target 1 of arrays is not a class/)
     expect([...standardise(data).features.values]).toEqual([1, -1, -1, -1, 1, 1])
     expect(() => standardise({ ...data, vocabulary: ['a'] })).toThrow(/the features of arrays are words/)
     expect(() => split(data, { test: 1, stratify: true })).toThrow(/has no classes/)

@@ -130,9 +130,9 @@ describe('known contents', () => {
 describe('options', () => {
   it('rejects unknown ids, options and sizes', async () => {
     await expect(load('minst' as DatasetId)).rejects.toThrow(
-      /^data: there is no such data set — expected one of .*, got "minst" \(did you mean mnist\?\)$/,
+      /^data: unknown dataset — expected one of .*, got "minst" \(did you mean mnist\?\)$/,
     )
-    await expect(load(undefined as never)).rejects.toThrow(/got nothing \(tutti data lists them\)$/)
+    await expect(load(undefined as never)).rejects.toThrow(/got nothing \(see tutti data list\)$/)
     await expect(load('linear', { row: 5 } as object)).rejects.toThrow(
       /^data: linear: no option row — expected rows, .* \(did you mean rows\?\)$/,
     )
@@ -148,7 +148,7 @@ describe('options', () => {
     const test = await load('mnist', { part: 'test', testRows: 100 })
     expect(test.hash).toBe(small.test!.hash)
     await expect(load('mnist', { rows: 60_001 })).rejects.toThrow(/expected 1 to 60000, got 60001/)
-    await expect(load('iris', { part: 'test' })).rejects.toThrow(/iris comes without evaluation rows/)
+    await expect(load('iris', { part: 'test' })).rejects.toThrow(/iris has no test rows/)
   })
 
   it('generates by id', async () => {
@@ -239,7 +239,7 @@ describe('search path', () => {
     vi.restoreAllMocks()
     expect(error).toBeInstanceOf(DataError)
     const { message } = error as DataError
-    expect(message).toMatch(/^data: a9a was not found — expected a9a\.gz with SHA-256 f5d5ffd8/)
+    expect(message).toMatch(/^data: dataset a9a not found — expected a9a\.gz with SHA-256 f5d5ffd8/)
     for (const root of ['empty/deep/er/data/a9a', 'empty/deep/shared/data/a9a', 'cache/tutti/a9a'])
       expect(message).toContain(join(folder, root))
     expect(message).toMatch(/\(put it into \.\/data\/a9a\/, or set TUTTI_DATA to the folder that has a9a\/\)$/)

@@ -47,7 +47,7 @@ describe.each(kinds)('partition $kind', (options) => {
   })
 
   it('rejects more workers than rows', () => {
-    expect(() => partition(labelled(4), 5, options)).toThrow(/rows cannot be dealt to 5 workers — expected 1 to 4/)
+    expect(() => partition(labelled(4), 5, options)).toThrow(/rows cannot be assigned to 5 workers — expected 1 to 4/)
     expect(() => partition(labelled(4), 0, options)).toThrow(ConfigError)
   })
 })
@@ -74,7 +74,7 @@ describe('partition', () => {
     const { rows } = partition(labelled(500), 10, { kind: 'dirichlet', alpha: 0.3, minRows: 10 })
     for (const own of rows) expect(own.length).toBeGreaterThanOrEqual(10)
     expect(() => partition(labelled(100), 20, { kind: 'dirichlet', alpha: 0.001, minRows: 5 })).toThrow(
-      /no draw gives every worker its rows/,
+      /no random draw gives every worker enough rows/,
     )
   })
 

@@ -1,4 +1,4 @@
-/** With fewer rows than this, all values may differ by chance. */
+/** With fewer rows than this, even an ordinary column may have only unique values. */
 export const fewRows = 20
 
 /** Number of rows to check. Values that are unique in this many rows are assumed to be unique in all. */

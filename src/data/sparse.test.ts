@@ -68,6 +68,6 @@ test('a dense copy that is too large is rejected in one line that states its siz
   expect(wide.hash).toHaveLength(64)
   expect(() => wide.features.values).toThrow(MemoryError)
   expect(() => wide.features.values).toThrow(
-    /^data: the sparse rows of wide.libsvm do not fit as dense ones — expected at most .*, got 3 × 2000000000 values, 22.4 GiB \(choose/,
+    /^data: the sparse rows of wide.libsvm are too large to make dense — expected at most .*, got 3 × 2000000000 values, 22.4 GiB \(choose/,
   )
 })

@@ -60,8 +60,8 @@ describe('split', () => {
   })
 
   it('rejects an empty part, and stratify without classes', () => {
-    expect(() => split(numbered(10, 2), { test: 10 })).toThrow(/leaves rows on both sides of 10, got test 10/)
-    expect(() => split(numbered(10, 2), { test: 0.01 })).toThrow(/numbered cannot be cut so/)
+    expect(() => split(numbered(10, 2), { test: 10 })).toThrow(/leaves some of the 10 rows in each part, got test 10/)
+    expect(() => split(numbered(10, 2), { test: 0.01 })).toThrow(/wrong test size for numbered/)
     expect(() => split(fromArrays({ features: [[1], [2]], target: [1, 2] }), { test: 1, stratify: true })).toThrow(/has no classes/)
   })
 })

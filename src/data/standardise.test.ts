@@ -46,7 +46,7 @@ describe('standardise', () => {
       [2, 3],
     ]
     const error =
-      'standardise: column b of arrays holds an infinite number — expected finite numbers, got -Infinity in row 1 (correct it, or leave the row out)'
+      'standardise: column b of arrays contains an infinite number — expected finite numbers, got -Infinity in row 1 (correct it, or remove the row)'
     const wrong = fromArrays({ features, featureNames: ['b', 'c'] })
     expect(() => standardise(wrong)).toThrow(error)
     expect(() => standardise(wrong, columnMoments(fromArrays({ features: values, shape: [3, 2] })))).toThrow(error)

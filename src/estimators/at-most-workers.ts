@@ -2,8 +2,8 @@ import { workersOf } from '../run/launch/spread.ts'
 import type { FitOptions } from './estimator.ts'
 
 /**
- * Fewer workers than were asked for, where more would only wait for each other and any number learns alike. Who names a fabric or a system, or says what ranks have or
- * suffer, gets all.
+ * Limits the number of workers, for fits where more workers would only wait and the result does not depend on their number. The limit is
+ * not applied if the caller sets a fabric, a system, a partition, faults, a network, hosts or threads per process.
  */
 export function atMostWorkers(most: number, how: FitOptions): FitOptions {
   const isOpen = [how.fabric, how.system, how.partition, how.faults, how.network, how.hosts, how.threadsPerProcess].every(

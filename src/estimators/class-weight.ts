@@ -4,10 +4,10 @@ import { balanceClasses } from '../learners/balance-classes.ts'
 import { shown } from '../option-checks.ts'
 import type { FitOptions } from './estimator.ts'
 
-/** What rows of each class count: by label (1 where it is missing), `balanced` for classes that weigh the same together, or `none`. */
+/** Weights of the classes: a weight per class name (1 for others), `balanced` for an equal total weight per class, or `none`. */
 export type ClassWeight = 'none' | 'balanced' | Readonly<Record<string, number>>
 
-/** By class number. @throws {ConfigError} for labels that are none */
+/** Returns the weight of each class number. @throws {ConfigError} for an unknown class */
 export function weightsOfLabels(
   who: string,
   given: Readonly<Record<string, number>>,
@@ -15,13 +15,13 @@ export function weightsOfLabels(
 ): readonly number[] {
   const unknown = Object.keys(given).find((label) => !classes.includes(label))
   if (unknown === undefined) return classes.map((label) => given[label] ?? 1)
-  throw new ConfigError(`${who}: classWeight has ${shown(unknown)} — expected classes of the rows: ${classes.slice(0, 10).join(', ')}`)
+  throw new ConfigError(`${who}: unknown class ${shown(unknown)} in classWeight — expected one of ${classes.slice(0, 10).join(', ')}`)
 }
 
 /**
- * How rows are learned that count what they weigh, times what their classes do.
- * @param balances - What `balanced` makes equal for all classes: the sums of their `weights`, or their numbers of `rows`, as some estimators of scikit-learn do
- * @throws {ConfigError} for labels that are none
+ * Returns fit options in which the weight of each row is multiplied by the weight of its class.
+ * @param balances - Whether `balanced` uses the sum of `weights` per class, or the number of `rows` as some scikit-learn estimators do
+ * @throws {ConfigError} for an unknown class
  */
 export function withClassWeight(
   who: string,
@@ -32,7 +32,7 @@ export function withClassWeight(
 ): FitOptions {
   if (classWeight === 'none') return how
   if (typeof classWeight === 'string' && classWeight !== 'balanced')
-    throw new ConfigError(`${who}: classWeight is ${shown(classWeight)} — expected "balanced", "none" or a weight for each label`)
+    throw new ConfigError(`${who}: invalid classWeight — expected "balanced", "none" or a weight for each class, got ${shown(classWeight)}`)
   const labels = data.target!.values
   const weightOf = (row: number): number => how.sampleWeight?.[row] ?? 1
   const weights = Float64Array.from({ length: data.rows }, (_, row) => (balances === 'weights' ? weightOf(row) : 1))

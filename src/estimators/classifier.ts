@@ -10,11 +10,11 @@ import { shown } from '../option-checks.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 
-/** What estimators share that answer with classes. */
+/** The base class of estimators that predict classes. */
 export abstract class Classifier<Options extends object, Model> extends Estimator<Options, Model> {
   protected readonly task = 'classes'
 
-  /** What speaks for every class, `[rows, classes]`: the highest is the answer. */
+  /** The score of every class, `[rows, classes]`. The class with the highest score is the prediction. */
   protected abstract classScores(x: Rows): Float64Array
 
   /** The position in `classes_` of the highest score of every row. */
@@ -22,7 +22,7 @@ export abstract class Classifier<Options extends object, Model> extends Estimato
     return highestClass(this.classScores(x), this.classes_.length)
   }
 
-  /** {@link bestClasses} without holding the scores of all rows of a lazy dataset. @param scoresOf - Gets checked rows */
+  /** {@link bestClasses} for a lazy dataset, without storing the scores of all rows. @param scoresOf - Receives validated rows */
   protected bestInBlocks(x: Rows, scoresOf: (block: Dataset) => Float64Array): Int32Array {
     const data = this.rowsOf(x)
     const best = new Int32Array(data.rows)
@@ -31,34 +31,37 @@ export abstract class Classifier<Options extends object, Model> extends Estimato
     return best
   }
 
-  /** Class of every row, int32 `[rows]`: the label where `fit` was given numbers, else its position in `classes_`. */
+  /**
+   * Predicts the class of every row, as int32 `[rows]`. It is the class itself if `fit` got numbers, and otherwise an index into
+   * `classes_`.
+   */
   predict(x: Rows): Int32Array {
     return asLabels(this.bestClasses(x), this.classes_)
   }
 
   /**
-   * Share of the rows that are answered right.
-   * @param y - Their classes, where `x` is no data set that has them
+   * The accuracy: the fraction of rows that are predicted correctly.
+   * @param y - The true classes, unless `x` is a dataset that contains them
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
     return shareRight(this.bestClasses(x), this.classes_, data, y !== undefined, weighted)
   }
 
-  /** Labels by class number: numbers where `fit` was given numbers as `y`, else texts. */
+  /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */
   get classes_(): readonly (number | string)[] {
     return this.seen.classes
   }
 }
 
-/** @throws {DataError} for rows of one class: there is nothing to tell apart */
+/** @throws {DataError} if all rows have the same class */
 export function requireTwoClasses(who: string, { classes = [] }: Dataset): void {
   if (classes.length < 2) throw new DataError(`${who}: all rows are of class ${shown(classes[0])} — expected at least two classes`)
 }
 
 type Labels = readonly (number | string)[]
 
-/** The class for which most speaks, by its label. @param scores - `[rows, classes]` */
+/** The class with the highest score in each row, in the form that `predict` returns. @param scores - `[rows, classes]` */
 export function labelsOf(scores: Float64Array, classes: Labels): Int32Array {
   return asLabels(highestClass(scores, classes.length), classes)
 }
@@ -70,14 +73,14 @@ function asLabels(best: Int32Array, classes: Labels): Int32Array {
   })
 }
 
-/** Share of the rows that are answered right. @param isGiven - The classes of `data` were given beside its rows */
+/** The fraction of rows that are predicted correctly. @param isGiven - Whether the classes were passed separately as `y` */
 export function accuracyOf(scores: Float64Array, labels: Labels, data: Dataset, isGiven: boolean, weighted?: Weighted): number {
   return shareRight(highestClass(scores, labels.length), labels, data, isGiven, weighted)
 }
 
 function shareRight(best: Int32Array, labels: Labels, data: Dataset, isGiven: boolean, weighted?: Weighted): number {
   const classes = labels.map(String)
-  // A class that fit has not seen is answered right by nobody.
+  // A class that `fit` has not seen becomes −1, which no prediction matches.
   const truth = isGiven
     ? data.target!.values.map((number) => classes.indexOf(data.classes![number]))
     : alignClasses(withTargetInMemory(data), { name: 'fit', classes }).target!.values

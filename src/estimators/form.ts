@@ -3,41 +3,47 @@ import type { OnnxBuilder } from '../runtime/onnx.ts'
 import { decodeSafetensors, encodeSafetensors } from '../train/checkpoint/safetensors.ts'
 import type { State } from '../train/roles/role.ts'
 
-/** What a system learns, as something that answers. Systems name the form that they learn (`learns`), estimators the form that they answer with. */
+/**
+ * A kind of fitted model, such as centres or trees, with its file formats. A system declares the form that it learns in `learns`, and an
+ * estimator declares the form that it predicts with.
+ */
 export interface Form<Model> {
   readonly id: string
-  /** The model in the learned state of a run. */
+  /** Builds the model from the learned state of a run. */
   from(state: State): Model
-  /** The model as the bytes of a safetensors file, which other languages read; notes are texts beside it. */
+  /** Encodes the model as a safetensors file, which other languages can read. `notes` become its metadata. */
   encode(model: Model, notes?: Notes): Uint8Array
-  /** @param path - Where the bytes come from, for errors. @throws {CheckpointError} for bytes that hold something else */
+  /** @param path - The origin of the bytes, for error messages @throws {CheckpointError} if they contain a different form */
   decode(bytes: Uint8Array, path: string): { readonly model: Model; readonly notes: Notes }
-  /** The same answers as nodes of an ONNX graph; absent where there are none. */
+  /** Adds the model to an ONNX graph. Absent if the form cannot be exported. */
   lower?(model: Model, graph: Graph): Lowered
 }
 
 type Notes = Readonly<Record<string, string>>
 
-/** Where a model becomes nodes. */
+/** The ONNX graph to which a model adds its nodes. */
 export interface Graph {
   readonly onnx: OnnxBuilder
-  /** Name of the rows, `[batch, width]`. */
+  /** Name of the input tensor, `[batch, width]`. */
   readonly x: string
-  /** Element kind of the rows. Constants have the same kind, so that the graph and the model give the same predictions; the answers may have either. */
+  /** The dtype of the input. Constants use it too, so that the graph predicts the same as the model. Outputs may have either dtype. */
   readonly dtype: 'float32' | 'float64'
   readonly width: number
-  /** How many there are. */
+  /** Number of classes. */
   readonly classes: number
 }
 
-/** Name of a tensor with the answers, by what it is: shares or scores `[batch, classes]`, values `[batch, n]`, or scores `[batch, clusters]`. */
+/**
+ * The name of the output tensor, keyed by its kind: probabilities or scores `[batch, classes]`, values `[batch, n]`, or cluster scores
+ * `[batch, clusters]`.
+ */
 export type Lowered =
   | { readonly probabilities: string }
   | { readonly scores: string }
   | { readonly values: string; readonly columns: number }
   | { readonly clusters: string }
 
-/** A form, by the way from learned arrays to a model and back. */
+/** Defines a form by its conversions between the learned arrays and the model. */
 export function defineForm<Model>(
   id: string,
   arrays: readonly string[],
@@ -58,7 +64,7 @@ export function defineForm<Model>(
     decode(bytes, path) {
       const { tensors, metadata } = decodeSafetensors(bytes, path)
       if (metadata['form'] === id) return { model: checked(tensors), notes: metadata }
-      throw new CheckpointError(`load: ${path} holds ${metadata['form'] ?? 'no model of an estimator'} — expected ${id}`, { path })
+      throw new CheckpointError(`load: ${path} contains ${metadata['form'] ?? 'no model of an estimator'} — expected ${id}`, { path })
     },
   }
 }

@@ -1,4 +1,4 @@
-/** Options as constructors take them: `null` is scikit-learn's `None`, and `randomState` another name of `seed`. */
+/** The options that a constructor accepts: `null` is scikit-learn's `None`, and `randomState` is an alias of `seed`. */
 export type Given<Options extends object> = { readonly [Name in keyof Options]: Options[Name] | null } & ('seed' extends keyof Options
   ? { readonly randomState?: number | null }
   : unknown)

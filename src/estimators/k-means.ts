@@ -6,22 +6,22 @@ import type { FitOptions, Plan } from './estimator.ts'
 
 /** Options of {@link KMeans}, with scikit-learn's meanings. */
 export interface KMeansOptions {
-  /** Clusters (default 8); `nClusters` is another name of it. */
+  /** Number of clusters, also accepted as `nClusters` (default: 8). */
   readonly k?: number
-  /** `k-means++`, or initial centres `[k, d]`, row after row or as a list (default `k-means++`). */
+  /** `k-means++`, or initial centres `[k, d]` as a flat array or a list of rows (default: `k-means++`). */
   readonly init?: Init
-  /** Most iterations (default 300). */
+  /** Maximum number of iterations (default: 300). */
   readonly maxIterations?: number
-  /** Stop when the centres move less than tol × mean variance of the columns, squared (default 1e-4). */
+  /** Stop when the squared movement of the centres is below `tol` times the mean variance of the features (default: 1e-4). */
   readonly tol?: number
-  /** Starts, of which the one with the least inertia is kept (default 1). */
+  /** Number of runs with different initial centres. The one with the lowest inertia is kept (default: 1). */
   readonly numInit?: number
-  /** Default 1. */
+  /** Seed for choosing the initial centres (default: 1). */
   readonly seed?: number
 }
 
 /**
- * K-means by Lloyd's algorithm. How it is spread is an option of `fit`, not of the model.
+ * K-means clustering with Lloyd's algorithm. To use several workers, pass `workers` to `fit`.
  *
  * @example
  * ```ts
@@ -43,7 +43,7 @@ export class KMeans extends Clusters<KMeansOptions> {
     return { system: 'km-lloyd', systemOptions, maxSteps, seed, ...this.startFrom(init, 'k', k, data) }
   }
 
-  /** The best of `numInit` starts. A folder holds one record: that of the last start. */
+  /** Returns the best of `numInit` runs. A run folder has room for one record, so only the last run is recorded. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { numInit, seed } = this.options
     const { out: _, overwrite: __, resume: ___, ...unrecorded } = how
@@ -62,12 +62,12 @@ export class KMeans extends Clusters<KMeansOptions> {
     return values instanceof Float32Array ? values : Float32Array.from(values)
   }
 
-  /** The same in float64, with all the digits that centres of float64 rows have: those of time stamps need them. */
+  /** The centres in float64, `[k, d]`. Use them for float64 rows such as timestamps, which float32 would round. */
   get exactCenters_(): Float64Array {
     return Float64Array.from(this.model.values)
   }
 
-  /** Σ of squared distances of the rows to their centres. */
+  /** Sum of squared distances from the training rows to their centres. */
   get inertia_(): number {
     return this.run_.summary.finalMetric as number
   }

@@ -9,50 +9,52 @@ import { DataError, ShapeError } from '../errors.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import { shown } from '../option-checks.ts'
 
-/** Rows as one typed array, row by row. */
+/** Rows as one flat array in row-major order. */
 export interface Matrix {
   readonly values: Numbers
   readonly rows: number
 }
 
-/** What estimators learn from and answer for: a data set, one typed array, or a list of rows. */
+/** The input of an estimator: a dataset, a flat array with its number of rows, or a list of rows. */
 export type Rows = Dataset | Matrix | readonly Numbers[]
 
-/** What rows are to be answered with, one a row: classes as whole numbers or texts, or values. */
+/** The target, with one value per row: integers or texts for classification, and numbers for regression. */
 export type Target = Numbers | readonly string[]
 
-/** What an estimator learns to answer. */
+/** The kind of target that an estimator predicts. */
 export type Task = 'classes' | 'values' | 'nothing'
 
-/** Rows for an estimator, and what the class numbers of their target stood for, where labels were given that are others. */
+/** A dataset for an estimator. If the classes were given as numbers, `labels` contains the original number of each class. */
 export interface Labelled {
   readonly data: Dataset
   readonly labels?: readonly number[]
 }
 
 /**
- * Rows as a data set: it itself, or one over the same arrays.
- * @param isExact - Lists become float64 in any case
- * @throws {DataError} for words, {@link ShapeError} for what is no rows
+ * Converts rows to a dataset, without copying arrays if possible.
+ * @param isExact - Always convert lists to float64
+ * @throws {DataError} for a dataset of word ids
+ * @throws {ShapeError} if the value is not a form of rows
  */
 export function rowsAsDataset(x: Rows, isExact = false): Dataset {
   if ('features' in x) {
-    if (x.vocabulary) throw new DataError(`matrix: ${x.name} holds words — expected numbers`)
+    if (x.vocabulary) throw new DataError(`matrix: ${x.name} contains word ids — expected numbers`)
     return x
   }
   if (isListOfRows(x)) return rowsAsDataset({ values: flatten(x, 'matrix', isExact), rows: x.length })
   if (!('values' in x) || !Number.isInteger(x.rows))
-    throw new ShapeError(`matrix: the rows cannot be read — expected a data set, a list of rows or { values, rows }, got ${shown(x)}`)
+    throw new ShapeError(`matrix: the rows cannot be read — expected a dataset, a list of rows or { values, rows }, got ${shown(x)}`)
   const values = storedNumbers(x.values, 'the values of matrix')
   const width = values.length / x.rows
-  if (!Number.isInteger(width)) throw new ShapeError(`matrix: ${values.length} elements are no ${x.rows} rows — expected a multiple`)
+  if (!Number.isInteger(width))
+    throw new ShapeError(`matrix: wrong number of values — expected a multiple of ${x.rows} rows, got ${values.length}`)
   return fromArrays({ features: values, shape: [x.rows, width] })
 }
 
-/** Values that are held as numbers at once. */
+/** Number of values in one block of {@link blocksOf}. */
 const blockValues = 2 ** 17
 
-/** All rows as models know them, some at a time, in an array that is used again: for what reads them once. */
+/** Yields all rows as dense, normalised float64 blocks in a reused array, for callers that read them once. */
 export function* blocksOf({ features, rows, normalize }: Dataset): Generator<{ readonly first: number; readonly values: Float64Array }> {
   const width = widthOf({ features })
   const step = Math.max(1, Math.floor(blockValues / width))
@@ -73,26 +75,27 @@ function* partsOf(features: Dataset['features'], length: number): Generator<Nume
 }
 
 /**
- * A data set of the rows and of their target, if it is given.
- * @throws {DataError} when classes are to be learned from values, or values from classes
+ * Combines the rows and an optional separate target into a dataset.
+ * @throws {DataError} if the kind of target does not match the task
  */
 export function toDataset(who: string, x: Rows, y: Target | undefined, task: Task): Labelled {
   const rows = rowsAsDataset(x)
   if (y === undefined) {
     const has = rows.target === undefined ? 'nothing' : rows.classes ? 'classes' : 'values'
     if (task === 'nothing' || has === task) return { data: rows }
-    if ('features' in x) throw new DataError(`${who}: learns ${task} — expected a target of them in ${x.name}, got ${has}`)
-    throw new DataError(`${who}: learns ${task} — expected them as y, one a row, got nothing`)
+    if ('features' in x) throw new DataError(`${who}: ${x.name} has the wrong kind of target — expected ${task}, got ${has}`)
+    throw new DataError(`${who}: the target is missing — expected ${task} as y, one per row, got nothing`)
   }
-  if (y.length !== rows.rows) throw new ShapeError(`${who}: y has ${y.length} entries — expected ${rows.rows}, one a row`)
+  if (y.length !== rows.rows)
+    throw new ShapeError(`${who}: y has the wrong length — expected ${rows.rows}, one value per row, got ${y.length}`)
   if (task === 'values' && typeof y[0] === 'string')
-    throw new DataError(`${who}: learns values — expected numbers as y, got ${shown(y[0])}`)
+    throw new DataError(`${who}: y is not a regression target — expected numbers, got ${shown(y[0])}`)
   if (task !== 'classes' || typeof y[0] === 'string')
     return { data: withTarget(rows, { target: y, ...(task === 'values' && { task: 'regression' }) }) }
   const given = y as ArrayLike<number>
   const wrong = Array.prototype.findIndex.call(given, (label) => (label | 0) !== label) as number
   if (wrong >= 0)
-    throw new DataError(`${who}: learns classes — expected whole numbers or texts as y, got ${shown(given[wrong])} in row ${wrong}`)
+    throw new DataError(`${who}: y is not a list of classes — expected integers or texts, got ${shown(given[wrong])} in row ${wrong}`)
   const labels = [...new Set(Array.from(given))].sort((a, b) => a - b)
   const numbers = new Map(labels.map((label, number) => [label, number]))
   const target = Int32Array.from(given, (label) => numbers.get(label) as number)
@@ -104,7 +107,7 @@ export function withTargetInMemory(data: Dataset): Dataset {
   return lazyOf(data.target) ? changeDataset(data, { target: copiedRows(data.target!, { start: 0, end: data.rows }) }) : data
 }
 
-/** The rows, sparse where they are, with another target. */
+/** Replaces the target of a dataset. Sparse rows stay sparse. */
 function withTarget(rows: Dataset, given: Pick<Parameters<typeof fromArrays>[0], 'target' | 'task' | 'classes'>): Dataset {
   const { target, classes } = fromArrays({ features: new Uint8Array(rows.rows), shape: [rows.rows, 1], ...given })
   return changeDataset(rows, { target, classes, source: undefined, test: undefined })

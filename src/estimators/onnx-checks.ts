@@ -1,6 +1,6 @@
 /**
- * ONNX has no operator that throws. So the metadata of a file names the tensors that its estimators take, and `OnnxModel` checks them after a run.
- * These tensors come after the preprocessing, which may fill missing values.
+ * ONNX has no operator that throws. So the metadata of a file names the input tensors of its estimators, and `OnnxModel` checks them after
+ * a run. These tensors come after the preprocessing, which may fill missing values.
  * @packageDocumentation
  */
 import { faultText, listed } from '../data/fault-text.ts'
@@ -24,7 +24,7 @@ export function describeCheck(onnx: OnnxBuilder, x: string, takes: Taken): void 
   onnx.describe(prefix + x, takes === 'codes and gaps' ? accepts.missing : accepts.finite)
 }
 
-/** The checks of a file. Another tool may have rewritten the graph, so tensors that no node takes are left out. */
+/** The checks of a file. Another tool may have rewritten the graph, so tensors that no node uses are left out. */
 export function checksOf({ metadataProps, graph }: OnnxMessage): readonly OnnxCheck[] {
   return metadataProps
     .filter(({ key }) => key?.startsWith(prefix))
@@ -33,9 +33,9 @@ export function checksOf({ metadataProps, graph }: OnnxMessage): readonly OnnxCh
 }
 
 /**
- * Refuses the first row of a tensor that fails its check.
+ * Throws for the first row of a tensor that fails its check.
  * @param suspects - Names the input columns that are not finite in a row
- * @throws {DataError} naming the row
+ * @throws {DataError} with the row number
  */
 export function requireAccepted(
   model: string,

@@ -3,25 +3,25 @@ import { type messages, onnx } from '../runtime/onnx-proto.ts'
 
 type Labels = readonly (number | string)[]
 
-/** Operators that hand on labels as they are. */
+/** Operators that pass class labels on unchanged. */
 const handOn = new Set(['Identity', 'Reshape', 'Cast', 'Squeeze', 'Unsqueeze', 'Flatten'])
 
 const textOf = (text: Uint8Array): string => new TextDecoder().decode(text)
 
 /**
- * The labels among which the first output of a graph chooses; none for a model of values. A classifier that is made of others, such as one-against-the-rest, has inner
- * ones with labels of their own, so only the operator that gives the output counts.
+ * The classes that the first output of a graph can predict; empty for a regression model. Only the operator that produces this output
+ * counts, because a combined classifier, such as one-vs-rest, has inner classifiers with their own classes.
  */
 export function classesOf(graph: messages.IGraphProto): Labels {
   const giver = giverOf(graph)
   const known = giver ? labelsOf(giver, graph.initializer ?? []) : []
   if (known.length > 0) return known
-  // It names the probability of every class.
+  // A `ZipMap` labels the probability of every class, so it also lists the classes.
   const map = graph.node?.find(({ opType }) => opType === 'ZipMap')
   return map ? listed(map, ['classlabels_strings', 'classlabels_int64s']) : []
 }
 
-/** Whether the first output is the position of a class and not its label, as the converter of scikit-learn writes it for `OneVsOneClassifier`. */
+/** Whether the first output is a class index instead of the class itself, as skl2onnx writes it for `OneVsOneClassifier`. */
 export function givesPositions(graph: messages.IGraphProto): boolean {
   return giverOf(graph)?.opType === 'ArgMax'
 }

@@ -11,7 +11,7 @@ builder.node('Add', ['sums', builder.constant([300], [1], 'float32')], {}, ['val
 builder.output('value', ['batch', 1], 'float32')
 const bytes = builder.finish('trees')
 
-it('reads a file without the nodes of its trees, and writes it with them', () => {
+it('readOnnx skips the tree attributes, and toBytes writes them back', () => {
   const file = readOnnx(bytes)
   const [first, second] = file.model.graph!.node!
   expect(first.attribute!.map(({ name }) => name)).toEqual(['n_targets'])
@@ -19,12 +19,12 @@ it('reads a file without the nodes of its trees, and writes it with them', () =>
   expect(onnx.ModelProto.decode(file.toBytes())).toEqual(onnx.ModelProto.decode(bytes))
 })
 
-it('writes a file without the operators that were removed', () => {
+it('toBytes omits operators that were removed', () => {
   const file = readOnnx(bytes)
   file.model.graph!.node = file.model.graph!.node!.slice(1)
   expect(onnx.ModelProto.decode(file.toBytes()).graph!.node!.map(({ opType }) => opType)).toEqual(['Add'])
 })
 
-it('refuses a file that was cut off', () => {
+it('readOnnx rejects a truncated file', () => {
   expect(() => readOnnx(bytes.subarray(0, bytes.length - 3))).toThrow('the message ends within a field')
 })

@@ -1,5 +1,5 @@
 /**
- * Reads ONNX files without the nodes of their trees. Decoded, these take about 2 kB for each node, so a large forest would exhaust the memory.
+ * Reads ONNX files without decoding their trees. A decoded tree takes about 2 kB per node, so a large forest would exhaust the memory.
  * @packageDocumentation
  */
 import { type messages, onnx } from '../runtime/onnx-proto.ts'
@@ -9,7 +9,7 @@ export type OnnxMessage = InstanceType<typeof onnx.ModelProto>
 /** Attributes that have a value for each node or leaf of the trees. */
 const ofTrees = /^(nodes|target|class)_/
 
-/** Numbers of the fields that are messages. */
+/** The protobuf field numbers of the nested messages. */
 const fields = { graph: 7, node: 1, attribute: 5 } as const
 
 /** A file whose message can be changed, except for its operators, which can only be removed. */
@@ -20,7 +20,7 @@ export interface OnnxFile {
   toBytes(): Uint8Array
 }
 
-/** @throws {Error} for bytes that are no protobuf message */
+/** @throws {Error} if the bytes are not a protobuf message */
 export function readOnnx(bytes: Uint8Array): OnnxFile {
   const [graphs, others] = split(bytes, fields.graph)
   const model = onnx.ModelProto.decode(Buffer.concat(others))
@@ -58,7 +58,7 @@ function nameOf(attribute: Uint8Array): string {
   return attribute[0] === tagOf(1) ? new TextDecoder().decode(attribute.subarray(2, 2 + attribute[1])) : ''
 }
 
-/** The messages in the field of a number, and the bytes of all other fields. */
+/** Splits a message into the values of one field, and the raw bytes of all other fields. */
 function split(bytes: Uint8Array, field: number): readonly [readonly Uint8Array[], readonly Uint8Array[]] {
   const found: Uint8Array[] = []
   const others: Uint8Array[] = []

@@ -15,7 +15,7 @@ import { loadOnnxruntime } from '../runtime/ort-package.ts'
 type Values = Float32Array | Float64Array | Int32Array | BigInt64Array | readonly string[]
 type Feeds = Record<string, { type: Tensor.Type; values: Values; shape: readonly number[] }>
 
-/** How each element kind of an input is made of numbers. */
+/** For each ONNX element type: its name, and the conversion from float64. */
 const kinds: Readonly<Record<number, readonly [Tensor.Type, (values: Float64Array) => Values]>> = {
   1: ['float32', (values) => Float32Array.from(values)],
   6: ['int32', (values) => Int32Array.from(values)],
@@ -24,15 +24,15 @@ const kinds: Readonly<Record<number, readonly [Tensor.Type, (values: Float64Arra
 }
 const [floatKind, integerKind, textKind] = [1, 7, 8]
 
-/** An input: the whole row, or a column, and how it is written in files where the model says so. */
+/** An input of the model: the whole row or one column. It includes the column's file format, if the model records that. */
 export interface OnnxInput extends Omit<ColumnInfo, 'words'> {
   readonly width: number
   readonly holdsWords: boolean
 }
 
 /**
- * A model of another program that says of rows what it says there, by ONNX Runtime: any ONNX file whose inputs are rows or columns of them, such as those of
- * scikit-learn's converter. It answers, and learns no more.
+ * A model from another library, which runs in ONNX Runtime. It can be any ONNX file whose inputs are rows or columns, such as those of
+ * skl2onnx. It can predict, but cannot be trained further.
  * @example
  * ```ts
  * const forest = OnnxModel.read('forest.onnx')
@@ -42,16 +42,16 @@ export interface OnnxInput extends Omit<ColumnInfo, 'words'> {
 export class OnnxModel {
   readonly name: string
   readonly inputs: readonly OnnxInput[]
-  /** Labels by class number; none where it answers with values, or does not name them. */
+  /** The classes, ordered by class number. Empty for a regression model, or if the file does not name them. */
   readonly classes_: readonly (number | string)[]
-  /** Whether it says how likely every class is, and not only which is the best. */
+  /** Whether the model outputs class probabilities in addition to the predicted class. */
   readonly hasProbabilities: boolean
-  /** Element kind of the values that it answers with. */
+  /** The dtype of the predicted values. */
   readonly dtype: 'float32' | 'float64'
-  /** Whether each input is a column of a table, not all of them together the row. */
+  /** Whether the model has one input per column, instead of one input for the whole row. */
   readonly takesColumns: boolean
   readonly #bytes: Uint8Array
-  /** Of the inputs in the graph. */
+  /** The names of the inputs in the graph. */
   readonly #names: readonly string[]
   readonly #elements: readonly number[]
   readonly #givesPositions: boolean
@@ -79,7 +79,7 @@ export class OnnxModel {
       this.inputs.some(({ holdsWords }) => holdsWords)
     this.classes_ = classesOf(graph)
     this.#givesPositions = givesPositions(graph)
-    // Where classes have names, the converter declares that positions are texts, which ONNX Runtime refuses.
+    // If the classes have names, skl2onnx wrongly declares the class indices as text, which ONNX Runtime rejects.
     const answer = this.#givesPositions ? graph.output![0].type?.tensorType : undefined
     if (answer?.elemType === textKind) answer.elemType = integerKind
     withoutMaps(graph)
@@ -92,7 +92,7 @@ export class OnnxModel {
     this.#bytes = toBytes()
   }
 
-  /** @throws {DataError} when the file cannot be read, or is no ONNX file */
+  /** @throws {DataError} if the file cannot be read or is not an ONNX file */
   static read(path: string): OnnxModel {
     const refuse = (got: string, cause: unknown): DataError =>
       new DataError(`onnx: cannot read ${path} — expected an ONNX file, got ${got}`, { path }, cause)
@@ -106,28 +106,28 @@ export class OnnxModel {
     try {
       file = readOnnx(bytes)
     } catch (cause) {
-      throw refuse('other bytes', cause)
+      throw refuse('a different format', cause)
     }
     const { model } = file
     if (!model.graph?.node?.length) throw refuse('one without a graph', undefined)
     const larger = model.graph.input?.find(({ type }) => (type?.tensorType?.shape?.dim?.length ?? 0) > 2)
-    if (larger) throw refuse(`one whose input ${larger.name} holds more than rows (loadModel reads networks)`, undefined)
+    if (larger) throw refuse(`one whose input ${larger.name} has more than two dimensions (read networks with loadModel)`, undefined)
     return new OnnxModel(path.replace(/^.*[\\/]|\.onnx$/gi, ''), file)
   }
 
-  /** Its inputs as columns of a table. */
+  /** The inputs, described as the columns of a table. */
   get columns(): readonly ColumnInfo[] {
     return this.inputs.map(({ width: _, holdsWords, ...column }) => (holdsWords ? { ...column, words: [] } : column))
   }
 
-  /** Columns of a row. */
+  /** Number of features in a row. */
   get nFeaturesIn_(): number {
     return this.inputs.reduce((sum, { width }) => sum + width, 0)
   }
 
   /**
-   * Predictions for every row: labels that are numbers, positions in {@link classes_} of others, or values. A `OneVsOneClassifier` that was converted without `zipmap` does not
-   * name its classes, so its predictions are positions.
+   * Predicts every row. The result contains values, numeric classes, or indices into {@link classes_} for text classes. A
+   * `OneVsOneClassifier` that was converted without `zipmap` does not name its classes, so its predictions are indices.
    */
   async predict(rows: Rows | TableRows): Promise<Float64Array> {
     const [first] = await this.#run(rows)
@@ -139,7 +139,7 @@ export class OnnxModel {
     })
   }
 
-  /** Probability, or score, of every class, `[rows, classes]`. @throws {DataError} when the model gives none */
+  /** The probability or score of every class, `[rows, classes]`. @throws {DataError} if the model has no such output */
   async predictProba(rows: Rows | TableRows): Promise<Float64Array> {
     const [, ...given] = await this.#run(rows)
     if (given.length === 0) throw new DataError(`onnx: ${this.name} gives no probabilities — expected a second output`)
@@ -154,7 +154,11 @@ export class OnnxModel {
     const { InferenceSession, Tensor } = loadOnnxruntime()
     this.#session ??= InferenceSession.create(this.#bytes, { logSeverityLevel: 4 })
     const session = await this.#session.catch((cause: Error) => {
-      throw new DataError(`onnx: ${this.name} cannot be run — expected operators of ONNX, got ${cause.message.split('\n')[0]}`, {}, cause)
+      throw new DataError(
+        `onnx: ${this.name} cannot be run — expected standard ONNX operators, got ${cause.message.split('\n')[0]}`,
+        {},
+        cause,
+      )
     })
     const given = this.#feeds(rows)
     const feeds = Object.entries(given).map(([name, { type, values, shape }]) => [name, new Tensor(type, values as never, shape)])
@@ -186,7 +190,7 @@ export class OnnxModel {
       const [type, convert] = kinds[this.#elements[0]] ?? kinds[1]
       return { [this.#names[0]]: { type, values: convert(values), shape: [data.rows, only.width] } }
     }
-    // A data set without names goes by its places, as in tables.
+    // The columns of a dataset without names are matched by position.
     const table = tableOf(isDataset(given) ? changeDataset(given, { test: undefined }) : (given as TableRows))
     const matched = matchColumns(table, { columns: this.columns, isNamed: true })
     const shape = [table.rows, 1]
@@ -205,7 +209,7 @@ export class OnnxModel {
 
 const inputOf = ({ name, input = name }: ColumnJSON): string => input
 
-/** Probabilities as a tensor where the file makes a map of them, which has no numbers to read. */
+/** Removes `ZipMap` nodes, so that the probabilities are a tensor. A map output cannot be read as numbers. */
 function withoutMaps(graph: messages.IGraphProto): void {
   for (const { opType, input, output } of graph.node ?? []) {
     if (opType !== 'ZipMap') continue

@@ -4,11 +4,11 @@ import type { Lowered } from './form.ts'
 import type { Seen } from './seen.ts'
 
 /**
- * An estimator as an ONNX graph. It takes `x` `[batch, columns]`, or what `before` declares; it gives `class` with `probabilities` or `scores`, `value`, or `cluster`.
- * An output gets `_` behind its name where a column is called so.
- * @param dtype - Element kind of the rows, and of the answers that are numbers
- * @param lower - Adds what the estimator says of the rows of a name
- * @param before - Adds what is done with raw columns first, and returns the name of the rows that come of it
+ * Exports an estimator as an ONNX graph. The input is `x` `[batch, columns]`, unless `before` declares others. The output is `value`,
+ * `cluster`, or `class` with `probabilities` or `scores`. An output name gets the suffix `_` if a column has the same name.
+ * @param dtype - The dtype of the input and of numeric outputs
+ * @param lower - Adds the nodes that compute the predictions from the named tensor
+ * @param before - Adds the preprocessing, and returns the name of its output tensor
  */
 export function exportEstimator(
   title: string,
@@ -24,7 +24,7 @@ export function exportEstimator(
   const found = lower(onnx, before(onnx), dtype)
   const named = (tensor: string, name: string, columns: number): void => {
     const as = onnx.unique(name)
-    // Some operators, such as those of trees, answer in float32 whatever they take.
+    // Some operators, such as those of trees, output float32 regardless of their input.
     if (dtype === 'float64') onnx.node('Cast', [tensor], { to: elementKinds.float64 }, [as])
     else onnx.node('Identity', [tensor], {}, [as])
     onnx.output(as, ['batch', columns], dtype)

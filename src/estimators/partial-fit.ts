@@ -17,7 +17,7 @@ import { asSeen, type Seen, seenOf } from './seen.ts'
 
 /** Options of `partialFit`. */
 export interface PartialFitOptions {
-  /** For classifiers: the labels of all blocks. The first call needs them, unless its dataset lists them all. */
+  /** For classifiers: the classes of all blocks. The first call needs them, unless its dataset lists them all. */
   readonly classes?: Target | readonly (number | string)[] | undefined
   /** Weight of each row of this block (default: 1). */
   readonly sampleWeight?: ArrayLike<number>
@@ -34,7 +34,7 @@ export type Update<Model, How> = (data: Dataset, before: Model | undefined, how:
 
 type Labels = Seen['classes']
 
-/** Returns a block as a checked dataset, and what the estimator has seen after it. */
+/** Validates a block and returns it as a dataset, with the updated facts about the training rows. */
 export function readBlock(
   { who, task, before }: { readonly who: string; readonly task: Task; readonly before: Seen | undefined },
   x: Rows,
@@ -45,7 +45,8 @@ export function readBlock(
   if (own.rows === 0) throw new DataError(`${who}: the block is empty — expected at least one row (skip empty blocks)`)
   if (task !== 'nothing' && rowLength(own.target!) !== 1)
     throw new DataError(`${who}: the target has ${rowLength(own.target!)} columns — expected one (fit one estimator for each)`)
-  if (task !== 'classes' && given !== undefined) throw new ConfigError(`${who}: is not a classifier — expected no classes (leave them out)`)
+  if (task !== 'classes' && given !== undefined)
+    throw new ConfigError(`${who}: the option classes is only for classifiers — expected no classes (remove the option)`)
   if (sampleWeight !== undefined) requireWeights(who, sampleWeight, own.rows)
   const rows = before ? asSeen(who, own, before) : own
   requireFinite(rows)
@@ -53,7 +54,7 @@ export function readBlock(
   const seen = { ...(before ?? now), ...(now.dtype && { dtype: now.dtype }) }
   if (task !== 'classes') return { data: rows, seen }
   const classes = allClasses(who, given, before?.classes) ?? (y === undefined ? own.classes : undefined)
-  if (!classes) throw new ConfigError(`${who}: the first partialFit has no classes — expected the labels of all blocks (add { classes })`)
+  if (!classes) throw new ConfigError(`${who}: the first partialFit has no classes — expected the classes of all blocks (add { classes })`)
   return { data: renumbered(who, rows, classes.map(String)), seen: { ...seen, classes } }
 }
 
@@ -62,19 +63,19 @@ export function cannotContinue(who: string): ConfigError {
   return new ConfigError(`${who}: partialFit cannot continue a model of an older release, or of another system or estimator (fit it again)`)
 }
 
-/** The given labels in the order that `fit` would give them, unless the estimator has labels already. */
+/** Returns the known classes after checking that `given` matches them. On the first call, returns `given` in the order that `fit` uses. */
 function allClasses(who: string, given: PartialFitOptions['classes'], known: Labels | undefined): Labels | undefined {
   if (given === undefined) return known
   const list = typeof given === 'object' ? Array.from<number | string>(given ?? []) : []
   if (list.length === 0 || !(list.every(Number.isInteger) || list.every((label) => typeof label === 'string')))
-    throw new ConfigError(`${who}: classes cannot be read — expected a list of whole numbers or of texts, got ${shown(given)}`)
+    throw new ConfigError(`${who}: classes cannot be read — expected a list of integers or of texts, got ${shown(given)}`)
   if (!known) {
     const { data, labels } = toDataset(who, { values: new Uint8Array(list.length), rows: list.length }, list as Target, 'classes')
     return labels ?? data.classes
   }
   const names = new Set(list.map(String))
   if (names.size === known.length && known.every((label) => names.has(String(label)))) return known
-  const fix = 'leave classes out, or start with a new estimator'
+  const fix = 'omit classes, or start with a new estimator'
   throw new ConfigError(faultText(`${who}: classes have changed`, listed(known.map(String)), listed([...names]), fix))
 }
 
@@ -88,7 +89,7 @@ function renumbered(who: string, rows: Dataset, classes: readonly string[]): Dat
   for (let row = 0; row < values.length; row++) {
     const number = numbers[values[row]]
     if (number === undefined) {
-      const fix = 'list all labels in the option classes of the first partialFit'
+      const fix = 'list all classes in the option classes of the first partialFit'
       throw new DataError(faultText(`${who}: row ${row} has an unknown class`, listed(classes), shown(own[values[row]]), fix))
     }
     values[row] = number
@@ -98,9 +99,7 @@ function renumbered(who: string, rows: Dataset, classes: readonly string[]): Dat
 
 function requireWeights(who: string, weights: ArrayLike<number>, rows: number): void {
   if (typeof weights !== 'object' || weights?.length !== rows)
-    throw new ConfigError(
-      `${who}: sampleWeight does not fit the block — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`,
-    )
+    throw new ConfigError(`${who}: sampleWeight has the wrong length — expected ${rows} weights, got ${shown(weights?.length ?? weights)}`)
   let sum = 0
   for (let row = 0; row < rows; row++) {
     const weight = weights[row]

@@ -4,29 +4,30 @@ import { take } from '../data/take.ts'
 import { widthOf } from '../data/sparse.ts'
 import { permutation } from '../rng.ts'
 
-/** How much a column matters to a model. */
+/** The importance of one feature to a model. */
 export interface Importance {
   readonly column: string
-  /** By how much the score falls when the values of the column are dealt out anew. */
+  /** The drop in the score when the values of this feature are shuffled. */
   readonly importance: number
 }
 
 /** Options of {@link permutationImportance}. */
 export interface ImportanceOptions {
-  /** Rows that are looked at, at most (default 2,000). */
+  /** Maximum number of rows to score (default: 2000). */
   readonly maxSamples?: number
-  /** Times that a column is shuffled (default 3). */
+  /** Number of times each feature is shuffled (default: 3). */
   readonly nRepeats?: number
-  /** Default 1. */
+  /** Seed of the shuffles (default: 1). */
   readonly seed?: number
-  /** Ends it between two looks at the score. */
+  /** Aborts the computation before the next scoring. */
   readonly signal?: AbortSignal
-  /** After each column. */
+  /** Called after each feature. */
   readonly onProgress?: (event: { readonly done: number; readonly total: number }) => void
 }
 
 /**
- * What a model makes of each column of rows that it did not learn from, the most important first: its score less that on the same rows with the column shuffled.
+ * Measures the importance of each feature as the drop in the model's score when that feature is shuffled. Use rows that the model was not
+ * trained on. The result is sorted by descending importance.
  * @see Breiman, Random forests, Machine Learning 45, 2001
  */
 export async function permutationImportance(
@@ -56,7 +57,7 @@ export async function permutationImportance(
       after += (await model.score(shuffled)) / nRepeats
     }
     for (let at = column; at < values.length; at += width) values[at] = features.values[at]
-    // What rounding leaves is nothing.
+    // A difference this small is only rounding error.
     const importance = Math.abs(before - after) < 1e-12 ? 0 : before - after
     importances.push({ column: featureNames?.[column] ?? `x${column}`, importance })
     onProgress?.({ done: column + 1, total: width })
@@ -64,5 +65,5 @@ export async function permutationImportance(
   return importances.sort((a, b) => b.importance - a.importance)
 }
 
-/** Of the random numbers that shuffle. */
+/** The random stream for the shuffles. */
 const importanceStream = 11

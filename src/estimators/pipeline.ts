@@ -19,30 +19,30 @@ import { type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type AnyEstimator, estimatorFrom } from './table.ts'
 import { describeCheck } from './onnx-checks.ts'
 
-/** Rows as an estimator takes them, or as they stand in a table: `{ age: 39, job: 'clerk' }`. */
+/** Rows in any form that an estimator accepts, or as plain objects such as `{ age: 39, job: 'clerk' }`. */
 export type RawRows = Rows | TableRows
 
-/** An estimator that gives rows other columns, such as PCA. */
+/** An estimator that transforms rows into new columns, such as PCA. */
 export type TransformingEstimator = Estimator<object, unknown> & { transform(x: Rows): Dataset }
 
 type Preparing = Transformer | TransformingEstimator
 
-/** What comes before the last step. `auto`: what suits the last one, as {@link Estimator.takes} says. */
+/** A step before the last one. `auto` chooses the preprocessing that suits the last step, according to {@link Estimator.takes}. */
 export type PipelineStep = 'auto' | Preparing
 
-/** What a method of the last step gives: at once, or as a promise. */
+/** The return type of a method of the last step, which may be a promise. */
 type Said<Last, Name extends string, Otherwise> =
   Last extends Readonly<Record<Name, (...given: never[]) => infer Given>> ? Given : Otherwise
 
-/** Steps that have learned. */
+/** The fitted steps. */
 interface Fitted<Last> {
   readonly before: readonly Preparing[]
   readonly last: Last
 }
 
 /**
- * Prepares rows and learns from them as one estimator, so that new rows are treated alike, and folds of a cross-validation learn nothing of each other. The steps that
- * are given stay as they are; those that have learned are {@link steps_}.
+ * Combines preprocessing and an estimator into one estimator. New rows get the same preprocessing, and no information leaks between the
+ * folds of a cross-validation. The given steps are not modified; their fitted copies are in {@link steps_}.
  * @example
  * ```ts
  * const model = await new Pipeline(['auto', new GradientBoostingClassifier()]).fit(adult, { workers: 2 })
@@ -59,9 +59,9 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 
   /**
-   * Learns every step from what the one before makes of the rows.
-   * @param how - For the last step; those before share its workers
-   * @returns itself, once all have learned; what it knew stays when they do not
+   * Fits each step on the output of the step before it. If a step fails, the pipeline keeps its previous state.
+   * @param how - Options for the last step. Earlier steps use the same workers.
+   * @returns the pipeline itself
    */
   fit(x: RawRows, how?: FitOptions): Promise<this>
   fit(x: RawRows, y: Target | undefined, how?: FitOptions): Promise<this>
@@ -82,59 +82,60 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     return this
   }
 
-  /** What the last step says of rows: classes, values or clusters. */
+  /** The predictions of the last step: classes, values or clusters. */
   predict(x: RawRows): ReturnType<Last['predict']> {
     return this.estimator_.predict(this.transform(x)) as ReturnType<Last['predict']>
   }
 
-  /** Probability of every class, float64 `[rows, classes]`. @throws {ConfigError} when the last step has none */
+  /** Probability of every class, float64 `[rows, classes]`. @throws {ConfigError} if the last step has no probabilities */
   predictProba(x: RawRows): Said<Last, 'predictProba', Float64Array> {
     return this.#ask<{ predictProba(x: Rows): Said<Last, 'predictProba', Float64Array> }>('predictProba').predictProba(this.transform(x))
   }
 
-  /** Accuracy or R² of the rows. @param y - Their classes or values, where `x` is no data set that has them */
+  /** The score of the last step, such as accuracy or R². @param y - The true targets, unless `x` is a dataset that contains them */
   score(x: RawRows, y?: Target, weighted?: Weighted): Said<Last, 'score', number> {
     type Scoring = { score(x: Rows, y?: Target, weighted?: Weighted): Said<Last, 'score', number> }
     return this.#ask<Scoring>('score').score(this.transform(x), y, weighted)
   }
 
-  /** Rows as the last step gets them. */
+  /** Applies all steps except the last one. */
   transform(x: RawRows): Dataset {
     const rows = this.#known.before.reduce<Dataset | TableRows>((current, step) => transformed(step, current), tableRows(x))
     return isDataset(rows) ? rows : rowsAsDataset(rows as Rows)
   }
 
-  /** A pipeline of the same steps that has learned nothing yet. */
+  /** Returns an unfitted pipeline with the same steps. */
   clone(): this {
     return new Pipeline(this.steps) as this
   }
 
-  /** The steps that have learned, in their order. */
+  /** The fitted steps, in order. */
   get steps_(): readonly (Preparing | Last)[] {
     const { before, last } = this.#known
     return [...before, last]
   }
 
-  /** The last step, which has learned: `model.estimator_.coef_`. */
+  /** The fitted last step: `model.estimator_.coef_`. */
   get estimator_(): Last {
     return this.#known.last
   }
 
-  /** Labels by class number, as the last step has them. */
+  /** The classes of the last step, ordered by class number. */
   get classes_(): readonly (number | string)[] {
     return this.#ask<{ readonly classes_: readonly (number | string)[] }>('classes_').classes_
   }
 
   /**
-   * Writes all steps into one file: safetensors, which {@link load} and `loadEstimator` read, or, where the path ends in `.onnx`, a graph that takes raw columns.
-   * @throws {ConfigError} for ONNX, when a step has no such form
+   * Saves all steps in one file. If the path ends in `.onnx`, the file is a graph that accepts raw columns. Otherwise it is a safetensors
+   * file, which {@link load} and `loadEstimator` read.
+   * @throws {ConfigError} if a step cannot be exported to ONNX
    */
   save(path: string): void {
     requireKind('save', 'path', kinds.text, path)
     replaceFile(path, /\.onnx$/i.test(path) ? this.toOnnx() : this.toBytes())
   }
 
-  /** All steps as an ONNX file: an input `[batch, 1]` for each raw column; or `x`, when the first step is no preparation. */
+  /** All steps as an ONNX file. It has one input `[batch, 1]` per raw column, or a single input `x` if the first step is an estimator. */
   toOnnx(): Uint8Array {
     const { before, last } = this.#known
     const [first, ...others] = before
@@ -145,7 +146,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     )
   }
 
-  /** What {@link save} writes. */
+  /** The bytes of the safetensors file that {@link save} writes. */
   toBytes(): Uint8Array {
     const tensors: Record<string, NamedTensor> = {}
     const steps = this.steps_.map((step, at) => {
@@ -158,18 +159,22 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
   }
 
   /**
-   * Reads what a pipeline has saved: its steps take the place of those given for whatever is asked, and those given learn anew.
-   * @throws {DataError} when the file cannot be read
-   * @throws {CheckpointError} when it holds something else
+   * Loads a saved pipeline. Predictions then use the loaded steps, while a later `fit` uses the steps given to the constructor.
+   * @throws {DataError} if the file cannot be read
+   * @throws {CheckpointError} if the file does not contain a pipeline
    */
   load(path: string): this {
     const read = Pipeline.from(readSaved(path), path)
-    if (!read) throw new CheckpointError(`load: ${path} holds no pipeline — expected one (loadEstimator reads other estimators)`, { path })
+    if (!read)
+      throw new CheckpointError(
+        `load: ${path} contains no pipeline — expected a saved Pipeline (read other estimators with loadEstimator)`,
+        { path },
+      )
     this.#fitted = read.#known as Fitted<Last>
     return this
   }
 
-  /** A pipeline from what {@link toBytes} gave, undefined for bytes that hold something else. @param path - Where they come from, for errors */
+  /** Decodes the result of {@link toBytes}. Returns undefined if it is not a pipeline. @param path - For error messages */
   static from(bytes: Uint8Array, path: string): Pipeline | undefined {
     const { tensors, metadata } = decodeSafetensors(bytes, path)
     if (metadata['estimator'] !== 'Pipeline') return undefined
@@ -194,7 +199,7 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
     return this.#fitted
   }
 
-  /** The last step, for what not every estimator has. */
+  /** Returns the last step, after checking that it has a member that not all estimators have. */
   #ask<Able>(name: string): Able {
     const last = this.estimator_
     if (name in last) return last as unknown as Able
@@ -212,7 +217,7 @@ const listOfSteps: Kind = {
       .every((step) => step === 'auto' || step instanceof Transformer || (step instanceof Estimator && 'transform' in step)),
 }
 
-/** Rows that a first step can take, whichever it is. The target of a data set stays apart from its columns, whether somebody named it or not. */
+/** Converts rows to a form that any first step accepts. A dataset's target stays separate, even if the reader chose it only by default. */
 function tableRows(x: RawRows): Dataset | TableRows {
   if (isDataset(x)) return x.assumed || x.test ? changeDataset(x, { assumed: undefined, test: undefined }) : x
   return Array.isArray(x) && !ArrayBuffer.isView(x[0]) ? (x as TableRows) : rowsAsDataset(x as Rows)
@@ -224,19 +229,19 @@ function transformed(step: Preparing, rows: Dataset | TableRows): Dataset {
   return isDataset(rows) ? changeDataset(made, { target: rows.target, classes: rows.classes }) : made
 }
 
-/** What a run of the last step is told and no other. */
+/** The options for the earlier steps, without those that apply only to the run of the last step. */
 function spreadOnly({ system: _, systemOptions, sampleWeight, partition, out, overwrite, resume, ...spread }: FitOptions): FitOptions {
   return spread
 }
 
 type ElementKind = 'float32' | 'float64'
 
-/** Element kind in which a step takes its rows in an ONNX graph. */
+/** The dtype of a step's input in an ONNX graph. */
 function kindOf(step: Preparing | AnyEstimator): ElementKind {
   return step instanceof Transformer ? step.fitted.dtype : step.exportsAs
 }
 
-/** @param to - Element kind of the rows that come out */
+/** @param to - The dtype of the output */
 function loweredFirst(step: Preparing, onnx: OnnxBuilder, to: ElementKind): string {
   if (step instanceof Transformer) {
     const { columns } = step.fitted
@@ -248,7 +253,7 @@ function loweredFirst(step: Preparing, onnx: OnnxBuilder, to: ElementKind): stri
       return input
     }
     const x = lowerPreparation(step.fitted, onnx, named, to)
-    // The graph does not show how numbers are written in files, nor the name of a column whose input has another name.
+    // The metadata records two facts that the graph lacks: the format of each column in files, and the names of renamed inputs.
     const table = columns.map(({ words: _, ...column }) => {
       const input = inputs.get(column.name) ?? column.name
       return input === column.name ? column : { ...column, input }
@@ -266,6 +271,6 @@ function lowered(step: Preparing, onnx: OnnxBuilder, x: string, to: ElementKind)
   const found = step.lower(onnx, x)
   if ('values' in found) return step.exportsAs === to ? found.values : onnx.node('Cast', [found.values], { to: elementKinds[to] }, 1)[0]
   throw new ConfigError(
-    `Pipeline: what ${step.constructor.name} makes of rows cannot be written as ONNX — expected a path that ends in .safetensors`,
+    `Pipeline: the output of ${step.constructor.name} cannot be written as ONNX — expected a path that ends in .safetensors`,
   )
 }

@@ -3,16 +3,16 @@ import type { Weighted } from '../metrics/weights.ts'
 import { Estimator } from './estimator.ts'
 import { type Rows, type Target, toDataset, withTargetInMemory } from './matrix.ts'
 
-/** What estimators share that answer with values. */
+/** The base class of estimators that predict numeric values. */
 export abstract class Regressor<Options extends object, Model> extends Estimator<Options, Model> {
   protected readonly task = 'values'
 
-  /** ŷ of every row, float64 `[rows]`. */
+  /** Predicts the value of every row, float64 `[rows]`. */
   abstract predict(x: Rows): Float64Array
 
   /**
-   * R² of the rows: 1 where all are answered right, 0 for what the mean is worth.
-   * @param y - Their values, where `x` is no data set that has them
+   * The coefficient of determination R²: 1 for perfect predictions, and 0 for always predicting the mean.
+   * @param y - The true values, unless `x` is a dataset that contains them
    */
   score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { target } = withTargetInMemory(toDataset(this.constructor.name, x, y, 'values').data)

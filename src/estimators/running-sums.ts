@@ -8,21 +8,21 @@ import type { F64 } from '../memory/dtype.ts'
 import { blocksOf } from './matrix.ts'
 import { requireSquares } from './require-squares.ts'
 
-/** The sums of more columns take too much memory, and too long to solve after every block. */
+/** With more columns, the sums take too much memory, and too long to solve after every block. */
 const mostColumns = 2048
 
 /** The estimator that keeps running sums. */
 interface Owner {
   readonly who: string
-  /** An estimator whose `partialFit` has fewer limits, for errors. */
+  /** The estimator that error messages suggest instead, because its `partialFit` has fewer limits. */
   readonly instead: string
   /** Whether the target counts as the last column. */
   readonly withTarget: boolean
 }
 
 /**
- * Adds a block to `[packed upper triangle of Σ w·(x − m)(x − m)ᵀ | Σ w | m]`, and returns the new sums. Only `partialFit` keeps them, because
- * they would make every saved model as large as the square of its columns.
+ * Adds a block to `[packed upper triangle of Σ w·(x − m)(x − m)ᵀ | Σ w | m]`, and returns the new sums. Only `partialFit` keeps these sums,
+ * because they would make the size of every saved model quadratic in its columns.
  * @param before - The model so far, if there is one
  * @throws {ConfigError} for too many columns, or for a model without sums
  */
@@ -64,7 +64,7 @@ export function addToSums(
       if (weights[i] > weights[heaviest]) heaviest = i
     }
     if (weight === 0) continue
-    // The rows are measured from one of them, so that time stamps keep their digits.
+    // The row with the largest weight is subtracted from all rows, so that timestamps keep their precision.
     origin.set(rows.subarray(heaviest * d, (heaviest + 1) * d))
     productKernels({ features: rows, width: d, scale: 1 }).scatter(0, count, origin, weights, gram, sums, scratch)
     const apart = mean.map((value, j) => origin[j] - value + sums[j] / weight)

@@ -11,14 +11,14 @@ import { isAlike } from '../preprocessing/align-columns.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
 
-/** What `fit` has seen of its rows; plain data. */
+/** The facts about the training rows that an estimator keeps, as plain data. */
 export interface Seen {
   readonly width: number
-  /** Label of each class. */
+  /** The name or number of each class. */
   readonly classes: readonly (number | string)[]
-  /** Where the columns have names: these, and the words that numbers stand for. */
+  /** The names and categories of the columns, if they have names. */
   readonly columns?: readonly ColumnInfo[]
-  /** Present where float32 would change the rows, or the values to predict. */
+  /** Present if float32 would change the rows or the regression targets. */
   readonly dtype?: 'float64'
 }
 
@@ -34,9 +34,9 @@ export function seenOf({ data, labels }: Labelled, task: Task): Seen {
 }
 
 /**
- * Rows with the columns of `fit`: found by their names where both sides have some, words numbered alike.
- * @throws {ShapeError} when there are other columns
- * @throws {DataError} naming a column that is not there
+ * Converts rows to the columns of the training rows. If both have names, columns are matched by name and categories are renumbered.
+ * @throws {ShapeError} if the number of columns differs
+ * @throws {DataError} if a named column is missing
  */
 export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Dataset {
   if (columns && rows.featureNames) {
@@ -60,16 +60,16 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
 }
 
 /**
- * Plain rows such as `{ age: 39, job: 'clerk' }`, by the names that the columns of `fit` had.
- * @throws {ConfigError} when they had none
+ * Converts plain rows such as `{ age: 39, job: 'clerk' }` by the names of the training columns.
+ * @throws {ConfigError} if the training columns had no names
  */
 export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Seen): Dataset {
-  if (!columns) throw new ConfigError(`${who}: the columns of fit had no names — expected rows as lists of numbers, got objects`)
+  if (!columns) throw new ConfigError(`${who}: the training columns had no names — expected rows as lists of numbers, got objects`)
   const table = tableOf(rows)
   return fromArrays({ features: valuesByName(table, columns), shape: [table.rows, width] })
 }
 
-/** Row after row, with the columns in the given order. */
+/** The values of a table in row-major order, with the columns in the given order. */
 function valuesByName(table: Table, columns: readonly ColumnInfo[]): F64 {
   const values = new Float64Array(table.rows * columns.length)
   readerByName(table, columns)(0, table.rows, values)

@@ -1,5 +1,5 @@
 /**
- * Estimators by id, for who does not write TypeScript: `tutti fit --estimator ID`, and files that name what wrote them. A new one is one row.
+ * The estimators by id, for `tutti fit --estimator ID` and for loading saved files. To register a new estimator, add one row.
  * @packageDocumentation
  */
 import { CheckpointError } from '../errors.ts'
@@ -34,12 +34,12 @@ import { RandomForestClassifier, RandomForestRegressor } from './trees/random-fo
 import { KNeighborsClassifier } from './neighbours/k-neighbors-classifier.ts'
 import { KNeighborsRegressor } from './neighbours/k-neighbors-regressor.ts'
 
-/** Any estimator that says something of rows. */
+/** Any estimator that has `predict`. */
 export type AnyEstimator = Estimator<object, unknown> & { predict(x: Rows): ArrayLike<number> | Promise<ArrayLike<number>> }
 
 type EstimatorClass = new (options?: object) => unknown
 
-/** By id, the class for each task that it can learn. */
+/** For each id, the estimator class for each task that it supports. */
 export const estimators: Readonly<Record<string, Partial<Readonly<Record<Task, EstimatorClass>>>>> = {
   'ada-boost': { classes: AdaBoostClassifier, values: AdaBoostRegressor },
   'decision-tree': { classes: DecisionTreeClassifier, values: DecisionTreeRegressor },
@@ -69,14 +69,14 @@ export const estimators: Readonly<Record<string, Partial<Readonly<Record<Task, E
   'k-neighbors': { classes: KNeighborsClassifier, values: KNeighborsRegressor },
 }
 
-/** An estimator from what its `toBytes` gave. @throws {CheckpointError} when it is something else */
+/** Restores an estimator from the result of its `toBytes`. @throws {CheckpointError} if the bytes contain no known estimator */
 export function estimatorFrom(bytes: Uint8Array, path: string): AnyEstimator {
   const { estimator, options = '{}' } = decodeSafetensors(bytes, path).metadata
   const known = Object.values(estimators).flatMap((row) => Object.values(row))
   const found = known.find(({ name }) => name === estimator)
   if (!found)
     throw new CheckpointError(
-      `load: ${path} holds ${estimator ?? 'no model of an estimator'} — expected one of ${known.map(({ name }) => name).join(', ')}`,
+      `load: ${path} contains ${estimator ?? 'no model of an estimator'} — expected one of ${known.map(({ name }) => name).join(', ')}`,
       { path },
     )
   const given = Object.entries(JSON.parse(options) as object).flatMap(([name, value]) =>

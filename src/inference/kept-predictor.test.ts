@@ -14,14 +14,14 @@ const some = (seed: number): Record<string, Float32Array> => {
 }
 const rows = (i: number): number[][] => [[i, 1 - i, 2]]
 
-/** What a new predictor says. */
+/** The predictions of a newly opened predictor. */
 async function expected(values: Record<string, Float32Array>, i: number): Promise<number[]> {
   await using predictor = await Predictor.open(model, values)
   return [...(await predictor.predict(rows(i))).values]
 }
 
-describe('a kept predictor', () => {
-  test('is opened once for any number of calls, also at the same time', async () => {
+describe('KeptPredictor', () => {
+  test('opens one predictor for any number of calls, including concurrent ones', async () => {
     const values = some(1)
     let opened = 0
     const open = (): Promise<Predictor> => {
@@ -38,7 +38,7 @@ describe('a kept predictor', () => {
     await kept.close()
   })
 
-  test('can be closed while it is used, and is opened again', async () => {
+  test('can be closed during a call, and reopens on the next', async () => {
     const values = some(2)
     const kept = new KeptPredictor()
     const open = (): Promise<Predictor> => Predictor.open(model, values)
@@ -49,7 +49,7 @@ describe('a kept predictor', () => {
     await kept.close()
   })
 
-  test('does not remember a failure', async () => {
+  test('retries after a failed open', async () => {
     const values = some(3)
     const kept = new KeptPredictor()
     await expect(kept.predict(rows(0), {}, values, () => Predictor.open(model, {}))).rejects.toThrow(/do not fit/)
@@ -58,7 +58,7 @@ describe('a kept predictor', () => {
   })
 })
 
-test('models predict with the values that they have now', async () => {
+test('a model predicts with its current parameter values', async () => {
   const values = some(4)
   await using trained = new TrainedModel(model, values)
   expect([...(await trained.predict(rows(1))).values]).toEqual(await expected(values, 1))
@@ -66,7 +66,7 @@ test('models predict with the values that they have now', async () => {
   expect([...(await trained.predict(rows(1))).values]).toEqual(await expected(values, 1))
 })
 
-test('more models than stay open take turns', async () => {
+test('predictions stay correct with more models than can stay open', async () => {
   const models = Array.from({ length: 12 }, (_, seed) => new TrainedModel(model, some(seed)))
   const ask = (): Promise<number[][]> => Promise.all(models.map(async (each, i) => [...(await each.predict(rows(i))).values]))
   const first = await ask()

@@ -1,24 +1,24 @@
 import { closedWithRun } from '../memory/run-scope.ts'
 import type { Predictions, Predictor } from '../nn/predictor.ts'
 
-/** Models whose predictors stay open at the same time. The one that was not used for the longest time is closed first: native memory is not collected. */
+/** Maximum number of open predictors. The least recently used one is closed first, because native memory is not garbage-collected. */
 const mostOpen = 8
 
 /** One compiled form of a model. */
 interface Opened {
   readonly options: string
   readonly predictor: Promise<Predictor>
-  /** Set once it is compiled. */
+  /** Set once the model is compiled. */
   ready?: Predictor
 }
 
-/** Of all models of this thread, in the order of their last use. */
+/** The open predictors of all models in this thread, in order of last use. */
 const all = new Set<Opened>()
 
 /** Closes the predictor of a model that has been garbage-collected. */
 const unreachable = new FinalizationRegistry<Opened>((opened) => void close(opened))
 
-/** Calls that hold the predictor come first, because they began to wait for it earlier. */
+/** Pending predictions run first, because they started to wait for the predictor earlier. */
 async function close(opened: Opened): Promise<void> {
   unreachable.unregister(opened)
   if (!all.delete(opened)) return
@@ -26,13 +26,13 @@ async function close(opened: Opened): Promise<void> {
   await predictor?.close()
 }
 
-/** The predictor of a model, compiled at the first call and kept for the next ones. */
+/** Caches the predictor of a model. It is compiled on the first call and reused for later calls. */
 export class KeptPredictor {
   #opened: Opened | undefined
 
   /**
-   * Predicts with the kept predictor, or opens one if there is none for these options and values.
-   * @param values - Parameter values: the caller may change them between calls
+   * Predicts with the cached predictor, or opens a new one if the options or the parameter values have changed.
+   * @param values - The parameter values, which the caller may change between calls
    */
   async predict(
     rows: Parameters<Predictor['predict']>[0],
@@ -44,7 +44,7 @@ export class KeptPredictor {
     const known = this.#opened
     const fits = known !== undefined && all.has(known) && known.options === asked && known.ready?.holds(values) !== false
     const opened = fits ? known : this.#open(asked, open)
-    // It is now the last one that was used.
+    // This marks the predictor as the most recently used one.
     all.delete(opened)
     all.add(opened)
     return (await opened.predictor).predict(rows)
@@ -69,7 +69,7 @@ export class KeptPredictor {
     return opened
   }
 
-  /** Closes the predictor after the calls that use it. The next call opens another one. */
+  /** Closes the predictor after its pending calls. The next call opens a new one. */
   async close(): Promise<void> {
     const opened = this.#opened
     this.#opened = undefined

@@ -35,7 +35,7 @@ const preparation = new ColumnTransformer([
   ['filled', [new SimpleImputer({ strategy: 'most_frequent' }), new OneHotEncoder()], ['job']],
 ]).fit(rows)
 
-/** A model of random weights behind a preparation. */
+/** A small model with arbitrary weights. */
 function modelOf(columns: number, outputs: number): readonly [nn.Model, Readonly<Record<string, Float32Array>>] {
   const model = nn.mlp([columns, 5, outputs], 'small')
   const values = model.parameters.map((spec) => {
@@ -44,7 +44,7 @@ function modelOf(columns: number, outputs: number): readonly [nn.Model, Readonly
   return [model, Object.fromEntries(values)]
 }
 
-/** What ONNX Runtime says, given only the file and raw columns. */
+/** Runs the saved file on raw columns directly in ONNX Runtime. */
 async function askFile(path: string, asked: readonly Row[]): Promise<ort.InferenceSession.OnnxValueMapType> {
   const session = await ort.InferenceSession.create(path)
   const feeds = session.inputMetadata.map((input) => {
@@ -64,8 +64,8 @@ async function askFile(path: string, asked: readonly Row[]): Promise<ort.Inferen
 
 const width = preparation.getFeatureNamesOut().length
 
-describe('a model with a preparation', () => {
-  test('says the same of raw rows as its file does in ONNX Runtime, and as the file read back', async () => {
+describe('a model with preprocessing', () => {
+  test('predicts the same for raw rows as its file in ONNX Runtime and after loadModel', async () => {
     const classes = ['no', 'yes', '=1+1']
     const trained = new TrainedModel(...modelOf(width, 3), { preparation, classes })
     const path = join(folder, 'classifier.onnx')
@@ -81,7 +81,7 @@ describe('a model with a preparation', () => {
     }
   })
 
-  test('gives values where it has no classes', async () => {
+  test('predicts values if it has no classes', async () => {
     const trained = new TrainedModel(...modelOf(width, 1), { preparation })
     trained.save(join(folder, 'values.onnx'))
     const { values, labels } = await trained.predict(rows)
@@ -90,7 +90,7 @@ describe('a model with a preparation', () => {
     for (const [i, each] of values.entries()) expect((value!.data as Float32Array)[i]).toBeCloseTo(each, 4)
   })
 
-  test('gives the same where means are far larger than deviations', async () => {
+  test('matches its file if the means are far larger than the standard deviations', async () => {
     const places = Array.from({ length: 8 }, (_, i) => 16_000_001 + i)
     const scaler = new StandardScaler().fit(
       data.fromArrays({ features: Float32Array.from(places), shape: [8, 1], featureNames: ['place'] }),
@@ -103,21 +103,21 @@ describe('a model with a preparation', () => {
     for (const [i, each] of values.entries()) expect((value!.data as Float32Array)[i]).toBeCloseTo(each, 4)
   })
 
-  test('keeps large numbers that come one after the other', async () => {
+  test('keeps the precision of large numbers in a flat list', async () => {
     const times = Array.from({ length: 8 }, (_, i) => 1_700_000_001 + i)
     const trained = new TrainedModel(...modelOf(1, 1), { preparation: new StandardScaler().fit(times.map((time) => [time])) })
     expect(await trained.predict(times)).toEqual(await trained.predict(times.map((time) => [time])))
   })
 
-  test('refuses numbers alone where a column holds words', async () => {
+  test('rejects a flat list of numbers if a column contains text', async () => {
     const trained = new TrainedModel(...modelOf(width, 1), { preparation })
     await expect(trained.predict([1, 2, 3, 4, 5, 6])).rejects.toThrow(
-      'predict: column job holds words — expected a data set, or a list of rows',
+      'predict: column job contains text — expected a dataset, or a list of rows',
     )
   })
 })
 
-describe('a model that learned columns as they stand', () => {
+describe('a model without preprocessing', () => {
   const table = data.fromArrays({
     features: [
       [1, 0],
@@ -132,7 +132,7 @@ describe('a model that learned columns as they stand', () => {
     classes: ['x', 'y'],
   })
 
-  test('finds them by name, and words by their letters', async () => {
+  test('matches columns by name and categories by text', async () => {
     const expected = await trained.predict(Float32Array.of(1, 0, 2, 1))
     expect(expected.labels).toHaveLength(2)
     expect(await trained.predict(set)).toEqual(expected)
@@ -154,14 +154,14 @@ describe('a model that learned columns as they stand', () => {
     expect(await loadModel(join(folder, 'plain.onnx')).predict({ ...turned, categories: [['old', 'new'], null, null] })).toEqual(expected)
   })
 
-  test('refuses a word that it has no number for', async () => {
+  test('rejects an unknown category', async () => {
     await expect(trained.predict([{ kind: 'odd', size: 1 }])).rejects.toThrow(
-      "data: column kind of the table has a word that was not learned — expected new, old, got 'odd' in row 0",
+      "data: column kind of the table has an unknown category — expected new, old, got 'odd' in row 0",
     )
   })
 })
 
-describe('a model that learned from a file means the same by other files, in other formats and words', async () => {
+describe('a model that was trained on a file predicts the same for other formats and spellings', async () => {
   const learned = join(folder, 'learned.csv')
   const lines = Array.from(
     { length: 24 },
@@ -178,7 +178,7 @@ describe('a model that learned from a file means the same by other files, in oth
   const trained = new TrainedModel(...modelOf(names.length, 1), { preparation })
   const file = join(folder, 'of-file.onnx')
   trained.save(file)
-  // No day says by itself that it stands first.
+  // No date in these files shows that the day comes first.
   const written = {
     'new.csv': 'age,kind,member,day\n-1,a,TRUE,2/3/2024\n7,NA,FALSE,4/3/2024\n',
     'new.jsonl': '{"age":-1,"kind":"a","member":true,"day":"2024-03-02"}\n{"age":7,"kind":"NA","member":false,"day":"2024-03-04T00:00Z"}',
@@ -189,7 +189,7 @@ describe('a model that learned from a file means the same by other files, in oth
     { day: new Date('2024-03-04'), member: 'False', kind: 'NA', age: 7 },
   ])
 
-  test('knows how dates and missing values were written', () => {
+  test('stores the format of dates and missing values', () => {
     expect(preparation.getFeatureNamesOut()).toEqual(names)
     const { columns } = loadModel(file).preparation!.fitted
     expect(columns[0]).toEqual({ name: 'day', date: 'day', missing: ['-1', 'unknown'] })
@@ -215,7 +215,7 @@ describe('a model that learned from a file means the same by other files, in oth
     for (const [i, each] of expected.values.entries()) expect((value!.data as Float32Array)[i]).toBeCloseTo(each, 4)
   })
 
-  test('without a preparation', async () => {
+  test('without preprocessing', async () => {
     const columns = tableOfRows(await data.readFile(learned, { missingValues: ['-1', 'unknown'], ignore: ['kind', 'age'] })).columns!
     const plain = new TrainedModel(...modelOf(2, 1), { columns })
     plain.save(join(folder, 'plain-file.onnx'))
@@ -227,17 +227,17 @@ describe('a model that learned from a file means the same by other files, in oth
     for (const [i, value] of stdout.trim().split('\n').entries()) expect(Number(value) / values[i]!).toBeCloseTo(1, 4)
   })
 
-  test('names what is no date', async () => {
+  test('rejects an invalid date and names it', async () => {
     const row = { day: 'soon', member: true, kind: 'a', age: 3 }
     await expect(trained.predict([row])).rejects.toThrow(
-      "data: column day of the table holds a text that cannot be read — expected a date such as 31/12/2024 or 2024-12-31, as in training, got 'soon' in row 0",
+      "data: column day of the table contains a text that cannot be read — expected a date such as 31/12/2024 or 2024-12-31, as in training, got 'soon' in row 0",
     )
     await expect(trained.predict([{ ...row, day: new Date('soon') }])).rejects.toThrow(
-      'table: column day holds an invalid Date — expected a valid one, got Invalid Date in row 0 (use null for a missing value)',
+      'table: column day contains an invalid Date — expected a valid one, got Invalid Date in row 0 (use null for a missing value)',
     )
   })
 
-  test('asks for a list where one row is given', async () => {
+  test('asks for a list if it gets a single row', async () => {
     const row = { day: '2024-03-02', member: true, kind: 'a', age: 3 }
     await expect(trained.predict(row as never)).rejects.toThrow(
       'predict: the rows cannot be read — expected a list of rows, got one row with day, member, kind, age (write [{ … }])',
@@ -245,7 +245,7 @@ describe('a model that learned from a file means the same by other files, in oth
   })
 })
 
-describe('dates and times of another form than in training', () => {
+describe('dates and times in a different format than in training', () => {
   const put = (name: string, text: string): string => {
     const path = join(folder, name)
     writeFileSync(path, text)
@@ -261,7 +261,7 @@ describe('dates and times of another form than in training', () => {
     return model
   }
 
-  test.each(['columns', 'preparation'] as const)('dates are read where only one order is possible: %s', async (known) => {
+  test.each(['columns', 'preparation'] as const)('dates are accepted if only one order is possible: %s', async (known) => {
     const model = await modelOn(`dates-${known}.csv`, 'at\n2009-05-15\n2009-06-01\n', known)
     // 2009-05-15 is day 14379 since 1970-01-01.
     const file = join(folder, `dates-${known}.csv.onnx`)
@@ -272,11 +272,11 @@ describe('dates and times of another form than in training', () => {
     )
   })
 
-  test.each(['columns', 'preparation'] as const)('a date is no time of day: %s', async (known) => {
+  test.each(['columns', 'preparation'] as const)('a date is rejected in a column of times: %s', async (known) => {
     const model = await modelOn(`times-${known}.csv`, 'at\n06:00\n12:00\n', known)
     expect([...(await model.predict([{ at: '18:00' }])).values]).toEqual([0.75])
     await expect(model.predict([{ at: new Date('2009-05-15') }])).rejects.toThrow(
-      'data: column at of the table does not fit — expected a time such as 08:15, as in training, got a date such as 2024-12-31 in row 0 (give what the model learned)',
+      'data: column at of the table has the wrong type — expected a time such as 08:15, as in training, got a date such as 2024-12-31 in row 0 (use the same type as in training)',
     )
     const dates = put('dates.csv', 'at\n2009-05-15\n')
     await expect(model.predict(await data.readFile(dates, { label: 'none' }))).rejects.toThrow('expected a time such as 08:15')

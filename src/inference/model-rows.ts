@@ -1,5 +1,5 @@
 /**
- * What a model knows of the rows that it learned from, so that others mean the same: columns by name, words by their letters, classes by theirs.
+ * Converts new rows to the form of a model's training rows. Columns, categories and classes are matched by name.
  * @packageDocumentation
  */
 import { type Dataset, isDataset } from '../data/dataset.ts'
@@ -18,17 +18,17 @@ import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
 import { type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
 
-/** Columns, preparation and classes of the training rows, as far as they had them. */
+/** The columns, preprocessing and classes of the training rows, if they had any. */
 export type ModelTable = ExportOptions
 
-/** What a data set says that a model should know. */
+/** Extracts the facts about a dataset that a model needs to read new rows. */
 export function tableOfRows(data: Dataset): ModelTable {
   const { classes, featureNames, scaled } = data
   const isTable = featureNames?.length === widthOf(data)
   return { ...(classes ? { classes } : {}), ...(isTable ? { columns: tableOf(data).columns } : {}), ...(scaled ? { scaled } : {}) }
 }
 
-/** How a model with such a table is asked, and how it answers. */
+/** The conversions of input rows and of predictions for a model with this table. */
 export function rowForm(model: Model, { classes, columns, preparation, scaled }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const elementsOf = (rows: InputRows | TableRows): InputRows => {
@@ -42,7 +42,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled }:
   return {
     read(rows) {
       const elements = elementsOf(rows)
-      // A preparation decides itself what becomes of missing values.
+      // Preprocessing handles missing values itself.
       if (!preparation) refuseMissing(model, elements)
       return elements
     },
@@ -50,9 +50,9 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled }:
   }
 }
 
-/** The prediction for a missing value would be NaN. @throws {DataError} for the first one that no preparation has filled */
+/** @throws {DataError} for the first missing value, because its prediction would be NaN */
 function refuseMissing({ inputs }: Model, rows: InputRows): void {
-  // The predictor refuses what is no rows.
+  // The predictor itself rejects values that are not rows.
   if (typeof rows !== 'object' || rows === null) return
   const [first = ''] = Object.keys(inputs)
   for (const [name, given] of Object.entries('length' in rows ? { [first]: rows } : rows)) {
@@ -71,7 +71,7 @@ function refuseMissing({ inputs }: Model, rows: InputRows): void {
   }
 }
 
-/** A row alone is an object of single values. Inputs by name are an object of arrays. */
+/** Rejects a single row that is not in a list. Such a row is an object of scalars, whereas named inputs are an object of arrays. */
 function refuseOneRow(rows: InputRows | TableRows): void {
   if (!kinds.object.fits(rows) || ArrayBuffer.isView(rows) || isDataset(rows)) return
   const cells = Object.entries(rows)
@@ -80,7 +80,7 @@ function refuseOneRow(rows: InputRows | TableRows): void {
   throw new ConfigError(faultText('predict: the rows cannot be read', 'a list of rows', `one row with ${names}`, 'write [{ … }]'))
 }
 
-/** Rows in a list: objects, or lists themselves. */
+/** Whether the rows are a list of objects or a list of lists. */
 function isList(rows: InputRows | TableRows): rows is Exclude<TableRows, Dataset> {
   return Array.isArray(rows) && typeof rows[0] === 'object' && rows[0] !== null
 }
@@ -93,11 +93,11 @@ function preparedRows(rows: InputRows | TableRows, preparation: Transformer): In
     return rows as InputRows
   if (words)
     throw new ConfigError(
-      `predict: column ${words.name} holds words — expected a data set, or a list of rows such as { ${words.name}: '${words.words![0]}' }, got numbers`,
+      `predict: column ${words.name} contains text — expected a dataset, or a list of rows such as { ${words.name}: '${words.words![0]}' }, got numbers`,
     )
   const values = rows as ArrayLike<number>
   if (values.length % columns.length !== 0)
-    throw new ShapeError(`predict: the elements are no whole rows — expected a multiple of ${columns.length}, got ${values.length}`)
+    throw new ShapeError(`predict: wrong number of values — expected a multiple of ${columns.length}, got ${values.length}`)
   const features = values instanceof Float32Array ? values : narrowed(Float64Array.from(values))
   return preparation.transform(fromArrays({ features, shape: [values.length / columns.length, columns.length] })).features.values
 }
@@ -107,13 +107,13 @@ function datasetOf(rows: TableRows, columns: NonNullable<ModelTable['columns']>)
   return fromArrays({ features: values, shape: [values.length / columns.length, columns.length] })
 }
 
-/** Raw rows, scaled as those of the training were; rows that are scaled stay as they are. */
+/** Scales raw rows in the same way as the training rows. Rows that are already scaled are returned unchanged. */
 export function asScaled(rows: Dataset, scaled: ModelTable['scaled']): Dataset {
   if (!scaled || rows.scaled) return rows
   return standardise(rows, { mean: Float64Array.from(scaled.mean), std: Float64Array.from(scaled.std) })
 }
 
-/** Features as the model takes them: ids as they are, others as value·scale + shift. */
+/** Converts features to the input of the model: ids stay unchanged, and other values become value·scale + shift. */
 function featuresFor({ inputs }: Model, { features: { values }, normalize: { scale, shift } }: Dataset): ArrayLike<number> {
   const [input] = Object.values(inputs)
   if ((input && inputType(input).dtype === 'int32') || (values instanceof Float32Array && scale === 1 && shift === 0)) return values

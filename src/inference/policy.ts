@@ -4,13 +4,13 @@ import { bestAction } from '../rl/choose.ts'
 import { type EnvironmentSpec, widthOf } from '../rl/environment.ts'
 import type { TrainedModel } from './trained-model.ts'
 
-/** A trained agent: `await run.policy.act(observation)`. Close it when it has acted, or bind it with `await using`. */
+/** A trained agent: `await run.policy.act(observation)`. Close it after use, or bind it with `await using`. */
 export class Policy implements AsyncDisposable {
-  /** The network behind it, `[batch, …]` with the scores of the actions first. */
+  /** The policy network. Each row of its output starts with the scores of the actions. */
   readonly model: TrainedModel
   readonly environment: EnvironmentSpec
   #predictor: Promise<Predictor> | undefined
-  /** The network answers one call after the other. */
+  /** The last call of `act`. Calls are queued, because the network runs one at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(model: TrainedModel, environment: EnvironmentSpec) {
@@ -19,13 +19,13 @@ export class Policy implements AsyncDisposable {
   }
 
   /**
-   * The best action for what is seen.
-   * @throws {ShapeError} SHAPE when this is no observation of the environment
+   * The best action for an observation.
+   * @throws {ShapeError} if the observation has the wrong length for the environment
    */
   async act(observation: ArrayLike<number>): Promise<number> {
     const expected = widthOf(this.environment)
     if (observation.length !== expected)
-      throw new ShapeError(`act: ${this.environment.id} shows ${expected} numbers — got ${observation.length}`)
+      throw new ShapeError(`act: wrong observation for ${this.environment.id} — expected ${expected} numbers, got ${observation.length}`)
     const seen = Float32Array.from(observation)
     const answer = this.#last.then(async () => {
       this.#predictor ??= this.model.predictor({ batchSize: 1 })

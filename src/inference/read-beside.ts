@@ -3,8 +3,8 @@ import { dirname, join, relative } from 'node:path'
 import { DataError } from '../errors.ts'
 
 /**
- * Reads parts of files in the folder of a model, or below it: big models keep their weights there.
- * @throws {DataError} when a file lies elsewhere, is missing, or is too short
+ * Returns a reader for byte ranges of files in or below the folder of a model. Large models store their weights in such files.
+ * @throws {DataError} if a file is outside the folder, missing or too short
  */
 export function readBeside(model: string): (location: string, offset: number, length: number | undefined) => Uint8Array {
   const folder = dirname(model)

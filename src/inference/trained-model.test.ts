@@ -17,23 +17,23 @@ const features = Float32Array.from({ length: 2 * count }, (_, i) => i % 7)
 const sums = Array.from({ length: count }, (_, row) => ((2 * row) % 7) + 10 * ((2 * row + 1) % 7) + 0.5)
 
 describe('TrainedModel', () => {
-  test('predicts more rows than a batch has', async () => {
+  test('predicts more rows than fit into one batch', async () => {
     const { shape, values } = await trained.predict(features)
     expect(shape).toEqual([count, 1])
     expect([...values]).toEqual(sums)
   })
 
-  test('normalises the rows of a data set', async () => {
+  test('normalises the rows of a dataset', async () => {
     const halves = features.map((value) => value / 2)
     const set = data.fromArrays({ features: halves, shape: [count, 2], normalize: { scale: 2, shift: 0 } })
     expect([...(await trained.predict(set)).values]).toEqual(sums)
   })
 
-  test.each([undefined, 'x.csv'])('refuses %j as rows', async (rows) => {
+  test.each([undefined, 'x.csv'])('rejects %j as rows', async (rows) => {
     await expect(trained.predict(rows as never)).rejects.toThrow(/^predict: the rows cannot be read — expected a data set or numbers/)
   })
 
-  test.each([Number.NaN, null, undefined])('refuses %j as an element of a row', async (missing) => {
+  test.each([Number.NaN, null, undefined])('rejects %j as an element of a row', async (missing) => {
     const error = 'predict: x cannot be used — expected finite numbers, got a missing value in row 1, column 0'
     for (const rows of [
       [
@@ -59,7 +59,7 @@ describe('TrainedModel', () => {
     ).rejects.toThrow(error)
   })
 
-  test('predicts rows whose missing values its preparation fills', async () => {
+  test('predicts rows whose missing values its preprocessing fills', async () => {
     const preparation = new ColumnTransformer([['all', new SimpleImputer(), ['a', 'b']]]).fit([
       { a: 1, b: 2 },
       { a: 3, b: 4 },
@@ -75,7 +75,7 @@ describe('TrainedModel', () => {
 })
 
 describe('save and loadModel', () => {
-  test('a folder stands for its model.onnx', () => {
+  test('loadModel reads model.onnx from a folder', () => {
     trained.save(join(folder, 'model.onnx'))
     expect(loadModel(folder).values).toEqual(trained.values)
     expect(loadModel(join(folder, 'model.onnx')).model.toJSON()).toEqual(model.toJSON())
@@ -85,11 +85,11 @@ describe('save and loadModel', () => {
     ['x.safetensors', /save: .*expected a path that ends in \.onnx, got .*\(tutti export writes safetensors\)/],
     ['x.pt', /save: .*expected a path that ends in \.onnx/],
     ['x', /expected a path that ends in \.onnx/],
-  ])('nothing else is written as %s', (name, message) => {
+  ])('save rejects the path %s', (name, message) => {
     expect(() => trained.save(join(folder, name))).toThrow(message)
   })
 
-  test('refuses options that nothing reads, and says what is missing', () => {
+  test('loadModel rejects unknown options and missing files', () => {
     expect(() => loadModel(folder, { dim: {} } as object)).toThrow(
       /loadModel: no option dim — expected name, dims, output \(did you mean dims\?\)/,
     )

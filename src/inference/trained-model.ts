@@ -21,13 +21,13 @@ import { readBeside } from './read-beside.ts'
 /** Options of {@link loadModel}. */
 const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
 
-/** A model with its parameter values: what training gives, and what goes on. */
+/** A model with its parameter values. Training returns one, and can continue from one. */
 export class TrainedModel implements AsyncDisposable {
   readonly model: Model
   /** Parameter values by name, in the shapes of `model.parameters`. */
   readonly values: Readonly<Record<string, Float32Array>>
 
-  /** What it knows of the rows that it learned from: their columns, what is done with them, and the names of classes. */
+  /** Facts about the training rows: their columns, their preprocessing and the names of the classes. */
   readonly table: ModelTable
   readonly #kept = new KeptPredictor()
 
@@ -37,32 +37,33 @@ export class TrainedModel implements AsyncDisposable {
     this.table = table
   }
 
-  /** What is done with raw rows first, where `train` was given `prepare`. */
+  /** The preprocessing for raw rows, if `train` was given `prepare`. */
   get preparation(): Transformer | undefined {
     return this.table.preparation
   }
 
-  /** Names of the classes, by their numbers. */
+  /** The names of the classes, ordered by class number. */
   get classes(): readonly string[] | undefined {
     return this.table.classes
   }
 
   /**
-   * Predicts for rows: `await trained.predict(images)`, `await trained.predict([{ age: 39, job: 'clerk' }])`. The first call compiles the model, the next ones use it
-   * again, also at the same time. {@link close} gives its memory back.
+   * Predicts rows: `await trained.predict(images)`, or `await trained.predict([{ age: 39, job: 'clerk' }])`. The first call compiles the
+   * model. Later calls reuse it and may run concurrently. {@link close} releases its memory.
    *
-   * Columns of a data set, and of a list of objects, are found by their names, and words by their letters. A model with a preparation takes raw rows: gaps, and
-   * words that it has not seen, as the preparation says. Without one the rows of a data set are normalised as the data set says; arrays must be.
-   * @param rows - A data set, a list of rows, or row after row in one array; of a model with several inputs, an array for each by name
-   * @returns values, and of a classifier the names of classes with their probabilities
-   * @throws {ShapeError} SHAPE when the elements are no whole rows
-   * @throws {DataError} DATA naming a column that is not there, a word where a number is expected, or a missing value that no preparation fills
+   * For a dataset or a list of objects, columns and categories are matched by name. A model with preprocessing accepts raw rows, and the
+   * preprocessing handles missing values and unknown categories. Without preprocessing, a dataset is normalised by its `normalize`, and
+   * plain arrays must already be normalised.
+   * @param rows - A dataset, a list of rows, or one flat array. For a model with several inputs, an object with one array per input.
+   * @returns the output values; for a classifier, also the predicted class names and the probabilities
+   * @throws {ShapeError} if the values do not form complete rows
+   * @throws {DataError} for a missing column, text in a numeric column, or a missing value that no preprocessing fills
    */
   predict(rows: TableRows | InputRows, options: PredictorOptions = {}): Promise<Predictions> {
     return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
   }
 
-  /** Gives back the native memory that {@link predict} keeps, after the calls that use it. The model can still be used. */
+  /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
   close(): Promise<void> {
     return this.#kept.close()
   }
@@ -71,7 +72,7 @@ export class TrainedModel implements AsyncDisposable {
     return this.close()
   }
 
-  /** The model, compiled for any number of calls, apart from {@link predict}. Close it. */
+  /** Compiles a separate predictor for any number of calls, independently of {@link predict}. Close it after use. */
   predictor(options: PredictorOptions = {}): Promise<Predictor> {
     return Predictor.open(this.model, this.values, options, rowForm(this.model, this.table))
   }
@@ -87,17 +88,17 @@ export class TrainedModel implements AsyncDisposable {
   }
 
   /**
-   * The model with parameters that training leaves as they are: `trained.freeze('features.*')`. `*` stands for any characters.
-   * @throws {ConfigError} when a pattern fits no parameter
+   * Returns the model with the matching parameters excluded from training: `trained.freeze('features.*')`. `*` matches any characters.
+   * @throws {ConfigError} if a pattern matches no parameter
    */
   freeze(pattern: string | readonly string[]): TrainedModel {
     return new TrainedModel(freeze(this.model, pattern), this.values, this.table)
   }
 
   /**
-   * The model with a new last dense layer, `head`, for other classes; everything before it keeps its values.
-   * @param seed - Of the first values of the new layer (default 1)
-   * @throws {ConfigError} when the model has no dense layer
+   * Returns the model with a new last dense layer, `head`, for a different number of classes. All earlier layers keep their values.
+   * @param seed - Seed of the initial values of the new layer (default: 1)
+   * @throws {ConfigError} if the model has no dense layer
    */
   replaceHead(classes: number, seed?: number): TrainedModel {
     const { model, values } = replaceHead(this, classes, seed)
@@ -106,10 +107,10 @@ export class TrainedModel implements AsyncDisposable {
   }
 
   /**
-   * Writes the inference model as ONNX (dynamic batch, parameters under their names), making the folder where there is none;
-   * {@link loadModel} reads it back for further training.
-   * @param path - Ends in `.onnx`; `tutti export` writes other formats
-   * @throws {ConfigError} when it cannot be written there.
+   * Saves the inference model as ONNX, with a dynamic batch size and named parameters. Creates the folder if necessary. {@link loadModel}
+   * reads the file for further training.
+   * @param path - Must end in `.onnx`; `tutti export` writes other formats
+   * @throws {ConfigError} if the file cannot be written
    */
   save(path: string): void {
     requireKind('save', 'path', kinds.text, path)
@@ -123,10 +124,10 @@ export class TrainedModel implements AsyncDisposable {
 }
 
 /**
- * Reads a model from an ONNX file: one that {@link TrainedModel.save} wrote as it was, any other as a network of our operators whose
- * floating-point tensors are parameters (docs/onnx.md lists the operators). Weights that a big file keeps beside it are read, too.
- * @param from - The file, or the folder of a run, whose `model.onnx` is read
- * @throws {DataError} when the file is missing, damaged, or has what cannot be read.
+ * Loads a model from an ONNX file. A file from {@link TrainedModel.save} is restored exactly. Any other file is converted to tutti's
+ * operators, which docs/onnx.md lists, and its floating-point tensors become parameters. External weight files are read too.
+ * @param from - The file, or a run folder that contains `model.onnx`
+ * @throws {DataError} if the file is missing or damaged, or has unsupported content
  */
 export function loadModel(from: string, options: Omit<ImportOptions, 'external'> = {}): TrainedModel {
   requireKind('loadModel', 'path', kinds.text, from)
@@ -150,13 +151,14 @@ export function loadModel(from: string, options: Omit<ImportOptions, 'external'>
   }
 }
 
-/** @throws {DataError} that names the call for a file which holds an estimator */
+/** @throws {DataError} if the file contains an estimator; the message names the call that loads it */
 function refuseEstimator(path: string, cause: unknown): void {
   const call = estimatorCall(path)
-  if (call !== undefined) throw new DataError(`model: ${path} holds an estimator — expected a network (${call} reads it)`, { path }, cause)
+  if (call !== undefined)
+    throw new DataError(`model: ${path} contains an estimator — expected a network (read it with ${call})`, { path }, cause)
 }
 
-/** An error of the import that says which file it is. */
+/** Adds the file name to an import error. */
 function inFile(path: string, error: TuttiError): TuttiError {
   const named = errorFromJSON({ ...error.toJSON(), message: error.message.replace(/^import: /, `import: ${path}: `) })
   return Object.assign(named, { cause: error })

@@ -1,9 +1,12 @@
-/** Whether two ways of grouping the same rows agree; what the groups are called does not matter. @packageDocumentation */
+/**
+ * Metrics for the agreement of two clusterings of the same rows. The names of the clusters do not matter.
+ * @packageDocumentation
+ */
 import { sumOf } from './classification.ts'
 import { type Label, type Truth, truthValues } from './labels.ts'
 import { requireComparable } from './weights.ts'
 
-/** How many rows each group has, and each pair of groups that share some. */
+/** A sparse contingency table: the size of each cluster, and of each non-empty intersection of two clusters. */
 interface Overlap {
   readonly shared: readonly { readonly count: number; readonly own: number; readonly theirs: number }[]
   readonly own: readonly number[]
@@ -11,7 +14,7 @@ interface Overlap {
   readonly rows: number
 }
 
-/** Of all pairs of rows, how many both ways keep together or apart, less what chance does: 1 for the same groups, around 0 for random ones. */
+/** The adjusted Rand index: the agreement on all pairs of rows. It is 1 for identical clusterings and about 0 for random ones. */
 export function adjustedRandScore(truth: Truth, clusters: ArrayLike<Label>): number {
   const { shared, own, theirs, rows } = overlapOf('adjustedRandScore', truth, clusters)
   const pairs = (counts: readonly number[]): number => sumOf(counts.map((count) => (count * (count - 1)) / 2))
@@ -21,12 +24,12 @@ export function adjustedRandScore(truth: Truth, clusters: ArrayLike<Label>): num
   return most === expected ? 1 : (together - expected) / (most - expected)
 }
 
-/** What one way of grouping says of the other, in nats: 0 for nothing. */
+/** The mutual information of two clusterings, in nats. It is 0 if they are independent. */
 export function mutualInfoScore(truth: Truth, clusters: ArrayLike<Label>): number {
   return informationOf(overlapOf('mutualInfoScore', truth, clusters))
 }
 
-/** The same as a share of the mean entropy of both: 1 for the same groups. */
+/** The mutual information divided by the mean entropy of both clusterings. It is 1 for identical clusterings. */
 export function normalizedMutualInfoScore(truth: Truth, clusters: ArrayLike<Label>): number {
   const overlap = overlapOf('normalizedMutualInfoScore', truth, clusters)
   const { own, theirs } = overlap
@@ -36,7 +39,8 @@ export function normalizedMutualInfoScore(truth: Truth, clusters: ArrayLike<Labe
 }
 
 /**
- * The same less what chance does, which is more the more groups there are: around 0 for random ones.
+ * The normalised mutual information, corrected for random agreement, which grows with the number of clusters. It is about 0 for random
+ * clusterings.
  * @see Vinh, Epps, Bailey, Information theoretic measures for clusterings comparison, JMLR 2010
  */
 export function adjustedMutualInfoScore(truth: Truth, clusters: ArrayLike<Label>): number {
@@ -48,7 +52,7 @@ export function adjustedMutualInfoScore(truth: Truth, clusters: ArrayLike<Label>
   return awayFromZero(informationOf(overlap) - expected) / awayFromZero(most - expected)
 }
 
-/** For a quotient of two differences that are 0 for equal groups, up to rounding: their sign decides then. */
+/** Avoids 0 / 0. For identical clusterings, both terms of the quotient can be 0 up to rounding, and their signs then decide. */
 const awayFromZero = (value: number): number => (value < 0 ? Math.min(value, -Number.EPSILON) : Math.max(value, Number.EPSILON))
 
 function overlapOf(who: string, truth: Truth, clusters: ArrayLike<Label>): Overlap {
@@ -56,7 +60,7 @@ function overlapOf(who: string, truth: Truth, clusters: ArrayLike<Label>): Overl
   requireComparable(who, right, clusters, undefined)
   const [a, b] = [numbered(right), numbered(clusters)]
   const [own, theirs] = [Array<number>(a.count).fill(0), Array<number>(b.count).fill(0)]
-  // There may be as many groups as rows, so only pairs that occur are counted.
+  // There may be as many clusters as rows, so only pairs that occur are counted.
   const pairs = new Map<number, number>()
   for (let row = 0; row < right.length; row++) {
     const [first, second] = [a.of[row], b.of[row]]
@@ -68,7 +72,7 @@ function overlapOf(who: string, truth: Truth, clusters: ArrayLike<Label>): Overl
   return { shared, own, theirs, rows: right.length }
 }
 
-/** Groups by the order in which they come. */
+/** Numbers the clusters in order of first appearance. */
 function numbered(labels: ArrayLike<Label>): { readonly of: Int32Array; readonly count: number } {
   const numbers = new Map<Label, number>()
   const of = Int32Array.from(labels, (label) => {
@@ -88,7 +92,7 @@ function informationOf({ shared, rows }: Overlap): number {
   return Math.abs(sum) < Number.EPSILON ? 0 : Math.max(0, sum)
 }
 
-/** Mean over all ways of dealing out the rows to groups of these sizes. */
+/** The mean mutual information over all assignments of the rows to clusters of these sizes. */
 function expectedInformation({ own, theirs, rows }: Overlap): number {
   // log n!
   const factorials = new Float64Array(rows + 1)

@@ -8,7 +8,7 @@ function flat(value: unknown): number[] {
   return typeof value === 'object' ? Object.values(value as object).flatMap(flat) : [Number(String(value).replace('inf', 'Infinity'))]
 }
 
-it.each([...new Set(cases.flatMap(({ found }) => Object.keys(found)))])('%s is that of scikit-learn for random predictions', (title) => {
+it.each([...new Set(cases.flatMap(({ found }) => Object.keys(found)))])('%s matches scikit-learn for random predictions', (title) => {
   const [name, average] = title.split(' ') as [string, string?]
   const score = new Map<string, unknown>(Object.entries(metrics)).get(name) as Score
   const takesScores = /Curve|logLoss/.test(title)

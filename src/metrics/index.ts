@@ -1,4 +1,7 @@
-/** How good answers are, with scikit-learn's names: the truth first, then the answers. At the root of the package it is the name `metrics`. @packageDocumentation */
+/**
+ * Metrics with scikit-learn's names. They take the true values first, then the predictions. The package exports this module as `metrics`.
+ * @packageDocumentation
+ */
 export { accuracyScore, balancedAccuracyScore, confusionMatrix, type ConfusionOptions } from './classification.ts'
 export { adjustedMutualInfoScore, adjustedRandScore, mutualInfoScore, normalizedMutualInfoScore } from './cluster-agreement.ts'
 export type { ClassOptions, Label, Truth } from './labels.ts'

@@ -6,7 +6,7 @@ const all = new Map<string, unknown>(Object.entries(metrics))
 const { truth, answers, two, scores, shares, weights, values, guesses, words } = golden.rows
 const taken = scores.map((score) => Number(score > 0.5))
 
-/** What a golden score is of, by the word behind its name. */
+/** The arguments for a golden score, selected by the variant that follows its name. */
 function given(name: string, variant: string): readonly [unknown, unknown, object] {
   const labels = variant.endsWith('some') ? (name === 'confusionMatrix' ? [2, 0] : [1, 3]) : undefined
   const some = labels ? { labels } : {}
@@ -31,7 +31,7 @@ function flat(value: unknown): number[] {
 describe('scikit-learn', () => {
   it.each(Object.entries(golden.scores))('%s', (title, expected) => {
     const [name, ...rest] = title.replace(/ weighted$/, '').split(' ') as [string, ...string[]]
-    // `weighted` is an average, too.
+    // `weighted` is also the name of an average.
     const variant = rest.join(' ') || 'weighted'
     const isWeighted = / weighted$/.test(title) && rest.length > 0
     const [right, other, options] = given(name, variant)
@@ -50,26 +50,26 @@ describe('scikit-learn', () => {
   })
 })
 
-describe('answers and truth', () => {
+describe('predictions and true values', () => {
   const animals = ['cat', 'dog', 'cat', 'dog']
 
-  it('go by names where classes say what numbers stand for', () => {
+  it('are compared by name if classes gives the name of each number', () => {
     const rows = { classes: ['cat', 'dog'], target: { dtype: 'int32', shape: [4], values: Int32Array.of(0, 1, 0, 1) } } as const
     expect(metrics.accuracyScore(rows, Int32Array.of(0, 1, 1, 1))).toBe(0.75)
     expect(metrics.accuracyScore(animals, Int32Array.of(1, 0, 1, 0), { classes: ['dog', 'cat'] })).toBe(1)
     expect(metrics.accuracyScore(rows, Int32Array.of(1, 0, 1, 0), { classes: ['dog', 'cat'] })).toBe(1)
-    // An estimator that was given numbers answers with these.
+    // An estimator that was fitted on numeric classes predicts those numbers.
     expect(metrics.accuracyScore([1, 2, 1], [1, 2, 2], { classes: [1, 2] })).toBeCloseTo(2 / 3)
     expect(metrics.logLoss(animals, [0, 1, 1, 0, 0, 1, 1, 0], { classes: ['dog', 'cat'] })).toBeCloseTo(0)
   })
 
-  it('are refused in one line where they cannot be compared', () => {
+  it('are rejected in one line if they cannot be compared', () => {
     const refusals: [() => unknown, string][] = [
       [
         () => metrics.accuracyScore(animals, [0, 1, 0, 1]),
-        'accuracyScore: the answers are numbers — expected names, as what is right (classes:',
+        'accuracyScore: the predictions are numbers — expected names, like the true values (pass classes:',
       ],
-      [() => metrics.accuracyScore([1, 2], [1]), 'accuracyScore: answers has 1 entries — expected 2, one a row'],
+      [() => metrics.accuracyScore([1, 2], [1]), 'accuracyScore: predictions has 1 entries — expected 2, one a row'],
       [() => metrics.f1Score([0, 1, 2], [0, 1, 2]), "f1Score: there are 3 classes — expected two, or average: 'macro'"],
       [() => metrics.f1Score(animals, animals, { posLabel: 'cow' }), 'f1Score: posLabel is no class — expected one of cat, dog, got cow'],
       [
@@ -84,7 +84,7 @@ describe('answers and truth', () => {
 
 // Expected values: scikit-learn 1.9.1.
 describe('difficult rows', () => {
-  it('of one class are not scored as if it were the first of two', () => {
+  it('of a single class are not scored as the first of two classes', () => {
     const why = 'logLoss: all rows are of class 1 — expected the names of all classes'
     expect(() => metrics.logLoss([1, 1], [0.9, 0.9])).toThrow(why)
     expect(metrics.logLoss([1, 1], [0.9, 0.9], { classes: [0, 1] })).toBeCloseTo(0.1053605, 6)
@@ -94,7 +94,7 @@ describe('difficult rows', () => {
     expect(metrics.rocCurve([1, 1], [0.9, 0.2]).fpr).toEqual([NaN, NaN, NaN])
   })
 
-  it('that weigh nothing make no threshold, and cannot be all', () => {
+  it('with weight 0 add no threshold, and are rejected if all have it', () => {
     const sampleWeight = [1, 0, 1, 1]
     const { thresholds, precision } = metrics.precisionRecallCurve([0, 1, 1, 0], [0.1, 0.2, 0.6, 0.8], { sampleWeight })
     expect([thresholds, precision]).toEqual([
@@ -104,7 +104,7 @@ describe('difficult rows', () => {
     expect(() => metrics.accuracyScore([1, 2], [1, 1], { sampleWeight: [0, 0] })).toThrow('accuracyScore: sampleWeight is 0 for all rows')
   })
 
-  it('of several classes are ranked for one of them by its own scores', () => {
+  it('of several classes are ranked by the scores of posLabel', () => {
     expect(metrics.rocCurve([2, 1, 0, 1, 1], [0, 0.9, 0.1, 0.5, 0.9], { posLabel: 1 })).toEqual({
       fpr: [0, 0, 0, 1],
       tpr: [0, 2 / 3, 1, 1],
@@ -112,10 +112,10 @@ describe('difficult rows', () => {
     })
   })
 
-  it.each([NaN, null, undefined])('with %j for a truth, answer, score, feature or weight are refused', (missing) => {
+  it.each([NaN, null, undefined])('with %j as a true value, prediction, score, feature or weight are rejected', (missing) => {
     const values = [1, missing, 0] as number[]
     const refusals: [() => unknown, string][] = [
-      [() => metrics.accuracyScore([1, 0, 0], values), 'accuracyScore: answers has'],
+      [() => metrics.accuracyScore([1, 0, 0], values), 'accuracyScore: predictions has'],
       [() => metrics.accuracyScore(values, [1, 0, 0]), 'accuracyScore: truth has'],
       [() => metrics.meanSquaredError([1, 0, 0], values), 'meanSquaredError: answers has'],
       [() => metrics.r2Score([1, 0, 0], [1, 0, 0], { sampleWeight: values }), 'r2Score: sampleWeight has'],
@@ -127,7 +127,7 @@ describe('difficult rows', () => {
     for (const [refused, message] of refusals) expect(refused).toThrow(`${message} a missing value — expected none, got `)
   })
 
-  it('may have as many classes or groups as there are rows', () => {
+  it('may have as many classes or clusters as there are rows', () => {
     const rows = Array.from({ length: 40_000 }, (_, row) => row)
     expect(metrics.f1Score(rows, rows, { average: 'macro' })).toBe(1)
     expect(metrics.adjustedRandScore(rows, rows)).toBe(1)
@@ -135,14 +135,14 @@ describe('difficult rows', () => {
   })
 })
 
-describe('the report', () => {
-  it('says of classes what was taken for what', () => {
+describe('report', () => {
+  it('shows a confusion matrix for classes', () => {
     expect(metrics.report(['cat', 'dog', 'dog'], ['cat', 'dog', 'cat'])).toContain(
       '  answered →\nright ↓  cat  dog\n    cat    1    0\n    dog    1    1\n',
     )
   })
 
-  it('says of values how far off they are', () => {
+  it('shows R² and the errors for values', () => {
     expect(metrics.report([1.5, 2, 4], [1, 2, 4])).toMatch(
       /^R² +0\.9286 .*\nroot mean squared error +0\.2887\nmean absolute error +0\.1667\n$/,
     )

@@ -2,23 +2,23 @@ import { DataError, ShapeError } from '../errors.ts'
 import { type ClassOptions, type Label, type Truth, truthValues } from './labels.ts'
 import { refuseMissing, requireComparable } from './weights.ts'
 
-/** A number for each row, or for each row and class: as `predictProba` gives them, one row after another, or as a list of rows. */
+/** One score per row, or one per row and class. The latter is a flat array, as from `predictProba`, or a list of rows. */
 export type Scores = ArrayLike<number> | readonly ArrayLike<number>[]
 
-/** What speaks for each class of each row, and the class that is right. */
+/** The scores and the true class of each row. */
 export interface Scored {
   readonly labels: readonly Label[]
-  /** Number of the right class of every row. */
+  /** The true class number of every row. */
   readonly truth: Int32Array
   /** `[rows, width]` */
   readonly scores: ArrayLike<number>
-  /** 1 where only one class has a number: the second of two, or the one that is ranked. */
+  /** Number of scores per row. It is 1 if only the positive class has a score. */
   readonly width: number
 }
 
 /**
- * Scores with their classes, in the order of `classes`, else by size or letters.
- * @throws {ShapeError} when there is no number for each class
+ * Validates scores and numbers their classes, in the order of `classes` if it is known, and otherwise sorted.
+ * @throws {ShapeError} unless there is a score for each class
  */
 export function scoredRows(
   who: string,
@@ -39,7 +39,7 @@ export function scoredRows(
   const labels = classes ?? own ?? found
   if (width !== labels.length && !(width === 1 && (labels.length <= 2 || posLabel !== undefined)))
     throw new ShapeError(
-      `${who}: there are ${scores.length} scores for ${right.length} rows of ${labels.length} classes — expected one for each class (classes: model.classes_ names them)`,
+      `${who}: there are ${scores.length} scores for ${right.length} rows of ${labels.length} classes — expected one for each class (pass classes: model.classes_)`,
     )
   const numbers = new Map(labels.map((label, number) => [String(label), number]))
   const codes = new Map(found.map((value) => [value, numbers.get(nameOf(value))]))

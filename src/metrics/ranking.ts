@@ -1,9 +1,10 @@
 /**
- * How well scores rank rows: every threshold cuts them into those above, which are taken for the class, and the others.
+ * Metrics for how well scores rank rows. Each threshold predicts the class for the rows with at least that score. `hits` counts the true
+ * positives, and `falsePositives` the false positives.
  *
  *     score   0.9  0.7  0.4  0.1
  *     truth    ×    ·    ×    ·
- *     hits     1    1    2    2      falls   0  1  1  2
+ *     hits     1    1    2    2      falsePositives   0  1  1  2
  *
  * @packageDocumentation
  */
@@ -17,27 +18,27 @@ import { weightAt } from './weights.ts'
 
 /** Options of {@link rocAucScore} and {@link averagePrecisionScore}. */
 export interface RankingOptions extends ClassOptions {
-  /** Of more than two classes: the mean of all (`macro`, the default), or by their rows. */
+  /** For more than two classes: `macro` is their mean, and `weighted` weights them by their rows (default: `macro`). */
   readonly average?: 'macro' | 'weighted'
 }
 
 /** Options of {@link rocCurve} and {@link precisionRecallCurve}. */
 export interface CurveOptions extends ClassOptions {
-  /** The class that is ranked (default: 1, or the second of two names). */
+  /** The positive class (default: 1, or the second of two names). */
   readonly posLabel?: Label
 }
 
-/** Rows above each threshold that have the class, and that have not. */
+/** The true positives (`hits`) and the false positives (`falsePositives`) at each threshold. */
 interface Cuts {
   readonly hits: number[]
-  readonly falls: number[]
+  readonly falsePositives: number[]
   readonly thresholds: number[]
 }
 
 /**
- * Area under the ROC curve: the chance that a row of the class has a higher score than one that is of another. Of more than two classes the mean of each against the
- * rest.
- * @param scores - Of the second of two classes, or `[rows, classes]`
+ * The area under the ROC curve: the probability that a positive row has a higher score than a negative row. For more than two classes, it
+ * is the mean of the one-vs-rest areas.
+ * @param scores - The score of the second of two classes, or `[rows, classes]`
  */
 export function rocAucScore(truth: Truth, scores: Scores, options: RankingOptions = {}): number {
   const scored = scoredRows('rocAucScore', truth, scores, options)
@@ -47,50 +48,61 @@ export function rocAucScore(truth: Truth, scores: Scores, options: RankingOption
     throw new ConfigError(
       `rocAucScore: ${present} of ${weights.length} classes have rows — expected rows of each, and at least two classes`,
     )
-  return ofEachClass('rocAucScore', scored, options, ({ hits, falls }) => {
-    const area = hits.reduce((sum, high, at) => sum + ((falls[at] - (falls[at - 1] ?? 0)) * (high + (hits[at - 1] ?? 0))) / 2, 0)
-    return area / (hits.at(-1)! * falls.at(-1)!)
+  return ofEachClass('rocAucScore', scored, options, ({ hits, falsePositives }) => {
+    const area = hits.reduce(
+      (sum, high, at) => sum + ((falsePositives[at] - (falsePositives[at - 1] ?? 0)) * (high + (hits[at - 1] ?? 0))) / 2,
+      0,
+    )
+    return area / (hits.at(-1)! * falsePositives.at(-1)!)
   })
 }
 
-/** Mean precision over the thresholds, each by the recall that it adds: what matters where few rows have the class. @param scores - As of {@link rocAucScore} */
+/**
+ * The mean precision over all thresholds, weighted by the recall that each adds. Use it if the positive class is rare.
+ * @param scores - As in {@link rocAucScore}
+ */
 export function averagePrecisionScore(truth: Truth, scores: Scores, options: RankingOptions = {}): number {
   const who = 'averagePrecisionScore'
-  return ofEachClass(who, scoredRows(who, truth, scores, options), options, ({ hits, falls }) => {
+  return ofEachClass(who, scoredRows(who, truth, scores, options), options, ({ hits, falsePositives }) => {
     const all = hits.at(-1)!
     if (all === 0) warn(`${who}: a class has no rows, and scores 0 — expected rows of every class`)
-    return all === 0 ? 0 : hits.reduce((sum, high, at) => sum + ((high - (hits[at - 1] ?? 0)) / all) * precisionOf(high, falls[at]), 0)
+    return all === 0
+      ? 0
+      : hits.reduce((sum, high, at) => sum + ((high - (hits[at - 1] ?? 0)) / all) * precisionOf(high, falsePositives[at]), 0)
   })
 }
 
-/** Points of the ROC curve: by threshold, the share of the other rows (`fpr`) and of the rows of the class (`tpr`) that are above. Points on a line are left out. Shares of no rows are NaN, with a warning. */
+/**
+ * The ROC curve: the false positive rate (`fpr`) and the true positive rate (`tpr`) at each threshold. Collinear points are left out. If
+ * there are no negative or no positive rows, the rate is NaN, with a warning.
+ */
 export function rocCurve(
   truth: Truth,
   scores: Scores,
   options: CurveOptions = {},
 ): Readonly<Record<'fpr' | 'tpr' | 'thresholds', number[]>> {
-  const { hits, falls, thresholds } = cutsOfOne('rocCurve', truth, scores, options)
+  const { hits, falsePositives, thresholds } = cutsOfOne('rocCurve', truth, scores, options)
   for (const [name, of, which] of [
-    ['fpr', falls, 'other classes'],
+    ['fpr', falsePositives, 'other classes'],
     ['tpr', hits, 'the class'],
   ] as const)
     if (of.at(-1) === 0) warn(`rocCurve: ${name} is NaN, because there are no rows of ${which} — expected some`)
   const bends = (of: readonly number[], at: number): boolean => of[at + 1] - of[at] !== of[at] - of[at - 1]
-  const kept = hits.flatMap((_, at) => (at === 0 || at === hits.length - 1 || bends(hits, at) || bends(falls, at) ? [at] : []))
+  const kept = hits.flatMap((_, at) => (at === 0 || at === hits.length - 1 || bends(hits, at) || bends(falsePositives, at) ? [at] : []))
   const shares = (of: readonly number[]): number[] => [0, ...kept.map((at) => of[at])].map((count) => count / of.at(-1)!)
-  return { fpr: shares(falls), tpr: shares(hits), thresholds: [Number.POSITIVE_INFINITY, ...kept.map((at) => thresholds[at])] }
+  return { fpr: shares(falsePositives), tpr: shares(hits), thresholds: [Number.POSITIVE_INFINITY, ...kept.map((at) => thresholds[at])] }
 }
 
-/** Precision and recall of the rows from each threshold on, the lowest first; last come 1 and 0, which have none. */
+/** The precision and the recall at each threshold, in ascending order. The last point, precision 1 and recall 0, has no threshold. */
 export function precisionRecallCurve(
   truth: Truth,
   scores: Scores,
   options: CurveOptions = {},
 ): Readonly<Record<'precision' | 'recall' | 'thresholds', number[]>> {
-  const { hits, falls, thresholds } = cutsOfOne('precisionRecallCurve', truth, scores, options)
+  const { hits, falsePositives, thresholds } = cutsOfOne('precisionRecallCurve', truth, scores, options)
   const all = hits.at(-1)!
   if (all === 0) warn('precisionRecallCurve: recall is 1 at all thresholds, because there are no rows of the class — expected some')
-  const precision = hits.map((high, at) => precisionOf(high, falls[at]))
+  const precision = hits.map((high, at) => precisionOf(high, falsePositives[at]))
   return {
     precision: [...precision.reverse(), 1],
     recall: [...hits.map((high) => (all === 0 ? 1 : high / all)).reverse(), 0],
@@ -98,7 +110,7 @@ export function precisionRecallCurve(
   }
 }
 
-const precisionOf = (hits: number, falls: number): number => (hits === 0 ? 0 : hits / (hits + falls))
+const precisionOf = (hits: number, falsePositives: number): number => (hits === 0 ? 0 : hits / (hits + falsePositives))
 
 function cutsOfOne(who: string, truth: Truth, scores: Scores, options: CurveOptions): Cuts {
   const scored = scoredRows(who, truth, scores, options)
@@ -120,24 +132,24 @@ function ofEachClass(who: string, scored: Scored, options: RankingOptions, score
   return sumOf(labels.map((_, label) => factors[label] * score(cutsOf(scored, label, options)))) / sumOf(factors)
 }
 
-/** Rows from the highest score down, those of the same score at once. */
+/** Counts the rows by descending score. Rows with equal scores share one threshold. */
 function cutsOf({ truth, scores, width }: Scored, label: number, { sampleWeight }: ClassOptions): Cuts {
   const scoreOf = (row: number): number => scores[width === 1 ? row : row * width + label]
   const own = Float64Array.from(truth, (_, row) => scoreOf(row))
-  // Rows that weigh nothing make no threshold.
+  // Rows with weight 0 add no threshold.
   const order = Int32Array.from(truth, (_, row) => row)
     .filter((row) => weightAt(sampleWeight, row) !== 0)
     .sort((a, b) => own[b] - own[a])
-  const cuts: Cuts = { hits: [], falls: [], thresholds: [] }
-  let [hits, falls] = [0, 0]
+  const cuts: Cuts = { hits: [], falsePositives: [], thresholds: [] }
+  let [hits, falsePositives] = [0, 0]
   order.forEach((row, at) => {
     const weight = weightAt(sampleWeight, row)
     if (truth[row] === label) hits += weight
-    else falls += weight
+    else falsePositives += weight
     const next = order[at + 1]
     if (next !== undefined && own[next] === own[row]) return
     cuts.hits.push(hits)
-    cuts.falls.push(falls)
+    cuts.falsePositives.push(falsePositives)
     cuts.thresholds.push(own[row])
   })
   return cuts

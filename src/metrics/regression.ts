@@ -2,34 +2,34 @@ import { type Truth, truthValues } from './labels.ts'
 import { warn } from './warn.ts'
 import { requireComparable, type Weighted, weightAt } from './weights.ts'
 
-/** Weighted mean of what each row has. */
+/** The weighted mean of `cost` over all rows. */
 function meanOf(
   who: string,
   given: Truth<number>,
-  answers: ArrayLike<number>,
+  predictions: ArrayLike<number>,
   { sampleWeight }: Weighted,
-  cost: (truth: number, answer: number) => number,
+  cost: (truth: number, prediction: number) => number,
 ): number {
   const truth = truthValues(who, given)
-  requireComparable(who, truth, answers, sampleWeight)
+  requireComparable(who, truth, predictions, sampleWeight)
   let [sum, all] = [0, 0]
   for (let row = 0; row < truth.length; row++) {
     const weight = weightAt(sampleWeight, row)
-    sum += weight * cost(truth[row], answers[row])
+    sum += weight * cost(truth[row], predictions[row])
     all += weight
   }
   return sum / all
 }
 
 /**
- * R²: 1 for values that are all right, 0 for what their mean is worth. Of a constant truth 1 where it is met, else 0. NaN for a single row, which has no spread to
- * compare with; then it warns.
+ * The coefficient of determination R²: 1 for perfect predictions, and 0 for always predicting the mean. If the true values are constant, it
+ * is 1 for perfect predictions and otherwise 0. For a single row, it is NaN, with a warning.
  */
-export function r2Score(truth: Truth<number>, answers: ArrayLike<number>, weighted: Weighted = {}): number {
-  const mean = meanOf('r2Score', truth, answers, weighted, (right) => right)
-  const missed = meanOf('r2Score', truth, answers, weighted, (right, answer) => (right - answer) ** 2)
-  const spread = meanOf('r2Score', truth, answers, weighted, (right) => (right - mean) ** 2)
-  return r2Of(missed, spread, answers.length)
+export function r2Score(truth: Truth<number>, predictions: ArrayLike<number>, weighted: Weighted = {}): number {
+  const mean = meanOf('r2Score', truth, predictions, weighted, (right) => right)
+  const missed = meanOf('r2Score', truth, predictions, weighted, (right, prediction) => (right - prediction) ** 2)
+  const spread = meanOf('r2Score', truth, predictions, weighted, (right) => (right - mean) ** 2)
+  return r2Of(missed, spread, predictions.length)
 }
 
 /** R² from the mean squared error and the variance of the true values. */
@@ -42,17 +42,17 @@ export function r2Of(missed: number, spread: number, rows: number): number {
   return 1 - missed / spread
 }
 
-/** Mean of the squared differences. */
-export function meanSquaredError(truth: Truth<number>, answers: ArrayLike<number>, weighted: Weighted = {}): number {
-  return meanOf('meanSquaredError', truth, answers, weighted, (right, answer) => (right - answer) ** 2)
+/** The mean of the squared errors. */
+export function meanSquaredError(truth: Truth<number>, predictions: ArrayLike<number>, weighted: Weighted = {}): number {
+  return meanOf('meanSquaredError', truth, predictions, weighted, (right, prediction) => (right - prediction) ** 2)
 }
 
-/** Its root, in the unit of the values. */
-export function rootMeanSquaredError(truth: Truth<number>, answers: ArrayLike<number>, weighted: Weighted = {}): number {
-  return Math.sqrt(meanSquaredError(truth, answers, weighted))
+/** The square root of the mean squared error, in the unit of the values. */
+export function rootMeanSquaredError(truth: Truth<number>, predictions: ArrayLike<number>, weighted: Weighted = {}): number {
+  return Math.sqrt(meanSquaredError(truth, predictions, weighted))
 }
 
-/** Mean of the differences, whichever way they go: outliers count less than in the squared one. */
-export function meanAbsoluteError(truth: Truth<number>, answers: ArrayLike<number>, weighted: Weighted = {}): number {
-  return meanOf('meanAbsoluteError', truth, answers, weighted, (right, answer) => Math.abs(right - answer))
+/** The mean of the absolute errors. Outliers affect it less than the mean squared error. */
+export function meanAbsoluteError(truth: Truth<number>, predictions: ArrayLike<number>, weighted: Weighted = {}): number {
+  return meanOf('meanAbsoluteError', truth, predictions, weighted, (right, prediction) => Math.abs(right - prediction))
 }

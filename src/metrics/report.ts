@@ -5,20 +5,20 @@ import { meanAbsoluteError, r2Score, rootMeanSquaredError } from './regression.t
 
 /** Options of {@link classificationReport}. */
 export interface ReportOptions extends ClassOptions {
-  /** Which classes, in which order (default: all). */
+  /** The classes to include, in order (default: all). */
   readonly labels?: readonly Label[]
-  /** What the report calls them (default: their labels). */
+  /** The names to print for these classes (default: their labels). */
   readonly targetNames?: readonly string[]
-  /** Digits behind the point (default 2). */
+  /** Number of decimal places (default: 2). */
   readonly digits?: number
   /** Score of a class that was never predicted, or that no row has (default: 0, with a warning). */
   readonly zeroDivision?: number
 }
 
-/** Precision, recall, F1 and rows of every class and of all, as a table for a terminal. */
-export function classificationReport(truth: Truth, answers: ArrayLike<Label>, options: ReportOptions = {}): string {
+/** A text table with the precision, recall, F1 score and number of rows of every class, and their averages. */
+export function classificationReport(truth: Truth, predictions: ArrayLike<Label>, options: ReportOptions = {}): string {
   const { digits = 2 } = options
-  const scores = precisionRecallFscoreSupport(truth, answers, options)
+  const scores = precisionRecallFscoreSupport(truth, predictions, options)
   const names = options.targetNames ?? scores.labels.map(String)
   const width = Math.max('weighted avg'.length, ...names.map(({ length }) => length))
   const rows = sumOf(scores.support)
@@ -28,53 +28,53 @@ export function classificationReport(truth: Truth, answers: ArrayLike<Label>, op
     ) + ` ${String(support).padStart(9)}`
   const averages = (['micro', 'macro', 'weighted'] as const).map((average) => {
     const own = { ...options, average }
-    const [precision, recall, f1] = [precisionScore, recallScore, f1Score].map((score) => score(truth, answers, own))
-    const isAccuracy = average === 'micro' && coversAll(scores, truth, answers, options)
+    const [precision, recall, f1] = [precisionScore, recallScore, f1Score].map((score) => score(truth, predictions, own))
+    const isAccuracy = average === 'micro' && coversAll(scores, truth, predictions, options)
     return isAccuracy ? line('accuracy', ['', '', f1], rows) : line(`${average} avg`, [precision, recall, f1], rows)
   })
   const classes = names.map((name, at) => line(name, [scores.precision[at], scores.recall[at], scores.f1[at]], scores.support[at]))
   return [line('', ['precision', 'recall', 'f1-score'], 'support'), '', ...classes, '', ...averages, ''].join('\n')
 }
 
-function coversAll({ labels }: ClassScores, truth: Truth, answers: ArrayLike<Label>, options: ReportOptions): boolean {
+function coversAll({ labels }: ClassScores, truth: Truth, predictions: ArrayLike<Label>, options: ReportOptions): boolean {
   if (options.labels === undefined) return true
   const asked = new Set(labels.map(String))
-  return pairsOf('classificationReport', truth, answers, options).labels.every((label) => asked.has(String(label)))
+  return pairsOf('classificationReport', truth, predictions, options).labels.every((label) => asked.has(String(label)))
 }
 
-/** Classes of which a confusion matrix still fits a terminal. */
+/** Maximum number of classes for which a confusion matrix fits into a terminal. */
 const mostColumns = 12
 
 /**
- * What there is to say of answers, for a terminal: of classes their scores and what was taken for what, of values how far off they are.
+ * A text summary of predictions. For classes, it shows their scores and a confusion matrix. For values, it shows R² and the errors.
  * @example
  * ```ts
  * console.log(metrics.report(test, model.predict(test)))
  * ```
  */
-export function report(truth: Truth, answers: ArrayLike<Label>, options: ClassOptions = {}): string {
+export function report(truth: Truth, predictions: ArrayLike<Label>, options: ClassOptions = {}): string {
   const right = truthValues('report', truth)
   const isOfValues =
     'length' in truth
-      ? answers instanceof Float64Array || [right, answers].some((side) => Array.from(side).some((value) => !isLabel(value)))
+      ? predictions instanceof Float64Array || [right, predictions].some((side) => Array.from(side).some((value) => !isLabel(value)))
       : truth.classes === undefined
   if (isOfValues) {
-    const given = [right as ArrayLike<number>, answers as ArrayLike<number>, options] as const
+    const given = [right as ArrayLike<number>, predictions as ArrayLike<number>, options] as const
     return valuesReport(r2Score(...given), rootMeanSquaredError(...given), meanAbsoluteError(...given))
   }
-  const { labels } = pairsOf('report', truth, answers, options)
-  // The matrix below shows which classes were never predicted.
-  const scores = classificationReport(truth, answers, { ...options, zeroDivision: 0 })
+  const { labels } = pairsOf('report', truth, predictions, options)
+  // No warning is needed, because the matrix below shows which classes were never predicted.
+  const scores = classificationReport(truth, predictions, { ...options, zeroDivision: 0 })
   if (labels.length > mostColumns) return scores
-  const matrix = confusionMatrix(truth, answers, { ...options, labels })
+  const matrix = confusionMatrix(truth, predictions, { ...options, labels })
   const names = labels.map(String)
   const cells = [names, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
   const widths = names.map((_, column) => Math.max(...cells.map((row) => row[column].length)))
-  const margin = Math.max('right ↓'.length, ...names.map(({ length }) => length))
+  const margin = Math.max('true ↓'.length, ...names.map(({ length }) => length))
   const lines = cells.map((row, at) =>
-    [(at === 0 ? 'right ↓' : names[at - 1]).padStart(margin), ...row.map((cell, column) => cell.padStart(widths[column]))].join('  '),
+    [(at === 0 ? 'true ↓' : names[at - 1]).padStart(margin), ...row.map((cell, column) => cell.padStart(widths[column]))].join('  '),
   )
-  return `${scores}\n${' '.repeat(margin)}  answered →\n${lines.join('\n')}\n`
+  return `${scores}\n${' '.repeat(margin)}  predicted →\n${lines.join('\n')}\n`
 }
 
 const isLabel = (value: Label): boolean => typeof value === 'string' || Number.isInteger(value)
@@ -82,7 +82,7 @@ const isLabel = (value: Label): boolean => typeof value === 'string' || Number.i
 /** The scores of a regression as a table for a terminal. */
 export function valuesReport(r2: number, rootMeanSquared: number, meanAbsolute: number): string {
   const lines = [
-    ['R²', r2, '1 is perfect, 0 is worth as much as the mean'],
+    ['R²', r2, '1 is perfect, 0 is as good as the mean'],
     ['root mean squared error', rootMeanSquared, ''],
     ['mean absolute error', meanAbsolute, ''],
   ] as const

@@ -9,7 +9,7 @@ import { permutation } from '../rng.ts'
 import { upTo } from '../up-to.ts'
 import { refuseMissing, requireComparable } from './weights.ts'
 
-/** Rows as one typed array, row by row. */
+/** Rows as one flat array in row-major order. */
 interface Matrix {
   readonly values: Numbers
   readonly rows: number
@@ -17,20 +17,21 @@ interface Matrix {
 
 /** Options of {@link silhouetteScore}. */
 export interface SilhouetteOptions {
-  /** Rows that are looked at, drawn by chance (default: all; time grows with their square). */
+  /** Number of rows to sample at random. The time grows with the square of the rows (default: all). */
   readonly sampleSize?: number
-  /** Of the draw (default 1). */
+  /** Seed of the sample (default: 1). */
   readonly seed?: number
 }
 
-/** Rows that are compared with all others at a time. */
+/** Number of rows that are compared with all others at once. */
 const blockRows = 256
 
 /**
- * How well clusters are apart, from −1 to 1: the mean of (b − a) / max(a, b), where a is a row's mean distance to its own cluster, and b that to the nearest other.
- * @param x - A data set, a list of rows, or `{ values, rows }`
- * @param labels - Cluster of every row
- * @throws {DataError} for fewer than two clusters, or as many as there are rows
+ * Measures how well clusters are separated, from −1 to 1. It is the mean of (b − a) / max(a, b), where a is a row's mean distance to its
+ * own cluster, and b its mean distance to the nearest other cluster.
+ * @param x - A dataset, a list of rows, or `{ values, rows }`
+ * @param labels - The cluster of every row
+ * @throws {DataError} for fewer than two clusters, or as many clusters as rows
  */
 export function silhouetteScore(
   x: Dataset | readonly Numbers[] | Matrix,
@@ -53,12 +54,11 @@ export function silhouetteScore(
   const numbers = new Map(clusters.map((name, number) => [name, number]))
   const own = Int32Array.from(names, (name) => numbers.get(name)!)
   const k = clusters.length
-  if (k < 2 || k >= n)
-    throw new DataError(`silhouetteScore: the clusters cannot be compared — expected 2 to ${n - 1} of ${n} rows, got ${k}`)
+  if (k < 2 || k >= n) throw new DataError(`silhouetteScore: wrong number of clusters — expected 2 to ${n - 1} for ${n} rows, got ${k}`)
   const counts = new Float64Array(k)
   for (const cluster of own) counts[cluster] += 1
 
-  // |x − y|² = |x|² + |y|² − 2x·y, counted from the mean of the rows.
+  // |x − y|² = |x|² + |y|² − 2x·y, on centred rows for precision.
   const { values } = data.features
   const { scale, shift } = data.normalize
   const mean = new Float64Array(d)
@@ -79,7 +79,7 @@ export function silhouetteScore(
   let score = 0
   for (let row = 0; row < n; row++) {
     const cluster = own[row]
-    // A row that is alone in its cluster counts 0.
+    // A row that is alone in its cluster scores 0.
     if (counts[cluster] === 1) continue
     const within = sums[row * k + cluster] / (counts[cluster] - 1)
     let between = Number.POSITIVE_INFINITY

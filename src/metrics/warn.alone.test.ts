@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import * as metrics from './index.ts'
 
-it('scores that are not defined warn once, as in scikit-learn', async () => {
+it('undefined scores warn once, as in scikit-learn', async () => {
   const heard: string[] = []
   const listen = ({ message }: Error): void => void heard.push(message)
   process.on('warning', listen)

@@ -9,43 +9,44 @@ import { type FoldScore, scoreFolds } from './score-folds.ts'
 import type { AnyEstimator } from '../estimators/table.ts'
 import { type AnyModel, type Scoring, scorersOf } from './scoring.ts'
 
-/** Options of {@link crossValidate}, beside those of `fit`, whose `workers` are those of all folds together. */
+/** Options of {@link crossValidate}, in addition to those of `fit`. `workers` is the total for all folds. */
 export interface CrossValidateOptions {
-  /** Folds: how many, or who cuts them, such as `new GroupKFold()` (default 5, of which each has all classes where there are some). */
+  /** Number of folds, or a splitter such as `new GroupKFold()` (default: 5, stratified for classifiers). */
   readonly cv?: number | FoldMaker
-  /** What belongs together, one a row, for `GroupKFold`. */
+  /** The group of each row, for `GroupKFold`. */
   readonly groups?: ArrayLike<Label>
-  /** What models are scored by, such as `'rocAuc'`, a function of your own, or several (default: their own `score`). */
+  /** The metric, such as `'rocAuc'`, your own function, or a list of these (default: the `score` of the model). */
   readonly scoring?: Scoring | readonly Scoring[]
-  /** Score them on the rows that they have learned from, too (default false). */
+  /** Whether to also score each model on its training rows (default: false). */
   readonly returnTrainScore?: boolean
-  /** Called after each fold with its score, how many are done, and how many there are. */
+  /** Called after each fold with its result, the number of finished folds, and the total number of folds. */
   readonly onFold?: (score: FoldScore, done: number, all: number) => void
 }
 
-/** What came out of every fold, in their order. */
+/** The results of all folds, in order. */
 export interface CrossValidation {
-  /** By the first scoring. */
+  /** The score of each fold for the first metric of `scoring`. */
   readonly testScore: Float64Array
-  /** By the name of each scoring. */
+  /** The scores of each fold, keyed by the name of the metric. */
   readonly testScores: Readonly<Record<string, Float64Array>>
   readonly trainScores?: Readonly<Record<string, Float64Array>>
   readonly fitSeconds: Float64Array
   readonly scoreSeconds: Float64Array
-  /** The models that have learned. */
+  /** The fitted model of each fold. */
   readonly estimators: readonly AnyModel[]
 }
 
 type How = CrossValidateOptions & Omit<FitOptions, 'out' | 'overwrite' | 'resume'>
 
 /**
- * Scores an estimator or a pipeline on rows that it has not seen: each fold by a clone that has learned from the others.
+ * Scores an estimator or a pipeline by cross-validation. Each fold is scored by a clone that was fitted on the other folds.
  * @example
  * ```ts
- * const { testScore } = await crossValidate(new Pipeline(['auto', new GradientBoostingClassifier()]), adult, { workers: 2, scoring: 'rocAuc' })
+ * const model = new Pipeline(['auto', new GradientBoostingClassifier()])
+ * const { testScore } = await crossValidate(model, adult, { workers: 2, scoring: 'rocAuc' })
  * ```
- * @throws {ConfigError} for a `scoring` of values where the model answers with classes, and the reverse
- * @throws The reason of an aborted `signal`, or what the first fold that failed has thrown
+ * @throws {ConfigError} for a regression metric with a classifier, or the reverse
+ * @throws The reason of an aborted `signal`, or the error of the first fold that fails
  */
 export function crossValidate(model: AnyModel, x: RawRows, how?: How): Promise<CrossValidation>
 export function crossValidate(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<CrossValidation>
@@ -68,7 +69,7 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   }
 }
 
-/** The scores of {@link crossValidate} alone, one for each fold. */
+/** Like {@link crossValidate}, but returns only the test score of each fold. */
 export function crossValScore(model: AnyModel, x: RawRows, how?: How): Promise<Float64Array>
 export function crossValScore(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<Float64Array>
 export async function crossValScore(model: AnyModel, x: RawRows, second?: Target | How, third?: How): Promise<Float64Array> {
@@ -76,8 +77,8 @@ export async function crossValScore(model: AnyModel, x: RawRows, second?: Target
   return (await crossValidate(model, x, y, how)).testScore
 }
 
-/** The folds of some rows: with all classes in each, where the model learns classes. */
-export function foldsOf(
+/** Splits the rows into folds. If `cv` is a number and the model is a classifier, the folds are stratified. */
+function foldsOf(
   model: AnyModel,
   x: RawRows,
   y: Target | undefined,
@@ -86,7 +87,7 @@ export function foldsOf(
 ): readonly Fold[] {
   const isClassifier = 'classes_' in (model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model)
   if (isClassifier && y === undefined && !(isDataset(x) && x.classes))
-    throw new ConfigError('crossValidate: the rows have no classes — expected them as y, one a row')
+    throw new ConfigError('crossValidate: the rows have no classes — expected classes as y, one per row')
   const Kind = isClassifier ? StratifiedKFold : KFold
   return (typeof cv === 'number' ? new Kind({ nSplits: cv }) : cv).split(x, y, groups)
 }

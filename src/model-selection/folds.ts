@@ -1,9 +1,9 @@
 /**
- * Ways of cutting rows into folds: each fold is scored on once, by who has learned from all others.
+ * Splitters, which divide rows into folds. Each fold is scored once, by a model that was fitted on all other folds.
  *
- *     KFold            0 0 0 1 1 1 2 2 2      as they stand
- *     StratifiedKFold  0 1 2 0 1 2 0 1 2      each with all classes
- *     GroupKFold       a a b b b c c d d      no group in two of them
+ *     KFold            0 0 0 1 1 1 2 2 2      consecutive rows
+ *     StratifiedKFold  0 1 2 0 1 2 0 1 2      the same class proportions in each fold
+ *     GroupKFold       a a b b b c c d d      each group in only one fold
  *
  * @packageDocumentation
  */
@@ -14,22 +14,25 @@ import { type Label, type Truth, truthValues } from '../metrics/labels.ts'
 import { kinds, requireOptions } from '../option-checks.ts'
 import { countRows } from './rows.ts'
 
-/** Numbers of the rows to learn from, and of those to score on. */
+/** The row numbers for training, and the row numbers for testing. */
 export type Fold = readonly [train: Int32Array, test: Int32Array]
 
-/** Whoever cuts rows into folds: those below, or your own. */
+/** A splitter, which divides rows into folds. You can also write your own. */
 export interface FoldMaker {
-  /** @param y - What is right, where `x` is no data set that has it. @param groups - What belongs together, one a row */
+  /**
+   * @param y - The targets, unless `x` is a dataset that contains them
+   * @param groups - The group of each row
+   */
   split(x: RawRows, y?: ArrayLike<Label>, groups?: ArrayLike<Label>): readonly Fold[]
 }
 
 /** Options of {@link KFold}, {@link StratifiedKFold} and {@link GroupKFold}. */
 export interface FoldOptions {
-  /** Folds (default 5). */
+  /** Number of folds, at least 2 (default: 5). */
   readonly nSplits?: number
-  /** Deal the rows out by chance, not as they stand (default false). */
+  /** Whether to shuffle the rows before they are split (default: false). */
   readonly shuffle?: boolean
-  /** Of that chance (default 1). */
+  /** Seed of the shuffle (default: 1). */
   readonly seed?: number
 }
 
@@ -46,7 +49,8 @@ abstract class Folds implements FoldMaker {
       { nSplits: kinds.count, shuffle: kinds.flag, seed: kinds.wholeNumber },
     )
     this.options = { nSplits: 5, shuffle: false, seed: seed ?? 1, ...given }
-    if (this.options.nSplits < 2) throw new ConfigError(`${new.target.name}: nSplits — expected at least 2, got ${this.options.nSplits}`)
+    if (this.options.nSplits < 2)
+      throw new ConfigError(`${new.target.name}: nSplits is too small — expected at least 2, got ${this.options.nSplits}`)
   }
 
   split(x: RawRows, y?: ArrayLike<Label>, groups?: ArrayLike<Label>): readonly Fold[] {
@@ -61,22 +65,22 @@ abstract class Folds implements FoldMaker {
     ])
   }
 
-  /** Number of the fold of every row. */
+  /** The fold number of every row. */
   protected abstract foldOfRows(rows: number, y: () => ArrayLike<Label>, groups: ArrayLike<Label> | undefined): Int32Array
 
   protected requireEnough(there: number, what: string): void {
     const { nSplits } = this.options
     if (there < nSplits)
-      throw new ConfigError(`${this.constructor.name}: ${there} ${what} make no ${nSplits} folds — expected a smaller nSplits`)
+      throw new ConfigError(`${this.constructor.name}: ${there} ${what} are too few for ${nSplits} folds — expected a smaller nSplits`)
   }
 
-  /** Some numbers in their order, or by chance. @param j - Which of several draws */
+  /** Shuffles the numbers if the option `shuffle` is set. @param j - Selects one of several independent shuffles */
   protected inOrder(numbers: Int32Array, j = 0): Int32Array {
     return this.options.shuffle ? drawnOrder(this.options.seed, foldStream, j, numbers) : numbers
   }
 }
 
-/** Folds of equal size, one block of rows after another. */
+/** Splits rows into consecutive folds of equal size. */
 export class KFold extends Folds {
   protected foldOfRows(rows: number): Int32Array {
     const folds = new Int32Array(rows)
@@ -88,14 +92,14 @@ export class KFold extends Folds {
   }
 }
 
-/** Folds in which every class has its share. */
+/** Splits rows into folds that keep the class proportions. */
 export class StratifiedKFold extends Folds {
   protected foldOfRows(rows: number, y: () => ArrayLike<Label>): Int32Array {
     const byClass = rowsBy(y())
     this.requireEnough(Math.max(...[...byClass.values()].map(({ length }) => length)), 'rows of the largest class')
     const { nSplits } = this.options
     const folds = new Int32Array(rows)
-    // Rows sorted by their classes are dealt out like cards, so that folds are of equal size, too.
+    // The rows are counted class by class in round-robin order, so that the folds also have equal sizes.
     let dealt = 0
     for (const [label, own] of [...byClass.values()].entries()) {
       const sizes = Array<number>(nSplits).fill(0)
@@ -108,13 +112,11 @@ export class StratifiedKFold extends Folds {
   }
 }
 
-/** Folds that share no group, such as the pictures of one person, and are about equally large. */
+/** Splits rows into folds of similar size, so that each group, such as the pictures of one person, is in only one fold. */
 export class GroupKFold extends Folds {
   protected foldOfRows(rows: number, _: unknown, groups: ArrayLike<Label> | undefined): Int32Array {
     if (groups?.length !== rows)
-      throw new ConfigError(
-        `GroupKFold: groups — expected what belongs together, one of ${rows} entries a row, got ${groups?.length ?? 'nothing'}`,
-      )
+      throw new ConfigError(`GroupKFold: invalid groups — expected ${rows} values, one per row, got ${groups?.length ?? 'nothing'}`)
     const { nSplits, shuffle } = this.options
     const byGroup = [...rowsBy(groups).entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, own]) => own)
     this.requireEnough(byGroup.length, 'groups')
@@ -130,7 +132,7 @@ export class GroupKFold extends Folds {
         for (const end = at + size; at < end; at++) put(byGroup[order[at]], fold)
       return folds
     }
-    // The largest first, each to the smallest fold; of equal ones the last first.
+    // The largest group comes first, and each group goes to the smallest fold. Among groups of equal size, the last comes first.
     const sizes = Array<number>(nSplits).fill(0)
     for (const own of byGroup.reverse().sort((a, b) => b.length - a.length)) {
       const fold = sizes.indexOf(Math.min(...sizes))
@@ -141,11 +143,11 @@ export class GroupKFold extends Folds {
   }
 }
 
-/** Equal shares of a whole, the first ones larger by what is left. */
+/** Splits `whole` into `parts` nearly equal integers. The first ones get the remainder. */
 const shares = (whole: number, parts: number): number[] =>
   Array.from({ length: parts }, (_, part) => Math.floor(whole / parts) + (part < whole % parts ? 1 : 0))
 
-/** Row numbers by what the rows have, in the order in which it comes. */
+/** Groups the row numbers by their label, in order of first appearance. */
 function rowsBy(labels: ArrayLike<Label>): Map<Label, number[]> {
   const found = new Map<Label, number[]>()
   for (let row = 0; row < labels.length; row++) {

@@ -1,4 +1,7 @@
-/** How good estimators are for rows that they have not seen. @packageDocumentation */
+/**
+ * Measures how well estimators predict rows that they were not fitted on.
+ * @packageDocumentation
+ */
 export { type CrossValidateOptions, type CrossValidation, crossValidate, crossValScore } from './cross-validate.ts'
 export { type Fold, type FoldMaker, type FoldOptions, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
 export type { FoldScore } from './score-folds.ts'

@@ -5,22 +5,22 @@ import type { Fold } from './folds.ts'
 import { pick, pickRows } from './rows.ts'
 import type { AnyModel, Scorer } from './scoring.ts'
 
-/** What one model was worth on one fold. */
+/** The result of one model on one fold. */
 export interface FoldScore {
-  /** Number of the model among those that were given. */
+  /** Index of the model in the given list. */
   readonly model: number
   readonly fold: number
-  /** By the name of what it is scored by. */
+  /** The scores on the test rows, keyed by the name of the metric. */
   readonly testScores: Readonly<Record<string, number>>
-  /** The same of the rows that it has learned from. */
+  /** The scores on the training rows. */
   readonly trainScores?: Readonly<Record<string, number>>
   readonly fitSeconds: number
   readonly scoreSeconds: number
-  /** As it came out of the fold. */
+  /** The model that was fitted for this fold. */
   readonly estimator: AnyModel
 }
 
-/** What is learned, from what, and who listens. */
+/** The models, rows, folds and metrics of {@link scoreFolds}. */
 export interface FoldRun {
   readonly models: readonly AnyModel[]
   readonly x: RawRows
@@ -28,16 +28,16 @@ export interface FoldRun {
   readonly folds: readonly Fold[]
   readonly scorers: ReadonlyMap<string, Scorer>
   readonly returnTrainScore: boolean
-  /** Of every fit; `workers` are those of all together. */
+  /** Options for every fit. `workers` is the total for all fits. */
   readonly how: FitOptions
   readonly onFold: ((score: FoldScore, done: number, all: number) => void) | undefined
 }
 
 /**
- * Learns every model on every fold and scores it there. Fits need nothing of each other, so they run side by side, which is faster than ranks that share one; what
- * workers are left, each fit shares. MPI has its ranks for one fit at a time.
- * @returns by model, then by fold
- * @throws what the first fit that failed has thrown; the others are stopped
+ * Fits and scores every model on every fold. The fits are independent, so on threads they run in parallel, which is faster than sharing
+ * each fit among all workers. Extra workers are divided among the fits. Other fabrics run one fit at a time.
+ * @returns the results, indexed by model and then by fold
+ * @throws the error of the first fit that fails; the other fits are aborted
  */
 export async function scoreFolds({ models, x, y, folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[][]> {
   const { workers = 1, fabric = 'threads', signal, sampleWeight, ...others } = how

@@ -7,16 +7,16 @@ import type { AnyEstimator } from '../estimators/table.ts'
 import * as metrics from '../metrics/index.ts'
 import { nearestName } from '../nearest-name.ts'
 
-/** An estimator, or a pipeline of some. */
+/** An estimator or a pipeline. */
 export type AnyModel = AnyEstimator | Pipeline
 
-/** Says how good a model that has learned is for some rows: the higher, the better. */
+/** Scores a fitted model on some rows. Higher is better. */
 export type Scorer = (model: AnyModel, x: RawRows, y: Target | undefined) => number | Promise<number>
 
 type Options = Pick<metrics.ClassOptions, 'classes'>
-type OfAnswers = (truth: metrics.Truth<never>, answers: ArrayLike<never>, options: metrics.ClassOptions) => number
+type OfPredictions = (truth: metrics.Truth<never>, predictions: ArrayLike<never>, options: metrics.ClassOptions) => number
 
-/** What the last step of a model sees, and what it has to say of classes. */
+/** The last step of a model, the rows after all earlier steps, and the classes of the last step. */
 function lastOf(model: AnyModel, x: RawRows): { readonly last: AnyEstimator; readonly rows: Rows; readonly options: Options } {
   const isPipeline = model instanceof Pipeline
   const last = isPipeline ? model.estimator_ : model
@@ -24,8 +24,8 @@ function lastOf(model: AnyModel, x: RawRows): { readonly last: AnyEstimator; rea
   return { last, rows: isPipeline ? model.transform(x) : (x as Rows), options: { classes } }
 }
 
-const ofAnswers =
-  (metric: OfAnswers, sign = 1, more: object = {}): Scorer =>
+const ofPredictions =
+  (metric: OfPredictions, sign = 1, more: object = {}): Scorer =>
   async (model, x, y) => {
     const { last, rows, options } = lastOf(model, x)
     return sign * metric((y ?? rows) as Dataset, (await last.predict(rows)) as ArrayLike<never>, { ...options, ...more })
@@ -38,7 +38,7 @@ const ofScores =
     const method = methods.find((name) => name in last)
     if (method === undefined)
       throw new ConfigError(
-        `scoring: ${last.constructor.name} has no ${methods.join(' or ')} — expected a scoring of its answers, such as accuracy`,
+        `scoring: ${last.constructor.name} has no ${methods.join(' or ')} — expected a metric that uses only its predictions, such as accuracy`,
       )
     const scores = await (last as unknown as Readonly<Record<string, (x: Rows) => ArrayLike<number> | Promise<ArrayLike<number>>>>)[method](
       rows,
@@ -50,48 +50,48 @@ const ranking = ['decisionFunction', 'predictProba']
 const { precisionScore, recallScore, f1Score } = metrics
 
 const ofClasses = {
-  accuracy: ofAnswers(metrics.accuracyScore),
-  balancedAccuracy: ofAnswers(metrics.balancedAccuracyScore),
-  precision: ofAnswers(precisionScore),
-  precisionMacro: ofAnswers(precisionScore, 1, { average: 'macro' }),
-  precisionWeighted: ofAnswers(precisionScore, 1, { average: 'weighted' }),
-  recall: ofAnswers(recallScore),
-  recallMacro: ofAnswers(recallScore, 1, { average: 'macro' }),
-  recallWeighted: ofAnswers(recallScore, 1, { average: 'weighted' }),
-  f1: ofAnswers(f1Score),
-  f1Macro: ofAnswers(f1Score, 1, { average: 'macro' }),
-  f1Micro: ofAnswers(f1Score, 1, { average: 'micro' }),
-  f1Weighted: ofAnswers(f1Score, 1, { average: 'weighted' }),
+  accuracy: ofPredictions(metrics.accuracyScore),
+  balancedAccuracy: ofPredictions(metrics.balancedAccuracyScore),
+  precision: ofPredictions(precisionScore),
+  precisionMacro: ofPredictions(precisionScore, 1, { average: 'macro' }),
+  precisionWeighted: ofPredictions(precisionScore, 1, { average: 'weighted' }),
+  recall: ofPredictions(recallScore),
+  recallMacro: ofPredictions(recallScore, 1, { average: 'macro' }),
+  recallWeighted: ofPredictions(recallScore, 1, { average: 'weighted' }),
+  f1: ofPredictions(f1Score),
+  f1Macro: ofPredictions(f1Score, 1, { average: 'macro' }),
+  f1Micro: ofPredictions(f1Score, 1, { average: 'micro' }),
+  f1Weighted: ofPredictions(f1Score, 1, { average: 'weighted' }),
   negLogLoss: ofScores(metrics.logLoss, -1),
   rocAuc: ofScores(metrics.rocAucScore, 1, ranking),
   averagePrecision: ofScores(metrics.averagePrecisionScore, 1, ranking),
 } as const
 
 const ofValues = {
-  r2: ofAnswers(metrics.r2Score),
-  negMeanSquaredError: ofAnswers(metrics.meanSquaredError, -1),
-  negRootMeanSquaredError: ofAnswers(metrics.rootMeanSquaredError, -1),
-  negMeanAbsoluteError: ofAnswers(metrics.meanAbsoluteError, -1),
+  r2: ofPredictions(metrics.r2Score),
+  negMeanSquaredError: ofPredictions(metrics.meanSquaredError, -1),
+  negRootMeanSquaredError: ofPredictions(metrics.rootMeanSquaredError, -1),
+  negMeanAbsoluteError: ofPredictions(metrics.meanAbsoluteError, -1),
 } as const
 
 const ofGroups = {
-  adjustedRandScore: ofAnswers(metrics.adjustedRandScore),
-  adjustedMutualInfoScore: ofAnswers(metrics.adjustedMutualInfoScore),
+  adjustedRandScore: ofPredictions(metrics.adjustedRandScore),
+  adjustedMutualInfoScore: ofPredictions(metrics.adjustedMutualInfoScore),
 } as const
 
-/** What a model can be scored by, with scikit-learn's names; errors have a minus, so that more is better. */
+/** The metrics for `scoring`, with scikit-learn's names. Errors are negated, so that higher is always better. */
 export const scorers = { ...ofClasses, ...ofValues, ...ofGroups } as const satisfies Readonly<Record<string, Scorer>>
 
-/** A name of {@link scorers}, or a function of your own. */
+/** A name in {@link scorers}, or your own function. */
 export type Scoring = keyof typeof scorers | Scorer
 
 /**
- * Scorers by their names. Without any: what `score` of the model says.
- * @throws {ConfigError} for a name that there is not, or that scores other answers than the model's
+ * Resolves `scoring` to scorers by name. The default is the `score` of the model.
+ * @throws {ConfigError} for an unknown metric, or one that does not suit the task of the model
  */
 export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[] = byItself): ReadonlyMap<string, Scorer> {
   const last = model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model
-  const [answers, fitting] =
+  const [predictions, fitting] =
     last instanceof Regressor ? ['values', ofValues] : 'classes_' in last ? ['classes', { ...ofClasses, ...ofGroups }] : ['groups', scorers]
   return new Map(
     [scoring].flat().map((each) => {
@@ -101,10 +101,10 @@ export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[]
       if (Object.hasOwn(fitting, each)) return [each, scorers[each]]
       if (Object.hasOwn(scorers, each)) {
         const expected = `expected one of ${Object.keys(fitting).join(', ')}, got ${each}`
-        throw new ConfigError(`scoring: ${last.constructor.name} answers with ${answers} — ${expected}`)
+        throw new ConfigError(`scoring: ${last.constructor.name} predicts ${predictions} — ${expected}`)
       }
       throw new ConfigError(
-        `scoring: there is no ${each} — expected one of ${names.join(', ')}${nearest ? ` (did you mean ${nearest}?)` : ''}`,
+        `scoring: unknown metric '${each}' — expected one of ${names.join(', ')}${nearest ? ` (did you mean ${nearest}?)` : ''}`,
       )
     }),
   )
@@ -113,5 +113,5 @@ export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[]
 const byItself: Scorer = (model, x, y) => {
   const { last, rows } = lastOf(model, x)
   if ('score' in last) return (last as AnyEstimator & { score(x: Rows, y?: Target): number | Promise<number> }).score(rows, y)
-  throw new ConfigError(`scoring: ${last.constructor.name} has no score of its own — expected scoring, such as 'adjustedRandScore'`)
+  throw new ConfigError(`scoring: ${last.constructor.name} has no method score — expected the option scoring, such as 'adjustedRandScore'`)
 }

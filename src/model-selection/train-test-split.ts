@@ -9,17 +9,18 @@ import { countRows, pick, pickRows } from './rows.ts'
 
 /** Options of {@link trainTestSplit}. */
 export interface TrainTestOptions {
-  /** Rows of the second part: a share below 1, or a number of rows (default 0.25). */
+  /** Size of the test part: a fraction below 1, or a number of rows (default: 0.25). */
   readonly testSize?: number
-  /** Keep the classes' shares in both parts (default false). */
+  /** Keep the class proportions in both parts (default: false). */
   readonly stratify?: boolean
-  /** Default 1. */
+  /** Seed of the random split (default: 1). */
   readonly seed?: number
 }
 
 /**
- * Cuts rows into two parts by chance: `[train, test]` of a data set, as `data.split` does, `[xTrain, xTest, yTrain, yTest]` of rows and their classes or values.
- * @throws {ConfigError} when a part would be empty, or `stratify` meets rows without classes
+ * Splits rows at random into two parts. For a dataset, it returns `[train, test]`, as `data.split` does. For rows with a separate target,
+ * it returns `[xTrain, xTest, yTrain, yTest]`.
+ * @throws {ConfigError} if a part would be empty, or if `stratify` is set and the rows have no classes
  */
 export function trainTestSplit(data: Dataset, options?: TrainTestOptions): [train: Dataset, test: Dataset]
 export function trainTestSplit<X extends RawRows, Y extends Target>(x: X, y: Y, options?: TrainTestOptions): [X, X, Y, Y]
@@ -31,8 +32,9 @@ export function trainTestSplit(x: RawRows, second?: Target | TrainTestOptions, t
   const options = { ...others, ...(test !== undefined && { test }), ...(randomState !== undefined && { seed: randomState }) }
   if (isDataset(x) && !y) return split(x, options)
   const rows = countRows(x)
-  if (y?.length !== rows) throw new ShapeError(`trainTestSplit: y has ${y?.length ?? 0} entries — expected ${rows}, one a row`)
-  // What is cut are the numbers of the rows.
+  if (y?.length !== rows)
+    throw new ShapeError(`trainTestSplit: y has the wrong length — expected ${rows}, one value per row, got ${y?.length ?? 0}`)
+  // The split is computed on the row numbers, and then applied to `x` and `y`.
   const target = options.stratify ? Array.from(y as ArrayLike<unknown>, String) : undefined
   const numbers = fromArrays({
     name: 'the rows',

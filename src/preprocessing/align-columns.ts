@@ -5,9 +5,9 @@ import { DataError } from '../errors.ts'
 import { type ColumnInfo, isOtherMoment, matchColumns, type Table, tableOf } from './table.ts'
 
 /**
- * Rows with their columns in the order of other rows, and their words numbered alike: for models that learned columns as they stand. Rows without names of
- * columns stay as they are.
- * @throws {DataError} naming a column that is not there, or a word that the others do not have
+ * Reorders the columns of `rows` and renumbers their categories to match `columns`, for models without preprocessing. Rows without column
+ * names are returned unchanged.
+ * @throws {DataError} for a missing column or an unknown category
  */
 export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dataset {
   const table = tableOf(rows)
@@ -30,7 +30,7 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
   })
 }
 
-/** The elements of {@link alignColumns}, of any table. */
+/** The values that {@link alignColumns} returns, for any table. */
 export function alignedValues(table: Table, columns: readonly ColumnInfo[]): Float32Array | Float64Array {
   const { rows } = table
   const matched = matchColumns(table, { columns, isNamed: true })
@@ -40,15 +40,18 @@ export function alignedValues(table: Table, columns: readonly ColumnInfo[]): Flo
     const unknown = words ? column.findIndex((code) => code >= words.length) : -1
     if (unknown >= 0) {
       const got = `'${matched.columns[at].words![column[unknown]]}' in row ${unknown}`
-      const mend = 'a model with a preparation takes any word: train({ prepare })'
-      throw new DataError(faultText(`data: column ${name} of ${table.name} has a word that was not learned`, listed(words!), got, mend))
+      const mend = 'to accept new categories, train with preprocessing: train({ prepare })'
+      throw new DataError(faultText(`data: column ${name} of ${table.name} has an unknown category`, listed(words!), got, mend))
     }
     for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]
   })
   return values
 }
 
-/** Whether two columns have the same name, the same words in the same order, and not dates where the other has times. */
+/**
+ * Whether `b` needs no conversion to match `a`: its name, categories and kind of date or time are equal, and it has the missing texts of
+ * `a`.
+ */
 export function isAlike(a: ColumnInfo, b: ColumnInfo): boolean {
   if (
     a.name !== b.name ||

@@ -7,15 +7,18 @@ import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 
-/** The most columns that one of words becomes. */
+/** Maximum number of one-hot columns for one text column. */
 const mostCategories = 100
 
-/** What models take of a table: `scaled` numbers and one-hot words, `shares` from 0 to 1 and one-hot words, or `codes` of words and numbers as they are. */
+/**
+ * The input that a model needs: `scaled` numbers with one-hot categories, `shares` (numbers from 0 to 1) with one-hot categories, or
+ * unscaled numbers with category `codes`. Missing values are filled, except for `codes and gaps`.
+ */
 export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 
 /**
- * What a table of one's own wants: numbers without gaps and scaled, words one-hot (the rarest of more than 100 together), no {@link idColumns}.
- * It has learned nothing yet.
+ * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
+ * encodes categories into at most 100 columns each, where the rarest categories share one column.
  */
 export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled'): ColumnTransformer {
   const table = tableOf(rows)
@@ -33,7 +36,7 @@ export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled'): 
   ])
 }
 
-/** Columns that number or name the rows instead of describing them. */
+/** The names of the columns that identify rows instead of describing them. */
 export function idColumns({ rows, columns, read }: Table): string[] {
   return columns.flatMap((column, at) => {
     // Most columns are ruled out by their first rows, so rows are read only when they are needed.

@@ -14,10 +14,10 @@ import type { Table } from './table.ts'
 import { TfidfVectorizer } from './tfidf-vectorizer.ts'
 import { Transformer, type TransformerJSON } from './transformer.ts'
 
-/** Columns by their names or places, or all that hold numbers, or words. */
+/** A list of column names or positions, all numeric columns (`numbers`), or all text columns (`words`). */
 export type ColumnSelection = 'numbers' | 'words' | readonly (string | number)[]
 
-/** A name, what is done with some columns (several steps: one after another), and which columns these are. */
+/** One entry of a {@link ColumnTransformer}: a name, one or several transformers to apply in order, and their columns. */
 export type ColumnSteps = readonly [
   name: string,
   steps: Transformer | readonly Transformer[] | 'passthrough' | 'drop',
@@ -26,15 +26,15 @@ export type ColumnSteps = readonly [
 
 /** Options of {@link ColumnTransformer}. */
 export interface ColumnTransformerOptions {
-  /** What becomes of columns that nothing names (default `drop`: they are left out). */
+  /** Whether to drop or keep the columns that no entry selects (default: `drop`). */
   readonly remainder?: 'drop' | 'passthrough'
-  /** Rows of which a smaller share is not 0 come out sparse (default 0.3). */
+  /** The output is sparse if its fraction of non-zero values is below this (default: 0.3). */
   readonly sparseThreshold?: number
 }
 
 /**
- * Prepares columns, each in its way, as scikit-learn's of the same name; the columns come out in the order of the list, under their own names.
- * `train({ prepare })` learns one from the training rows and keeps it with the model.
+ * Applies different transformers to different columns, as in scikit-learn. The output columns follow the order of the list and keep their
+ * names. `train({ prepare })` fits it on the training rows and saves it with the model.
  * @example
  * ```ts
  * const prepare = new ColumnTransformer([
@@ -80,7 +80,7 @@ export class ColumnTransformer extends Transformer {
   }
 }
 
-/** What columns can go through, by the names that files have for it. */
+/** The transformers that can be steps. Saved files refer to them by class name. */
 const transformers: readonly (new (options?: object) => Transformer)[] = [
   StandardScaler,
   SimpleImputer,
@@ -91,7 +91,7 @@ const transformers: readonly (new (options?: object) => Transformer)[] = [
   TfidfVectorizer,
 ]
 
-/** What any transformer has saved, with its steps: it can transform, and learn anew. @throws {CheckpointError} for anything else */
+/** Restores any saved transformer with its steps, so that it can transform or be fitted again. @throws {CheckpointError} for other JSON */
 export function transformerFrom(json: TransformerJSON): ColumnTransformer {
   const { parts, columns: all, isNamed } = new ColumnTransformer([]).fromJSON(json).fitted
   const made = parts.map(({ name, columns, steps }): ColumnSteps => {
@@ -121,21 +121,21 @@ function placesOf({ name, columns }: Table, selection: ColumnSelection): number[
     if (at !== undefined && columns[at]) return at
     const names = columns.map((each) => each.name)
     const nearest = nearestName(String(column), names)
-    const mend = nearest === undefined ? 'name columns that are there' : `did you mean ${nearest}?`
+    const mend = nearest === undefined ? 'name an existing column' : `did you mean ${nearest}?`
     throw new ConfigError(faultText(`ColumnTransformer: ${name} lacks a column`, `one of ${listed(names)}`, column, mend))
   })
 }
 
-/** The numbers that stand for words mean nothing to a model. */
+/** Text columns cannot pass through unchanged, because their category codes have no meaning to a model. */
 function requireNoWords({ columns }: Table, part: string, places: readonly number[]): void {
   const words = places.map((at) => columns[at]).find((column) => column.words)
   if (words === undefined) return
   throw new ConfigError(
     faultText(
-      `ColumnTransformer: ${part} lets column ${words.name} through`,
+      `ColumnTransformer: ${part} passes column ${words.name} through unchanged`,
       'numbers',
-      'words',
-      'give it to a OneHotEncoder, or leave it out',
+      'text',
+      'encode it with a OneHotEncoder, or leave it out',
     ),
   )
 }

@@ -17,7 +17,7 @@ const rowsOf = (...names: Name[]) =>
   golden.table.age.map((_, row) => Object.fromEntries(names.map((name) => [name, golden.table[name][row]])))
 const numbers = rowsOf('age', 'year', 'same')
 
-/** Rows as lists, a missing value as null. */
+/** Converts a dataset to lists, with null for missing values. */
 function listOf({ features, rows }: data.Dataset): (number | null)[][] {
   const width = features.shape[1]
   return Array.from({ length: rows }, (_, row) =>
@@ -62,7 +62,7 @@ describe('scikit-learn', () => {
     expectRows(encoder.transform([{ job: 'pilot' }, { job: 'clown' }, { job: 'clerk' }]), golden.encoder[name].new)
   })
 
-  test('OneHotEncoder: numbers with a gap', () => {
+  test('OneHotEncoder: numbers with a missing value', () => {
     expectRows(new OneHotEncoder().fitTransform(rowsOf('code')), golden.encoder.numbers.rows)
   })
 
@@ -92,7 +92,7 @@ describe('new rows', () => {
     ['words', new OneHotEncoder(), ['job']],
   ]).fit(people)
 
-  test('go by the names of columns and by words, whatever their places and numbers', () => {
+  test('are matched by column name and category text, regardless of positions and codes', () => {
     const other = data.fromArrays({
       features: [
         [1, 0, 30],
@@ -107,20 +107,20 @@ describe('new rows', () => {
     ])
   })
 
-  test('are refused in one line where they do not fit', () => {
+  test('are rejected in one line if their columns do not match', () => {
     expect(() => prepare.transform([{ age: 'old', job: 'cook' }])).toThrow(
-      "data: column age of the table holds a word — expected numbers, as in training, got 'old' in row 0 (mend it, or leave the field empty)",
+      "data: column age of the table contains text — expected numbers, as in training, got 'old' in row 0 (fix it, or leave the field empty)",
     )
     expect(() => prepare.transform([{ job: 'cook' }])).toThrow('data: the table lacks column age — expected age, job, got job')
     expect(() => new OneHotEncoder({ handleUnknown: 'error' }).fit(people).transform([{ age: 20, job: 'clown' }])).toThrow(
-      "OneHotEncoder: column job has a category that was not learned — expected one of baker, cook, got 'clown'",
+      "OneHotEncoder: column job has an unknown category — expected one of baker, cook, got 'clown'",
     )
-    expect(() => new StandardScaler().fit(people)).toThrow('StandardScaler: column job holds words — expected numbers')
+    expect(() => new StandardScaler().fit(people)).toThrow('StandardScaler: column job contains text — expected numbers')
     expect(() => new StandardScaler().transform(people)).toThrow('StandardScaler: not fitted — call fit first')
     expect(() => new ColumnTransformer([['all', new StandardScaler(), ['agee']]]).fit(people)).toThrow('did you mean age?')
   })
 
-  test('have the words and numbers of training, however they are held', () => {
+  test('are converted between text and numbers to match the training columns', () => {
     const codes = new OneHotEncoder().fit([{ code: '01' }, { code: '2' }, { code: 'A' }])
     expect(listOf(codes.transform(data.fromArrays({ features: [[1], [2], [3]], featureNames: ['code'] })))).toEqual([
       [1, 0, 0],
@@ -141,7 +141,7 @@ describe('new rows', () => {
     'must not be infinite, neither in fit nor in transform: $constructor.name',
     (transformer) => {
       const ages = [{ age: 1 }, { age: 2 }, { age: null }, { age: 4 }]
-      const why = 'data: column age of the table holds an infinite number — expected finite numbers, got Infinity in row 4'
+      const why = 'data: column age of the table contains an infinite number — expected finite numbers, got Infinity in row 4'
       expect(() => transformer.clone().fit([...ages, { age: Infinity }])).toThrow(why)
       expect(() =>
         transformer
@@ -153,7 +153,7 @@ describe('new rows', () => {
   )
 
   // Expected values: scikit-learn 1.9.1.
-  test('stay missing in a column that had no value in fit, also after save and load', () => {
+  test('stay missing in a column that was empty in fit, also after save and load', () => {
     const rows = [
       { a: null, b: 1 },
       { a: null, b: 3 },
@@ -165,12 +165,12 @@ describe('new rows', () => {
     expect(new SimpleImputer({ strategy: 'constant' }).fit(rows).getFeatureNamesOut()).toEqual(['b'])
   })
 
-  test('have options of null where Python has None', () => {
+  test("options accept null like Python's None", () => {
     expect(new OneHotEncoder({ maxCategories: null, minFrequency: null } as never).fit(people).getFeatureNamesOut()).toHaveLength(4)
     expect(listOf(new StandardScaler({ withMean: null } as never).fitTransform([[1], [3]]))).toEqual([[-1], [1]])
   })
 
-  test('find their categories and columns in either Unicode form', () => {
+  test('match categories and columns in either Unicode form', () => {
     const [one, two] = ['caf\u00e9', 'cafe\u0301']
     const encoder = new OneHotEncoder().fit([{ [one]: one }, { [one]: two }, { [one]: 'bar' }])
     expect(encoder.categories_).toEqual([['bar', one]])
@@ -180,12 +180,12 @@ describe('new rows', () => {
     ])
   })
 
-  test('miss what they do not have themselves', () => {
+  test('have missing values for inherited properties such as constructor', () => {
     const cars: Record<string, string | number>[] = [{ constructor: 'Ferrari' }, { points: 3 }]
     expect(new OneHotEncoder().fit(cars).getFeatureNamesOut()).toEqual(['constructor_Ferrari', 'constructor_nan', 'points_3', 'points_nan'])
   })
 
-  test('are sparse where they are mostly zeros, and no less the same', () => {
+  test('are sparse if they are mostly zeros, with the same values', () => {
     const many = Array.from({ length: 40 }, (_, i) => ({ word: `w${i % 20}` }))
     const set = new OneHotEncoder().fitTransform(many)
     expect(sparseOf(set.features)?.values).toHaveLength(40)
@@ -195,10 +195,10 @@ describe('new rows', () => {
   })
 })
 
-describe('the automatic preparation', () => {
+describe('automaticPreparation', () => {
   const rows = (of: (i: number) => Record<string, string | number>) => Array.from({ length: 200 }, (_, i) => of(i))
 
-  test('leaves out what only tells rows apart, and nothing that measures', () => {
+  test('drops id columns and keeps all other columns', () => {
     const table = rows((i) => ({
       row: (i * 37) % 200,
       customerId: (i * 7919 + 17) % 99_991,
@@ -216,7 +216,7 @@ describe('the automatic preparation', () => {
     ])
   })
 
-  test('suits who asks: shares for counts, codes for trees', () => {
+  test('scales to 0..1 for shares, and uses category codes for codes', () => {
     const table = rows((i) => ({ age: i % 7, job: `j${i % 3}` }))
     const first = (takes: Taken) => listOf(automaticPreparation(table, takes).fitTransform(table))[8]
     expect(first('shares')).toEqual([1 / 6, 0, 0, 1])
@@ -227,13 +227,13 @@ describe('the automatic preparation', () => {
     expect(last('codes and gaps')).toEqual([null, null])
   })
 
-  test('gives the rarest of very many words one column', () => {
+  test('merges the rarest categories to limit one-hot columns to 100', () => {
     const table = rows((i) => ({ word: `w${i < 150 ? i % 50 : i}` }))
     expect(automaticPreparation(table).fit(table).getFeatureNamesOut()).toHaveLength(100)
   })
 })
 
-test('reads numbers in texts as the training file had them, also after saving', async () => {
+test('transform parses numbers in the format of the training file, also after saving', async () => {
   const path = join(folder, 'sales.csv')
   writeFileSync(path, 'Umsatz;Quote\n1.200,5;41,2%\n800,25;8,5%\n')
   const scaler = new StandardScaler().fit(await data.readCsv(path, { label: 'none' }))

@@ -5,23 +5,26 @@ import type { NumericArray } from '../memory/dtype.ts'
 import { requireRowMemory } from '../memory/machine.ts'
 import type { Table } from './table.ts'
 
-/** Some columns of features by their values that are not 0. */
+/** Some feature columns in sparse form. */
 export type SparsePiece = SparseRows & { readonly width: number }
 
-/** A column of features for some rows, or `width` of them by the place of their only 1 (−1: none), or sparse. */
+/**
+ * Output columns for a block of rows: one dense column, `width` one-hot columns given by the position of the 1 (−1 for none), or sparse
+ * columns.
+ */
 export type Piece =
   | { readonly width: 1; readonly values: Float64Array; readonly starts?: never }
   | { readonly width: number; readonly places: Int32Array; readonly starts?: never }
   | SparsePiece
 
-/** Takes features piece by piece and gives them row by row. */
+/** Collects pieces of columns, and returns the features in row-major order. */
 interface FeatureWriter {
   /** @param start - Number of the first row */
   add(pieces: readonly Piece[], start: number): void
   finish(): Dataset['features']
 }
 
-/** How many values are not 0. */
+/** Counts the non-zero values. */
 export function countFilled(pieces: readonly Piece[]): number {
   let filled = 0
   for (const piece of pieces) {
@@ -31,9 +34,9 @@ export function countFilled(pieces: readonly Piece[]): number {
   return filled
 }
 
-/** @throws {MemoryError} when the rows do not fit */
+/** @throws {MemoryError} if the rows do not fit into memory */
 export function denseWriter({ rows, dtype, name }: Table, width: number): FeatureWriter {
-  requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, prepared, ${rows.toLocaleString('en')} rows × ${width}`)
+  requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${rows.toLocaleString('en')} rows × ${width}`)
   const values = dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width)
   return {
     add: (pieces, start) => writeDense(pieces, width, values.subarray(start * width)),
@@ -61,7 +64,7 @@ export function writeDense(pieces: readonly Piece[], width: number, values: Nume
   return to
 }
 
-/** The same for rows of `columns` values each. */
+/** {@link writeDense} for row-major input with `columns` values per row. */
 export function writeRows(rows: Float32Array, columns: number, width: number, values: NumericArray): number {
   if (columns === width) values.set(rows)
   else for (let from = 0, to = 0; from < rows.length; to += width) for (let j = 0; j < columns; j++) values[to + j] = rows[from++]

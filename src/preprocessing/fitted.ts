@@ -1,5 +1,5 @@
 /**
- * What preparation learns and does: columns go through the steps of their part one by one, so that a table is never held twice.
+ * Fits and applies preprocessing. Each column passes separately through the steps of its part, so the table is never in memory twice.
  *
  *     age, hours   →  impute  →  scale            →  age, hours
  *     job          →  one-hot                     →  job_clerk, job_cook, job_nan
@@ -18,34 +18,34 @@ import { addBlock, type Pass, type Rule } from './rule.ts'
 import { scaledPart, sumByKernel } from './scaled-part.ts'
 import { type Column, type ColumnInfo, matchColumns, type Table } from './table.ts'
 
-/** A step and its options; `facts` is what it has learned, one for each column that reaches it. */
+/** A step and its options. After fitting, `facts` contains the learned state for each input column of the step. */
 export interface Step {
   readonly rule: Rule
   readonly options: object
   readonly facts?: readonly unknown[]
 }
 
-/** Columns, by their places in the table, and what is done with them. */
+/** A group of columns, given by their positions in the table, and the steps that are applied to them. */
 export interface Part {
   readonly name: string
   readonly columns: readonly number[]
   readonly steps: readonly Step[]
 }
 
-/** Everything that was learned of a table. */
+/** The fitted state of a transformer. */
 export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
   readonly parts: readonly Part[]
 }
 
 const mostUnusedWords = 10_000
 
-/** Learns the steps of every part. @throws {DataError} for a step that cannot learn from a column */
+/** Fits the steps of every part. @throws {DataError} if a step cannot be fitted to a column */
 export function learn(table: Table, parts: readonly Part[]): Fitted {
   const { isNamed, dtype } = table
   const placesOf = (takesTexts: boolean): ReadonlySet<number> =>
     new Set(parts.filter(({ steps }) => (steps[0]?.rule.takesTexts ?? false) === takesTexts).flatMap((part) => part.columns))
   const [texts, others] = [placesOf(true), placesOf(false)]
-  // Texts that were only read are not kept, nor the many ids of a column that is left out.
+  // Categories are not stored for columns that are only vectorised as text, or for unused columns with very many ids.
   const isDropped = ({ words }: ColumnInfo, at: number) => words && !others.has(at) && (texts.has(at) || words.length > mostUnusedWords)
   const columns = table.columns.map((column, at) => (isDropped(column, at) ? { ...column, words: [] } : column))
   return { columns, isNamed, dtype, parts: parts.map((part) => learnPart(table, part)) }
@@ -55,7 +55,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
   const facts: unknown[][] = steps.map(() => [])
   const blockRows = table.blockRows ?? Math.min(table.rows, Math.max(256, Math.floor(cachedValues / table.columns.length)))
   const scratch = new Float64Array(blockRows)
-  // For each raw column, the steps that have learned it so far.
+  // For each raw column, the steps that have been fitted so far.
   const learned = columns.map((): Step[] => [])
   const read = (i: number, start: number, end: number, into?: Float64Array): readonly Column[] =>
     applySteps([readColumn(table, columns[i], start, end, steps, into)], learned[i])
@@ -95,7 +95,7 @@ function learnPart(table: Table, { name, columns, steps }: Part): Part {
   return { name, columns, steps: steps.map((step, at) => ({ ...step, facts: facts[at] })) }
 }
 
-/** So many values of a table stay in the processor's cache. */
+/** This many values of a table fit into the CPU cache. */
 const cachedValues = 2 ** 16
 
 function firstInfinite(values: Float64Array): number {
@@ -103,7 +103,7 @@ function firstInfinite(values: Float64Array): number {
   return -1
 }
 
-/** @throws {DataError} for an infinite number that a step would compute with: a mean or a range of it says nothing of the others */
+/** @throws {DataError} if a step would get an infinite number, which would make the mean or the range of its column useless */
 function readColumn(table: Table, at: number, start: number, end: number, steps: readonly Step[], into?: Float64Array): Column {
   const values = table.read(at, start, end, into)
   const column = { ...table.columns[at], values, isScratch: values === into }
@@ -112,7 +112,7 @@ function readColumn(table: Table, at: number, start: number, end: number, steps:
   const got = `${column.values[wrong]} in row ${start + wrong}`
   throw new DataError(
     faultText(
-      `data: column ${column.name} of ${table.name} holds an infinite number`,
+      `data: column ${column.name} of ${table.name} contains an infinite number`,
       'finite numbers',
       got,
       'correct it, or leave the field empty',
@@ -121,7 +121,7 @@ function readColumn(table: Table, at: number, start: number, end: number, steps:
   )
 }
 
-/** The columns that the steps make of some. @param reach - Called before each step with what reaches it */
+/** Applies fitted steps to columns, in order. @param reach - Called before each step with its input columns */
 export function applySteps(
   columns: readonly Column[],
   steps: readonly Step[],
@@ -133,10 +133,10 @@ export function applySteps(
   }, columns)
 }
 
-/** Names of the columns that come out. */
+/** The names of the output columns. */
 export const outputNames = remembered((fitted: Fitted): readonly string[] => fitted.parts.flatMap((part) => namesOfPart(fitted, part)))
 
-/** How many columns come out of each part. */
+/** The number of output columns of each part. */
 export function partWidths(fitted: Fitted): Record<string, number> {
   return Object.fromEntries(fitted.parts.map((part) => [part.name, namesOfPart(fitted, part).length]))
 }
@@ -147,20 +147,20 @@ function namesOfPart(fitted: Fitted, { columns, steps }: Part): string[] {
   return applySteps(empty, steps).map(({ name }) => name)
 }
 
-/** So many raw values from the start of a table decide whether its features are sparse. */
+/** This many raw values from the start of a table decide whether its features are sparse. */
 const judgedValues = 2 ** 20
 
-/** Applies what was learned to the rows of a table, one block at a time. */
+/** Applies fitted preprocessing to the rows of a table, one block at a time. */
 export class Transformation {
   readonly #table: Table
   readonly #parts: readonly Part[]
   readonly #width: number
   readonly #numUsed: number
   readonly #blockRows: number
-  /** Room for one block of every column that is used. */
+  /** A buffer for one block of every used column. */
   readonly #scratch: Float64Array
 
-  /** @throws {DataError} for columns that do not fit */
+  /** @throws {DataError} if the columns do not match the training columns */
   constructor(rows: Table, fitted: Fitted) {
     const used = fitted.parts.flatMap(({ columns }) => columns)
     this.#table = matchColumns(rows, fitted, new Set(used))
@@ -178,8 +178,9 @@ export class Transformation {
   }
 
   /**
-   * All rows in memory. They are sparse if less than `sparseThreshold` of the values of the first rows are not 0.
-   * @throws {DataError} for categories that do not fit, {@link MemoryError} for more than the machine holds
+   * Transforms all rows into memory. They are sparse if the fraction of non-zero values in the first rows is below `sparseThreshold`.
+   * @throws {DataError} for invalid categories
+   * @throws {MemoryError} if the result does not fit into memory
    */
   all(sparseThreshold: number): Dataset['features'] {
     const first = this.#pieces(0, this.#blockRows)
@@ -238,7 +239,7 @@ export class Transformation {
   }
 }
 
-/** A last step may say where its ones are, or what is not 0, instead of making columns. */
+/** If the last step supports it, it returns one-hot positions or sparse values instead of dense columns. */
 function piecesOf(columns: readonly Column[], steps: readonly Step[]): readonly Piece[] {
   const last = steps.at(-1)
   const name = last?.rule.places ? 'places' : last?.rule.sparse ? 'sparse' : undefined

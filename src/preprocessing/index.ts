@@ -1,4 +1,7 @@
-/** Estimators that prepare rows for a model. @packageDocumentation */
+/**
+ * Transformers, which preprocess rows for a model.
+ * @packageDocumentation
+ */
 export { type ColumnSelection, type ColumnSteps, ColumnTransformer, type ColumnTransformerOptions } from './column-transformer.ts'
 export { KBinsDiscretizer, type KBinsDiscretizerOptions } from './k-bins-discretizer.ts'
 export { MinMaxScaler, type MinMaxScalerOptions } from './min-max-scaler.ts'

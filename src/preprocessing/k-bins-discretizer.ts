@@ -7,17 +7,17 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link KBinsDiscretizer}. */
 export interface KBinsDiscretizerOptions {
-  /** Bins of each column (default 5). */
+  /** Number of bins per column, at least 2 (default: 5). */
   readonly nBins?: number
-  /** Bins of equally many rows (`quantile`, the default), or equally wide. */
+  /** `quantile` gives bins with equal numbers of rows, and `uniform` gives bins of equal width (default: `quantile`). */
   readonly strategy?: 'quantile' | 'uniform'
-  /** A column for each bin (`onehot`, the default), or their numbers. */
+  /** `onehot` outputs one column per bin, and `ordinal` outputs the bin number (default: `onehot`). */
   readonly encode?: 'onehot' | 'ordinal'
-  /** Accepted as in scikit-learn. It changes nothing, because the bins come from all rows and not from a random sample. */
+  /** Has no effect, because the bins are computed from all rows instead of a random sample. It is accepted as in scikit-learn. */
   readonly randomState?: number | null
 }
 
-/** Where bins begin and end, rising; nothing for a constant column, which is one bin. */
+/** The bin edges in ascending order. Empty for a constant column, which has a single bin. */
 type Edges = readonly number[]
 
 const binning: Rule<KBinsDiscretizerOptions, Edges> = {
@@ -34,7 +34,8 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
       if (strategy === 'uniform') return i === nBins ? last : first + i * step
       return i === nBins ? last : quantileOf(values, (i * step) / 100)
     })
-    // Many rows of one value would make bins that hold nothing. As in scikit-learn, but that columns of tiny numbers keep their bins.
+    // Many equal values would create empty bins, so close edges are merged as in scikit-learn. Here the limit shrinks for columns of tiny
+    // numbers.
     const least = 1e-8 * Math.min(1, last - first)
     return strategy === 'uniform' ? edges : edges.filter((edge, i) => i === 0 || edge - edges[i - 1] > least)
   }),
@@ -72,7 +73,7 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   },
 }
 
-/** Numbers by the bin that they fall into, column by column, as scikit-learn's of the same name. A missing value is in none. */
+/** Replaces each number by its bin, column by column, as in scikit-learn. A missing value belongs to no bin. */
 export class KBinsDiscretizer extends Transformer {
   constructor(options: KBinsDiscretizerOptions = {}) {
     super([{ rule: binning, options }], {
@@ -81,10 +82,10 @@ export class KBinsDiscretizer extends Transformer {
       encode: oneOf('onehot', 'ordinal'),
       randomState: kinds.wholeNumber,
     })
-    if (options.nBins === 1) throw new ConfigError('KBinsDiscretizer: nBins — expected at least 2, got 1')
+    if (options.nBins === 1) throw new ConfigError('KBinsDiscretizer: nBins is too small — expected at least 2, got 1')
   }
 
-  /** Where the bins of each column begin and end; nothing for a constant one. */
+  /** The bin edges of each column. They are empty for a constant column. */
   get binEdges_(): readonly Edges[] {
     return this.facts<Edges>()
   }
@@ -92,7 +93,7 @@ export class KBinsDiscretizer extends Transformer {
 
 const countOf = (edges: Edges): number => Math.max(1, edges.length - 1)
 
-/** Bin of every row. The outer ones are open. */
+/** The bin of every row. The first and the last bin also take values outside the edges. */
 function binsOf({ values }: Column, edges: Edges): Float64Array {
   const inner = edges.slice(1, -1)
   return values.map((value) => {
@@ -107,7 +108,7 @@ function binsOf({ values }: Column, edges: Edges): Float64Array {
   })
 }
 
-/** The least value that a share of all does not exceed; between two of them, their mean. */
+/** The smallest value that the fraction `share` of all values does not exceed. Exactly between two values, it is their mean. */
 function quantileOf(sorted: Float64Array, share: number): number {
   const at = sorted.length * share - 1
   if (at < 0) return sorted[0]

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { spelledInCases } from './letter-cases.ts'
 
-describe('spellings of a word', () => {
+describe('spelledInCases', () => {
   it.each([
     ['plain', ['plain']],
     ['été', ['été', 'Été', 'étÉ', 'ÉtÉ']],
     ['москва', ['москва', 'Москва', 'МОСКВА']],
-    // No upper case: the letters stay as they are.
+    // This script has no upper case, so there is one spelling.
     ['東京タワー', ['東京タワー']],
-    // `SS` becomes `ss`, which is another word.
+    // The upper case `SS` would become `ss`, which is a different word.
     ['straße', ['straße']],
-    // Greek writes the last sigma in another way.
+    // Greek has a separate form for a final sigma.
     ['σοφός', ['σοφός', 'Σοφός', 'ΣΟΦΌΣ']],
     ['İstanbul'.toLowerCase(), ['i̇stanbul', 'İstanbul']],
   ])('%s', (word, expected) => expect(spelledInCases(word)).toEqual(expected))

@@ -1,13 +1,14 @@
-/** Letters beyond English that a word may have in both cases before all spellings of it become too many. */
+/** Maximum number of non-English letters for which all combinations of cases are listed. */
 const mostLetters = 3
 
-/** One letter that is not English. Turkish `İ` becomes two characters in lower case. */
+/** Matches one non-English letter. Turkish `İ` becomes two characters in lower case. */
 const otherLetters = /i\u0307|[^ -~]/gu
 
 /**
- * Spellings of a lower-case word that differ in the case of its letters beyond English, such as `été`, `Été`, `étÉ` and `ÉtÉ`. ONNX Runtime
- * lower-cases these letters only with a locale, and no locale exists on all systems. English letters stay lower-case.
- * @returns all spellings, or those of a text (`москва`, `Москва`, `МОСКВА`) if the word has more than three such letters
+ * The spellings of a lower-case word that differ in the case of its non-English letters, such as `été`, `Été`, `étÉ` and `ÉtÉ`. They are
+ * needed because ONNX Runtime lower-cases such letters only with a locale, and no suitable locale exists on all systems. English letters
+ * stay lower-case.
+ * @returns all spellings, or only the common ones (`москва`, `Москва`, `МОСКВА`) if the word has more than three such letters
  */
 export function spelledInCases(word: string): readonly string[] {
   const letters = Array.from(word.matchAll(otherLetters), ([letter]) => letter).filter((letter) => upper(letter) !== letter)

@@ -1,10 +1,10 @@
 /**
- * Preparation as nodes of an ONNX graph, which any runtime runs: one input `[batch, 1]` for each raw column.
+ * Exports preprocessing as standard ONNX nodes, with one input `[batch, 1]` for each raw column.
  *
- *     age  float  ────────────────────────┐      (of a date: days since 1970-01-01)
- *     job  string  →  number of its word  ┤→ steps of the part → x [batch, features]
+ *     age  float  ────────────────────────┐      (dates are days since 1970-01-01)
+ *     job  string  →  category code       ┤→ steps of the part → x [batch, features]
  *
- * A word that training has not seen has the number −1. A missing value is NaN, or in a text one of the words that files have for it.
+ * An unknown category gets the code −1. A missing value is NaN, or in a text column one of the texts that mark missing values in files.
  * @packageDocumentation
  */
 import { spellingsOf } from '../data/spellings.ts'
@@ -14,10 +14,10 @@ import { elementKinds } from './rule.ts'
 import { type ColumnInfo, missingTexts, numbersIn } from './table.ts'
 
 /**
- * Adds the inputs and nodes of a preparation.
- * @param nameOf - Name of the input for a column
- * @param to - Element kind of the prepared rows
- * @returns the name of the prepared rows, `[batch, features]`
+ * Adds the inputs and nodes of fitted preprocessing to a graph.
+ * @param nameOf - Returns the input name of a column
+ * @param to - The dtype of the output
+ * @returns the name of the output tensor, `[batch, features]`
  */
 export function lowerPreparation(
   { columns, parts, dtype }: Fitted,
@@ -65,9 +65,9 @@ const joined = (onnx: OnnxBuilder, names: readonly string[]): string =>
   names.length === 1 ? names[0] : onnx.node('Concat', names, { axis: 1 }, 1)[0]
 
 /**
- * The same for rows that are numbers of the graph already.
- * @param x - Their name, `[batch, columns]`; float32, or of the element kind of the fitted rows
- * @param to - Element kind of the prepared rows
+ * {@link lowerPreparation} for rows that are already a numeric tensor of the graph.
+ * @param x - Name of that tensor, `[batch, columns]`, in float32 or the dtype of the training rows
+ * @param to - The dtype of the output
  */
 export function lowerNext({ columns, parts, dtype }: Fitted, onnx: OnnxBuilder, x: string, to: ElementKind = 'float32'): string {
   const numbers = dtype === 'float32' ? x : onnx.node('Cast', [x], { to: elementKinds[dtype] }, 1)[0]
@@ -79,7 +79,7 @@ export function lowerNext({ columns, parts, dtype }: Fitted, onnx: OnnxBuilder, 
 
 type ElementKind = Fitted['dtype']
 
-/** @param read - Adds what gives the columns of a part as one tensor */
+/** @param read - Adds the nodes that join the columns of a part into one tensor, and returns its name */
 function lowerParts(
   { columns, parts, dtype }: Pick<Fitted, 'columns' | 'parts' | 'dtype'>,
   onnx: OnnxBuilder,

@@ -4,19 +4,19 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link MinMaxScaler}. */
 export interface MinMaxScalerOptions {
-  /** Where the least and the largest value come to lie (default `[0, 1]`). */
+  /** The range to which the minimum and the maximum are mapped (default: `[0, 1]`). */
   readonly featureRange?: readonly [least: number, largest: number]
-  /** Keep new rows within it (default false). */
+  /** Whether to clip the values of new rows to `featureRange` (default: false). */
   readonly clip?: boolean
 }
 
-/** Least and largest value of a column. */
+/** The minimum and the maximum of a column. */
 interface Range {
   readonly min: number
   readonly max: number
 }
 
-/** 1 for a constant column. */
+/** The width of the range, or 1 for a constant column. */
 function rangeOf({ min, max }: Range): number {
   const range = numberOf(max) - numberOf(min)
   return range === 0 ? 1 : range
@@ -34,7 +34,7 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
         if (values[i] > max) max = values[i]
       }
     }
-    // Nothing is known of a column without any value, so its later values are missing, too.
+    // A column without any value has no range, so all its later values become missing values.
     return min > max ? { min: Number.NaN, max: Number.NaN } : { min, max }
   },
 
@@ -59,22 +59,22 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
 }
 
 const range: Kind = {
-  expected: 'two rising numbers, such as [0, 1]',
+  expected: 'two ascending numbers, such as [0, 1]',
   fits: (value) => Array.isArray(value) && value.length === 2 && value.every(kinds.number.fits) && value[0] < value[1],
 }
 
-/** Numbers from 0 to 1, column by column, as scikit-learn's of the same name: missing values do not count and stay, constant columns become 0. */
+/** Scales each column to the range 0 to 1, as in scikit-learn. Missing values are ignored and stay missing. Constant columns become 0. */
 export class MinMaxScaler extends Transformer {
   constructor(options: MinMaxScalerOptions = {}) {
     super([{ rule: fitting, options }], { featureRange: range, clip: kinds.flag })
   }
 
-  /** Least value of each column. */
+  /** The minimum of each column. */
   get dataMin_(): readonly number[] {
     return this.facts<Range>().map(({ min }) => numberOf(min))
   }
 
-  /** Largest value of each column. */
+  /** The maximum of each column. */
   get dataMax_(): readonly number[] {
     return this.facts<Range>().map(({ max }) => numberOf(max))
   }

@@ -11,7 +11,7 @@ import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OneHotEncoder, Simpl
 
 afterEach(() => vi.unstubAllEnvs())
 
-/** Columns: far from 0, with gaps, ten categories, and empty. */
+/** The columns are: far from 0, with missing values, ten categories, and empty. */
 function tables(change = (_: Float32Array): unknown => undefined): readonly [inMemory: Dataset, onDisk: Dataset] {
   const rows = 40_000
   const features = new Float32Array(4 * rows)
@@ -50,7 +50,7 @@ it.each([
   expect(lazyOf(onDisk.features)).toBeDefined()
 })
 
-it('an infinite value on the disk is named with its row', () => {
+it('the error for an infinite value on the disk names its row', () => {
   const [, wrong] = tables((features) => features.set([Infinity], 4 * 33_333))
   const transformer = new ColumnTransformer([['a', scaler, [0, 1]]])
   expect(() => transformer.fit(wrong)).toThrow('Infinity in row 33333')

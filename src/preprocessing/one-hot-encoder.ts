@@ -7,25 +7,25 @@ import type { ColumnInfo } from './table.ts'
 import { Transformer } from './transformer.ts'
 import { upTo } from '../up-to.ts'
 
-/** What a column can hold; null stands for a missing value. */
+/** A category of a column. `null` is the category of missing values. */
 export type Category = string | number | null
 
 /** Options of {@link OneHotEncoder}. */
 export interface OneHotEncoderOptions {
-  /** Categories of each column (default `auto`: those that it has, in their order, a missing value last). */
+  /** The categories of each column (default: `auto`, which uses the sorted categories of the training rows, with missing values last). */
   readonly categories?: 'auto' | readonly (readonly Category[])[]
   /**
-   * What becomes of a category that `fit` has not seen: zeros in all of its columns (default `ignore`), the column of the rare ones where there is one
-   * (`infrequent_if_exist`), or an error.
+   * How to encode a category that `fit` has not seen. `ignore` gives zeros in all its columns, `infrequent_if_exist` uses the column of the
+   * rare categories if there is one, and `error` throws (default: `ignore`).
    */
   readonly handleUnknown?: 'ignore' | 'infrequent_if_exist' | 'error'
-  /** Categories of fewer rows than this share one column; below 1 a share of the rows. */
+  /** Categories with fewer rows than this share one column. A value below 1 is a fraction of the rows. */
   readonly minFrequency?: number
-  /** The most columns that one becomes; the rarest categories share the last of them. */
+  /** Maximum number of output columns per input column. The rarest categories share the last one. */
   readonly maxCategories?: number
 }
 
-/** The categories with a column of their own, and those that share the last one. */
+/** The categories that have their own column, and the rare ones that share the last column. */
 export interface Categories {
   readonly own: readonly Category[]
   readonly infrequent: readonly Category[]
@@ -46,7 +46,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
     const all = given ?? [...counts.keys()].sort(inOrder)
     const least = (minFrequency ?? 0) < 1 ? (minFrequency ?? 0) * column.rows : minFrequency!
     const rare = new Set(all.filter((category) => (counts.get(category) ?? 0) < least))
-    // As scikit-learn counts: a column for the rare ones is always among them.
+    // As in scikit-learn, the limit always includes one column for the rare categories.
     if (maxCategories !== undefined && maxCategories < all.length - rare.size + 1) {
       const byCount = all.toSorted((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0))
       for (const category of byCount.slice(0, all.length - (maxCategories - 1))) rare.add(category)
@@ -69,7 +69,7 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
       if (place === undefined) throw unknownCategory(name, category, [...known.keys()])
       return place
     }
-    // Words are looked up once each, numbers in every row: they may be all different.
+    // Each text category is looked up once and cached. Numbers are looked up in every row, because they may all differ.
     const ofWords = words && new Int32Array(words.length).fill(unasked)
     const places = new Int32Array(values.length)
     for (let i = 0; i < values.length; i++) {
@@ -99,8 +99,8 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
 }
 
 /**
- * A column for each category, 1 where a row has it and 0 elsewhere, as scikit-learn's of the same name (there an unseen category is an error by default). Words
- * go by their letters, whatever numbers a data set has given them.
+ * Encodes each category as a column that is 1 for rows of that category and 0 otherwise. Unlike in scikit-learn, an unknown category is not
+ * an error by default. Categories are matched by their text, regardless of their codes in a dataset.
  * @example
  * ```ts
  * const encoder = new OneHotEncoder().fit([{ job: 'cook' }, { job: 'clerk' }])
@@ -117,17 +117,19 @@ export class OneHotEncoder extends Transformer {
     })
   }
 
-  /** Categories of each column; null stands for a missing value. */
+  /** The categories of each column. `null` is the category of missing values. */
   get categories_(): readonly (readonly Category[])[] {
     return this.facts<Categories>().map(({ own, infrequent }) => [...own, ...infrequent].sort(inOrder))
   }
 }
 
-/** The place of each column's category in a graph, int64 `[batch, 1]` each: −1 for none. */
+/**
+ * Adds nodes that find the output position of each column's category. Returns one int64 tensor `[batch, 1]` per column, with −1 for none.
+ */
 export function lowerPlaces(x: string, { onnx, columns, facts, options }: Lowered<OneHotEncoderOptions, Categories>): string[] {
   const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
     onnx.node(op, inputs, attributes, 1, domain)[0]
-  // A missing value gets a number that no column has.
+  // A missing value is replaced by a key that no category has.
   const numbers = node('Cast', [x], { to: elementKinds.float32 })
   const present = node('Where', [node('IsNaN', [numbers]), onnx.constant([missingKey], [1], 'float32'), numbers])
   return facts.map((fact, at) => {
@@ -142,30 +144,30 @@ export function lowerPlaces(x: string, { onnx, columns, facts, options }: Lowere
 const missingKey = -(2 ** 127)
 const unasked = -2
 
-/** Undefined for a column of numbers. */
+/** The code of each text category. Undefined for a numeric column. */
 function codesOfWords({ words }: ColumnInfo): ReadonlyMap<Category, number> | undefined {
   return words && new Map(words.map((word, code) => [word, code]))
 }
 
-/** The number by which a graph knows a category. */
+/** The numeric key of a category in the graph. */
 function keyOf(category: Category, codes: ReadonlyMap<Category, number> | undefined): number {
   if (category === null) return missingKey
-  // Categories that were given need not occur in the rows.
+  // A category from the option `categories` may not occur in the rows, so it gets an unused key.
   return codes ? (codes.get(category) ?? -(2 ** 126)) : (category as number)
 }
 
-/** Column of each category. */
+/** The output position of each category. */
 const placesOf = remembered(({ own, infrequent }: Categories): ReadonlyMap<Category, number> => {
   const places = [...own.map((category, place) => [category, place] as const), ...infrequent.map((each) => [each, own.length] as const)]
   return new Map(places.map(([category, place]) => [comparable(category), place]))
 })
 
-/** Fractions are compared as float32, which is what files and graphs may have made of them. */
+/** Non-integers are compared as float32, because files and graphs may have rounded them. */
 function comparable(category: Category): Category {
   return typeof category !== 'number' || Number.isInteger(category) ? category : Math.fround(category)
 }
 
-/** −1: none. Undefined: it is an error. */
+/** The output position of an unknown category: −1 for none, or undefined if it is an error. */
 function placeOfUnknown({ own, infrequent }: Categories, { handleUnknown = 'ignore' }: OneHotEncoderOptions): number | undefined {
   if (handleUnknown === 'error') return undefined
   return handleUnknown === 'infrequent_if_exist' && infrequent.length > 0 ? own.length : -1
@@ -191,7 +193,7 @@ function* countCategories({ words }: ColumnInfo): Learning<Map<Category, number>
   return missing > 0 ? counts.set(null, missing) : counts
 }
 
-/** Numbers by size, words by their letters, a missing value last. */
+/** Sorts numbers and texts in ascending order, with missing values last. */
 function inOrder(a: Category, b: Category): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1
   return a < b ? -1 : a > b ? 1 : 0
@@ -201,6 +203,11 @@ function unknownCategory(column: string, category: Category, known: readonly Cat
   const got = category === null ? 'a missing value' : `'${category}'`
   const expected = `one of ${listed(known.map((each) => String(each ?? 'a missing value')))}`
   return new DataError(
-    faultText(`OneHotEncoder: column ${column} has a category that was not learned`, expected, got, "handleUnknown: 'ignore' gives zeros"),
+    faultText(
+      `OneHotEncoder: column ${column} has an unknown category`,
+      expected,
+      got,
+      "set handleUnknown: 'ignore' to encode it as zeros",
+    ),
   )
 }

@@ -5,11 +5,13 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link OrdinalEncoder}. */
 export interface OrdinalEncoderOptions {
-  /** Categories of each column in the order of their codes (default `auto`: those that it has, by size or by their letters). */
+  /**
+   * The categories of each column, in the order of their codes (default: `auto`, which uses the sorted categories of the training rows).
+   */
   readonly categories?: 'auto' | readonly (readonly Category[])[]
-  /** Code of a category that `fit` has not seen (default −1). */
+  /** The code of a category that `fit` has not seen (default: -1). */
   readonly unknownValue?: number
-  /** Code of a missing value (default NaN: it stays missing). */
+  /** The code of a missing value (default: NaN, so it stays missing). */
   readonly encodedMissingValue?: number
 }
 
@@ -42,7 +44,7 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
   },
 }
 
-/** What is no place among the categories; a file has null for NaN. */
+/** The codes of unknown and missing values. In a saved file, NaN is written as null. */
 function codesOf({ unknownValue = -1, encodedMissingValue }: OrdinalEncoderOptions): {
   readonly unknown: number
   readonly missing: number
@@ -53,8 +55,8 @@ function codesOf({ unknownValue = -1, encodedMissingValue }: OrdinalEncoderOptio
 const number: Kind = { expected: 'a number or NaN', fits: (value) => value === null || kinds.number.fits(value) || Number.isNaN(value) }
 
 /**
- * A number for each category: 0 for the first, 1 for the next, as scikit-learn's of the same name (there an unseen category is an error by default). For models that
- * only ask which number is larger, such as trees.
+ * Encodes the categories of each column as 0, 1, 2, …, for models such as trees that only compare values. Unlike in scikit-learn, an
+ * unknown category is not an error by default.
  * @example
  * ```ts
  * new OrdinalEncoder().fitTransform([{ job: 'cook' }, { job: 'clerk' }]).features.values     // 1 0
@@ -65,7 +67,7 @@ export class OrdinalEncoder extends Transformer {
     super([{ rule: coding, options }], { categories: true, unknownValue: number, encodedMissingValue: number })
   }
 
-  /** Categories of each column in the order of their codes; null stands for a missing value. */
+  /** The categories of each column, in the order of their codes. `null` is the category of missing values. */
   get categories_(): readonly (readonly Category[])[] {
     return this.facts<Categories>().map(({ own }) => own)
   }

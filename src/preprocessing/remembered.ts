@@ -1,6 +1,6 @@
 /**
- * A function that computes its answer once for each object, because a model that answers row by row would otherwise look through all its categories for each of them.
- * The result is shared, so callers must not change it.
+ * Caches the result of a function for each object. Without it, a model that predicts single rows would scan all its categories for every
+ * row. The result is shared, so callers must not change it.
  */
 export function remembered<From extends object, To>(compute: (from: From) => To): (from: From) => To {
   const known = new WeakMap<From, { readonly answer: To }>()

@@ -4,17 +4,19 @@ import type { OnnxBuilder } from '../runtime/onnx.ts'
 import type { SparsePiece } from './feature-writer.ts'
 import type { Column, ColumnInfo } from './table.ts'
 
-/** A column that a step learns from. */
+/** A column to which a step is fitted. */
 export interface LearnedColumn extends ColumnInfo {
   readonly rows: number
   /** Loads all values. Use passes instead where possible, because they need no memory. */
   whole(): Column
 }
 
-/** One pass over a column: a function that is called with all values, block by block, or sums of x − origin that are filled in. */
+/**
+ * One pass over a column. It is either a function that receives all values block by block, or sums of x − origin that the pass fills in.
+ */
 export type Pass = ((values: Float64Array) => void) | (ColumnSums & { readonly origin: number })
 
-/** Learns from a column, and yields each pass that it needs. */
+/** A generator that fits a step to one column. It yields each pass that it needs, and returns the learned state. */
 export type Learning<Fact> = Generator<Pass, Fact, void>
 
 /** `learn` for a step that needs all values at once. */
@@ -30,30 +32,33 @@ export function resultOf({ name, values, isScratch }: Column): Column {
   return { name, values: isScratch ? values : new Float64Array(values.length), isScratch: true }
 }
 
-/** What one kind of step learns of a column, does with it, and how a graph says the same. Options and what is learned are plain data. */
+/**
+ * The implementation of one kind of step: how to fit it to a column, apply it and export it to ONNX. `Options` and the learned state `Fact`
+ * are plain data.
+ */
 export interface Rule<Options = object, Fact = unknown> {
-  /** Name of its estimator, by which files know it. */
+  /** The class name of the transformer, which identifies it in saved files. */
   readonly kind: string
-  /** Whether it reads the texts of a column, not which of its words they are. */
+  /** Whether the step reads the text of each value instead of its category code. */
   readonly takesTexts?: true
-  /** @param place - Of the column among those of the step */
+  /** @param place - Position of the column among the input columns of the step */
   learn(column: LearnedColumn, options: Options, place: number): Learning<Fact>
-  /** The columns that become of one. Of no rows: their names. */
+  /** Transforms one column into its output columns. For a column without rows, this gives only their names. */
   apply(column: Column, fact: Fact, options: Options): readonly Column[]
-  /** The same as `apply`, if it only fills or scales a column of numbers. */
+  /** Describes `apply` for the kernel, if it only fills or scales a numeric column. */
   scaling?(fact: Fact, options: Options): Scaling | undefined
-  /** Where at most one of the columns that come out is not 0, but 1: how many there are, and which it is in each row, −1 for none. Far less than the columns. */
+  /** A compact form of `apply` for one-hot output: the number of columns, and the position of the 1 in each row, or −1 for none. */
   places?(column: Column, fact: Fact, options: Options): { readonly width: number; readonly places: Int32Array }
-  /** The columns that become of one by their values that are not 0, where most are. */
+  /** A compact form of `apply` for sparse output. */
   sparse?(column: Column, fact: Fact, options: Options): SparsePiece
-  /** The same for all columns of the step at once, on `[batch, columns]`. */
+  /** Adds ONNX nodes that apply the step to all its columns at once, `[batch, columns]`. Returns the name of the output. */
   lower(x: string, step: Lowered<Options, Fact>): string
 }
 
-/** Element kinds as ONNX numbers them. */
+/** The ONNX codes of the floating-point types. */
 export const elementKinds = { float32: 1, float64: 11 } as const
 
-/** A step as a graph takes it. */
+/** A fitted step and the graph to which it is added. */
 export interface Lowered<Options, Fact> {
   readonly onnx: OnnxBuilder
   readonly dtype: 'float32' | 'float64'
@@ -62,13 +67,15 @@ export interface Lowered<Options, Fact> {
   readonly options: Options
 }
 
-/** @throws {DataError} for a column of words */
+/** @throws {DataError} for a text column */
 export function requireNumbers<Given extends ColumnInfo>(who: string, column: Given): Given {
   if (!column.words) return column
-  throw new DataError(`${who}: column ${column.name} holds words — expected numbers, got '${column.words[0]}' (OneHotEncoder takes words)`)
+  throw new DataError(
+    `${who}: column ${column.name} contains text — expected numbers, got '${column.words[0]}' (encode the column with OneHotEncoder)`,
+  )
 }
 
-/** A number that was learned: files have null for NaN. */
+/** Reads a learned number. In a saved file, NaN is written as null. */
 export const numberOf = (learned: number | null): number => learned ?? Number.NaN
 
 /** Sums of x − origin over the values that are not missing. */
@@ -84,7 +91,7 @@ export function* learnMean(): Learning<number | null> {
   return count === 0 ? null : sum / count
 }
 
-/** Shows one block of values to a pass. */
+/** Adds one block of values to a pass. */
 export function addBlock(pass: Pass, values: Float64Array): void {
   if (typeof pass === 'function') {
     pass(values)

@@ -1,5 +1,5 @@
 /**
- * The fast path for large tables. If steps only fill and scale float32 columns, a kernel works on whole rows, with the same results.
+ * The fast path for large tables. If the steps only fill and scale float32 columns, a kernel processes whole rows, with the same results.
  * @packageDocumentation
  */
 import { cutRange } from '../data/disk/lazy-tensor.ts'
@@ -8,7 +8,7 @@ import type { Part, Step } from './fitted.ts'
 import type { Pass } from './rule.ts'
 import type { Table } from './table.ts'
 
-/** The effect of some steps on the column with fact number `at`; undefined unless they first fill and then scale it. */
+/** The combined effect of the steps on the column with index `at`. Undefined unless they only fill it and then scale it. */
 function scalingOf(steps: readonly Step[], at: number): Scaling | undefined {
   let all: Scaling = {}
   for (const { rule, facts, options } of steps) {
@@ -41,8 +41,8 @@ export function scaledPart(table: Table, { columns, steps }: Part): ScaledColumn
 }
 
 /**
- * Makes one pass for each of the columns, if all of them ask for sums. Returns whether it has.
- * @param learned - For each column, the steps before the one that learns now
+ * Runs the passes of all columns in a kernel, if they all need only sums. Returns whether it did.
+ * @param learned - For each column, the fitted steps before the current one
  */
 export function sumByKernel(
   table: Table,
@@ -56,7 +56,7 @@ export function sumByKernel(
   })
   if (!kernel) return false
   for (const { start, end } of cutRange({ start: 0, end: table.rows }, table.blockRows!)) kernel.add(table.floats!.read(start, end))
-  // The ordinary path names the row of an infinite value.
+  // If a value is infinite, the ordinary path runs instead, because its error names the row.
   if (!columns.every((_, at) => Number.isFinite(kernel.sums(at).sum))) return false
   for (const [at, pass] of passes.entries()) Object.assign(pass!, kernel.sums(at))
   return true

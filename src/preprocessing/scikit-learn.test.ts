@@ -21,7 +21,7 @@ function expectRows({ features, rows }: Pick<Dataset, 'features' | 'rows'>, expe
   }
 }
 
-/** The same rows by the graph in another runtime: from columns of numbers, or from one of texts. */
+/** Transforms rows of numbers or texts with the exported ONNX graph. */
 async function byGraph(
   transformer: Transformer,
   rows: readonly (readonly (number | string)[])[],
@@ -47,7 +47,7 @@ async function byGraph(
 const kinds = { MinMaxScaler, KBinsDiscretizer } as const
 
 describe('scikit-learn', () => {
-  it.each(Object.entries(golden.made))('%s, here and as a graph', async (title, { rows, other }) => {
+  it.each(Object.entries(golden.made))('%s matches scikit-learn, directly and as ONNX', async (title, { rows, other }) => {
     const [, name, options] = /^(\w+) (.*)$/.exec(title)! as unknown as [string, keyof typeof kinds, string]
     const transformer = new kinds[name](JSON.parse(options) as object)
     expectRows(transformer.fitTransform(golden.full), rows)
@@ -55,7 +55,7 @@ describe('scikit-learn', () => {
     expectRows(await byGraph(transformer, golden.other), other, 5)
   })
 
-  it('OrdinalEncoder, here and as a graph', async () => {
+  it('OrdinalEncoder matches scikit-learn, directly and as ONNX', async () => {
     const words = golden.table.job.map((job) => [job])
     const others = [...words, ['pilot'], ['clown'], ['clerk']]
     const encoder = new OrdinalEncoder().fit(words)
@@ -76,7 +76,7 @@ describe('scikit-learn', () => {
 
   const { fit, new: others, variants } = golden.texts
   it.each(variants.map((variant) => [JSON.stringify(variant.options), variant] as const))(
-    'TfidfVectorizer %s, here and as a graph',
+    'TfidfVectorizer %s matches scikit-learn, directly and as ONNX',
     async (_, variant) => {
       const vectorizer = new TfidfVectorizer(variant.options as object).fit(fit)
       expect(vectorizer.vocabulary_).toEqual(variant.terms)
@@ -101,7 +101,7 @@ describe('texts', () => {
       ['pages', new MinMaxScaler(), ['pages']],
     ])
 
-  it('of some columns of a table become theirs, sparse where they are many, and are not kept', () => {
+  it('in table columns become term columns, and are not saved with the transformer', () => {
     const transformer = make().fit(rows)
     expect(transformer.getFeatureNamesOut().slice(0, 4)).toEqual(['title_gold', 'title_prices', 'title_wheat', 'body_an'])
     expect(JSON.stringify(transformer)).not.toContain('rose and rose')
@@ -119,7 +119,7 @@ describe('texts', () => {
     ['both forms of an accent', ['Caf\u00e9 noir', 'cafe\u0301 au lait', 'CAFE\u0301'], ['au', 'caf\u00e9', 'lait', 'noir']],
     ['Russian', ['Привет, мир', 'МИР'], ['мир', 'привет']],
     ['French in capitals', ['ÉCOLE fermée', 'Fermée l’été', 'École', 'ÉTÉ'], ['fermée', 'école', 'été']],
-  ])('keep their words whole, here and as a graph: %s', async (_, texts, terms) => {
+  ])('are split into complete words, directly and as ONNX: %s', async (_, texts, terms) => {
     const vectorizer = new TfidfVectorizer({ useIdf: false, norm: null }).fit(texts)
     expect(vectorizer.vocabulary_).toEqual(terms.map((term) => term.normalize()).sort())
     const counts = vectorizer.transform(texts)
@@ -131,7 +131,7 @@ describe('texts', () => {
     expect(Array.from(counts.features.values).reduce((sum, count) => sum + count, 0)).toBe(texts.join(' ').split(/[\s,]+/).length)
   })
 
-  it('need no locale to be lower-cased in a graph, which Windows lacks', async () => {
+  it('are lower-cased in ONNX without a locale, which Windows lacks', async () => {
     const vectorizer = new TfidfVectorizer({ ngramRange: [1, 2] }).fit(['Große Straße in Köln', 'река Волга в городе Казань'])
     const texts = [['GROSSE Straße IN KÖLN'], ['Река ВОЛГА В Городе казань']]
     const [here, graph] = [vectorizer.transform(texts.flat()), await byGraph(vectorizer, texts)]
@@ -141,11 +141,11 @@ describe('texts', () => {
     expect(Buffer.from(onnx.finish('texts')).toString()).not.toMatch(/C\.|UTF-8/)
   })
 
-  it('that say nothing are refused in one line', () => {
+  it('without any terms, and numeric columns, are rejected in one line', () => {
     expect(() => new TfidfVectorizer({ minDf: 3 }).fit(['a cat', 'a dog'])).toThrow(
-      'TfidfVectorizer: no term of column x0 is left — expected words in its texts, got 2 terms before some were left out (change minDf, maxDf or stopWords)',
+      'TfidfVectorizer: no term of column x0 is left — expected words in its texts, got 2 terms before filtering (change minDf, maxDf or stopWords)',
     )
-    expect(() => new TfidfVectorizer().fit([[1], [2]])).toThrow('TfidfVectorizer: column x0 holds numbers — expected texts')
+    expect(() => new TfidfVectorizer().fit([[1], [2]])).toThrow('TfidfVectorizer: column x0 contains numbers — expected texts')
     expect(() => new TfidfVectorizer({ ngramRange: [2, 1] })).toThrow(
       'ngramRange cannot be used — expected fewest and most words, such as [1, 2]',
     )

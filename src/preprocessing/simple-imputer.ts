@@ -6,13 +6,13 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link SimpleImputer}. */
 export interface SimpleImputerOptions {
-  /** What stands in for a missing value (default `mean`); words have no mean and no median. */
+  /** The value that replaces missing values. Text columns support only `most_frequent` and `constant` (default: `mean`). */
   readonly strategy?: 'mean' | 'median' | 'most_frequent' | 'constant'
-  /** Of `constant` (default 0, of words `missing_value`). */
+  /** The replacement for the strategy `constant` (default: 0 for numbers, `missing_value` for text). */
   readonly fillValue?: number | string
 }
 
-/** What is put in; null where a column had no value at all: it is left out. */
+/** The replacement for a column. It is null if the column had no values, in which case the column is dropped. */
 type Filler = number | string | null
 
 const imputing: Rule<SimpleImputerOptions, Filler> = {
@@ -49,7 +49,7 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
     const some = kept.length === facts.length ? x : onnx.node('Gather', [x, onnx.constant(kept, [kept.length], 'int64')], { axis: 1 }, 1)[0]
     const fillers = kept.map((at) => {
       const [filler, words = []] = [facts[at], columns[at].words]
-      // A filler that is no word of the column has the number behind them, as in `apply`.
+      // A replacement that is not a category of the column gets the next free code, as in `apply`.
       return typeof filler !== 'string' ? filler! : words.includes(filler) ? words.indexOf(filler) : words.length
     })
     const isMissing = onnx.node('IsNaN', [some], {}, 1)[0]
@@ -58,7 +58,7 @@ const imputing: Rule<SimpleImputerOptions, Filler> = {
 }
 
 /**
- * Puts something in for missing values, column by column, as scikit-learn's of the same name. A column that had no value at all is left out.
+ * Fills in missing values column by column, as in scikit-learn. A column without any values in `fit` is dropped.
  * @example
  * ```ts
  * const filled = new SimpleImputer({ strategy: 'median' }).fitTransform(rows)
@@ -69,22 +69,24 @@ export class SimpleImputer extends Transformer {
     super([{ rule: imputing, options }], { strategy: oneOf('mean', 'median', 'most_frequent', 'constant'), fillValue: filler })
   }
 
-  /** What is put in, by column; null where a column had no value. */
+  /** The replacement for each column, or null if the column had no values. */
   get statistics_(): readonly Filler[] {
     return this.facts<Filler>()
   }
 }
 
-const filler: Kind = { expected: 'a number or a word', fits: (value) => kinds.number.fits(value) || kinds.text.fits(value) }
+const filler: Kind = { expected: 'a number or a text', fits: (value) => kinds.number.fits(value) || kinds.text.fits(value) }
 
 function constantFor({ name, words }: ColumnInfo, fillValue: SimpleImputerOptions['fillValue']): Filler {
   const value = fillValue ?? (words ? 'missing_value' : 0)
   if ((typeof value === 'string') === (words !== undefined)) return value
-  const [expected, got] = words ? ['a word', value] : ['a number', `'${value}'`]
-  throw new ConfigError(`SimpleImputer: fillValue does not fit column ${name} — expected ${expected}, got ${got}`, { column: name })
+  const [expected, got] = words ? ['a text', value] : ['a number', `'${value}'`]
+  throw new ConfigError(`SimpleImputer: fillValue has the wrong type for column ${name} — expected ${expected}, got ${got}`, {
+    column: name,
+  })
 }
 
-/** Of sorted values; of several the first, in the order of the words. */
+/** The most frequent of the sorted values. In a tie, the smallest number or the alphabetically first text wins. */
 function mostFrequent(values: Float64Array, words?: readonly string[]): number | string {
   const counts = new Map<number, number>()
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)

@@ -4,13 +4,13 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link StandardScaler}. */
 export interface StandardScalerOptions {
-  /** Take the mean off (default true). */
+  /** Whether to subtract the mean (default: true). */
   readonly withMean?: boolean
-  /** Divide by the standard deviation (default true). */
+  /** Whether to divide by the standard deviation (default: true). */
   readonly withStd?: boolean
 }
 
-/** Mean and variance (divisor n) of the values that are there, and what they are divided by. */
+/** The mean and population variance of the values that are not missing, and the divisor for scaling. */
 interface Moments {
   readonly mean: number
   readonly variance: number
@@ -23,11 +23,11 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
   *learn(column) {
     requireNumbers('StandardScaler', column)
     const mean = yield* learnMean()
-    // Nothing is known of a column without any value, so its later values are missing, too.
+    // A column without any value has no mean, so all its later values become missing values.
     if (mean === null) return { mean: Number.NaN, variance: Number.NaN, scale: Number.NaN }
     const { count, squares, sum: rest } = yield* learnSums(mean)
     const variance = (squares - rest ** 2 / count) / count
-    // What rounding leaves in a constant column is no deviation.
+    // Rounding leaves a tiny variance in a constant column, which must count as 0.
     const isConstant = variance <= count * Number.EPSILON * variance + (count * mean * Number.EPSILON) ** 2
     return { mean, variance, scale: isConstant ? 1 : Math.sqrt(variance) }
   },
@@ -49,7 +49,7 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
     const row = (values: readonly number[]): string => onnx.constant(values, [1, values.length], dtype)
     const less = (from: string, values: readonly number[]): string => onnx.node('Sub', [from, row(values)], {}, 1)[0]
     const means = facts.map(({ mean }) => numberOf(mean))
-    // What float32 leaves of a large mean is much where the deviation is small: it is taken off apart.
+    // The float32 rounding error of a large mean matters if the standard deviation is small, so it is subtracted in a second step.
     const rests = means.map((mean) => (dtype === 'float32' ? mean - Math.fround(mean) : 0))
     const areLarge = rests.some((rest, at) => Math.abs(rest) > 1e-6 * facts[at].scale)
     const near = withMean ? less(x, means) : x
@@ -59,11 +59,12 @@ const scaling: Rule<StandardScalerOptions, Moments> = {
 }
 
 /**
- * Numbers with mean 0 and deviation 1, column by column, as scikit-learn's of the same name: missing values do not count and stay, constant columns become 0.
+ * Scales each column to mean 0 and standard deviation 1, as in scikit-learn. Missing values are ignored and stay missing. Constant columns
+ * become 0.
  * @example
  * ```ts
  * const scaler = new StandardScaler().fit(trainingRows)
- * const scaled = scaler.transform(otherRows)      // by the means of the training rows
+ * const scaled = scaler.transform(otherRows)      // uses the means of the training rows
  * ```
  */
 export class StandardScaler extends Transformer {
@@ -81,7 +82,7 @@ export class StandardScaler extends Transformer {
     return this.facts<Moments>().map(({ variance }) => numberOf(variance))
   }
 
-  /** What each column is divided by: its deviation, or 1 where it is constant. */
+  /** The divisor of each column: its standard deviation, or 1 if it is constant. */
   get scale_(): readonly number[] {
     return this.facts<Moments>().map(({ scale }) => numberOf(scale))
   }

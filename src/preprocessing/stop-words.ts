@@ -1,4 +1,4 @@
-/** Words of English that say nothing of what a text is about: the list of the Glasgow Information Retrieval Group, as scikit-learn has it. */
+/** English stop words: the list of the Glasgow Information Retrieval Group, as used in scikit-learn. */
 export const englishStopWords: readonly string[] = `
   a about above across after afterwards again against all almost alone along already also although always am among amongst amoungst
   amount an and another any anyhow anyone anything anyway anywhere are around as at back be became because become becomes becoming

@@ -1,5 +1,5 @@
 /**
- * Rows as named columns of numbers or of words, from wherever they come: what preparation learns from and is applied to.
+ * A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables.
  * @packageDocumentation
  */
 import { type Dataset, isDataset } from '../data/dataset.ts'
@@ -15,18 +15,18 @@ import { nearestName } from '../nearest-name.ts'
 import { kinds, shown } from '../option-checks.ts'
 import { remembered } from './remembered.ts'
 
-/** What a table knows of a column. */
+/** The name and the type of a column. */
 export interface ColumnInfo {
   readonly name: string
-  /** The words that its numbers stand for; absent where the column holds numbers. */
+  /** The text of each category code. Absent for a numeric column. */
   readonly words?: readonly string[]
-  /** Of dates, whose numbers are days since 1970-01-01: what stands first in their text. */
+  /** For dates, which are stored as days since 1970-01-01: the order of the parts in their text. */
   readonly date?: DateOrder
-  /** Whether its numbers may have something around them: `$1,200`, `30%`. */
+  /** Whether the numbers may have extra characters, such as `$1,200` or `30%`. */
   readonly isAmount?: boolean
-  /** What stood before the fraction of its numbers, if it was a comma. */
+  /** The decimal separator in the file, if it was a comma. */
   readonly decimal?: ','
-  /** What stood for a missing value, beside the texts that usually do. */
+  /** The texts that marked a missing value, in addition to the usual ones. */
   readonly missing?: readonly string[]
 }
 
@@ -37,18 +37,18 @@ export interface Column extends ColumnInfo {
   readonly isScratch?: boolean
 }
 
-/** Rows by columns. */
+/** Rows that can be read column by column. */
 export interface Table {
   readonly name: string
   readonly rows: number
   readonly columns: readonly ColumnInfo[]
-  /** Whether the columns have names of their own. Others are `x0`, `x1`, … and go by their places. */
+  /** Whether the columns have real names. If not, they are called `x0`, `x1`, … and are matched by position. */
   readonly isNamed: boolean
-  /** Kind of the numbers. */
+  /** The dtype of the numbers. */
   readonly dtype: 'float32' | 'float64'
-  /** Present if the rows are on the disk. Then it is fastest to read all columns of so many rows before the next ones. */
+  /** Present if the rows are on the disk. It is then fastest to read all columns of this many rows before the next rows. */
   readonly blockRows?: number | undefined
-  /** Blocks of whole rows, if they are float32 on the disk. A column has no place in them if `read` changes its values. */
+  /** Direct access to blocks of rows, if they are float32 on the disk. `places` is undefined for a column whose values `read` converts. */
   readonly floats?: {
     readonly width: number
     readonly places: readonly (number | undefined)[]
@@ -58,23 +58,23 @@ export interface Table {
   read(column: number, start: number, end: number, into?: Float64Array): Float64Array
 }
 
-/** A value of a plain row; nothing, an empty text and NaN are missing. A date is the number of days since 1970-01-01. */
+/** A value of a plain row. Null, undefined, the empty text and NaN are missing values. A date becomes days since 1970-01-01. */
 export type Cell = number | string | boolean | Date | null | undefined
 
-/** A row by the names of its columns, whose values are {@link Cell}s. An interface fits, too, which no `Record` allows. */
+/** A row as an object with one {@link Cell} per column name. The type is `object`, because an interface is not assignable to a `Record`. */
 export type PlainRow = object
 
-/** Rows: a data set, or plain rows, by name (`{ age: 39, job: 'clerk' }`) or by place, or texts alone. */
+/** A dataset, or a list of rows. A row is an object such as `{ age: 39, job: 'clerk' }`, a list of values, or a single text. */
 export type TableRows = Dataset | readonly PlainRow[] | readonly (readonly Cell[])[] | readonly string[]
 
-/** @throws {ConfigError} for what holds no rows */
+/** @throws {ConfigError} if the value is neither a dataset nor a non-empty list of rows */
 export function tableOf(rows: TableRows): Table {
   if (isDataset(rows)) return tableOfDataset(rows)
   if (Array.isArray(rows) && rows.length > 0 && rows.every((row) => typeof row === 'string')) return tableOfList(rows.map((text) => [text]))
   if (Array.isArray(rows) && rows.length > 0 && rows.every((row) => kinds.object.fits(row) || Array.isArray(row)))
     return tableOfList(rows as Parameters<typeof tableOfList>[0])
-  const expected = 'a data set, or a list of rows such as { age: 39, job: "clerk" }'
-  throw new ConfigError(faultText('table: the rows cannot be read', expected, shown(rows), 'files: data.readFile'))
+  const expected = 'a dataset, or a list of rows such as { age: 39, job: "clerk" }'
+  throw new ConfigError(faultText('table: the rows cannot be read', expected, shown(rows), 'read files with data.readFile'))
 }
 
 function tableOfDataset(dataset: Dataset): Table {
@@ -121,11 +121,11 @@ function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly C
   const keys = isNamed ? [...new Set(rows.flatMap((row) => Object.keys(row)))] : placeNames((rows[0] as readonly Cell[]).length)
   const columns = keys.map((name, at) => {
     const key = isNamed ? name : at
-    // What a row does not have itself, such as `constructor`, is missing.
+    // An inherited property, such as `constructor`, counts as a missing value.
     const cells = rows.map((row) => (Object.hasOwn(row, key) ? (row as Readonly<Record<string, Cell>>)[key] : undefined))
     const invalid = cells.findIndex((cell) => cell instanceof Date && Number.isNaN(cell.getTime()))
     if (invalid >= 0) {
-      const what = `table: column ${name} holds an invalid Date`
+      const what = `table: column ${name} contains an invalid Date`
       throw new DataError(faultText(what, 'a valid one', `Invalid Date in row ${invalid}`, 'use null for a missing value'), {
         row: invalid,
         column: name,
@@ -143,7 +143,7 @@ function tableOfList(rows: readonly (Readonly<Record<string, Cell>> | readonly C
   }
 }
 
-/** One text among the cells makes all of them words. */
+/** Converts cells to a column. If any cell is text, all cells are read as categories. */
 function columnOf(cells: readonly Cell[]): Omit<Column, 'name'> {
   const isMissing = (cell: Cell): boolean => cell === undefined || cell === null || cell === '' || Number.isNaN(cell)
   const date = cells.some((cell) => cell instanceof Date) ? ({ date: 'year' } as const) : {}
@@ -151,7 +151,7 @@ function columnOf(cells: readonly Cell[]): Omit<Column, 'name'> {
     const numberOf = (cell: Cell): number => (cell instanceof Date ? daysOfDate(cell) : isMissing(cell) ? Number.NaN : (cell as number))
     return { ...date, values: Float64Array.from(cells, numberOf) }
   }
-  // `é` may be one character, or an `e` and a mark: both are the same category.
+  // `é` may be one code point, or an `e` with a combining mark. Both are the same category.
   const textOf = (cell: Cell): string => (cell instanceof Date ? cell.toISOString() : String(cell).normalize())
   const words = [...new Set(cells.filter((cell) => !isMissing(cell)).map(textOf))].sort()
   const numbers = new Map(words.map((word, number) => [word, number]))
@@ -160,7 +160,7 @@ function columnOf(cells: readonly Cell[]): Omit<Column, 'name'> {
 
 const placeNames = (width: number): string[] => Array.from({ length: width }, (_, at) => `x${at}`)
 
-/** Columns of one name would be one: the second `a` becomes `a.1`. */
+/** Makes column names unique: the second `a` becomes `a.1`. */
 export const uniqueNames = remembered((names: readonly string[]): readonly string[] => {
   const taken = new Set<string>()
   const next = new Map<string, number>()
@@ -175,14 +175,14 @@ export const uniqueNames = remembered((names: readonly string[]): readonly strin
 })
 
 /**
- * The columns of other rows, as these rows have them: found by name (by place, where one side has no names), words numbered alike. New words get the numbers
- * behind the known ones. Columns that nobody asks for are left out.
- * @param needed - Places of the columns that must be there (default: all)
- * @throws {DataError} naming a column that is not there, or a word where numbers are expected, with its row
+ * Returns a view of `table` with the columns and category codes of `like`. Columns are matched by name, or by position if either side has
+ * no names. New categories get codes after the known ones. Extra columns are left out.
+ * @param needed - Positions of the columns that must be present (default: all)
+ * @throws {DataError} for a missing column, or for text in a numeric column; the message names the row
  */
 export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isNamed'>, needed?: ReadonlySet<number>): Table {
   const named = table.columns.map(({ name }, at) => [name, at] as const)
-  // A name may have two Unicode forms; the same form comes first.
+  // A name may have two Unicode forms. An exact match takes precedence.
   const placesByName = new Map([...named.map(([name, at]) => [name.normalize(), at] as const), ...named])
   const byNames = like.columns.map(({ name }) => placesByName.get(name) ?? placesByName.get(name.normalize()) ?? -1)
   const byName = table.isNamed && (like.isNamed || !byNames.includes(-1))
@@ -197,8 +197,10 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, mend))
   }
   if (!byName && table.columns.length !== like.columns.length) {
-    const what = `data: ${table.name} has other columns than were learned`
-    throw new ShapeError(faultText(what, like.columns.length, table.columns.length, 'columns without names go by their places'))
+    const what = `data: ${table.name} has the wrong number of columns`
+    throw new ShapeError(
+      faultText(what, like.columns.length, table.columns.length, 'give the columns in the order of training, because they have no names'),
+    )
   }
   const readers = like.columns.map((column, at) => {
     const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
@@ -224,7 +226,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
 
 type Translate = (value: number, row: number) => number
 
-/** Texts that stand for a missing value in some columns, as a file has them: a word that one of the columns knows does not. */
+/** The texts that mark a missing value in these columns. A text that is a known category of any of them is excluded. */
 export function missingTexts(columns: readonly ColumnInfo[]): string[] {
   const texts = [...missingWords, ...columns.flatMap(({ missing = [] }) => missing)]
   return [...new Set(texts)].filter((text) => !columns.some(({ words }) => words && numbersOfWords(words).has(text)))
@@ -250,7 +252,7 @@ function asWords(
     return words.length - 1
   }
   if (!own.words) {
-    // A file may hold nothing but numbers where the others had words: `01` came as 1, 0.1 as the nearest float32, and a date as its day.
+    // A new file may have only numbers in a text column: `01` was read as 1, 0.1 as the nearest float32, and a date as days.
     const byValue = new Map(known.map((word) => [Math.fround(meaningOf(word, own)), word]))
     const wordOf = (value: number): string => (has(String(value)) ? undefined : byValue.get(Math.fround(value))) ?? String(value)
     return { words, translate: (value) => numberOf(wordOf(value)) }
@@ -269,16 +271,16 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   const missing = missingTexts([column])
   if (isOtherMoment(own, column)) {
     const [expected, got] = [column, own].map(({ date }) => dateExamples[date!])
-    const what = `data: column ${name} of ${table} does not fit`
+    const what = `data: column ${name} of ${table} has the wrong type`
     return (_, row) => {
-      throw new DataError(faultText(what, `${expected}, as in training`, `${got} in row ${row}`, 'give what the model learned'), {
+      throw new DataError(faultText(what, `${expected}, as in training`, `${got} in row ${row}`, 'use the same type as in training'), {
         row,
         column: name,
       })
     }
   }
   if (!words) {
-    // What the reader of these rows knew to be missing has no number there.
+    // Only markers that the reader of these rows did not know can still appear as numbers.
     const gaps = numbersIn(column.missing?.filter((text) => !own.missing?.includes(text)))
     return gaps.length === 0 ? undefined : (value) => (gaps.includes(value) ? Number.NaN : value)
   }
@@ -286,10 +288,15 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   return (code, row) => {
     const value = numbers[code]
     if (!Number.isNaN(value) || missing.includes(words[code])) return value
-    const [what, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['a word', 'numbers']
+    const [what, expected] = column.date ? ['a text that cannot be read', dateExamples[column.date]] : ['text', 'numbers']
     const got = `'${words[code]}' in row ${row}`
     throw new DataError(
-      faultText(`data: column ${name} of ${table} holds ${what}`, `${expected}, as in training`, got, 'mend it, or leave the field empty'),
+      faultText(
+        `data: column ${name} of ${table} contains ${what}`,
+        `${expected}, as in training`,
+        got,
+        'fix it, or leave the field empty',
+      ),
       {
         row,
         column: name,
@@ -298,16 +305,16 @@ function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translat
   }
 }
 
-/** The number that a word stands for, NaN where it is none. */
+/** Parses a text in the format of a column. Returns NaN if it is not a number. */
 function meaningOf(word: string, { date, isAmount = false, decimal }: Pick<ColumnInfo, 'date' | 'isAmount' | 'decimal'>): number {
   if (date) return daysInColumn(word, date)
-  // Programs also write numbers with a point where the file had a comma.
+  // A decimal point is accepted too, because programs write one even if the training file had a comma.
   const value = decimal ? (isAmount ? amountOf : numberOf)(word, decimal) : Number.NaN
   if (!Number.isNaN(value)) return value
   return isAmount ? amountOf(word, '.') : (truthOf(word) ?? Number(word))
 }
 
-/** Those of some texts that are numbers, also as float32 has them. */
+/** The values of those texts that are numbers, both exact and rounded to float32. */
 export function numbersIn(texts: readonly string[] = []): number[] {
   const numbers = texts.filter((text) => text.trim() !== '').map(Number)
   return [...new Set(numbers.flatMap((value) => (Number.isFinite(value) ? [value, Math.fround(value)] : [])))]

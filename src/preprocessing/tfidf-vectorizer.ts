@@ -12,29 +12,29 @@ import { Transformer } from './transformer.ts'
 
 /** Options of {@link TfidfVectorizer}. */
 export interface TfidfVectorizerOptions {
-  /** Fewest and most words of a term (default `[1, 1]`: single words). */
+  /** Minimum and maximum number of words in a term (default: `[1, 1]`, which means single words). */
   readonly ngramRange?: readonly [fewest: number, most: number]
-  /** Leave out terms of fewer texts; below 1 a share of all (default 1). */
+  /** Drop terms that occur in fewer texts than this. A value below 1 is a fraction of all texts (default: 1). */
   readonly minDf?: number
-  /** Leave out terms of more texts; up to 1 a share of all (default 1: none). */
+  /** Drop terms that occur in more texts than this. A value up to 1 is a fraction of all texts (default: 1, which drops none). */
   readonly maxDf?: number
-  /** The most terms: those that occur most often (default: all). */
+  /** Keep only this many of the most frequent terms (default: all). */
   readonly maxFeatures?: number
-  /** 1 + log of how often a term occurs, not that number (default false). */
+  /** Whether to use 1 + log(count) instead of the count of a term (default: false). */
   readonly sublinearTf?: boolean
-  /** Words to leave out: a list, or the common ones of `english` (default: none). */
+  /** Words to drop: a list, or `english` for common English words (default: none). */
   readonly stopWords?: 'english' | readonly string[] | null
-  /** Length of each row: `l2` (default), `l1`, or null to leave it as it is. */
+  /** The norm in which each row is scaled to length 1, or null for no scaling (default: `l2`). */
   readonly norm?: 'l2' | 'l1' | null
-  /** Weigh rare terms higher (default true). With `useIdf: false, norm: null` the values are counts. */
+  /** Whether to give rare terms more weight (default: true). With `useIdf: false, norm: null`, the values are plain counts. */
   readonly useIdf?: boolean
-  /** Count one text more that has every term (default true). */
+  /** Whether to smooth the weights, as if one extra text contained every term (default: true). */
   readonly smoothIdf?: boolean
-  /** Take `Cat` and `cat` for one word (default true). */
+  /** Whether to lower-case the texts, so that `Cat` and `cat` are one word (default: true). */
   readonly lowercase?: boolean
 }
 
-/** Terms in their order, and what each is weighed with. */
+/** The sorted terms, and the inverse document frequency of each. */
 interface Vocabulary {
   readonly terms: readonly string[]
   readonly idf: readonly number[]
@@ -48,7 +48,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
     const { minDf = 1, maxDf = 1, maxFeatures, useIdf = true, smoothIdf = true } = options
     const texts = textsOf(column)
     const [inTexts, inAll] = [new Map<string, number>(), new Map<string, number>()]
-    // A text that stands in several rows is read once.
+    // A text that occurs in several rows is tokenised only once.
     for (const [code, count] of countCodes(column)) {
       for (const [term, times] of countTerms(texts[code], options)) {
         inTexts.set(term, (inTexts.get(term) ?? 0) + count)
@@ -71,7 +71,7 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
         faultText(
           `TfidfVectorizer: no term of column ${column.name} is left`,
           'words in its texts',
-          `${inTexts.size} terms before some were left out`,
+          `${inTexts.size} terms before filtering`,
           'change minDf, maxDf or stopWords',
         ),
       )
@@ -114,7 +114,8 @@ const vectorizing: Rule<TfidfVectorizerOptions, Vocabulary> = {
 }
 
 /**
- * Texts as rows of numbers: one column for each term, high where a text has it often and few others have it, as scikit-learn's of the same name. Rows come out sparse.
+ * Converts texts to sparse TF-IDF features, as in scikit-learn. Each term gets a column, whose value is high if the term is frequent in the
+ * text and rare in the other texts.
  * @example
  * ```ts
  * new TfidfVectorizer({ ngramRange: [1, 2], minDf: 2 }).fitTransform(['a cat sat', 'the cat ran'])
@@ -136,12 +137,12 @@ export class TfidfVectorizer extends Transformer {
     })
   }
 
-  /** Terms of the first column of texts, in the order of their columns. */
+  /** The terms of the first text column, in the order of their output columns. */
   get vocabulary_(): readonly string[] {
     return this.facts<Vocabulary>()[0].terms
   }
 
-  /** What each of them is weighed with. */
+  /** The inverse document frequency of each term. */
   get idf_(): readonly number[] {
     return this.facts<Vocabulary>()[0].idf
   }
@@ -153,7 +154,7 @@ const stopWords: Kind = {
   fits: (value) => value === null || value === 'english' || Array.isArray(value),
 }
 const ngramRange: Kind = {
-  expected: 'fewest and most words, such as [1, 2]',
+  expected: 'the minimum and maximum number of words, such as [1, 2]',
   fits: (value) => Array.isArray(value) && value.length === 2 && value.every(kinds.count.fits) && value[0] <= value[1],
 }
 
@@ -161,7 +162,7 @@ const ngramRange: Kind = {
  * A word has at least two characters: letters, digits, `_`, and the marks that scripts such as Devanagari write around letters. Zero-width joiners do not end it.
  */
 const words = /[\p{L}\p{N}_](?:[\u200c\u200d]?[\p{L}\p{M}\p{N}_])+/gu
-/** The same for ONNX Runtime, which writes characters in another way. */
+/** The same pattern in the regular expression syntax of ONNX Runtime. */
 const tokenexp = words.source.replace(/\\u([\da-f]{4})/g, '\\x{$1}')
 
 const placesOfTerms = remembered(
@@ -170,13 +171,15 @@ const placesOfTerms = remembered(
 
 const byLetters = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** @throws {DataError} for a column of numbers */
+/** @throws {DataError} for a numeric column */
 function textsOf({ name, words }: Column): readonly string[] {
   if (words) return words
-  throw new DataError(`TfidfVectorizer: column ${name} holds numbers — expected texts (name its columns in a ColumnTransformer)`)
+  throw new DataError(
+    `TfidfVectorizer: column ${name} contains numbers — expected texts (select the text columns with a ColumnTransformer)`,
+  )
 }
 
-/** How many rows have each text; missing ones have no words. */
+/** Counts the rows of each text. Missing values are skipped. */
 function countCodes({ values }: Column): Map<number, number> {
   const counts = new Map<number, number>()
   for (const code of values) if (!Number.isNaN(code)) counts.set(code, (counts.get(code) ?? 0) + 1)
@@ -188,7 +191,7 @@ function countTerms(
   { ngramRange: [fewest, most] = [1, 1], stopWords: left = null, lowercase = true }: TfidfVectorizerOptions,
 ): Map<string, number> {
   const stops = stopSet(left)
-  // `é` may be one character, or an `e` and a mark.
+  // The text is normalised, because `é` may be one code point, or an `e` with a combining mark.
   const all = (lowercase ? text.toLowerCase() : text).normalize().match(words) ?? []
   const kept = stops.size === 0 ? all : all.filter((word) => !stops.has(word))
   const counts = new Map<string, number>()
@@ -210,7 +213,7 @@ function stopSet(given: 'english' | readonly string[] | null): ReadonlySet<strin
   return set
 }
 
-/** Terms of a text by rising place, with their values. */
+/** The column and the value of each term in a text, sorted by column. */
 function weighed(
   text: string,
   places: ReadonlyMap<string, number>,
@@ -232,7 +235,7 @@ function weighed(
   return entries.sort(([a], [b]) => a - b)
 }
 
-/** The words of a term in every form that the tokens of a graph may have: a graph can neither normalise texts nor lower-case letters beyond English. */
+/** All spellings of a term that a graph may encounter. ONNX can neither normalise text nor lower-case non-English letters. */
 function formsOf(term: string, lowercase: boolean): string[][] {
   const words = term.split(' ').map((word) => {
     const spellings = lowercase ? spelledInCases(word) : [word]
@@ -241,7 +244,7 @@ function formsOf(term: string, lowercase: boolean): string[][] {
   return words.reduce<string[][]>((terms, forms) => terms.flatMap((begun) => forms.map((form) => [...begun, form])), [[]])
 }
 
-/** @throws {ConfigError} for terms of several words without stop words: no graph can leave words out between others */
+/** @throws {ConfigError} if stop words are combined with terms of several words, because ONNX cannot remove words between others */
 function lowerColumn(x: string, { terms, idf }: Vocabulary, { onnx, dtype, options }: Lowered<TfidfVectorizerOptions, Vocabulary>): string {
   const { ngramRange: [fewest, most] = [1, 1], sublinearTf = false, norm = 'l2', lowercase = true } = options
   if (most > 1 && stopSet(options.stopWords ?? null).size > 0)
@@ -249,7 +252,7 @@ function lowerColumn(x: string, { terms, idf }: Vocabulary, { onnx, dtype, optio
   const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
     onnx.node(op, inputs, attributes, 1, domain)[0]
   const flat = node('Reshape', [x, onnx.constant([-1], [1], 'int64')])
-  // The locale C lower-cases English letters. It is the only one that all systems have.
+  // The locale C lower-cases English letters. It is the only locale that all systems have.
   const text = lowercase ? node('StringNormalizer', [flat], { case_change_action: 'LOWER', locale: 'C' }) : flat
   const tokens = node('Tokenizer', [text], { mark: 0, mincharnum: 2, pad_value: '\u0000', tokenexp }, 'com.microsoft')
   const split = terms.flatMap((term, place) => formsOf(term, lowercase).map((own) => ({ own, place })))

@@ -9,7 +9,7 @@ import { type Fitted, learn, outputNames, type Part, type Step, Transformation }
 import type { Rule } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 
-/** What was learned, as plain data: steps by the names of their estimators. */
+/** A fitted transformer as plain data. Each step is identified by its class name. */
 export interface TransformerJSON extends Omit<Fitted, 'parts'> {
   readonly format: 'tutti-preparation'
   readonly version: 1
@@ -19,7 +19,7 @@ export interface TransformerJSON extends Omit<Fitted, 'parts'> {
   })[]
 }
 
-/** Options that are null, as None is in Python, have their default, unless null means something else there. */
+/** Removes options that are null, like Python's `None`, so that they get their default. Options that give null a meaning keep it. */
 function withoutNull(options: object, known: KnownOptions): object {
   if (!kinds.object.fits(options)) return options
   const isMeant = (name: string): boolean => typeof known[name] === 'object' && known[name].fits(null)
@@ -27,36 +27,36 @@ function withoutNull(options: object, known: KnownOptions): object {
 }
 
 /**
- * What estimators that prepare rows share, with scikit-learn's meanings: the constructor stores, `fit` learns columns, `transform` applies what was learned to any
- * rows. Columns are found by their names, and by their places where one side has none.
+ * The base class of transformers. As in scikit-learn, the constructor stores the options, `fit` learns from the columns, and `transform`
+ * applies the result to any rows. Columns are matched by name, or by position if either side has no names.
  */
 export abstract class Transformer {
-  /** What is done with a column. */
+  /** The steps that are applied to each column. */
   readonly steps: readonly Step[]
-  /** Rows of which a smaller share is not 0 come out sparse. */
+  /** The output is sparse if its fraction of non-zero values is below this. */
   protected sparseThreshold = 0.3
   #fitted: Fitted | undefined
 
-  /** @param known - The options that there are */
+  /** @param known - The validation rule of each option */
   constructor(steps: readonly Step[], known: KnownOptions = {}) {
     this.steps = steps.map(({ options, ...step }) => ({ ...step, options: withoutNull(options, known) }))
     for (const { options } of this.steps) requireOptions(new.target.name, options, known)
   }
 
-  /** Which columns go through which steps. */
+  /** Assigns the columns to their steps. */
   protected partsOf({ columns }: Table): readonly Part[] {
     return [{ name: 'all', columns: columns.map((_, at) => at), steps: this.steps }]
   }
 
-  /** Steps that a file may name. */
+  /** The kinds of steps that a saved file may contain. */
   protected rules(): readonly Rule[] {
     return this.steps.map(({ rule }) => rule)
   }
 
   /**
-   * Learns from rows.
-   * @returns itself
-   * @throws {DataError} for a column that a step cannot learn from
+   * Fits the transformer.
+   * @returns the transformer itself
+   * @throws {DataError} if a step cannot be fitted to a column
    */
   fit(rows: TableRows): this {
     const table = tableOf(rows)
@@ -65,9 +65,10 @@ export abstract class Transformer {
   }
 
   /**
-   * The rows as learned. Of a data set its target, its classes and its test rows come along; columns that were not there in `fit` are left out.
+   * Transforms rows. A dataset keeps its target and classes, and its test rows are transformed too. Columns that `fit` has not seen are
+   * dropped.
    * @throws {NotFittedError} before `fit`
-   * @throws {DataError} naming a column that is not there, or what does not fit it
+   * @throws {DataError} for a missing column or an invalid value
    */
   transform(rows: TableRows): Dataset {
     const { fitted } = this
@@ -94,7 +95,7 @@ export abstract class Transformer {
     const isSparse = transformation.isSparse(this.sparseThreshold)
     const lazy = transformation.lazy(isSparse)
     const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset
-    // A column that is left out may have an id for every row, which the workers do not need.
+    // An unused column may have an id for every row. Its categories are dropped, because the workers do not need them.
     const { columns, parts, isNamed } = this.fitted
     const used = new Set(parts.flatMap((part) => part.columns))
     const isUnused = (at: number): boolean => !used.has(at) && (isNamed ? columns[at]?.name === featureNames?.[at] : !featureNames)
@@ -104,43 +105,43 @@ export abstract class Transformer {
     return lazyTensor({ ...lazy, recipe: raw.recipe && { ...made, of: raw.recipe } })
   }
 
-  /** Learns from rows and transforms them. */
+  /** Fits the transformer and transforms the same rows. */
   fitTransform(rows: TableRows): Dataset {
     return this.fit(rows).transform(rows)
   }
 
-  /** An estimator with the same options that has learned nothing yet. */
+  /** Returns an unfitted transformer with the same options. */
   clone(): this {
     return new (this.constructor as new (options: object) => this)(this.steps[0].options)
   }
 
-  /** Whether it has learned. */
+  /** Whether the transformer has been fitted or loaded. */
   get isFitted(): boolean {
     return this.#fitted !== undefined
   }
 
-  /** Everything that was learned. @throws {NotFittedError} before `fit` */
+  /** The fitted state. @throws {NotFittedError} before `fit` */
   get fitted(): Fitted {
     if (this.#fitted === undefined) throw new NotFittedError(`${this.constructor.name}: not fitted — call fit first`)
     return this.#fitted
   }
 
-  /** Columns of the fitted rows. */
+  /** Number of columns in the training rows. */
   get nFeaturesIn_(): number {
     return this.fitted.columns.length
   }
 
-  /** Their names. */
+  /** The names of the columns in the training rows. */
   get featureNamesIn_(): readonly string[] {
     return this.fitted.columns.map(({ name }) => name)
   }
 
-  /** Names of the columns that come out: `age`, `job_clerk`. */
+  /** The names of the output columns, such as `age` and `job_clerk`. */
   getFeatureNamesOut(): readonly string[] {
     return outputNames(this.fitted)
   }
 
-  /** What the one step has learned. */
+  /** The learned state of each column, for a transformer with a single step. */
   protected facts<Fact>(): readonly Fact[] {
     return this.fitted.parts[0].steps[0].facts as readonly Fact[]
   }
@@ -154,13 +155,11 @@ export abstract class Transformer {
     return { format: 'tutti-preparation', version: 1, sparseThreshold: this.sparseThreshold, ...table, parts: plain }
   }
 
-  /** Takes over what {@link toJSON} gave. @throws {CheckpointError} for anything else, and for steps that this one has not */
+  /** Loads the result of {@link toJSON}. @throws {CheckpointError} for other JSON, or for steps that this transformer does not have */
   fromJSON(json: TransformerJSON): this {
     const { format, version, sparseThreshold, parts, ...table } = json
     if (format !== 'tutti-preparation' || version !== 1)
-      throw new CheckpointError(
-        `${this.constructor.name}: expected what an estimator of preparation has saved, version 1, got something else`,
-      )
+      throw new CheckpointError(`${this.constructor.name}: unknown format — expected a saved transformer of version 1, got something else`)
     const ruleOf = (kind: string): Rule => {
       const rules = this.rules()
       const rule = rules.find((each) => each.kind === kind)
@@ -176,16 +175,16 @@ export abstract class Transformer {
     return this
   }
 
-  /** Writes what was learned as JSON, making the folder where there is none; {@link load} reads it. @throws {NotFittedError} before `fit` */
+  /** Saves the fitted transformer as JSON for {@link load}, and creates the folder if necessary. @throws {NotFittedError} before `fit` */
   save(path: string): void {
     requireKind('save', 'path', kinds.text, path)
     replaceFile(path, new TextEncoder().encode(JSON.stringify(this)))
   }
 
   /**
-   * Reads what the same estimator has saved: `new ColumnTransformer([]).load('preparation.json')`.
-   * @throws {DataError} when the file cannot be read
-   * @throws {CheckpointError} when it holds something else
+   * Loads a saved transformer of the same class: `new ColumnTransformer([]).load('preparation.json')`.
+   * @throws {DataError} if the file cannot be read
+   * @throws {CheckpointError} if the file contains something else
    */
   load(path: string): this {
     requireKind('load', 'path', kinds.text, path)

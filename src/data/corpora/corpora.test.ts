@@ -56,7 +56,7 @@ describe.skipIf(!found.ptb)('ptb', () => {
   })
 
   it('rejects invalid options, and too few tokens for one window', async () => {
-    await expect(load('ptb', { tokens: 300 })).rejects.toThrow(/there is no window — expected at least 720 tokens .*, got 300/)
+    await expect(load('ptb', { tokens: 300 })).rejects.toThrow(/too few tokens for one window — expected at least 720 tokens .*, got 300/)
     await expect(load('ptb', { streams: 0 })).rejects.toThrow(ConfigError)
     await expect(load('ptb', { length: 5 })).rejects.toThrow(/ptb: no option length — expected .*tokens, window, streams/)
   })

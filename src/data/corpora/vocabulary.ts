@@ -1,5 +1,5 @@
 /** The tokens with the lowest ids: padding, begin, end, and the replacement for unknown words. */
-export const specialTokens = ['<pad>', '<begin>', '<end>', '<unknown>'] as const
+const specialTokens = ['<pad>', '<begin>', '<end>', '<unknown>'] as const
 
 /** The ids of {@link specialTokens}. */
 export const [padId, beginId, endId, unknownId] = [0, 1, 2, 3] as const

@@ -147,7 +147,7 @@ describe('download', () => {
   it('rejects a wrong checksum and tries the next URL', async () => {
     answer = (request, response) => (request.url === '/bad' ? response.end('something else') : ranged(content)(request, response))
     await expect(download([`${base}/bad`], path, options)).rejects.toThrow(
-      new RegExp(`expected the file with SHA-256 ${sha256}, got .*/bad: another content, SHA-256 [0-9a-f]{64}`),
+      new RegExp(`expected the file with SHA-256 ${sha256}, got .*/bad: different content with SHA-256 [0-9a-f]{64}`),
     )
     expect(await partExists()).toBe(false)
     await download([`${base}/bad`, `${base}/good`], path, options)
@@ -176,7 +176,7 @@ describe('download', () => {
 
   it('times out if the server does not respond', async () => {
     answer = () => undefined
-    await expect(download([`${base}/a`], path, { ...options, retries: 0, timeoutMs: 50 })).rejects.toThrow(/no answer for 50 ms/)
+    await expect(download([`${base}/a`], path, { ...options, retries: 0, timeoutMs: 50 })).rejects.toThrow(/no response for 50 ms/)
   })
 
   it('reports a refused connection', async () => {

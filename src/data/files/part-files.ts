@@ -12,7 +12,7 @@ const description = /^(readme|licen[cs]e)(\.txt)?$|\.md$/i
 const wildcard = /[*?]|\[.+\]|\{.*,.*\}/
 
 /** Whether a path has wildcards, and is not the name of an existing file. */
-export function isPattern(path: string): boolean {
+function isPattern(path: string): boolean {
   return wildcard.test(path) && !existsSync(path)
 }
 

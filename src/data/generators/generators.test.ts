@@ -74,7 +74,7 @@ describe.each(ids)('generator %s', (id) => {
 
   it('rejects parameters that are fixed or out of range', async () => {
     await expect(generate(id, { rows: 0 })).rejects.toThrow(ConfigError)
-    await expect(generate(id, { seed: -1 })).rejects.toThrow(/seed cannot be -1 — expected a whole number from 0/)
+    await expect(generate(id, { seed: -1 })).rejects.toThrow(/seed cannot be -1 — expected an integer from 0/)
     await expect(generate(id, { noise: -1 })).rejects.toThrow(/noise (is fixed|cannot be)/)
     await expect(generate(id, { dims: 1.5 })).rejects.toThrow(/dims (is fixed|cannot be)/)
   })

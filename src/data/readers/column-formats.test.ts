@@ -25,9 +25,9 @@ testReader({
   truncated: { files: { 'x.jsonl': lines.slice(0, -5) }, message: /line 3: the JSON cannot be read/ },
   malformed: {
     files: { 'x.jsonl': `${lines}\n[1, 2]` },
-    message: /line 4: a record is not like the first ones — expected records with a, b, y, got '\[1,2\]'/,
+    message: /line 4: a record differs from the first ones — expected records with a, b, y, got '\[1,2\]'/,
   },
-  badLabel: { files: { 'x.jsonl': '{"a":1,"y":0}\n{"a":2,"y":null}' }, message: /line 2: column 1 \(y\) cannot be used as label/ },
+  badLabel: { files: { 'x.jsonl': '{"a":1,"y":0}\n{"a":2,"y":null}' }, message: /line 2: column 1 \(y\) cannot be used as the target/ },
   unknownLabel: {
     files: { 'x.jsonl': lines },
     options: { classes: ['yes', 'maybe'] },
@@ -51,9 +51,9 @@ const [good, unlabelled] = [
 testReader({
   reader: parquet,
   good: { files: { 'x.parquet': good }, features, target: [1, 0, 1], classes: ['no', 'yes'] },
-  truncated: { files: { 'x.parquet': good.subarray(0, 300) }, message: /the file cannot be read — expected a whole Parquet file/ },
+  truncated: { files: { 'x.parquet': good.subarray(0, 300) }, message: /the file cannot be read — expected a complete Parquet file/ },
   malformed: { files: { 'x.parquet': Buffer.from('PAR1, but no table') }, message: /the file cannot be read/ },
-  badLabel: { files: { 'x.parquet': unlabelled }, message: /line 3: column 2 \(y\) cannot be used as label/ },
+  badLabel: { files: { 'x.parquet': unlabelled }, message: /line 3: column 2 \(y\) cannot be used as the target/ },
   unknownLabel: {
     files: { 'x.parquet': good },
     options: { classes: ['yes', 'maybe'] },
@@ -98,9 +98,9 @@ const [feather, unlabelledFeather, npz, unlabelledNpz] = [
 testReader({
   reader: arrow,
   good: { files: { 'x.feather': feather }, features, target: [1, 0, 1], classes: ['no', 'yes'] },
-  truncated: { files: { 'x.feather': feather.subarray(0, 300) }, message: /cannot be read — expected a whole Arrow file/ },
+  truncated: { files: { 'x.feather': feather.subarray(0, 300) }, message: /cannot be read — expected a complete Arrow file/ },
   malformed: { files: { 'x.feather': Buffer.from('ARROW1, but no table') }, message: /cannot be read/ },
-  badLabel: { files: { 'x.feather': unlabelledFeather }, message: /line 3: column 2 \(y\) cannot be used as label/ },
+  badLabel: { files: { 'x.feather': unlabelledFeather }, message: /line 3: column 2 \(y\) cannot be used as the target/ },
   unknownLabel: {
     files: { 'x.feather': feather },
     options: { classes: ['yes', 'maybe'] },
@@ -183,7 +183,7 @@ describe('json', () => {
     await writeFile(join(folder, 'x.json'), JSON.stringify(many))
     expect((await json.read(join(folder, 'x.json'), options)).categories).toEqual(byLine.categories)
     await writeFile(join(folder, 'x.jsonl'), [...many.map((record) => JSON.stringify(record)), '[1]'].join('\n'))
-    await expect(json.read(join(folder, 'x.jsonl'), options)).rejects.toThrow(/line 3001: a record is not like the first ones/)
+    await expect(json.read(join(folder, 'x.jsonl'), options)).rejects.toThrow(/line 3001: a record differs from the first ones/)
   })
 
   it('accepts keys such as __proto__, and ignores inherited properties', async () => {
@@ -207,7 +207,7 @@ describe('json', () => {
     await writeFile(path, text.replace('NaN', 'Infinity'))
     await expect(json.read(path)).rejects.toThrow(/line 1: column 0 \(a\) is not a number — expected a number, got 'Infinity'/)
     await writeFile(path, Buffer.from(text, 'latin1'))
-    await expect(json.read(path)).rejects.toThrow(/line 1: the text is in another encoding — expected UTF-8, got .* \(save it as UTF-8\)/)
+    await expect(json.read(path)).rejects.toThrow(/line 1: the text has the wrong encoding — expected UTF-8, got .* \(save it as UTF-8\)/)
   })
 
   it('notes that large numbers may be timestamps from pandas', async () => {
@@ -223,7 +223,7 @@ describe('json', () => {
 
   it('rejects JSON without a table, and names nested columns', async () => {
     await expect(read({ a: 1, b: 'two' })).rejects.toThrow(/x\.json line 1: the JSON has no table/)
-    await expect(read([{ a: [1, 2], y: 1 }])).rejects.toThrow(/line 1: column 0 \(a\) holds lists or objects/)
+    await expect(read([{ a: [1, 2], y: 1 }])).rejects.toThrow(/line 1: column 0 \(a\) contains lists or objects/)
     const nested = [{ a: [1, 2], b: 3, c: { d: 1 }, y: 1 }]
     await expect(read(nested)).rejects.toThrow(/ignore: \['a', 'c'\]\)$/)
     expect((await read(nested, { ignore: ['a', 'c'], label: 'y' })).featureNames).toEqual(['b'])
@@ -242,14 +242,14 @@ describe('numpy', () => {
     expect((await numpy.read(join(folder, 'x.npy'))).features).toEqual({ dtype: 'float64', shape: [2, 1], values: times })
     await writeFile(join(folder, 'good.npz'), npz)
     await expect(numpy.read(join(folder, 'good.npz'), { labels: 'z' })).rejects.toThrow(
-      /there are no such labels — expected one of x, y, got 'z'/,
+      /the labels were not found — expected one of x, y, got 'z'/,
     )
     const damaged = Buffer.from(npz)
     // The offset of the zip directory.
     damaged.writeUInt32LE(0xff_ffff, damaged.length - 6)
     await writeFile(join(folder, 'x.npz'), damaged)
     await expect(numpy.read(join(folder, 'x.npz'))).rejects.toThrow(
-      /x\.npz byte 0: the archive is damaged — expected a whole \.npz archive/,
+      /x\.npz byte 0: the archive is damaged — expected a complete \.npz archive/,
     )
     await rm(folder, { recursive: true })
   })

@@ -22,7 +22,7 @@ export interface ColumnBlock {
   readonly line: number
 }
 
-/** What the table still needs. A source may yield empty columns for everything else. */
+/** The rows and columns that the table still needs. A source may yield empty columns for everything else. */
 export interface Wanted {
   /** Number of rows that are still to be skipped. */
   skip: number
@@ -30,7 +30,7 @@ export interface Wanted {
   ignored?: ReadonlySet<number>
 }
 
-/** What a source knows about its columns. */
+/** The facts that a source knows about its columns. */
 interface ColumnFacts {
   /** Undefined if the columns have only numbers. */
   readonly names: readonly string[] | undefined

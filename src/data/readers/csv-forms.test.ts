@@ -311,18 +311,18 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
 }
 
 const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
-  amounts: ['price,y\n$1200,x\n$2300,z\n', /column 0 \(price\) can be read as numbers or as words .* got '\$1200' \(numeric: \['price'\]/],
+  amounts: ['price,y\n$1200,x\n$2300,z\n', /column 0 \(price\) can be read as numbers or as text .* got '\$1200' \(numeric: \['price'\]/],
   'a percent without its sign': [
     'rate,y\n2.4%,x\n,z\n2.5,x\n2.6%,z\n',
-    /line 4: column 0 \(rate\) has percents, but not in this line — expected a field such as 2\.4%, got '2\.5' \(add the percent sign, or numeric: \['rate'\] reads the field as 2\.5\)$/,
+    /line 4: column 0 \(rate\) has percentages, but not in this line — expected a field such as 2\.4%, got '2\.5' \(add the percent sign, or numeric: \['rate'\] reads the field as 2\.5\)$/,
   ],
   'a number far down in a column of percents': [
     `rate,y\n${'5%,x\n6%,z\n'.repeat(600)}7,x\n`,
-    /line 1202: column 0 \(rate\) has percents, but not in this line — expected a field such as 30%, got '7' \(add the percent sign, or numeric: \['rate'\]/,
+    /line 1202: column 0 \(rate\) has percentages, but not in this line — expected a field such as 30%, got '7' \(add the percent sign, or numeric: \['rate'\]/,
   ],
   'a number far down among percents to predict': [
     `x,rate\n${Array.from({ length: 1200 }, (_, i) => `${i % 7},${i}%`).join('\n')}\n1,7\n`,
-    /line 1202: column 1 \(rate\) has percents, but not in this line/,
+    /line 1202: column 1 \(rate\) has percentages, but not in this line/,
   ],
   'a number with another decimal point': [
     `a;b;y\n${'1.5;2;x\n'.repeat(1200)}1.033.222;3;z\n`,
@@ -330,9 +330,9 @@ const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
   ],
   'a word among percents to predict': [
     'x,rate\n1,2.4%\n2,high\n3,2.6%\n',
-    /line 3: column 1 \(rate\) has percents, .* got 'high' \(correct the field/,
+    /line 3: column 1 \(rate\) has percentages, .* got 'high' \(correct the field/,
   ],
-  'a price as target': ['x,price\n1,$1200\n2,$2300\n', /column 1 \(price\) can be meant as values or as classes/],
+  'a price as target': ['x,price\n1,$1200\n2,$2300\n', /column 1 \(price\) can be read as values or as classes/],
   'codes among numbers': [
     'name,ticket,y\nAnn,A/5 21,x\nBo,113803,z\nCy,373450,x\n',
     /column 1 \(ticket\) is not a number .* categorical: \['name', 'ticket'\]/,
@@ -341,7 +341,7 @@ const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
   'a header only': ['a,b,y\n', /there are no rows/],
   bzip2: [Buffer.from('BZh91AY&SY\0\0'), /got a file compressed with bzip2/],
   'a spreadsheet': [Buffer.from('PK\x03\x04\0\0'), /spreadsheet .* save the sheet as CSV/],
-  'two encodings': [Buffer.concat([Buffer.from('x,y\n1,März\n2,'), Buffer.from('M\xE4rz\n', 'latin1')]), /the encoding cannot be told/],
+  'two encodings': [Buffer.concat([Buffer.from('x,y\n1,März\n2,'), Buffer.from('M\xE4rz\n', 'latin1')]), /the encoding cannot be detected/],
 }
 
 describe('csv', () => {
@@ -405,7 +405,9 @@ describe('csv', () => {
 
   it('rejects a number that overflows float32, and keeps it with float64', async () => {
     const text = 'a,y\n16777217,1\n1e39,2\n'
-    await expect(read(text)).rejects.toThrow(/line 3: column 0 \(a\) has a number that float32 cannot hold .* dtype: 'float64' keeps it/)
+    await expect(read(text)).rejects.toThrow(
+      /line 3: column 0 \(a\) has a number that is too large for float32 .* keep it with dtype: 'float64'/,
+    )
     expect([...(await read(text, { dtype: 'float64' })).features.values]).toEqual([16777217, 1e39])
   })
 

@@ -23,15 +23,15 @@ for (const [reader, delimiter, name] of [
     good: { files: { [name]: `${table(delimiter)}\r\n\n` }, features: rows, target: [1, 0, 1], classes: ['no', 'yes'] },
     truncated: {
       files: { [name]: table(delimiter).slice(0, -5) },
-      message: /line 3: another number of fields — expected 3 as in the first line, got 2/,
+      message: /line 3: wrong number of fields — expected 3, as in the first line, got 2/,
     },
     malformed: {
       files: { [name]: `${table(delimiter)}\n7${delimiter}8${delimiter}9${delimiter}yes` },
-      message: /line 4: another number of fields .* got 4/,
+      message: /line 4: wrong number of fields .* got 4/,
     },
     badLabel: {
       files: { [name]: `1${delimiter}0\n2${delimiter}NaN\n` },
-      message: /line 2: column 1 cannot be used as label — expected a label, got 'NaN'/,
+      message: /line 2: column 1 cannot be used as the target — expected a value, got 'NaN'/,
     },
     unknownLabel: {
       files: { [name]: table(delimiter) },
@@ -76,15 +76,15 @@ describe('csv', () => {
       expect([...dataset.target!.values]).toEqual([0, 1])
     }
     expect((await csv.read(path, { label: 'none' })).target).toBeUndefined()
-    await expect(csv.read(path, { label: 'z' })).rejects.toThrow(/there is no column 'z' — expected one of y, a, b/)
-    await expect(csv.read(path, { label: 7 })).rejects.toThrow(/there is no column 7 — expected 0 to 2/)
+    await expect(csv.read(path, { label: 'z' })).rejects.toThrow(/unknown column 'z' — expected one of y, a, b/)
+    await expect(csv.read(path, { label: 7 })).rejects.toThrow(/unknown column 7 — expected 0 to 2/)
   })
 
   it('does not take a value for the name of a column', async () => {
     const path = await put('58,may,no\n44,may,yes\n33,june,no\n')
     for (const label of ['may', 'month'])
       await expect(csv.read(path, { label })).rejects.toThrow(
-        `there is no column '${label}' — expected a number, because the file has no header`,
+        `unknown column '${label}' — expected a number, because the file has no header`,
       )
   })
 
@@ -134,7 +134,7 @@ describe('csv', () => {
     expect(dataset.categories).toEqual([['a, "b"', 'plain', 'two\nlines'], null])
     expect(dataset.rows).toBe(3)
     await expect(csv.read(await put('1,2,p\n"open,3,q\n4,5,p\n'))).rejects.toThrow(/line 2: a quoted field does not end/)
-    await expect(csv.read(await put('1,"2\n",p\n3,4\n'))).rejects.toThrow(/line 3: another number of fields/)
+    await expect(csv.read(await put('1,"2\n",p\n3,4\n'))).rejects.toThrow(/line 3: wrong number of fields/)
   })
 
   it('detects whether the target has classes or values', async () => {

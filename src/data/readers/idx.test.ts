@@ -94,7 +94,7 @@ describe('readIdxArray', () => {
 
   it('rejects a file with extra bytes after its rows', async () => {
     await expect(readIdxArray(await put('longer', Uint8Array.from([...images, 1])))).rejects.toThrow(
-      /byte 28: the file goes on after its last row/,
+      /byte 28: the file continues after its last row/,
     )
   })
 
@@ -102,12 +102,12 @@ describe('readIdxArray', () => {
     const path = await put('images', images)
     await put('few', labels(1, 2))
     await expect(idx.read(path, { labels: join(folder, 'few') })).rejects.toThrow(
-      /the labels do not fit the images — expected 3 labels, got an array of 2/,
+      /the labels do not match the images — expected 3 labels, got an array of 2/,
     )
   })
 
   it('rejects a header that declares more data than the file can contain', async () => {
     const content = Uint8Array.from(header(14, 0xffffffff, 0xffff))
-    await expect(readIdxArray(await put('huge', content))).rejects.toThrow(/the header asks for too much/)
+    await expect(readIdxArray(await put('huge', content))).rejects.toThrow(/the header declares too much data/)
   })
 })

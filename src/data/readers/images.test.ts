@@ -48,7 +48,7 @@ describe('images', () => {
     const options = { reader: 'images', size: 3, channels: 1 } as const
     expect((await readFile(join(folder, 'mixed'), options)).features.shape).toEqual([2, 1, 3, 3])
     await expect(readFile(join(folder, 'mixed'))).rejects.toThrow(
-      /y\.png: the images have different sizes — expected 2 × 4 as the first, got 2 × 5/,
+      /y\.png: the images have different sizes — expected 2 × 4, like the first image, got 2 × 5/,
     )
   })
 

@@ -12,7 +12,7 @@ const distinctLimit = 1000
 const mostClasses = 2_000_000
 
 /** The result of {@link LabelColumn.add} for a missing target. */
-export const noLabel = 'a label'
+export const noLabel = 'a value'
 
 /**
  * Collects the target column, and decides at the end whether it contains classes or regression values. If all targets are plain numbers,

@@ -26,7 +26,7 @@ testReader({
     files: { 'x.libsvm': '+1 1:0.5 3:2\n-1 2:' },
     message: /x\.libsvm line 2: an entry cannot be read — expected index:value, got '2:'/,
   },
-  malformed: { files: { 'x.libsvm': '+1 1:1\n-1 3:1 2:1\n' }, message: /line 2: the indices do not rise .* got 2 after 3/ },
+  malformed: { files: { 'x.libsvm': '+1 1:1\n-1 3:1 2:1\n' }, message: /line 2: the indices are not ascending .* got 2 after 3/ },
   badLabel: { files: { 'x.libsvm': '+1 1:1\nnan 2:1\n' }, message: /line 2: the label cannot be used — expected a label, got 'nan'/ },
   unknownLabel: {
     files: { 'x.libsvm': '+1 1:1\n2 2:1\n' },
@@ -65,7 +65,7 @@ describe('libsvm', () => {
     const { dataset: some, first } = await readAround(dataset.source!, { width: 2, targetDtype: 'float32' }, { start: 0, end: 1 })
     copyRows(some, { start: 0, end: 1 }, part, first)
     expect([...part.features]).toEqual([0, 3])
-    await expect(libsvm.read(path, { indexBase: 1 })).rejects.toThrow(/got index 0 \(files that count from 0/)
+    await expect(libsvm.read(path, { indexBase: 1 })).rejects.toThrow(/got index 0 \(set indexBase: 0/)
   })
 
   it('reads UTF-16, as Windows saves it', async () => {
@@ -86,6 +86,6 @@ describe('libsvm', () => {
   it('reads very wide rows, and throws if their dense form is requested', async () => {
     const { features } = await libsvm.read(await put('1 2000000000:1\n'))
     expect(features.shape).toEqual([1, 2_000_000_000])
-    expect(() => features.values).toThrow(/do not fit as dense ones — expected at most .*, got 1 × 2000000000 values, 7.45 GiB/)
+    expect(() => features.values).toThrow(/are too large to make dense — expected at most .*, got 1 × 2000000000 values, 7.45 GiB/)
   })
 })

@@ -105,7 +105,7 @@ describe('sparse matrices of SciPy', () => {
     ])
     expect((await readFile(join(folder, 'x.npz'), { label: labels })).target).toEqual(dataset.target)
     await expect(readFile(join(folder, 'x.npz'), { label: 'z' })).rejects.toThrow(
-      /there are no such labels — expected a .npy file, got 'z'/,
+      /the labels were not found — expected a .npy file, got 'z'/,
     )
   })
 })

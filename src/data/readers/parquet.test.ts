@@ -187,5 +187,5 @@ it('a damaged file is either read or rejected with a one-line error', async () =
     }
   }
   expect([...messages].filter((message) => message.includes('\n'))).toEqual([])
-  expect([...messages].some((message) => message.includes('expected a whole Parquet file'))).toBe(true)
+  expect([...messages].some((message) => message.includes('expected a complete Parquet file'))).toBe(true)
 })

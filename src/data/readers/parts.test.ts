@@ -129,7 +129,7 @@ describe('parts', () => {
   })
 
   it.each([
-    ['2.csv', 'a,c,y\n1,2,3\n', /2\.csv: the part does not fit the first one — expected the columns a, b, y, got no b, but also c/],
+    ['2.csv', 'a,c,y\n1,2,3\n', /2\.csv: the file does not match the first one — expected the columns a, b, y, got no b, but also c/],
     ['2.csv', 'a,b,y\n1,2,3\n1,oops,3\n', /2\.csv line 3: column 1 \(b\) is not a number/],
     ['2.json', '{"a":1}', /the parts have different formats — .* got .*2\.json/],
   ])('that differ from the first are named in the error: %s %j', async (name, text, message) => {
@@ -211,7 +211,7 @@ describe('large data', () => {
   ])('is rejected if its format must be loaded at once: %s', async (name, start, advice) => {
     const path = fileOf(name, start)
     truncateSync(path, 2 ** 33)
-    await expect(readFile(path)).rejects.toThrow(new RegExp(`its format is loaded whole — .* got 8.00 GiB .*${advice}`))
+    await expect(readFile(path)).rejects.toThrow(new RegExp(`its format must be loaded at once — .* got 8.00 GiB .*${advice}`))
   })
 
   it('is rejected early for a column of ids', async () => {

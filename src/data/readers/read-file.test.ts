@@ -81,8 +81,8 @@ describe('readFile', () => {
     await expect(readFile(await link('broken.csv', 'nowhere'))).rejects.toThrow(
       /^data: .*got a link to a file that does not exist \(fix the link\)$/,
     )
-    await expect(readFile(await link('circle.csv', 'circle.csv'))).rejects.toThrow(/^data: .*got links that lead in a circle/)
-    await expect(readCsv(await mkdtemp(join(folder, 'empty-')))).rejects.toThrow(/^data: .*got a folder \(name the file in it\)$/)
+    await expect(readFile(await link('circle.csv', 'circle.csv'))).rejects.toThrow(/^data: .*got a loop of symbolic links/)
+    await expect(readCsv(await mkdtemp(join(folder, 'empty-')))).rejects.toThrow(/^data: .*got a folder \(name a file in the folder\)$/)
     await expect(readFile('/dev/null')).rejects.toThrow(DataError)
   })
 

@@ -38,7 +38,9 @@ describe.each(formats)('rows without a target in %s', (format) => {
   ]
 
   it('are rejected with advice', async () => {
-    await expect(read(format, 'a b y', rows)).rejects.toThrow(/line \d: column 2 \(y\) cannot be used as label .* \(unlabelled: 'drop' /)
+    await expect(read(format, 'a b y', rows)).rejects.toThrow(
+      /line \d: column 2 \(y\) cannot be used as the target .* \(unlabelled: 'drop' /,
+    )
   })
 
   it("are dropped and counted with unlabelled: 'drop'", async () => {
@@ -120,7 +122,7 @@ describe.each(formats)('dates in %s', (format) => {
     const dataset = await read(format, 'when kind y', rows('2024-01-31', '2024-02-01', 'soon'), { label: 'y' })
     expect(dataset.categories?.[0]).toEqual(['2024-01-31', '2024-02-01', 'soon'])
     expect(notes(dataset, 'dates')).toEqual([
-      "column 0 (when) has dates, but also 'soon': it is read as words, missingValues lists what is no date",
+      "column 0 (when) has dates, but also 'soon': it is read as text; list values that are not dates in missingValues",
     ])
   })
 

@@ -9,7 +9,7 @@ import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.t
 import type { TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
 
-/** What a column is read as. */
+/** How a column is read. */
 export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
 
 /** The texts that mark a missing value, unless `missingValues` is set. */
@@ -21,7 +21,7 @@ export const missingWords: readonly string[] = [
 /** The texts that mark a missing target. `None` is not among them, because it can be a class. */
 export const missingLabels: readonly string[] = ['', '?', 'NA', 'N/A', 'NaN', 'nan', 'null']
 
-/** What is known of a table before its rows are read. */
+/** The names and the first rows of a table, from which its column types are detected. */
 export interface TableSample {
   readonly area: string
   readonly path: string

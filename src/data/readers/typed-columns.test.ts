@@ -127,7 +127,7 @@ it('bytes are read as text if they are UTF-8, and rejected otherwise', async () 
     return readFile(put('b.arrow', tableToIPC(table, { format: 'file' })!))
   }
   expect((await read(bytes('b', 'a'))).categories).toEqual([['a', 'b']])
-  await expect(read(bytes('a', '\xFF\0'))).rejects.toThrow(/column 0 \(word\) holds binary data/)
+  await expect(read(bytes('a', '\xFF\0'))).rejects.toThrow(/column 0 \(word\) contains binary data/)
   expect((await readFile(put('w.parquet', Buffer.from(timesInParquet, 'base64')))).categories?.at(-1)).toEqual(['a', 'b'])
 })
 

@@ -90,7 +90,7 @@ it('reads percentages as CSV does: 28% is 28', async () => {
   const dataset = await readFile(workbook({ Data: sheet(names + cells.join('')) }), { dtype: 'float64' })
   expect([...dataset.features.values]).toEqual([28, 0.00001, 7, -2.4, 1250, 33.33333333333333])
   expect(dataset.amounts).toEqual([true, true])
-  expect(dataset.assumed?.map(({ text }) => text)).toContain('column 0 (a) has percents: 28% is read as 28')
+  expect(dataset.assumed?.map(({ text }) => text)).toContain('column 0 (a) has percentages: 28% is read as 28')
 })
 
 it('explains in one line what cannot be read', async () => {
@@ -111,7 +111,7 @@ it('distinguishes a damaged file from a workbook without a table', async () => {
   for (const [name, content] of Object.entries(damaged)) {
     writeFileSync(path, content)
     await expect(readFile(path), name).rejects.toThrow(
-      /^xlsx: .*expected a whole Excel file \(\.xlsx\), got (a file that is cut short|an archive without)/,
+      /^xlsx: .*expected a complete Excel file \(\.xlsx\), got (a file that is truncated|an archive without)/,
     )
   }
 })

@@ -9,7 +9,7 @@ const countOf = (items: readonly unknown[]): number =>
   baskets.filter((basket) => items.every((item) => basket.includes(item as never))).length
 
 describe('frequentItemsets', () => {
-  it('finds all sets that are frequent, and no others', () => {
+  it('finds exactly the frequent itemsets', () => {
     const found = frequentItemsets(baskets, { minSupport: 0.2 })
     const order = [1, 5, 12, 'a', 'b']
     const all = Array.from({ length: 31 }, (_, bits) => order.filter((_item, i) => ((bits + 1) >> i) & 1)).filter(
@@ -20,13 +20,13 @@ describe('frequentItemsets', () => {
     expect(found.map(({ items }) => items.length)).toEqual(found.map(({ items }) => items.length).sort())
   })
 
-  it('counts an item once a basket, and bears empty ones', () => {
+  it('counts an item once per basket, and accepts empty baskets', () => {
     expect(frequentItemsets([[], ['a', 'a'], []], { minSupport: 0 })).toEqual([{ items: ['a'], support: 1 / 3 }])
     expect(frequentItemsets([])).toEqual([])
     expect(frequentItemsets(baskets, { minSupport: 0, maxLength: 1 })).toHaveLength(5)
   })
 
-  it('refuses in one line what are no baskets', () => {
+  it('rejects invalid baskets and options in one line', () => {
     expect(() => frequentItemsets(['ab'] as never)).toThrow('expected a list of items in each basket, got')
     expect(() => frequentItemsets([], { minSupport: 2 })).toThrow(/minSupport.*expected a number from 0 to 1, got 2/)
   })
@@ -38,7 +38,7 @@ describe('associationRules', () => {
     { minSupport: 0.05, minConfidence: 0.7 },
     { minSupport: 0.2, minConfidence: 0.3, maxLength: 2 },
     { minSupport: 0.01, minConfidence: 0, maxLength: 3 },
-  ])('gives every rule that is sure enough, with support, confidence and lift by their definitions: %o', (options) => {
+  ])('returns every rule above minConfidence, with the right support, confidence and lift: %o', (options) => {
     const { minConfidence, ...ofSets } = options
     const rules = associationRules(baskets, options)
     for (const { items, others, support, confidence, lift } of rules) {

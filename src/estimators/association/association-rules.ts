@@ -1,26 +1,26 @@
 import { requireOptions } from '../../option-checks.ts'
 import { frequentItemsets, type Item, type ItemsetOptions, knownItemsetOptions, share } from './frequent-itemsets.ts'
 
-/** Options of {@link associationRules} beside {@link ItemsetOptions}. */
+/** Options of {@link associationRules}, in addition to {@link ItemsetOptions}. */
 export interface AssociationOptions extends ItemsetOptions {
-  /** Least share of the baskets with `items` that have `others`, too (default 0.5) */
+  /** Minimum confidence of a rule: the fraction of baskets with `items` that also contain `others`, 0 to 1 (default: 0.5). */
   readonly minConfidence?: number
 }
 
-/** Who has `items` often has `others`. */
+/** The rule that baskets with `items` often also contain `others`. */
 export interface AssociationRule {
   readonly items: readonly Item[]
   readonly others: readonly Item[]
-  /** Share of the baskets that have both. */
+  /** Fraction of all baskets that contain both `items` and `others`. */
   readonly support: number
-  /** Share of those with `items` that have `others`, too. */
+  /** Fraction of the baskets with `items` that also contain `others`. */
   readonly confidence: number
-  /** How many times as often as if they had nothing to do with each other. */
+  /** How many times more often `items` and `others` occur together than if they were independent. */
   readonly lift: number
 }
 
 /**
- * What goes together in baskets, the surest rules first.
+ * Finds rules about items that occur together in baskets, sorted by descending confidence.
  *
  * @example
  * ```ts
@@ -36,7 +36,7 @@ export function associationRules(baskets: readonly (readonly Item[])[], options:
   const supports = new Map(sets.map(({ items, support }) => [keyOf(items), support]))
   const rules: AssociationRule[] = []
   for (const { items: all, support } of sets) {
-    // Who does not say `others` surely enough says no more than these, either.
+    // Moving more items to `others` never raises the confidence, so a rule below the threshold is not extended.
     const extend = (others: readonly Item[], from: number): void => {
       for (let next = from; next < all.length && others.length + 1 < all.length; next++) {
         const more = [...others, all[next]]

@@ -1,22 +1,22 @@
 import { DataError } from '../../errors.ts'
 import { kinds, type Kind, requireOptions, shown } from '../../option-checks.ts'
 
-/** What is bought, read or chosen together: a name or a number. */
+/** An item in a basket, identified by a name or a number. */
 export type Item = string | number
 
 /** Options of {@link frequentItemsets}. */
 export interface ItemsetOptions {
-  /** Least share of the baskets that have all items of a set (default 0.01) */
+  /** Minimum fraction of the baskets that must contain all items of a set, 0 to 1 (default: 0.01). */
   readonly minSupport?: number
-  /** Most items of a set (default: any number) */
+  /** Maximum number of items in a set (default: no limit). */
   readonly maxLength?: number
 }
 
-/** Items that many baskets have together. */
+/** Items that occur together in many baskets. */
 export interface Itemset {
-  /** In rising order. */
+  /** The items, in ascending order. */
   readonly items: readonly Item[]
-  /** Share of the baskets. */
+  /** Fraction of the baskets that contain all items. */
   readonly support: number
 }
 
@@ -24,11 +24,12 @@ export const share: Kind = { expected: 'a number from 0 to 1', fits: (value) => 
 export const knownItemsetOptions = { minSupport: share, maxLength: kinds.count }
 
 /**
- * Sets of items that many baskets have, the small ones first. An item that comes twice in a basket counts once.
+ * Finds the sets of items that occur in many baskets, sorted by size. An item that occurs twice in a basket counts once.
  *
- * Sets grow depth first: with the baskets that have a set go the places behind its last item, so that one pass over what is left of them counts all sets that are larger by one.
+ * The search is depth-first. For each basket that contains a set, it keeps the position after the set's last item. One pass over these
+ * remainders then counts all sets with one more item.
  *
- * @throws {DataError} for what are no baskets
+ * @throws {DataError} if a basket is not a list
  * @see Agrawal, Srikant, Fast algorithms for mining association rules, VLDB 1994, for the task
  */
 export function frequentItemsets(baskets: readonly (readonly Item[])[], options: ItemsetOptions = {}): readonly Itemset[] {
@@ -38,20 +39,20 @@ export function frequentItemsets(baskets: readonly (readonly Item[])[], options:
   if (wrong >= 0) throw new DataError(`frequentItemsets: expected a list of items in each basket, got ${shown(baskets[wrong])} in ${wrong}`)
   const items = [...new Set(baskets.flat())].sort(byOrder)
   const numbers = new Map(items.map((item, number) => [item, number]))
-  // Basket after basket by rising numbers, −1 behind each.
+  // All baskets in one array. Each has its item numbers in ascending order, followed by −1.
   const rows = baskets.map((basket) => [...Int32Array.from(new Set(basket), (item) => numbers.get(item)!).sort(), -1])
   const all = Int32Array.from(rows.flat())
   const least = Math.max(1, Math.ceil(minSupport * baskets.length - 1e-9))
   const found: Itemset[] = []
   const starts = new Int32Array(rows.length)
   for (let i = 1; i < rows.length; i++) starts[i] = starts[i - 1] + rows[i - 1].length
-  // Of all calls of `grow`: there may be many items, of which a few baskets have few.
+  // All calls of `grow` share these arrays, because there may be many items, of which one call sees only a few.
   const counts = new Int32Array(items.length)
   const places = new Int32Array(items.length).fill(-1)
   grow([], starts)
   return found.sort((a, b) => a.items.length - b.items.length)
 
-  /** @param starts - What is left of each basket that has all of `set` */
+  /** @param starts - The start of the remainder of each basket that contains `set` */
   function grow(set: readonly Item[], starts: Int32Array): void {
     const seen: number[] = []
     for (const start of starts) for (let at = start; all[at] >= 0; at++) if (counts[all[at]]++ === 0) seen.push(all[at])
@@ -76,7 +77,7 @@ export function frequentItemsets(baskets: readonly (readonly Item[])[], options:
   }
 }
 
-/** Numbers by size, then texts by their letters. */
+/** Sorts numbers first, in ascending order, and then texts. */
 function byOrder(a: Item, b: Item): number {
   if (typeof a === typeof b) return a < b ? -1 : 1
   return typeof a === 'number' ? -1 : 1

@@ -10,14 +10,14 @@ import { NaiveBayes, priorFor } from './naive-bayes.ts'
 
 /** Options of {@link GaussianNB}, with scikit-learn's names and meanings. */
 export interface GaussianNBOptions {
-  /** Share of each class (default: as in the rows). */
+  /** Prior probability of each class (default: the class frequencies in the training rows). */
   readonly priors?: readonly number[]
-  /** Share of the largest variance of a column that is added to all variances (default 1e-9). */
+  /** Fraction of the largest feature variance that is added to all variances, for stability (default: 1e-9). */
   readonly varSmoothing?: number
 }
 
 /**
- * Naive Bayes for measures: within a class every column is normal, and independent of the others.
+ * Gaussian naive Bayes, for continuous features. It assumes that the features are independent and normal within each class.
  *
  * @example
  * ```ts
@@ -46,17 +46,17 @@ export class GaussianNB extends NaiveBayes<GaussianNBOptions> {
     return addMeasures(data, before, { smoothing, prior, sampleWeight })
   }
 
-  /** Mean of each column in each class, `[classes, d]`. */
+  /** Mean of each feature in each class, `[classes, d]`. */
   get theta_(): Float64Array {
     return this.model.center
   }
 
-  /** Its variance, smoothed. */
+  /** Smoothed variance of each feature in each class, `[classes, d]`. */
   get var_(): Float64Array {
     return this.model.curve.map((curve) => 1 / (2 * curve))
   }
 
-  /** Share of each class. */
+  /** Prior probability of each class. */
   get classPrior_(): Float64Array {
     return this.model.prior
   }

@@ -9,17 +9,17 @@ import { NaiveBayes, priorFor } from './naive-bayes.ts'
 
 /** Options of {@link MultinomialNB}, with scikit-learn's names and meanings. */
 export interface MultinomialNBOptions {
-  /** Added to the count of every column in every class (default 1; at least 1e-10). */
+  /** Smoothing that is added to the count of each feature in each class; values below 1e-10 are raised to it (default: 1). */
   readonly alpha?: number
-  /** Classes are as frequent as in the rows (default true); else all alike. */
+  /** Whether to learn the class priors from the training rows, instead of using uniform priors (default: true). */
   readonly fitPrior?: boolean
-  /** Share of each class, in place of that. */
+  /** Prior probability of each class. It overrides `fitPrior`. */
   readonly classPrior?: readonly number[]
 }
 
 const leastAlpha = 1e-10
 
-/** Naive Bayes for counts, such as those of words: sparse rows stay sparse. */
+/** Multinomial naive Bayes, for counts such as word counts. Sparse rows stay sparse. */
 export class MultinomialNB extends NaiveBayes<MultinomialNBOptions> {
   override readonly takes = 'shares'
 
@@ -41,12 +41,12 @@ export class MultinomialNB extends NaiveBayes<MultinomialNBOptions> {
     return addCounts(data, before, { smoothing: Math.max(alpha, leastAlpha), prior, sampleWeight }, fitPrior)
   }
 
-  /** Logarithm of each column's share of a class, `[classes, d]`. */
+  /** Log probability of each feature given a class, `[classes, d]`. */
   get featureLogProb_(): Float64Array {
     return this.model.slope
   }
 
-  /** Logarithm of the share of each class. */
+  /** Log prior probability of each class. */
   get classLogPrior_(): Float64Array {
     return this.model.offset
   }

@@ -40,14 +40,14 @@ const naiveBayes = defineForm<ClassScores>(
   },
 )
 
-/** What estimators share that take columns for independent within a class. */
+/** The base class of naive Bayes classifiers, which assume that the features are independent within each class. */
 export abstract class NaiveBayes<Options extends object> extends Classifier<Options, ClassScores> {
   protected readonly form = naiveBayes
 
-  /** The model after one more block. */
+  /** Returns the model after one more block of `partialFit`. */
   protected abstract afterBlock(data: Dataset, before: ClassScores | undefined, sampleWeight?: ArrayLike<number>): ClassScores
 
-  /** Adds a block of rows to those that were learned so far. The first call needs `classes`. */
+  /** Updates the model with one more block of rows. The first call needs `classes`. */
   partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
@@ -83,18 +83,18 @@ export abstract class NaiveBayes<Options extends object> extends Classifier<Opti
     return softmax(this.classScores(x), this.classes_.length)
   }
 
-  /** Its logarithm. */
+  /** Log probability of every class, float64 `[rows, classes]`. */
   predictLogProba(x: Rows): Float64Array {
     return logSoftmax(this.classScores(x), this.classes_.length)
   }
 
-  /** What the rows of each class weigh. */
+  /** Number of training rows in each class, weighted by `sampleWeight`. */
   get classCount_(): Float64Array {
     return this.model.counts
   }
 }
 
-/** Shares of classes as plain data for the system. @throws {ConfigError} when they are none */
+/** Converts class priors to plain data for the system. @throws {ConfigError} unless they are one probability per class with sum 1 */
 export function priorFor(
   who: string,
   option: string,
@@ -105,6 +105,8 @@ export function priorFor(
   const prior = Array.from(given)
   const sum = prior.reduce((a, b) => a + b, 0)
   if (prior.length !== classes || prior.some((share) => !(share >= 0)) || Math.abs(sum - 1) > 1e-6)
-    throw new ConfigError(`${who}: ${option} — expected ${classes} shares that add up to 1, one a class, got ${prior.join(', ')}`)
+    throw new ConfigError(
+      `${who}: invalid ${option} — expected ${classes} probabilities that sum to 1, one per class, got ${prior.join(', ')}`,
+    )
   return { extra: { prior } }
 }

@@ -12,7 +12,7 @@ import { inertiaOf, nearestCentres } from './nearest-centres.ts'
 
 /** Centres `[k, d]`. */
 export interface Centres extends NamedTensor {
-  /** For mini-batch k-means: how many rows each centre is the mean of. */
+  /** For mini-batch k-means: the number of rows that each centre is the mean of. */
   readonly counts?: F64
   /** The results for the last block of `partialFit`. They are not saved. */
   readonly lastBlock?: { readonly labels: Int32Array; readonly inertia: number }
@@ -29,7 +29,8 @@ const centres = defineForm<Centres>(
     centers: { shape, values },
     ...(counts && { 'batch:seen': { shape: [counts.length], values: counts } }),
   }),
-  // −|x − c|² + |x|² = 2x·c − |c|², counted from the middle of the centres, because far from 0 the squares would lose digits.
+  // The score is −|x − c|² + |x|² = 2x·c − |c|². The origin is the middle of the centres, because the squares would lose precision far from
+  // 0.
   ({ values, shape: [k = 0, d = 0] }, { onnx, x, dtype }) => {
     if (dtype === 'float32') requireApart(values, k, d)
     const origin = Array.from(middleOf(values, k, d, 0), (value) => (dtype === 'float32' ? Math.fround(value) : value))
@@ -42,7 +43,7 @@ const centres = defineForm<Centres>(
   },
 )
 
-/** @throws {ConfigError} where float32 does not tell the centres apart: time stamps of the same day */
+/** @throws {ConfigError} if float32 cannot distinguish two centres, such as timestamps of the same day */
 function requireApart(values: ArrayLike<number>, k: number, d: number): void {
   for (let c = 1; c < k; c++)
     for (let other = 0; other < c; other++) {
@@ -54,20 +55,20 @@ function requireApart(values: ArrayLike<number>, k: number, d: number): void {
       }
       if (apart > 0 && apart < 8 * unit)
         throw new ConfigError(
-          `onnx: centres ${other} and ${c} cannot be told apart there — expected columns that float32 holds, got a difference of ${apart.toPrecision(3)} (subtract a number from the column first, or save as .safetensors)`,
+          `onnx: centres ${other} and ${c} are too close for float32 — expected a larger difference, got ${apart.toPrecision(3)} (subtract a constant from the column first, or save as .safetensors)`,
         )
     }
 }
 
-/** Where centres start. */
+/** The method that chooses the initial centres, or the centres themselves. */
 export type Init = 'k-means++' | Numbers | readonly Numbers[]
 
-/** What estimators share that answer with the nearest of their centres. */
+/** The base class of estimators that assign each row to its nearest centre. */
 export abstract class Clusters<Options extends object> extends Estimator<Options, Centres> {
   protected readonly form = centres
   protected readonly task = 'nothing'
 
-  /** Centres that were given, for the system. @param name - Of the option that says how many clusters there are */
+  /** Validates `k`, and converts given initial centres for the system. @param name - Name of the option for the number of clusters */
   protected startFrom(
     init: Init,
     name: string,
@@ -76,7 +77,7 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
   ): { readonly extra?: { readonly initialCenters: Float32Array | Float64Array } } {
     const who = this.constructor.name
     if (!Number.isInteger(k) || k < 1 || k > data.rows)
-      throw new ConfigError(`${who}: ${name} — expected a whole number from 1 to ${data.rows} rows, got ${k}`)
+      throw new ConfigError(`${who}: invalid ${name} — expected an integer from 1 to ${data.rows}, the number of rows, got ${k}`)
     if (init === 'k-means++') return {}
     const d = widthOf(data)
     const centers = isListOfRows(init) ? flatten(init, 'init') : storedNumbers(init, `init of ${who}`)
@@ -90,7 +91,7 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
     return nearestCentres(this.model, this.rowsOf(x))
   }
 
-  /** −Σ of squared distances of the rows to their nearest centres. */
+  /** The negative inertia: minus the sum of squared distances from the rows to their nearest centres. Higher is better. */
   score(x: Rows): number {
     return -inertiaOf(this.model, this.rowsOf(x))
   }
@@ -100,7 +101,7 @@ export abstract class Clusters<Options extends object> extends Estimator<Options
     return this.model.lastBlock?.labels ?? (this.run_.ofRows.labels as Int32Array)
   }
 
-  /** Iterations of the kept start. */
+  /** Number of iterations of the best initialisation. */
   get nIter_(): number {
     return this.run_.summary.steps
   }

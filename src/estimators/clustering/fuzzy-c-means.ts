@@ -5,29 +5,29 @@ import type { Plan } from '../estimator.ts'
 import type { Rows } from '../matrix.ts'
 import { Clusters, type Init } from './clusters.ts'
 
-/** Options of {@link FuzzyCMeans}, named as those of k-means. */
+/** Options of {@link FuzzyCMeans}, named like those of k-means. */
 export interface FuzzyCMeansOptions {
-  /** Clusters (default 8). */
+  /** Number of clusters (default: 8). */
   readonly nClusters?: number
-  /** How far clusters run into each other: near 1 a row belongs to one of them (default 2). */
+  /** Fuzziness exponent, at least 1.001. Near 1, each row belongs to a single cluster; larger values make clusters overlap (default: 2). */
   readonly m?: number
-  /** `k-means++`, or initial centres `[nClusters, d]`, row after row or as a list (default `k-means++`). */
+  /** `k-means++`, or initial centres `[nClusters, d]` as a flat array or a list of rows (default: `k-means++`). */
   readonly init?: Init
-  /** Most iterations (default 300). */
+  /** Maximum number of iterations (default: 300). */
   readonly maxIter?: number
-  /** Stop when no centre moves farther (default 1e-4). */
+  /** Stop when no centre moves farther than this (default: 1e-4). */
   readonly tol?: number
-  /** Default 1. */
+  /** Seed for choosing the initial centres (default: 1). */
   readonly seed?: number
 }
 
 /**
- * Fuzzy c-means: clusters to which a row belongs more or less.
+ * Fuzzy c-means clustering: each row belongs to every cluster to some degree.
  * @see Bezdek, Pattern recognition with fuzzy objective function algorithms, 1981
  */
 export class FuzzyCMeans extends Clusters<FuzzyCMeansOptions> {
   constructor(options: Given<FuzzyCMeansOptions & { k?: number }> = {}) {
-    const m = { expected: 'a number from 1.001 on', fits: (value: unknown) => (value as number) >= 1.001 }
+    const m = { expected: 'a number of at least 1.001', fits: (value: unknown) => (value as number) >= 1.001 }
     const known = { nClusters: kinds.count, m, maxIter: kinds.count, tol: kinds.notNegative }
     super({ nClusters: 8, m: 2, init: 'k-means++', maxIter: 300, tol: 1e-4, seed: 1 }, options, { known, aliases: { k: 'nClusters' } })
   }
@@ -37,7 +37,7 @@ export class FuzzyCMeans extends Clusters<FuzzyCMeansOptions> {
     return { system: 'fcm-dist', systemOptions: { k, fuzziness, tol }, maxSteps, seed, ...this.startFrom(init, 'nClusters', k, data) }
   }
 
-  /** How far every row belongs to every cluster, float64 `[rows, nClusters]`: shares that add up to 1. */
+  /** The degree of membership of every row in every cluster, float64 `[rows, nClusters]`. Each row sums to 1. */
   predictProba(x: Rows): Float64Array {
     const { clusterCenters_: centers } = this
     const power = 1 / (this.options.m - 1)
@@ -61,7 +61,7 @@ export class FuzzyCMeans extends Clusters<FuzzyCMeansOptions> {
     return this.model.values as Float64Array
   }
 
-  /** Σ u^m·|x − v|² of the fitted rows. */
+  /** The objective Σ u^m·|x − v|² on the training rows. */
   get objective_(): number {
     return this.run_.summary.finalMetric as number
   }

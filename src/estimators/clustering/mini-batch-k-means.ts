@@ -10,21 +10,21 @@ import { seedFromBlock, updateCentres } from './update-centres.ts'
 
 /** Options of {@link MiniBatchKMeans}, with scikit-learn's names and meanings. */
 export interface MiniBatchKMeansOptions {
-  /** Clusters (default 8). */
+  /** Number of clusters (default: 8). */
   readonly nClusters?: number
-  /** `k-means++`, or initial centres `[nClusters, d]`, row after row or as a list (default `k-means++`). */
+  /** `k-means++`, or initial centres `[nClusters, d]` as a flat array or a list of rows (default: `k-means++`). */
   readonly init?: Init
-  /** Most visits of as many rows as there are (default 100). */
+  /** Maximum number of epochs (default: 100). */
   readonly maxIter?: number
-  /** Rows of a batch (default 1024). */
+  /** Number of rows in a batch (default: 1024). */
   readonly batchSize?: number
-  /** Stop after so many batches without a better mean inertia (default 10; 0: never). */
+  /** Stop after this many batches without an improvement of the mean inertia; 0 never stops early (default: 10). */
   readonly maxNoImprovement?: number
-  /** Default 1. */
+  /** Seed for the initial centres and the batches (default: 1). */
   readonly seed?: number
 }
 
-/** K-means by small batches: less time than {@link KMeans} for many rows, and almost its inertia. */
+/** K-means on small random batches. On many rows it is faster than {@link KMeans}, with almost the same inertia. */
 export class MiniBatchKMeans extends Clusters<MiniBatchKMeansOptions> {
   constructor(options: Given<MiniBatchKMeansOptions & { k?: number }> = {}) {
     const known = { nClusters: kinds.count, maxIter: kinds.count, batchSize: kinds.count, maxNoImprovement: kinds.wholeNumber }
@@ -59,7 +59,7 @@ export class MiniBatchKMeans extends Clusters<MiniBatchKMeansOptions> {
       if (before?.counts) return { model: updateCentres(before.values, before.counts, data, weights) }
       if (before)
         throw new ConfigError(
-          'MiniBatchKMeans: partialFit cannot continue this model — expected the sizes of its clusters, got only centres (give clusterCenters_ as init to a new estimator)',
+          'MiniBatchKMeans: partialFit cannot continue this model — expected the sizes of its clusters, got only centres (pass clusterCenters_ as init to a new estimator)',
         )
       const centres = this.startFrom(init, 'nClusters', k, data).extra?.initialCenters ?? seedFromBlock(data, weights, k, seed)
       return { model: updateCentres(centres, new Float64Array(k), data, weights) }
@@ -71,7 +71,7 @@ export class MiniBatchKMeans extends Clusters<MiniBatchKMeansOptions> {
     return this.model.values as Float64Array
   }
 
-  /** Σ of squared distances of the rows to their centres; after `partialFit`, of the rows of the last block. */
+  /** Sum of squared distances from the training rows to their centres. After `partialFit`, it covers only the last block. */
   get inertia_(): number {
     return this.model.lastBlock?.inertia ?? this.run_.state['inertia'].values[0]
   }

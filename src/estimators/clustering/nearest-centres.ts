@@ -45,7 +45,8 @@ const blockRows = 4096
 
 function* assignedDense({ values: centres, shape: [k = 0, d = 0] }: NamedTensor, data: Dataset): Generator<AssignedBlock> {
   const { normalize } = data
-  // 2x·c − |c|² would lose the digits of time stamps, so both are measured from an origin. Other columns have the origin 0, which is faster for zeros.
+  // 2x·c − |c|² would lose the precision of timestamps, so such columns are measured from an origin. Other columns keep the origin 0, which
+  // is faster for zeros.
   const origin = middleOf(centres, k, d)
   const apart = new Float64Array(centres).map((value, at) => value - origin[at % d])
   const squares = new Float64Array(k).map((_, c) => -apart.subarray(c * d, (c + 1) * d).reduce((sum, value) => sum + value * value, 0))

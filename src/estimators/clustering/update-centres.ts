@@ -33,7 +33,7 @@ export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k
   return Float64Array.from(centres, (value, at) => value + origin[at % d] + shift)
 }
 
-/** Rising row numbers: all of them, or `size` draws by weight. */
+/** Ascending row numbers: all rows, or a weighted sample of `size` rows. */
 function sampleOf(rows: number, weight: Float64Array | undefined, size: number, seed: number): Int32Array {
   if (!weight && rows <= size) return new Int32Array(rows).map((_, row) => row)
   const range = { start: 0, end: rows, weight: weight?.reduce((a, b) => a + b, 0) ?? rows }
@@ -50,7 +50,7 @@ function sparseSample({ features }: Dataset, numbers: Int32Array): SparseRows {
   return { starts: Int32Array.from(starts), columns: Int32Array.from(columns), values: Float64Array.from(values) }
 }
 
-/** Returns the centres after one step on all rows. @param counts - How many rows each centre is the mean of so far */
+/** Returns the centres after one step on all rows. @param counts - Number of rows that each centre is the mean of so far */
 export function updateCentres(before: ArrayLike<number>, counts: Float64Array, data: Dataset, weights: Float64Array | undefined): Centres {
   const [k, d, { scale, shift }] = [counts.length, widthOf(data), data.normalize]
   const shape = { k, width: d, batchRows: Math.min(data.rows, 1024), isSparse: isSparse(data.features) }
@@ -58,7 +58,7 @@ export function updateCentres(before: ArrayLike<number>, counts: Float64Array, d
   const origin = shape.isSparse ? new Float64Array(d) : middleOf(centres, k, d, 100)
   for (let at = 0; at < centres.length; at++) centres[at] -= origin[at % d]
   const layOut = (allocate: Allocate) => layOutBatch(shape, allocate)
-  // Lazy rows may be computed with the workbench while they are read.
+  // Lazy rows get their own segment, because reading them may use the shared workbench.
   const own = lazyOf(data.features) && Segment.create(countBytes(layOut), 'mini-batch')
   const memory = own ? layOut((...of) => own.allocate(...of)) : workbench(layOut)
   const batches = openBatches(memory, { origin, centres })

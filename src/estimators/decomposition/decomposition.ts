@@ -25,7 +25,7 @@ const components = defineForm<Components>(
   },
 )
 
-/** What estimators share that write rows with fewer columns: their parts along the directions in which the fitted rows spread most. */
+/** The base class of estimators that reduce the number of features by projecting rows onto the directions of largest variance. */
 export abstract class Decomposition<Options extends object> extends Estimator<Options, Components> {
   protected readonly form = components
   protected readonly task = 'nothing'
@@ -35,13 +35,15 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     return super.learn(data, plan, how)
   }
 
-  /** Rows by their components: columns `pca0`, `pca1`, … Of a data set its target and its test rows come along. */
+  /**
+   * Projects rows onto the components, with the columns `pca0`, `pca1`, … A dataset keeps its target, and its test rows are projected too.
+   */
   transform(x: Rows): Dataset {
     const rows = this.rowsOf(x)
     const { center, scales, components, totalVariance } = this.model
     const { nFeaturesIn_: d } = this
     const weights = components.map((value, at) => value / scales[Math.floor(at / d)])
-    // Columns far from 0 are counted from their means; others keep their zeros, and the mean is taken off the sums.
+    // Columns far from 0 are centred first, for precision. Other columns keep their zeros, and their mean is subtracted from the result.
     const isFar = (mean: number): boolean => mean ** 2 > 1e6 * totalVariance
     const offsets = Float64Array.from(scales, (_, v) =>
       center.reduce((sum, mean, j) => (isFar(mean) ? sum : sum - mean * weights[v * d + j]), 0),
@@ -51,12 +53,12 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     return this.#change(rows, x, { features, featureNames: this.getFeatureNamesOut() }, (test) => this.transform(test))
   }
 
-  /** Learns from rows and gives them by their components. */
+  /** Fits the estimator and returns the projected rows. */
   async fitTransform(x: Rows, how?: FitOptions): Promise<Dataset> {
     return (await this.fit(x, how)).transform(x)
   }
 
-  /** Rows as they were before `transform`, less what its components did not keep. @param z - What `transform` gives */
+  /** Maps projected rows back to the original features. Variance outside the components is lost. @param z - The result of `transform` */
   inverseTransform(z: Rows): Dataset {
     const rows = rowsAsDataset(z)
     const { center, scales, components } = this.model
@@ -69,7 +71,7 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
 
   /** The result of {@link multiplyRows} as features. For lazy rows, a large result goes to the disk. */
   #multiplied(rows: Dataset, weights: Float64Array, offsets: Float64Array, origin?: Float64Array): Dataset['features'] {
-    // Rows that float32 holds stay float32, as in scikit-learn.
+    // Rows that fit into float32 stay float32, as in scikit-learn.
     const dtype = rows.features.dtype === 'float64' ? 'float64' : this.exportsAs
     const width = offsets.length
     if (!lazyOf(rows.features)) {
@@ -93,13 +95,13 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     return changeDataset(rows, { features, featureNames, normalize: { scale: 1, shift: 0 }, test, ...gone })
   }
 
-  /** Names of the columns that come out. */
+  /** The names of the output columns. */
   getFeatureNamesOut(): readonly string[] {
     const name = this.constructor.name.toLowerCase()
     return Array.from(this.model.scales, (_, v) => `${name}${v}`)
   }
 
-  /** Directions, falling by what they explain, float64 `[k, d]`. */
+  /** The components, sorted by descending explained variance, float64 `[k, d]`. */
   get components_(): Float64Array {
     return this.model.components
   }
@@ -109,7 +111,7 @@ export abstract class Decomposition<Options extends object> extends Estimator<Op
     return this.model.variances
   }
 
-  /** The same as a share of the variance of all columns. */
+  /** Fraction of the total variance that each component explains. */
   get explainedVarianceRatio_(): Float64Array {
     const { variances, totalVariance } = this.model
     return variances.map((variance) => variance / totalVariance)

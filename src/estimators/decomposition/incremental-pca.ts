@@ -11,18 +11,18 @@ import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link IncrementalPCA}, with scikit-learn's names and meanings. */
 export interface IncrementalPCAOptions {
-  /** Number of components (default: one for each column, or for each row of the first batch if these are fewer). */
+  /** Number of components (default: the number of features, or the number of rows in the first batch if that is smaller). */
   readonly nComponents?: number
-  /** Give every component variance 1 (default false). */
+  /** Scale each output column to variance 1 (default: false). */
   readonly whiten?: boolean
-  /** Rows of a batch (default: five for each column). */
+  /** Number of rows in a batch (default: five times the number of features). */
   readonly batchSize?: number
 }
 
-/** A block with fewer products of columns is learned in the calling thread, because a worker takes longer to start. */
+/** A block that needs fewer multiplications than this is fitted in the calling thread, because starting a worker would take longer. */
 const fewProducts = 2 ** 28
 
-/** Principal components by batches of rows: `partialFit` goes on with rows that come later. As {@link PCA} otherwise. */
+/** Principal component analysis in batches of rows. `partialFit` adds more rows later. Otherwise it works like {@link PCA}. */
 export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
   constructor(options: Given<IncrementalPCAOptions> = {}) {
     const known = { nComponents: kinds.wholeNumber, whiten: kinds.flag, batchSize: kinds.wholeNumber }
@@ -35,7 +35,7 @@ export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
 
   #planOf(data: Dataset, batchRows: number, model?: Components): Plan {
     const { nComponents: components, whiten } = this.options
-    // Only the first rows must be as many as the components.
+    // Only the first batch needs at least as many rows as there are components.
     const most = model ? widthOf(data) : Math.min(data.rows, widthOf(data))
     if (components > most)
       throw new ConfigError(`IncrementalPCA: nComponents is too large — expected at most ${most} (rows or columns), got ${components}`)
@@ -43,7 +43,7 @@ export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
     return { system: 'pca-incremental', systemOptions: { components, whiten, batchRows }, maxSteps: data.rows, ...before }
   }
 
-  /** Learns from more rows, as one batch, beside those that it has seen. */
+  /** Updates the components with more rows, as one batch. */
   partialFit(x: Rows, how?: FitOptions): Promise<this>
   partialFit(x: Rows, y: Target | undefined, how?: FitOptions): Promise<this>
   partialFit(x: Rows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
@@ -63,7 +63,7 @@ export class IncrementalPCA extends Decomposition<IncrementalPCAOptions> {
     return this.model.mean
   }
 
-  /** What the rows weigh that it has seen. */
+  /** Number of rows seen so far, weighted by `sampleWeight`. */
   get nSamplesSeen_(): number {
     return this.model.weight
   }

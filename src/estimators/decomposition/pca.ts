@@ -14,22 +14,28 @@ import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link PCA}, with scikit-learn's names and meanings. */
 export interface PCAOptions {
-  /** How many components; below 1 the share of the variance that they keep (default: all, one for each column or row). */
+  /** Number of components, or a value below 1 for the fraction of the variance to keep (default: the smaller of rows and features). */
   readonly nComponents?: number
-  /** Give every component variance 1 (default false). */
+  /** Scale each output column to variance 1 (default: false). */
   readonly whiten?: boolean
-  /** `full`: exact. `randomized`: a few of many components in less time. Default `auto`: exact up to 1,000 columns, and where most components are wanted. */
+  /**
+   * `full` is exact, and `randomized` is faster for a few components of many features (default: `auto`, which is exact for up to 1000
+   * features or if most components are needed).
+   */
   readonly svdSolver?: 'auto' | 'full' | 'randomized'
-  /** Rounds of the randomised solver (default `auto`: 7, and 4 for a tenth of the components or more). */
+  /**
+   * Number of power iterations of the randomised solver (default: `auto`, which is 7, or 4 if at least a tenth of all components are
+   * needed).
+   */
   readonly iteratedPower?: number | 'auto'
-  /** Further directions that it looks at (default 10). */
+  /** Number of extra random directions that the randomised solver uses for accuracy (default: 10). */
   readonly nOversamples?: number
-  /** Default 1. */
+  /** Seed of the randomised solver (default: 1). */
   readonly seed?: number
 }
 
 /**
- * Principal component analysis: the directions in which rows spread most, about their mean.
+ * Principal component analysis: finds the directions in which the centred rows have the largest variance.
  *
  * @example
  * ```ts
@@ -61,13 +67,13 @@ export class PCA extends Decomposition<PCAOptions> {
       const rounds = iteratedPower !== 'auto' ? iteratedPower : nComponents < 0.1 * all ? 7 : 4
       return { system: 'la-rsvd', systemOptions: { ...systemOptions, oversamples: nOversamples }, maxSteps: rounds + 1, seed }
     }
-    // With fewer rows than columns the thin matrix spans them all: exact, too, and no d² numbers are held.
+    // With fewer rows than columns, the random matrix can span all rows. The result is then exact, and no d × d matrix is needed.
     if (data.rows < d) return { system: 'la-rsvd', systemOptions: { ...systemOptions, oversamples: data.rows }, maxSteps: 2, seed }
     return { system: 'pca-dist', systemOptions, maxSteps: 1, seed }
   }
 
   /**
-   * Adds a block of rows. The components are then the exact ones of all blocks together, whatever `svdSolver` says.
+   * Adds a block of rows. The components are then exact for all blocks together, regardless of `svdSolver`.
    * @throws {ConfigError} after `fit`, or for more than 2048 columns
    */
   partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
@@ -97,12 +103,12 @@ export class PCA extends Decomposition<PCAOptions> {
     return this.model.mean
   }
 
-  /** How many components there are. */
+  /** Number of components. */
   get nComponents_(): number {
     return this.model.scales.length
   }
 
-  /** Mean variance along the directions that are no components. */
+  /** Mean variance along the directions that were not kept as components. */
   get noiseVariance_(): number {
     const { variances, totalVariance, weight } = this.model
     const others = Math.min(this.nFeaturesIn_, weight) - variances.length
@@ -112,5 +118,7 @@ export class PCA extends Decomposition<PCAOptions> {
 
 function requireComponents(wanted: number, most: number): void {
   if (wanted <= most && (wanted <= 1 || Number.isInteger(wanted))) return
-  throw new ConfigError(`PCA: nComponents — expected a whole number up to ${most} (rows or columns), or a share below 1, got ${wanted}`)
+  throw new ConfigError(
+    `PCA: invalid nComponents — expected an integer up to ${most} (rows or columns), or a fraction below 1, got ${wanted}`,
+  )
 }

@@ -8,22 +8,27 @@ import { Decomposition } from './decomposition.ts'
 
 /** Options of {@link TruncatedSVD}, with scikit-learn's names and meanings. */
 export interface TruncatedSVDOptions {
-  /** How many components (default 2). */
+  /** Number of components (default: 2). */
   readonly nComponents?: number
-  /** `randomized`, or `arpack`: exact, for up to some thousands of columns (default `randomized`). */
+  /** `randomized` is approximate, and `arpack` is exact and suits up to a few thousand features (default: `randomized`). */
   readonly algorithm?: 'randomized' | 'arpack'
-  /** Rounds of the randomised solver. Dense float64 rows of at most 300 columns need none, because they are solved exactly (default 5). */
+  /**
+   * Number of power iterations of the randomised solver. Dense float64 rows with at most 300 features are always solved exactly (default:
+   * 5).
+   */
   readonly nIter?: number
-  /** Further directions that it looks at (default 10). */
+  /** Number of extra random directions that the randomised solver uses for accuracy (default: 10). */
   readonly nOversamples?: number
-  /** Default 1. */
+  /** Seed of the randomised solver (default: 1). */
   readonly seed?: number
 }
 
-/** Dense float64 rows of at most so many columns are solved exactly in any case. */
+/** Dense float64 rows with at most this many columns are always solved exactly. */
 const mostExact = 300
 
-/** The largest singular vectors of rows as they are, not about their mean: counts of words stay sparse (latent semantic analysis). */
+/**
+ * Finds the largest singular vectors without centring the rows, so sparse rows such as word counts stay sparse (latent semantic analysis).
+ */
 export class TruncatedSVD extends Decomposition<TruncatedSVDOptions> {
   constructor(options: Given<TruncatedSVDOptions> = {}) {
     const known = {
@@ -38,8 +43,9 @@ export class TruncatedSVD extends Decomposition<TruncatedSVDOptions> {
   protected plan(data: Dataset): Plan {
     const { nComponents: components, algorithm, nIter, nOversamples: oversamples, seed } = this.options
     const width = widthOf(data)
-    if (components > width) throw new ConfigError(`TruncatedSVD: nComponents — expected at most ${width}, the columns, got ${components}`)
-    // Time stamps and the like need digits that the products of a thin matrix have not.
+    if (components > width)
+      throw new ConfigError(`TruncatedSVD: nComponents is too large — expected at most ${width}, the number of columns, got ${components}`)
+    // Values such as timestamps need more precision than the randomised solver has.
     const isExact = algorithm === 'arpack' || (data.features.dtype === 'float64' && !isSparse(data.features) && width <= mostExact)
     if (isExact) return { system: 'pca-dist', systemOptions: { components, center: false }, maxSteps: 1, seed }
     return { system: 'la-rsvd', systemOptions: { components, oversamples, center: false }, maxSteps: nIter + 1, seed }

@@ -5,22 +5,25 @@ import { Recommender } from './recommender.ts'
 
 /** Options of {@link ALS}. */
 export interface ALSOptions {
-  /** Numbers that describe each user and item (default 10) */
+  /** Number of latent factors for each user and item (default: 10). */
   readonly factors?: number
-  /** Pull of the factors towards 0, of explicit ratings for each of them (default 0.1) */
+  /** Strength of the L2 penalty on the factors. For explicit ratings, it is applied once per rating (default: 0.1). */
   readonly regularization?: number
-  /** Whether ratings count how often something was taken; what is not there, or not above 0, was not (default false) */
+  /**
+   * Whether the ratings are implicit feedback, such as counts of views. A missing or non-positive rating then means no interaction
+   * (default: false).
+   */
   readonly implicit?: boolean
-  /** How sure an implicit rating r makes: it counts 1 + confidence·r (default 1) */
+  /** Weight of implicit feedback: a rating r counts 1 + confidence·r times (default: 1). */
   readonly confidence?: number
-  /** Passes over all ratings (default 15) */
+  /** Number of passes over all ratings (default: 15). */
   readonly maxIter?: number
-  /** Default 1 */
+  /** Seed of the initial factors (default: 1). */
   readonly seed?: number
 }
 
 /**
- * Ratings by alternating least squares.
+ * Predicts ratings by matrix factorisation with alternating least squares.
  *
  * @example
  * ```ts

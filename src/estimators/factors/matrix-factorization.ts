@@ -5,21 +5,21 @@ import { Recommender } from './recommender.ts'
 
 /** Options of {@link MatrixFactorization}. */
 export interface MatrixFactorizationOptions {
-  /** Numbers that describe each user and item (default 20) */
+  /** Number of latent factors for each user and item (default: 20). */
   readonly factors?: number
-  /** Pull of every rating towards 0 (default 0.08) */
+  /** Strength of the L2 penalty on the factors, applied once per rating (default: 0.08). */
   readonly regularization?: number
-  /** Size of the steps of the first pass (default 0.02) */
+  /** Learning rate of the first pass (default: 0.02). */
   readonly learningRate?: number
-  /** How fast steps get smaller: by 1 + slowing·t^1.5 in pass t (default 0.01) */
+  /** Decay of the learning rate: in pass t, it is divided by 1 + slowing·t^1.5 (default: 0.01). */
   readonly slowing?: number
-  /** Passes over all ratings (default 20) */
+  /** Number of passes over all ratings (default: 20). */
   readonly maxIter?: number
-  /** Default 1 */
+  /** Seed of the random numbers (default: 1). */
   readonly seed?: number
 }
 
-/** Ratings by gradient steps on one at a time: for more of them than {@link ALS} takes. */
+/** Predicts ratings by matrix factorisation with SGD, one rating at a time. It scales to more ratings than {@link ALS}. */
 export class MatrixFactorization extends Recommender<MatrixFactorizationOptions> {
   constructor(options: Given<MatrixFactorizationOptions> = {}) {
     const { count, notNegative, positive } = kinds

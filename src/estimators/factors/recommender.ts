@@ -13,7 +13,7 @@ import { defineForm } from '../form.ts'
 import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 
-/** Factors, and which items each user has rated: the learned arrays. */
+/** The learned factors, and the items that each user has rated. */
 interface Known extends Factors {
   readonly state: State
 }
@@ -26,7 +26,7 @@ const factors = defineForm<Known>(
   ({ users, items, mean, factors: f }, { onnx, x, dtype }) => {
     const node = (kind: string, inputs: string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
     const numbers = node('Cast', [x], { to: 7 }) // int64
-    // A column of ones for the bias of the other side.
+    // Each table gets a column of ones, which multiplies the bias of the other table.
     const widened = (table: Float32Array, isUser: boolean): string => {
       const rows = Array.from({ length: table.length / (f + 1) }, (_, row) => [...table.subarray(row * (f + 1), (row + 1) * (f + 1))])
       const wide = rows.map((row) => [...row.slice(0, f), ...(isUser ? [row[f], 1] : [1, row[f]])])
@@ -39,15 +39,15 @@ const factors = defineForm<Known>(
   },
 )
 
-/** What a user may like, the best first. */
+/** The recommended items for a user, with the best first. */
 export interface Recommended {
-  /** Numbers of items */
+  /** The item numbers. */
   readonly items: Int32Array
-  /** What the user would rate them */
+  /** The predicted rating of each item. */
   readonly ratings: Float64Array
 }
 
-/** What estimators share that learn ratings from rows of a user and an item: numbers from 0 on. */
+/** The base class of estimators that predict ratings. Each row is a user number and an item number, both from 0. */
 export abstract class Recommender<Options extends object> extends Regressor<Options, Known> {
   protected readonly form = factors
   override readonly takes = 'codes'
@@ -62,21 +62,23 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
     return { ...run, state: { ...run.state, ratedStarts: vector(starts), rated: vector(other) } }
   }
 
-  /** Ratings of pairs of a user and an item, float64 `[rows]`; who or what was not seen adds nothing to the mean. */
+  /** Predicts the rating of each pair of a user and an item, float64 `[rows]`. An unknown user or item adds nothing to the mean rating. */
   predict(x: Rows): Float64Array {
     const { model } = this
     return this.eachBlock(x, 1, (pairs) => ratingsOf(model, pairs))
   }
 
-  /** Root of the mean squared error of ratings: the less, the better. @param y - The ratings, where `x` is no data set that has them */
+  /**
+   * The root mean squared error of the ratings; lower is better. @param y - The true ratings, unless `x` is a dataset that contains them
+   */
   override score(x: Rows, y?: Target, weighted?: Weighted): number {
     const { target } = toDataset(this.constructor.name, x, y, 'values').data
     return rootMeanSquaredError(target!.values, this.predict(x), weighted)
   }
 
   /**
-   * The items that a user has not rated and would rate highest.
-   * @param n - At most so many (default 10)
+   * The items with the highest predicted ratings among those that a user has not rated.
+   * @param n - Maximum number of items (default: 10)
    * @throws {DataError} for a user that `fit` has not seen
    */
   recommend(user: number, n = 10): Recommended {
@@ -84,7 +86,7 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
     const { items: table, factors: f, state } = this.model
     const starts = state['ratedStarts'].values
     if (!(Number.isInteger(user) && user >= 0 && user < starts.length - 1))
-      throw new DataError(`${this.constructor.name}: no user ${user} was learned from — expected one from 0 to ${starts.length - 2}`)
+      throw new DataError(`${this.constructor.name}: unknown user ${user} — expected a number from 0 to ${starts.length - 2}`)
     const rated = new Set(state['rated'].values.subarray(starts[user], starts[user + 1]))
     const items = Int32Array.from({ length: table.length / (f + 1) }, (_, item) => item).filter((item) => !rated.has(item))
     const ratings = ratingsOf(this.model, Array.from(items, (item) => [user, item]).flat())
@@ -94,17 +96,17 @@ export abstract class Recommender<Options extends object> extends Regressor<Opti
     return { items: Int32Array.from(best, (at) => items[at]), ratings: Float64Array.from(best, (at) => ratings[at]) }
   }
 
-  /** Factors of users, then their bias, `[users, factors + 1]`. */
+  /** The factors of each user, followed by the user's bias, `[users, factors + 1]`. */
   get userFactors_(): Float32Array {
     return this.model.users
   }
 
-  /** The same of items. */
+  /** The factors of each item, followed by the item's bias, `[items, factors + 1]`. */
   get itemFactors_(): Float32Array {
     return this.model.items
   }
 
-  /** What is added to all: the mean rating. */
+  /** The mean rating, which is added to every prediction. */
   get mean_(): number {
     return this.model.mean
   }

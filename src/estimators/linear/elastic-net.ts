@@ -5,23 +5,25 @@ import { LinearRegressor } from './linear-model.ts'
 
 /** Options of {@link Lasso}, with scikit-learn's names and meanings. */
 export interface LassoOptions {
-  /** λ: |y − Xw|² / 2n + λ·Σ|w| becomes least (default 1). */
+  /** Strength of the penalty. `Lasso` minimises |y − Xw|² / 2n + alpha·Σ|w| (default: 1). */
   readonly alpha?: number
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** Whether no coefficient may be below 0 (default false). */
+  /** Whether to constrain the coefficients to be non-negative (default: false). */
   readonly positive?: boolean
-  /** Most steps (default 1000). With at most 1,024 columns the first is exact. */
+  /** Maximum number of iterations. With at most 1024 features, the first one is exact (default: 1000). */
   readonly maxIter?: number
-  /** Stop when no element of the gradient is a larger share of the largest at the start (default 1e-4). */
+  /** Stop when the largest element of the gradient has fallen to this fraction of its initial value (default: 1e-4). */
   readonly tol?: number
-  /** Accepted as in scikit-learn, also as `randomState`. It changes nothing, because this estimator uses no random numbers (default 1). */
+  /**
+   * Has no effect, because this estimator uses no random numbers. It is accepted as in scikit-learn, also as `randomState` (default: 1).
+   */
   readonly seed?: number
 }
 
 /** Options of {@link ElasticNet}, with scikit-learn's names and meanings. */
 export interface ElasticNetOptions extends LassoOptions {
-  /** Share of the penalty on sizes; the rest is on half the squares (default 0.5). */
+  /** Fraction of the penalty that is L1, 0 to 1. The rest is L2, on half the squared coefficients (default: 0.5). */
   readonly l1Ratio?: number
 }
 
@@ -41,7 +43,9 @@ function planOf({ alpha, fitIntercept, positive, maxIter: maxSteps, tol }: Requi
   return { system: 'lin-newton', maxSteps, systemOptions: { loss: 'squared', ...penalties, fitIntercept, positive, tol } }
 }
 
-/** Least squares with a penalty that makes many coefficients 0. @see Tibshirani, Journal of the Royal Statistical Society B 58, 1996 */
+/**
+ * Least squares with an L1 penalty, which makes many coefficients 0. @see Tibshirani, Journal of the Royal Statistical Society B 58, 1996
+ */
 export class Lasso extends LinearRegressor<LassoOptions> {
   constructor(options: Given<LassoOptions> = {}) {
     super(defaults, options, { known })
@@ -52,7 +56,7 @@ export class Lasso extends LinearRegressor<LassoOptions> {
   }
 }
 
-/** {@link Lasso} and ridge regression in one. @see Zou, Hastie, Journal of the Royal Statistical Society B 67, 2005 */
+/** Least squares with both an L1 and an L2 penalty. @see Zou, Hastie, Journal of the Royal Statistical Society B 67, 2005 */
 export class ElasticNet extends LinearRegressor<ElasticNetOptions> {
   constructor(options: Given<ElasticNetOptions> = {}) {
     super({ ...defaults, l1Ratio: 0.5 }, options, { known: { ...known, l1Ratio: kinds.share } })

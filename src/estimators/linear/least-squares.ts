@@ -11,7 +11,7 @@ interface LeastSquaresOptions {
   readonly fitIntercept?: boolean
 }
 
-/** A regressor whose exact solution follows from the products of its columns. */
+/** The base class of regressors that can be solved exactly from the normal equations. */
 export abstract class LeastSquares<Options extends LeastSquaresOptions> extends LinearRegressor<Options> {
   /**
    * Adds a block of rows. The model is then the one that `fit` finds for all blocks together.

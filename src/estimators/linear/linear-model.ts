@@ -1,5 +1,5 @@
 /**
- * What linear models share: scores w·x + b, one a row, or one for each of more than two classes.
+ * The base classes of linear models. They compute w·x + b once per row, or once per row and class if there are more than two classes.
  * @packageDocumentation
  */
 import type { FitRun } from '../../run/fit.ts'
@@ -21,7 +21,7 @@ import { type Rows, withTargetInMemory } from '../matrix.ts'
 import { Regressor } from '../regressor.ts'
 import { requireSquares } from '../require-squares.ts'
 
-/** Coefficients `[outputs, d]` (of values `[d]`) and intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
+/** Coefficients `[outputs, d]` (`[d]` for regression), intercepts `[outputs]`, and the arrays from which `partialFit` continues. */
 export interface Linear extends State {
   readonly coef: NamedTensor
   readonly intercept: NamedTensor
@@ -30,7 +30,7 @@ export interface Linear extends State {
 /** Values of the option `penalty`. */
 export const penaltyNames = ['l2', 'l1', 'elasticnet', 'none'] as const
 
-/** What the rows count against the penalty: with Infinity there is none. */
+/** The rule for `C`, the inverse strength of the penalty. Infinity means no penalty. */
 export const strength: Kind = { expected: 'a number above 0', fits: (value) => value === Infinity || kinds.positive.fits(value) }
 
 const savedArrays = new Set(['coef', 'intercept', 'nextStep', 'lastCoef', 'lastIntercept', 'runningSums'])
@@ -62,7 +62,7 @@ function linearForm(lower: (scores: string, graph: Graph, outputs: number) => Lo
 
 const ofValues = linearForm((values) => ({ values, columns: 1 }))
 
-/** One score a row speaks for the second of two classes. */
+/** With two classes, the model has one score per row, which is the score of the second class. */
 const ofClasses = linearForm((scores, { onnx }, outputs) => {
   if (outputs > 1) return { scores }
   const [others] = onnx.node('Neg', [scores], {}, 1) as [string]
@@ -76,7 +76,7 @@ const ofShares = linearForm((scores, { onnx, dtype }, outputs) => {
   return { probabilities: onnx.node('Concat', [first, second], { axis: 1 }, 1)[0] }
 })
 
-/** Weight of every class, by its number. */
+/** The weight of each class number. */
 function weightsOfClasses(who: string, data: Dataset, classWeight: ClassWeight, sampleWeight?: ArrayLike<number>): readonly number[] {
   if (typeof classWeight === 'object') return weightsOfLabels(who, classWeight, data)
   const sums = new Float64Array(data.classes!.length)
@@ -86,7 +86,7 @@ function weightsOfClasses(who: string, data: Dataset, classWeight: ClassWeight, 
   return Array.from(balanced, (weight, label) => (sums[label] > 0 ? weight / sums[label] : 1))
 }
 
-/** A regressor that answers with w·x + b. */
+/** A regressor that predicts w·x + b. */
 export abstract class LinearRegressor<Options extends object> extends Regressor<Options, Linear> {
   protected readonly form = ofValues
 
@@ -108,17 +108,17 @@ export abstract class LinearRegressor<Options extends object> extends Regressor<
     return this.model.intercept.values[0]
   }
 
-  /** Steps that it took. */
+  /** Number of iterations of the fit. */
   get nIter_(): number {
     return this.run_.summary.steps
   }
 }
 
-/** A classifier that answers with the class of the highest w·x + b. */
+/** A classifier that predicts the class with the highest w·x + b. */
 export abstract class LinearClassifier<Options extends { readonly classWeight?: ClassWeight }> extends Classifier<Options, Linear> {
   /** Whether the scores are log-odds. */
   protected readonly hasShares: boolean = false
-  /** Whether each of more than two classes is learned against all others by itself. The others then have no class weight, as in scikit-learn. */
+  /** Whether more than two classes are fitted one-vs-rest. The rest then has no class weight, as in scikit-learn. */
   protected readonly isOneAgainstRest: boolean = true
   /** See {@link withClassWeight}. */
   protected readonly balances: 'weights' | 'rows' = 'weights'
@@ -141,7 +141,7 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     return super.learn(rows, { ...plan, extra: { ...plan.extra, classWeights } }, how)
   }
 
-  /** w·x + b, float64 `[rows]` for two classes, where more than 0 is the second, or `[rows, classes]`. */
+  /** The scores w·x + b, float64 `[rows, classes]`. For two classes, the shape is `[rows]`, and a positive score means the second class. */
   decisionFunction(x: Rows): Float64Array {
     return multiplyRows(this.rowsOf(x), this.coef_, this.intercept_)
   }
@@ -170,12 +170,12 @@ export abstract class LinearClassifier<Options extends { readonly classWeight?: 
     return this.model.coef.values as Float64Array
   }
 
-  /** One for two classes, else one for each. */
+  /** Intercepts: one for two classes, and otherwise one per class. */
   get intercept_(): Float64Array {
     return this.model.intercept.values as Float64Array
   }
 
-  /** Steps that it took. */
+  /** Number of iterations of the fit. */
   get nIter_(): number {
     return this.run_.summary.steps
   }

@@ -5,14 +5,15 @@ import { LeastSquares } from './least-squares.ts'
 
 /** Options of {@link LinearRegression}, with scikit-learn's meanings (`alpha` as in Ridge). */
 export interface LinearRegressionOptions {
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** λ of ridge regression (default 0: least squares). */
+  /** Strength of an L2 penalty, as in `Ridge` (default: 0, which is ordinary least squares). */
   readonly alpha?: number
 }
 
 /**
- * Least squares by normal equations, exact in one exchange. Of columns that depend on each other each takes its part. How it is spread is an option of `fit`.
+ * Ordinary least squares, solved exactly from the normal equations with a single collective. Linearly dependent features share their
+ * coefficient. To use several workers, pass `workers` to `fit`.
  */
 export class LinearRegression extends LeastSquares<LinearRegressionOptions> {
   constructor(options: Given<LinearRegressionOptions> = {}) {

@@ -13,35 +13,39 @@ import type { FitOptions, Plan } from '../estimator.ts'
 import { isLargeOnProcesses, LinearClassifier, LinearRegressor } from './linear-model.ts'
 
 interface LinearSVMOptions {
-  /** What the rows count against the penalty (default 1). */
+  /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
   readonly C?: number
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** The intercept is penalised as the weight of a column of this value: raise it for less (default 1). */
+  /**
+   * The intercept is penalised like the weight of a constant feature with this value. Raise it to penalise the intercept less (default: 1).
+   */
   readonly interceptScaling?: number
-  /** Stop when the gradient is a smaller share of that at the start (default 1e-4). */
+  /** Stop when the gradient has fallen to this fraction of its initial size (default: 1e-4). */
   readonly tol?: number
-  /** Most steps (default 1000). */
+  /** Maximum number of iterations (default: 1000). */
   readonly maxIter?: number
-  /** Order in which `LinearSVC` visits sparse rows of more than 1024 columns; other fits use no random numbers (default 1). */
+  /**
+   * Seed of the order in which `LinearSVC` visits sparse rows with more than 1024 features. Other fits use no random numbers (default: 1).
+   */
   readonly seed?: number
 }
 
 /** Options of {@link LinearSVC}, with scikit-learn's names and meanings. */
 export interface LinearSVCOptions extends LinearSVMOptions {
-  /** Of rows on the wrong side of their margin: how far they are off, or its square (default `squaredHinge`). */
+  /** The loss of a row that violates its margin: the distance (`hinge`) or its square (default: `squaredHinge`). */
   readonly loss?: 'squaredHinge' | 'hinge'
-  /** On the squares of the weights, or on their sizes, which makes many of them 0 (default `l2`). */
+  /** `l2` penalises the squared weights. `l1` penalises their absolute values, which makes many of them 0 (default: `l2`). */
   readonly penalty?: 'l2' | 'l1'
-  /** Weight of the rows of each class: by label, or `balanced` (default `none`). */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
 }
 
 /** Options of {@link LinearSVR}, with scikit-learn's names and meanings. */
 export interface LinearSVROptions extends LinearSVMOptions {
-  /** How far off costs nothing (default 0). */
+  /** Errors up to this size have no loss (default: 0). */
   readonly epsilon?: number
-  /** Of what is further off: how far, or its square (default `epsilonInsensitive`). */
+  /** The loss of an error beyond `epsilon`: its size or its square (default: `epsilonInsensitive`). */
   readonly loss?: 'epsilonInsensitive' | 'squaredEpsilonInsensitive'
 }
 
@@ -60,21 +64,21 @@ function planOf({ C, fitIntercept, interceptScaling, maxIter: maxSteps }: Requir
   return { system: 'lin-lbfgs', maxSteps, systemOptions }
 }
 
-/** Of many columns the curvature is too large to be written down. */
+/** Uses Newton-CG if there are too many columns to store the Hessian. */
 function withColumns(plan: Plan, data: Dataset): Plan {
   return widthOf(data) > mostProducts ? { ...plan, system: 'lin-newton-cg' } : plan
 }
 
 /**
- * Where the weights of the rows, C times their mean, exceed this, or columns are far from 0, L-BFGS can stop far from the optimum, and Newton steps do not. They cost the
- * square of the columns, so other large tables keep L-BFGS.
+ * If C times the mean row weight exceeds this, or if columns are far from 0, L-BFGS can stop far from the optimum, unlike Newton's method.
+ * The cost of a Newton step grows with the square of the columns, so other large tables keep L-BFGS.
  */
 const heavyRows = 100
 
-/** Products of columns, over all rows and classes, that are summed in some hundredths of a second. */
+/** A Hessian with this many multiplications, over all rows and classes, takes a few hundredths of a second. */
 const fewProducts = 2 ** 26
 
-/** The plan with Newton steps where they are safer or take no longer. */
+/** Switches to Newton's method if it is more reliable or no slower. */
 function withNewton(plan: Plan, data: Dataset, C: number, sampleWeight: ArrayLike<number> = []): Plan {
   if (plan.system !== 'lin-lbfgs') return plan
   let sum = 0
@@ -82,23 +86,26 @@ function withNewton(plan: Plan, data: Dataset, C: number, sampleWeight: ArrayLik
   const isHeavy = C * (sampleWeight.length > 0 ? sum / data.rows : 1) > heavyRows
   const { outputs } = outputsOf({ classes: data.classes?.length ?? 0 })
   if (!isHeavy && data.rows * widthOf(data) ** 2 * outputs > fewProducts) return plan
-  // The gradient of a column far from 0 hides those of the others, and the last steps are few.
+  // The tolerance is tightened, because the gradient of a column far from 0 dominates the others. This costs only a few more steps.
   const { tol } = plan.systemOptions as { readonly tol: number }
   return { ...plan, system: 'lin-newton', systemOptions: { ...plan.systemOptions, tol: 1e-6 * tol } }
 }
 
-/** Corners need products of all columns; of too many they are rounded a little. */
+/** A loss with a kink needs the full Hessian. With too many columns, the plan keeps L-BFGS, which smooths the kink slightly. */
 function withCorners(plan: Plan, data: Dataset): Plan {
   return widthOf(data) > mostProducts ? plan : { ...plan, system: 'lin-newton' }
 }
 
-/** Entries of sparse rows that one worker visits as fast as several meet; and how long rows may be for their penalty, so that few visits are enough. */
+/**
+ * Limits of the dual solver. Up to `mostEntries` non-zero values, one worker is as fast as several that synchronise. Up to a mean squared
+ * row length of `longestRows` / C, few epochs are enough.
+ */
 const [mostEntries, longestRows] = [2 ** 25, 1000]
 
-/** Entries of each block that are looked at to find out how long rows are. */
+/** Number of values that are sampled from each block to estimate the length of the rows. */
 const looks = 4096
 
-/** Whether rows are better learned one by one, by their dual. */
+/** Whether dual coordinate descent, which visits one row at a time, is the better solver. */
 function suitsDual(data: Dataset, C: number, interceptScaling: number): boolean {
   if (!isSparse(data.features) || widthOf(data) <= mostProducts) return false
   let [entries, squares] = [0, 0]
@@ -117,7 +124,7 @@ function allowsDual(data: Dataset, how: FitOptions): boolean {
   return first ? first.system === 'lin-dual' : !how.passes && !isLargeOnProcesses(data, how)
 }
 
-/** Classes by a linear support vector machine: of more than two, each against all others. @see Fan et al., LIBLINEAR, JMLR 9, 2008 */
+/** A linear support vector classifier. More than two classes are fitted one-vs-rest. @see Fan et al., LIBLINEAR, JMLR 9, 2008 */
 export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
   constructor(options: Given<LinearSVCOptions> = {}) {
     super({ ...defaults, loss: 'squaredHinge', penalty: 'l2', classWeight: 'none' }, options, {
@@ -128,8 +135,8 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
   protected plan(data: Dataset): Plan {
     const { loss, penalty, C, tol } = this.options
     if (penalty === 'l1' && loss === 'hinge')
-      throw new ConfigError('LinearSVC: penalty l1 goes with squaredHinge alone — expected loss squaredHinge, got hinge')
-    // As in LIBLINEAR: few rows of a class say little at the start.
+      throw new ConfigError('LinearSVC: penalty l1 does not support this loss — expected loss squaredHinge, got hinge')
+    // As in LIBLINEAR, the tolerance is scaled by the fraction of rows in the smallest class, which adds little to the initial gradient.
     const counts = new Int32Array(data.classes!.length)
     for (const labels of storedValues(data.target!)) for (const each of labels) counts[each]++
     const plan = planOf(this.options, { loss, tol: (tol * Math.max(1, Math.min(...counts))) / data.rows })
@@ -140,7 +147,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
     return loss === 'hinge' ? withCorners(plan, data) : withColumns(plan, data)
   }
 
-  /** A class is learned row by row on one worker: more than there are classes to learn would wait. */
+  /** The dual solver fits each class on one worker, so it uses at most one worker per class. */
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { C, penalty, interceptScaling } = this.options
     const isDual = how.system
@@ -148,7 +155,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
       : penalty === 'l2' && allowsDual(data, how) && suitsDual(data, C, interceptScaling)
     if (!isDual) return super.learn(data, withNewton(plan, data, C, how.sampleWeight), how)
     const { outputs } = outputsOf({ classes: data.classes!.length })
-    // Slopes of single rows do not grow with their number.
+    // The dual solver tests the gradients of single rows, so its tolerance is not scaled by the number of rows.
     const systemOptions = { ...plan.systemOptions, tol: this.options.tol }
     return super.learn(
       data,
@@ -158,7 +165,7 @@ export class LinearSVC extends LinearClassifier<LinearSVCOptions> {
   }
 }
 
-/** Values by a linear support vector machine. Its default loss bears with rows that are far off. */
+/** A linear support vector regressor. Its default loss is robust to outliers. */
 export class LinearSVR extends LinearRegressor<LinearSVROptions> {
   constructor(options: Given<LinearSVROptions> = {}) {
     super({ ...defaults, epsilon: 0, loss: 'epsilonInsensitive' }, options, {

@@ -8,21 +8,26 @@ import { LinearClassifier, penaltyNames, strength } from './linear-model.ts'
 
 /** Options of {@link LogisticRegression}, with scikit-learn's names and meanings. */
 export interface LogisticRegressionOptions {
-  /** Penalty on the squares of the weights, on their sizes, on both, or none (default `l2`, with `l1Ratio`). `l1` makes many weights 0. */
+  /**
+   * The penalty on the weights. `l1` makes many weights 0, and `elasticnet` mixes both by `l1Ratio` (default: `l2`, which also applies
+   * `l1Ratio`).
+   */
   readonly penalty?: 'l2' | 'l1' | 'elasticnet' | 'none'
-  /** What the rows count against the penalty (default 1). */
+  /** Inverse strength of the penalty: a larger value fits the training rows more closely (default: 1). */
   readonly C?: number
-  /** Share of the penalty on the sizes of the weights: 1 is `l1` (default 0). */
+  /** Fraction of the penalty that is L1, 0 to 1 (default: 0). */
   readonly l1Ratio?: number
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** Weight of the rows of each class: by label, or `balanced` (default `none`). */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
-  /** Stop when no element of the gradient of the mean loss is larger (default 1e-4). */
+  /** Stop when no element of the gradient of the mean loss is larger than this (default: 1e-4). */
   readonly tol?: number
-  /** Most steps (default 100). */
+  /** Maximum number of iterations (default: 100). */
   readonly maxIter?: number
-  /** Accepted as in scikit-learn, also as `randomState`. It changes nothing, because this estimator uses no random numbers (default 1). */
+  /**
+   * Has no effect, because this estimator uses no random numbers. It is accepted as in scikit-learn, also as `randomState` (default: 1).
+   */
   readonly seed?: number
 }
 
@@ -37,7 +42,7 @@ const known = {
 }
 
 /**
- * Classes by log-odds that are linear in the columns: of two, or of more together (softmax).
+ * Logistic regression. With more than two classes, it is multinomial (softmax).
  *
  * @example
  * ```ts

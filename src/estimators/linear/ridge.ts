@@ -5,21 +5,23 @@ import { LeastSquares } from './least-squares.ts'
 
 /** Options of {@link Ridge}, with scikit-learn's names and meanings. */
 export interface RidgeOptions {
-  /** λ: |y − Xw|² + λ|w|² becomes least (default 1). */
+  /** Strength of the penalty. The fit minimises |y − Xw|² + alpha·|w|² (default: 1). */
   readonly alpha?: number
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** Most steps (default 1000). With at most 1,024 columns the first is exact. */
+  /** Maximum number of iterations. With at most 1024 features, the first one is exact (default: 1000). */
   readonly maxIter?: number
-  /** Stop when no element of the gradient is larger than this share of the largest at the start (default 1e-4). */
+  /** Stop when the largest element of the gradient has fallen to this fraction of its initial value (default: 1e-4). */
   readonly tol?: number
-  /** Accepted as in scikit-learn, also as `randomState`. It changes nothing, because this estimator uses no random numbers (default 1). */
+  /**
+   * Has no effect, because this estimator uses no random numbers. It is accepted as in scikit-learn, also as `randomState` (default: 1).
+   */
   readonly seed?: number
 }
 
 const known = { alpha: kinds.notNegative, fitIntercept: kinds.flag, maxIter: kinds.count, tol: kinds.notNegative, seed: kinds.wholeNumber }
 
-/** Least squares with a penalty on large weights, for dense and sparse rows with any number of columns. @see Hoerl, Kennard, Technometrics 12, 1970 */
+/** Least squares with an L2 penalty, for dense and sparse rows with any number of features. @see Hoerl, Kennard, Technometrics 12, 1970 */
 export class Ridge extends LeastSquares<RidgeOptions> {
   constructor(options: Given<RidgeOptions> = {}) {
     super({ alpha: 1, fitIntercept: true, maxIter: 1000, tol: 1e-4, seed: 1 }, options, { known })

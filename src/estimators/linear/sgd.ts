@@ -20,43 +20,46 @@ import { isLargeOnProcesses, type Linear, LinearClassifier, LinearRegressor, pen
 
 /** Options of {@link SGDRegressor}, with scikit-learn's names and meanings. */
 export interface SGDRegressorOptions {
-  /** Default `squaredError`; the others bear with rows that are far off. */
+  /** The loss function. `huber` and `epsilonInsensitive` are robust to outliers (default: `squaredError`). */
   readonly loss?: 'squaredError' | 'huber' | 'epsilonInsensitive' | 'squaredEpsilonInsensitive'
-  /** On the squares of the weights, their sizes, both, or none (default `l2`). */
+  /** The penalty on the weights. `l1` makes many weights 0, and `elasticnet` mixes both by `l1Ratio` (default: `l2`). */
   readonly penalty?: 'l2' | 'l1' | 'elasticnet' | 'none'
-  /** λ of the penalty beside the mean loss (default 1e-4). */
+  /** Strength of the penalty, which is added to the mean loss (default: 1e-4). */
   readonly alpha?: number
-  /** Share of `l1` in `elasticnet` (default 0.15). */
+  /** Fraction of the `elasticnet` penalty that is L1, 0 to 1 (default: 0.15). */
   readonly l1Ratio?: number
-  /** Default true. */
+  /** Whether to learn an intercept (default: true). */
   readonly fitIntercept?: boolean
-  /** Most epochs (default 1000). */
+  /** Maximum number of epochs (default: 1000). */
   readonly maxIter?: number
-  /** The objective must fall by more than this to count as better; `null` runs all epochs (default 1e-3). */
+  /** The objective must fall by more than this to count as an improvement; `null` runs all epochs (default: 1e-3). */
   readonly tol?: number | null
-  /** Epochs without one that end the learning (default 5). */
+  /** Stop after this many epochs without an improvement (default: 5). */
   readonly nIterNoChange?: number
-  /** Whether every epoch visits the rows in an order of its own (default true). */
+  /** Whether to shuffle the rows in every epoch (default: true). */
   readonly shuffle?: boolean
-  /** ε of `huber` and the ε-insensitive losses (default 0.1). */
+  /** The threshold ε of `huber` and the ε-insensitive losses (default: 0.1). */
   readonly epsilon?: number
-  /** How steps grow smaller: `constant` eta0; `optimal` 1 / (α·(t₀ + t)); `invscaling` eta0 / t^powerT; `adaptive` a fifth when the loss no longer falls. Default `invscaling`, of classes `optimal`. */
+  /**
+   * The learning rate schedule. `constant` is eta0, `optimal` is 1 / (alpha·(t₀ + t)), and `invscaling` is eta0 / t^powerT. `adaptive`
+   * divides the rate by 5 when the loss stops falling (default: `invscaling` for regression, `optimal` for classification).
+   */
   readonly learningRate?: (typeof schedules)[number]
-  /** First step (default 0.01). */
+  /** Initial learning rate (default: 0.01). */
   readonly eta0?: number
-  /** Default 0.25, of classes 0.5. */
+  /** Exponent of the `invscaling` schedule (default: 0.25 for regression, 0.5 for classification). */
   readonly powerT?: number
-  /** Whether the answer is the average of all weights; a number: from this step on (default false). */
+  /** Whether to predict with the average of the weights over all steps. A number starts averaging at that step (default: false). */
   readonly average?: boolean | number
-  /** Default 1. */
+  /** Seed of the row order (default: 1). */
   readonly seed?: number
 }
 
 /** Options of {@link SGDClassifier}, with scikit-learn's names and meanings. */
 export interface SGDClassifierOptions extends Omit<SGDRegressorOptions, 'loss'> {
-  /** `hinge` (default) is a linear support vector machine, `logLoss` logistic regression, `perceptron` itself. */
+  /** The loss function. `hinge` gives a linear SVM, `logLoss` logistic regression, and `perceptron` the perceptron (default: `hinge`). */
   readonly loss?: 'hinge' | 'logLoss' | 'modifiedHuber' | 'squaredHinge' | 'perceptron' | Required<SGDRegressorOptions>['loss']
-  /** Weight of the rows of each class: by label, or `balanced` (default `none`). */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
 }
 
@@ -75,8 +78,11 @@ const defaults: Omit<Required<SGDRegressorOptions>, 'loss' | 'learningRate' | 'p
   seed: 1,
 }
 
-/** Infinity stands for `null`. */
-const tolerance: Kind = { expected: 'a number from 0 on, or null', fits: (value) => value === Infinity || kinds.notNegative.fits(value) }
+/** `null` has already been converted to Infinity here. */
+const tolerance: Kind = {
+  expected: 'a number of at least 0, or null',
+  fits: (value) => value === Infinity || kinds.notNegative.fits(value),
+}
 const averaging: Kind = { expected: 'true, false or a step', fits: (value) => kinds.flag.fits(value) || kinds.wholeNumber.fits(value) }
 const known = {
   penalty: oneOf(...penaltyNames),
@@ -97,13 +103,15 @@ const known = {
 function planOf(who: string, options: Omit<Required<SGDRegressorOptions>, 'loss'> & { readonly loss: string }): Plan {
   const { penalty, alpha, l1Ratio, maxIter: maxSteps, nIterNoChange, tol, average, seed, ...systemOptions } = options
   if (alpha === 0 && options.learningRate === 'optimal')
-    throw new ConfigError(`${who}: steps of learningRate optimal are 1 / alpha — expected alpha above 0, got 0 (or another learningRate)`)
+    throw new ConfigError(
+      `${who}: learningRate optimal divides by alpha — expected alpha above 0, got 0 (raise alpha, or choose another learningRate)`,
+    )
   const penalties = { alpha, penalised: penalty !== 'none', l1Ratio: { l2: 0, l1: 1, elasticnet: l1Ratio, none: 0 }[penalty] }
   const stops = Number.isFinite(tol) ? { tol, patience: nIterNoChange } : { tol: 0, patience: Number.MAX_SAFE_INTEGER }
   return { system: 'lin-sgd', maxSteps, seed, systemOptions: { ...systemOptions, ...penalties, ...stops, average: Number(average) } }
 }
 
-/** Every process of `lin-sgd` visits all rows, so those of a large dataset stay on the disk. A resumed run reads its rows as before. */
+/** Every process of `lin-sgd` visits all rows, so a large dataset stays on the disk. A resumed run reads its rows as before. */
 function withPasses(data: Dataset, how: FitOptions): FitOptions {
   const isOpen = how.passes === undefined && how.resume === undefined && (how.system ?? linSgd.id) === linSgd.id
   return isOpen && isLargeOnProcesses(data, how) && !isSparse(data.features) ? { ...how, passes: true } : how
@@ -114,7 +122,7 @@ function afterBlock(who: string, plan: Plan, data: Dataset, before: Linear | und
   const { classWeight = 'none', ...given } = plan.systemOptions as { readonly classWeight?: ClassWeight }
   if (typeof classWeight === 'string' && classWeight !== 'none')
     throw new ConfigError(
-      `${who}: partialFit cannot balance classes — expected a weight for each label as classWeight, got ${shown(classWeight)}`,
+      `${who}: partialFit cannot balance classes — expected a weight for each class as classWeight, got ${shown(classWeight)}`,
     )
   if (before && !before['nextStep']) throw cannotContinue(who)
   requireSquares(who, data)
@@ -126,7 +134,8 @@ function afterBlock(who: string, plan: Plan, data: Dataset, before: Linear | und
 }
 
 /**
- * Classes by linear models that are learned row by row: quick on many rows whose columns have similar sizes. Of more than two, each against all others.
+ * A linear classifier that is fitted by stochastic gradient descent, one row at a time. It is fast on many rows, and needs features of
+ * similar scale. More than two classes are fitted one-vs-rest.
  * @see Bottou, Large-scale machine learning with stochastic gradient descent, COMPSTAT 2010
  */
 export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
@@ -144,7 +153,7 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
     return super.learn(data, plan, withPasses(data, how))
   }
 
-  /** Runs one epoch over a block of rows, from the weights and the step size so far. The first call needs `classes`. */
+  /** Runs one epoch over a block of rows, continuing from the current weights and learning rate. The first call needs `classes`. */
   partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {
@@ -154,14 +163,14 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
     })
   }
 
-  /** Probability of every class, float64 `[rows, classes]`. @throws {ConfigError} for another loss than `logLoss` */
+  /** Probability of every class, float64 `[rows, classes]`. @throws {ConfigError} unless the loss is `logLoss` */
   predictProba(x: Rows): Float64Array {
     const { loss } = this.options
     if (loss !== 'logLoss') throw new ConfigError(`SGDClassifier: ${loss} gives no probabilities — expected loss logLoss`)
     const scores = this.decisionFunction(x)
     const classes = this.classes_.length
     if (classes === 2) return classShares(scores, 2)
-    // Each class against all others, made to sum to 1.
+    // The one-vs-rest probabilities are normalised to sum to 1.
     const shares = scores.map((score) => 1 / (1 + Math.exp(-score)))
     for (let first = 0; first < shares.length; first += classes) {
       const own = shares.subarray(first, first + classes)
@@ -172,7 +181,7 @@ export class SGDClassifier extends LinearClassifier<SGDClassifierOptions> {
   }
 }
 
-/** Values by a linear model that is learned row by row, as {@link SGDClassifier}. */
+/** A linear regressor that is fitted by stochastic gradient descent, like {@link SGDClassifier}. */
 export class SGDRegressor extends LinearRegressor<SGDRegressorOptions> {
   constructor(options: Given<SGDRegressorOptions> = {}) {
     super({ ...defaults, loss: 'squaredError', learningRate: 'invscaling', powerT: 0.25 }, options, { known })
@@ -186,7 +195,7 @@ export class SGDRegressor extends LinearRegressor<SGDRegressorOptions> {
     return super.learn(data, plan, withPasses(data, how))
   }
 
-  /** Runs one epoch over a block of rows, from the weights and the step size so far. */
+  /** Runs one epoch over a block of rows, continuing from the current weights and learning rate. */
   partialFit(x: Rows, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, y: Target | undefined, how?: PartialFitOptions): Promise<this>
   partialFit(x: Rows, second?: Target | PartialFitOptions, third?: PartialFitOptions): Promise<this> {

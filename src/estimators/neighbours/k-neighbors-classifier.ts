@@ -5,7 +5,7 @@ import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { type AskOptions, Neighbours } from './neighbours.ts'
 
 /**
- * Classes by those of the nearest rows.
+ * Predicts the class of a row by a vote of its k nearest training rows.
  *
  * @example
  * ```ts
@@ -17,27 +17,30 @@ import { type AskOptions, Neighbours } from './neighbours.ts'
 export class KNeighborsClassifier extends Neighbours {
   protected readonly task = 'classes'
 
-  /** Share of the neighbours that each class has, float64 `[rows, classes]`. */
+  /** Fraction of the neighbours' votes for each class, float64 `[rows, classes]`. */
   async predictProba(x: Rows, how?: AskOptions): Promise<Float64Array> {
     const { nNeighbors, weights } = this.options
     return sharesOf(await this.kneighbors(x, how), nNeighbors, this.classes_.length, weights, this.model.target.values)
   }
 
-  /** Class of every row, int32 `[rows]`: the label where `fit` was given numbers, else its position in `classes_`. */
+  /**
+   * Predicts the class of every row, as int32 `[rows]`. It is the class itself if `fit` got numbers, and otherwise an index into
+   * `classes_`.
+   */
   async predict(x: Rows, how?: AskOptions): Promise<Int32Array> {
     return labelsOf(await this.predictProba(x, how), this.classes_)
   }
 
   /**
-   * Share of the rows that are answered right.
-   * @param y - Their classes, where `x` is no data set that has them
+   * The accuracy: the fraction of rows that are predicted correctly.
+   * @param y - The true classes, unless `x` is a dataset that contains them
    */
   async score(x: Rows, y?: Target, weighted?: Weighted): Promise<number> {
     const { data } = toDataset(this.constructor.name, x, y, 'classes')
     return accuracyOf(await this.predictProba(x), this.classes_, data, y !== undefined, weighted)
   }
 
-  /** Labels by class number: numbers where `fit` was given numbers as `y`, else texts. */
+  /** The classes, ordered by class number. They are numbers if `fit` got numbers as `y`, and otherwise texts. */
   get classes_(): readonly (number | string)[] {
     return this.seen.classes
   }

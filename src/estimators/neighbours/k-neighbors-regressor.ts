@@ -4,19 +4,19 @@ import type { Weighted } from '../../metrics/weights.ts'
 import { type Rows, type Target, toDataset } from '../matrix.ts'
 import { type AskOptions, Neighbours } from './neighbours.ts'
 
-/** Values by the mean of the nearest rows. As {@link KNeighborsClassifier} otherwise. */
+/** Predicts the mean target of the k nearest training rows. Otherwise it works like {@link KNeighborsClassifier}. */
 export class KNeighborsRegressor extends Neighbours {
   protected readonly task = 'values'
 
-  /** ŷ of every row, float64 `[rows]`. */
+  /** Predicts the value of every row, float64 `[rows]`. */
   async predict(x: Rows, how?: AskOptions): Promise<Float64Array> {
     const { nNeighbors, weights } = this.options
     return valuesOf(await this.kneighbors(x, how), nNeighbors, weights, this.model.target.values)
   }
 
   /**
-   * R² of the rows: 1 where all are answered right, 0 for what the mean is worth.
-   * @param y - Their values, where `x` is no data set that has them
+   * The coefficient of determination R²: 1 for perfect predictions, and 0 for always predicting the mean.
+   * @param y - The true values, unless `x` is a dataset that contains them
    */
   async score(x: Rows, y?: Target, weighted?: Weighted): Promise<number> {
     const { target } = toDataset(this.constructor.name, x, y, 'values').data

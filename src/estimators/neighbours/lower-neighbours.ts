@@ -2,7 +2,7 @@ import type { NeighbourWeights } from '../../learners/neighbours/answers.ts'
 import { elementKinds } from '../../preprocessing/rule.ts'
 import type { Graph, Lowered } from '../form.ts'
 
-/** What answers, and how it is asked. */
+/** The training rows and the options of a nearest-neighbour model. */
 export interface Asked {
   /** `[n, width]`, or `[n, width + 1]` if the last column is 1 for all-zero rows and 0 for others. */
   readonly rows: Float32Array | Float64Array
@@ -10,16 +10,19 @@ export interface Asked {
   readonly target: ArrayLike<number>
   readonly k: number
   readonly weights: NeighbourWeights
-  /** Whether the directions of rows are compared, which have length 1 in `rows`. */
+  /** Whether the distance is the cosine distance. The rows in `rows` then have length 1. */
   readonly isCosine: boolean
 }
 
-/** Rows beyond the k nearest that are looked at closely, for a product rounds what a difference does not. */
+/** Number of extra candidates beyond the k nearest. They are needed because the matrix product is less precise than a difference. */
 const spare = 8
 
 /**
- * Nearest neighbours as nodes of an ONNX graph. With g the median of the rows r, |x − r|² = |x − g|² + |r − g|² − 2 (x − g)·(r − g): one product finds the few that may
- * be the nearest, their differences decide. Of equals the first counts. Unlike a mean, the median stays near time stamps among which a few are 0.
+ * Adds a nearest-neighbour model to an ONNX graph.
+ *
+ * With g the median of the training rows r, |x − r|² = |x − g|² + |r − g|² − 2 (x − g)·(r − g). So one matrix product finds the candidates,
+ * and their exact differences decide. In a tie, the earlier row wins. The median is used because, unlike the mean, it stays near a column
+ * of timestamps in which a few values are 0.
  */
 export function lowerNeighbours({ rows, target, k, weights, isCosine }: Asked, { onnx, x, width, classes, dtype }: Graph): Lowered {
   const node = (kind: string, inputs: readonly string[], attributes = {}): string => onnx.node(kind, inputs, attributes, 1)[0]
@@ -41,7 +44,7 @@ export function lowerNeighbours({ rows, target, k, weights, isCosine }: Asked, {
   const unlessZero = (distance: number, all: string): string => (isCosine ? node('Where', [isZero, number(distance), all]) : all)
   const directions = (): string => {
     const divided = node('Div', [given, node('Where', [isZero, number(1), length])])
-    // Rounded as the stored rows are.
+    // The query is rounded in the same way as the stored rows.
     const rounded = cast(cast(divided, dtype), 'float64')
     return d > width ? node('Concat', [rounded, cast(isZero, 'float64')], { axis: 1 }) : rounded
   }
@@ -59,7 +62,7 @@ export function lowerNeighbours({ rows, target, k, weights, isCosine }: Asked, {
   const neighbours = node('GatherElements', [places, among], { axis: 1 })
   const answers = node('Gather', [onnx.stored(Float64Array.from(target), [n]), neighbours])
 
-  /** Share of each neighbour; of one that is the row itself, all. */
+  /** The weight of each neighbour. Neighbours at distance 0 get all the weight. */
   const byDistance = (): string => {
     const isThere = cast(node('Equal', [distances, number(0)]), 'float64')
     const isAnyThere = node('Greater', [node('ReduceMax', [isThere], { axes: [1] }), number(0)])

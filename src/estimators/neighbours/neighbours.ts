@@ -28,17 +28,17 @@ import { lowerNeighbours } from './lower-neighbours.ts'
 
 /** Options of {@link KNeighborsClassifier} and {@link KNeighborsRegressor}, with scikit-learn's names and meanings. */
 export interface KNeighborsOptions {
-  /** Neighbours that answer (default 5). */
+  /** Number of neighbours (default: 5). */
   readonly nNeighbors?: number
-  /** All count alike (default `uniform`), or by the inverse of their distance. */
+  /** `uniform` weights all neighbours equally, and `distance` by the inverse of their distance (default: `uniform`). */
   readonly weights?: NeighbourWeights
-  /** Distance (default `minkowski`, of the power `p`). */
+  /** The distance metric (default: `minkowski`, with the exponent `p`). */
   readonly metric?: 'minkowski' | 'euclidean' | 'manhattan' | 'chebyshev' | 'cosine'
-  /** Power of Minkowski's distance: 1 Manhattan, 2 Euclidean (default 2). */
+  /** Exponent of the Minkowski distance, at least 1. It is 1 for Manhattan and 2 for Euclidean distance (default: 2). */
   readonly p?: number
 }
 
-/** Rows and what they are answered with. */
+/** The training rows and their targets. */
 interface Remembered {
   /** `[n, d]` */
   readonly rows: NamedTensor
@@ -53,16 +53,16 @@ const remembered = defineForm<Remembered>(
   ({ rows, target }) => ({ rows, target }),
 )
 
-/** Products of values from which on workers are started: about a tenth of a second. */
+/** A search with more multiplications than this starts workers. One thread needs about a tenth of a second for it. */
 const worthWorkers = 2 ** 30
 
-/** Rows that `fit` looks at for its record. */
+/** Number of rows on which `fit` runs a trial search, to produce its record. */
 const triedRows = 1000
 
-/** How an answer is looked for: `workers`, `fabric`, `signal`. */
+/** Options of a prediction, such as `workers`, `fabric` and `signal`. */
 export type AskOptions = SpreadOptions & RunOptions
 
-/** What estimators share that answer with what is known of the nearest rows. Large questions are spread over all cores, so that answers are promises. */
+/** The base class of nearest-neighbour estimators. Predictions are promises, because large inputs use all cores. */
 export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered> {
   protected readonly form = remembered
   #directions: (Directions & { readonly of: Values }) | undefined
@@ -73,7 +73,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
       nNeighbors: kinds.count,
       weights: oneOf('uniform', 'distance'),
       metric,
-      p: { ...kinds.number, expected: 'a number from 1 on', fits: (p: unknown) => (p as number) >= 1 },
+      p: { ...kinds.number, expected: 'a number of at least 1', fits: (p: unknown) => (p as number) >= 1 },
     }
     super({ nNeighbors: 5, weights: 'uniform', metric: 'minkowski', p: 2 }, options, { known, ifNull: { p: 2 } })
   }
@@ -84,29 +84,33 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     return { system: 'knn-search', systemOptions: { neighbours: this.options.nNeighbors, questions }, maxSteps: 1 }
   }
 
-  /** The dataset and the model hold all rows, and a prediction makes two more copies. The run of `fit` has only a few rows, so it cannot tell. @internal */
+  /**
+   * Checks the memory for four copies of the rows: the dataset, the model, and two for a prediction. The run of `fit` cannot check this,
+   * because it uses only a few rows.
+   * @internal
+   */
   override async requireRoom({ features, rows, name }: Dataset, factor: number, how: FitOptions): Promise<void> {
     const all = { dtype: features.dtype, shape: [Math.ceil(factor * rows), widthOf({ features })] }
     requireLoadable(all)
     const [needBytes, limit] = [4 * denseBytes(all), memoryOf(how)]
     const given = limit === undefined ? undefined : { totalBytes: limit, freeBytes: limit }
-    const mend = `ask for fewer rows with the option rows${given ? ', or raise the option memory' : ''}`
+    const mend = `load fewer rows with the option rows${given ? ', or raise the option memory' : ''}`
     requireMemory(needBytes, `${this.constructor.name} on ${name}`, given, mend)
   }
 
-  /** Remembers the rows; the record is that of a look at some of them. */
+  /** Stores the rows. The record comes from a trial search on some of them. */
   protected override async learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     await this.requireRoom(data, 1, how)
     const run = await super.learn(data.rows > triedRows && how.sampleWeight === undefined ? take(data, triedRows) : data, plan, how)
     const shape = [data.rows, widthOf(data)]
-    // The caller may fill its arrays with other rows afterwards.
+    // The rows are copied, because the caller may overwrite its arrays later.
     const values = valuesOf(data)
     const rows = { shape, values: values === data.features.values ? values.slice() : values }
     return { ...run, state: { rows, target: { shape: [data.rows], values: data.target!.values.slice() } } }
   }
 
   /**
-   * Places of the nearest fitted rows of every row, by rising distance, and the distances: `[rows, nNeighbors]` both.
+   * Finds the nearest training rows of every row. Returns their row numbers and distances, both `[rows, nNeighbors]`, nearest first.
    * @throws {DataError} for a row with a missing or infinite value
    */
   async kneighbors(x: Rows, how: AskOptions = {}): Promise<Nearest> {
@@ -116,7 +120,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     requireFinite(rows)
     const { values: known, width } = this.#known
     const narrow = valuesOf(rows, known.constructor as Float32ArrayConstructor)
-    // A number that float32 cannot hold becomes infinite there.
+    // If a value overflows float32, the search uses float64.
     const asked = narrow.includes(Infinity) || narrow.includes(-Infinity) ? valuesOf(rows, Float64Array) : narrow
     if (metric !== 'cosine') return this.#search(known, asked, width, how)
     const { values, zeros } = directionsOf(asked, this.nFeaturesIn_, width)
@@ -130,13 +134,13 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     return { places: nearest.places, distances }
   }
 
-  /** @throws {ConfigError} for distances that are no product of matrices */
+  /** @throws {ConfigError} unless the distance is Euclidean or cosine, because the graph computes it as a matrix product */
   override lower(onnx: OnnxBuilder, x: string, dtype = this.exportsAs): Lowered {
     const { nNeighbors: k, weights, metric } = this.options
     const { target } = this.model
     const isCosine = metric === 'cosine'
     if (!isCosine && this.#power !== 2) {
-      const why = `distances by ${metric === 'minkowski' ? `p ${this.#power}` : metric} cannot be written as ONNX, where they are products of matrices`
+      const why = `the distance ${metric === 'minkowski' ? `with p ${this.#power}` : metric} cannot be written as ONNX`
       throw new ConfigError(`${this.constructor.name}: ${why} — expected metric euclidean or cosine, or a path that ends in .safetensors`)
     }
     const { classes } = this.seen
@@ -144,7 +148,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     return lowerNeighbours({ rows: this.#known.values, target: target.values, k, weights, isCosine }, graph)
   }
 
-  /** p of Minkowski's distance. */
+  /** The exponent p of the Minkowski distance. */
   get #power(): number {
     return { minkowski: this.options.p, manhattan: 1, chebyshev: Number.POSITIVE_INFINITY, euclidean: 2, cosine: 2 }[this.options.metric]
   }
@@ -152,10 +156,12 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
   #requireRows(rows: number): void {
     const { nNeighbors } = this.options
     if (nNeighbors > rows)
-      throw new ConfigError(`${this.constructor.name}: nNeighbors — expected at most ${rows}, the fitted rows, got ${nNeighbors}`)
+      throw new ConfigError(
+        `${this.constructor.name}: nNeighbors is too large — expected at most ${rows}, the number of training rows, got ${nNeighbors}`,
+      )
   }
 
-  /** The fitted rows as distances see them. */
+  /** The training rows in the form that the search uses. For the cosine distance, they are scaled to length 1. */
   get #known(): Pick<Directions, 'values' | 'width'> {
     const values = this.model.rows.values as Values
     if (this.options.metric !== 'cosine') return { values, width: this.nFeaturesIn_ }
@@ -187,7 +193,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     values.set(known)
     values.set(asked, known.length)
     const features = { dtype: values instanceof Float32Array ? 'float32' : 'float64', shape: [references + questions, d], values }
-    // Nobody else has these rows: a name does in place of a look at all bytes.
+    // Only this run uses these rows, so a random id replaces the hash of all bytes.
     const data = makeDataset({ name: 'neighbours', features, normalize: { scale: 1, shift: 0 } } as never, globalThis.crypto.randomUUID())
     const systemOptions = { neighbours: k, questions, power }
     const run = await fit(
@@ -201,7 +207,7 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
 
 type Values = F32 | F64
 
-/** Rows as models know them, dense. @param kind - Of their array (default: the one that holds them) */
+/** The rows as a dense, normalised array. @param kind - The array type (default: float64 for float64 rows, otherwise float32) */
 function valuesOf(data: Dataset, kind?: Float32ArrayConstructor | Float64ArrayConstructor): Values {
   const { features, normalize } = data
   const isPlain = normalize.scale === 1 && normalize.shift === 0
@@ -212,13 +218,13 @@ function valuesOf(data: Dataset, kind?: Float32ArrayConstructor | Float64ArrayCo
   return values
 }
 
-/** Powers of very large differences are infinite, so no neighbour is nearer than another. @throws {DataError} for the first row with such a distance */
+/** Very large differences overflow to infinite distances, which cannot be ranked. @throws {DataError} for the first such row */
 function requireDistances({ distances }: Nearest, k: number): void {
   const at = distances.indexOf(Infinity)
   if (at < 0) return
   const row = Math.floor(at / k)
   const got = `larger ones for row ${row}`
-  throw new DataError(faultText('kneighbors: rows cannot be compared', 'distances that float64 can hold', got, 'scale the columns'), {
+  throw new DataError(faultText('kneighbors: rows cannot be compared', 'distances that fit into float64', got, 'scale the columns'), {
     row,
   })
 }
@@ -227,13 +233,14 @@ function requireDistances({ distances }: Nearest, k: number): void {
 interface Directions {
   readonly values: Values
   readonly width: number
-  /** Numbers of the all-zero rows. */
+  /** The row numbers of the all-zero rows. */
   readonly zeros: readonly number[]
 }
 
 /**
- * The directions of rows. An all-zero row has none, and its cosine distance from every other is 1: an extra column is 1 for such rows and 0 for all others.
- * @param width - Columns of the directions (default: one more than `d` if there is an all-zero row)
+ * Scales rows to length 1. An all-zero row has no direction, and its cosine distance from every other row is 1. To represent this, an extra
+ * column is 1 for all-zero rows and 0 for all others.
+ * @param width - Number of output columns (default: `d`, plus one if there is an all-zero row)
  */
 function directionsOf(rows: Values, d: number, width?: number): Directions {
   const lengths = Float64Array.from({ length: rows.length / d }, (_, row) => {

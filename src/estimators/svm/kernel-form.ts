@@ -8,7 +8,7 @@ function kernelForm(lower: (answers: string, graph: Graph) => Lowered): Form<Ker
 
 export const ofValues = kernelForm((values) => ({ values, columns: 1 }))
 
-/** Of more than two classes each pair has a vote. */
+/** With more than two classes, each pair of classes casts one vote. */
 export const ofClasses = kernelForm((answers, { onnx, dtype, classes }) => {
   if (classes === 2) {
     const [others] = onnx.node('Neg', [answers], {}, 1) as [string]
@@ -23,12 +23,12 @@ export const ofClasses = kernelForm((answers, { onnx, dtype, classes }) => {
   return { scores: onnx.node('Add', [moved, onnx.constant(forFirst, [classes], dtype)], {}, 1)[0] }
 })
 
-/** Name of f for every pair, `[batch, pairs]`. */
+/** Adds the decision function of every pair of classes, and returns the name of its output, `[batch, pairs]`. */
 function decisionsOf(machine: KernelMachine, { onnx, x: given, dtype }: Graph): string {
   const { width: d, coef, intercepts, counts, ...kernel } = machine
   const constant = (values: readonly number[], ...shape: number[]) => onnx.constant(values, shape, dtype)
   const node = (kind: string, ...inputs: string[]): string => onnx.node(kind, inputs, {}, 1)[0]
-  /** exp(z) − 1, which keeps the digits of a small z. The coefficients add up to 0, so 1 can be taken off. */
+  /** Computes exp(z) − 1, which is precise for a small z. Subtracting 1 does not change the result, because the coefficients sum to 0. */
   const lessThanOne = (z: string): string => {
     const series = [4, 3, 2].reduce((sum, divisor) => node('Add', node('Mul', node('Mul', z, constant([1 / divisor], 1)), sum), one), one)
     return node('Where', node('Greater', z, constant([-(2 ** -10)], 1)), node('Mul', z, series), node('Sub', node('Exp', z), one))
@@ -36,7 +36,7 @@ function decisionsOf(machine: KernelMachine, { onnx, x: given, dtype }: Graph): 
   const { gamma, coef0, degree } = kernel
   const m = machine.vectors.length / d
   const one = constant([1], 1)
-  // Rows far from 0 are measured from their vectors, so that squares and products keep their digits.
+  // Rows far from 0 are shifted to an origin near the support vectors, so that squares and products keep their precision.
   const compared = comparedVectors(machine)
   const origin = compared?.isMoved && compared.origin.some((value) => value !== 0) ? compared.origin : undefined
   const vectors = origin ? Float64Array.from(machine.vectors, (value, at) => value - origin[at % d]) : machine.vectors

@@ -9,28 +9,33 @@ import { blocksOf } from '../matrix.ts'
 
 /** Options of {@link SVC} and {@link SVR}, with scikit-learn's names and meanings. */
 export interface KernelOptions {
-  /** What the rows count against the width of the margin (default 1) */
+  /** Inverse strength of the regularisation: a larger value fits the training rows more closely, with a narrower margin (default: 1). */
   readonly C?: number
   /**
-   * What two rows have in common: `rbf` exp(−γ\|x−y\|²), `linear` x·y, `poly` (γ·x·y + coef0)^degree, `sigmoid` tanh(γ·x·y + coef0)
-   * (default `rbf`)
+   * The kernel function: `rbf` is exp(−γ\|x−y\|²), `linear` is x·y, `poly` is (γ·x·y + coef0)^degree, and `sigmoid` is tanh(γ·x·y + coef0)
+   * (default: `rbf`).
    */
   readonly kernel?: 'rbf' | 'linear' | 'poly' | 'sigmoid'
-  /** γ: a number, `scale` for 1 / (columns × variance of all values), or `auto` for 1 / columns (default `scale`) */
+  /**
+   * The kernel coefficient γ: a number, `scale` for 1 / (features × variance of all values), or `auto` for 1 / features (default: `scale`).
+   */
   readonly gamma?: 'scale' | 'auto' | number
-  /** Default 3 */
+  /** Degree of the `poly` kernel (default: 3). */
   readonly degree?: number
-  /** Default 0 */
+  /** Constant term of the `poly` and `sigmoid` kernels (default: 0). */
   readonly coef0?: number
-  /** How far the conditions of the optimum may be missed (default 1e-3) */
+  /** Stop when the optimality conditions are violated by less than this (default: 1e-3). */
   readonly tol?: number
-  /** Maximum number of steps; −1 continues to the optimum, for at most 4 million moves of pairs, or 100 for each row (default -1). A fit that stops earlier warns */
+  /**
+   * Maximum number of iterations. With -1, the solver runs to the optimum, for at most 4 million pair updates or 100 per row. A fit that
+   * stops before the optimum emits a warning (default: -1).
+   */
   readonly maxIter?: number
 }
 
 const stepsOrAny: Kind = { expected: 'a positive integer, or -1', fits: (value) => value === -1 || kinds.count.fits(value) }
 const gammaOrRule: Kind = {
-  expected: '"scale", "auto" or a number from 0 on',
+  expected: '"scale", "auto" or a number of at least 0',
   fits: (value) => value === 'scale' || value === 'auto' || kinds.notNegative.fits(value),
 }
 
@@ -45,20 +50,20 @@ export const knownKernelOptions = {
   maxIter: stepsOrAny,
 }
 
-/** What the system is asked for. */
+/** The plan for the system `svm-smo`. */
 export function kernelPlan({ C, kernel, degree, coef0, tol, maxIter }: Required<KernelOptions>, epsilon = 0): Plan {
   const systemOptions = { C, kernel, degree, coef0, epsilon, tolerance: tol }
   return { system: 'svm-smo', maxSteps: maxIter < 0 ? anySteps : maxIter, systemOptions }
 }
 
-/** The plan with the number that γ stands for. */
+/** Adds the numeric value of γ to the plan. */
 export function withGamma(plan: Plan, data: Dataset, gamma: 'scale' | 'auto' | number): Plan {
   const columns = widthOf(data)
   const value = gamma === 'auto' ? 1 / columns : gamma === 'scale' ? 1 / (columns * varianceOf(data) || 1) : gamma
   return { ...plan, systemOptions: { ...plan.systemOptions, gamma: value } }
 }
 
-/** Warns, as scikit-learn does, if the search has stopped before the optimum. @returns the same run */
+/** Warns, as scikit-learn does, if the solver stopped before the optimum. @returns the same run */
 export function warnIfUnfinished(who: string, run: FitRun): FitRun {
   if (run.state['unfinished'] && run.summary.status === 'done')
     process.emitWarning(
@@ -68,12 +73,12 @@ export function warnIfUnfinished(who: string, run: FitRun): FitRun {
   return run
 }
 
-/** Of all values together, whatever their rows weigh, as in scikit-learn. */
+/** The variance of all values together. It ignores the weights of the rows, as in scikit-learn. */
 function varianceOf(data: Dataset): number {
   const count = data.rows * widthOf(data)
   let [origin, sum, squares] = [Number.NaN, 0, 0]
   for (const { first, values } of blocksOf(data)) {
-    // Counted from one of them, time stamps keep their digits.
+    // The first value is subtracted from all values, so that timestamps keep their precision.
     if (first === 0) origin = values[0]
     for (let at = 0; at < values.length; at++) {
       const value = values[at] - origin

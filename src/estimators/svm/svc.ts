@@ -12,18 +12,20 @@ import { requireSquares } from '../require-squares.ts'
 import { ofClasses } from './kernel-form.ts'
 import { kernelDefaults, type KernelOptions, kernelPlan, knownKernelOptions, warnIfUnfinished, withGamma } from './kernel-options.ts'
 
-/** Options of {@link SVC} beside {@link KernelOptions}, with scikit-learn's names and meanings. */
+/** Options of {@link SVC} in addition to {@link KernelOptions}, with scikit-learn's names and meanings. */
 export interface SVCOptions extends KernelOptions {
-  /** Weight of the rows of each class: by label, or `balanced` (default `none`) */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
-  /** Whether `decisionFunction` speaks for each class (default `ovr`), or for each pair of them */
+  /** Whether `decisionFunction` returns one score per class (`ovr`) or one per pair of classes (`ovo`) (default: `ovr`). */
   readonly decisionFunctionShape?: 'ovr' | 'ovo'
-  /** Accepted as in scikit-learn, also as `randomState`. It changes nothing, because this estimator uses no random numbers (default 1). */
+  /**
+   * Has no effect, because this estimator uses no random numbers. It is accepted as in scikit-learn, also as `randomState` (default: 1).
+   */
   readonly seed?: number
 }
 
 /**
- * Classes by a support vector machine with a kernel: of more than two, one for each pair, and most votes win.
+ * A kernel support vector classifier. More than two classes are fitted one-vs-one, and the class with the most votes wins.
  *
  * @example
  * ```ts
@@ -53,8 +55,9 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
   }
 
   /**
-   * How far on which side rows lie, float64: `[rows]` for two classes, where more than 0 is the second; else `[rows, classes]`, votes that are parted by how sure they are, or,
-   * as `ovo`, `[rows, pairs]`, where more than 0 is the first.
+   * The decision scores, as float64. For two classes, the shape is `[rows]`, and a positive score means the second class. With `ovr`, it is
+   * `[rows, classes]`: the votes, with ties broken by confidence. With `ovo`, it is `[rows, pairs]`, and a positive score means the first
+   * class of the pair.
    */
   decisionFunction(x: Rows): Float64Array {
     const { length: classes } = this.classes_
@@ -74,22 +77,22 @@ export class SVC extends Classifier<SVCOptions, KernelMachine> {
     return this.eachBlock(x, model.intercepts.length, deciderOf(model))
   }
 
-  /** Rows that the answer depends on, `[vectors, d]`, class by class. */
+  /** The support vectors, `[vectors, d]`, grouped by class. */
   get supportVectors_(): Float32Array | Float64Array {
     return this.model.vectors
   }
 
-  /** Their coefficients, `[classes − 1, vectors]`. */
+  /** The coefficients of the support vectors, `[classes − 1, vectors]`. */
   get dualCoef_(): Float64Array {
     return this.model.coef
   }
 
-  /** One for each pair of classes. */
+  /** One intercept for each pair of classes. */
   get intercept_(): Float64Array {
     return this.model.intercepts
   }
 
-  /** Steps that it took. */
+  /** Number of iterations of the fit. */
   get nIter_(): number {
     return this.run_.summary.steps
   }
@@ -103,7 +106,7 @@ function requireWeightedClasses({ target, classes }: Dataset, sampleWeight?: Arr
   throw new DataError(`SVC: all rows with a weight are of class ${shown(classes![labels[0]])} — expected at least two classes`)
 }
 
-/** What pairs say for each class, `[rows, classes]`: votes, or how sure they are, summed. */
+/** Combines the decisions of all pairs into `[rows, classes]`: either the votes, or the sums of the decision values. */
 function sayOf(ofPairs: Float64Array, classes: number, what: 'votes' | 'sums'): Float64Array {
   const pairs = pairsOf(classes)
   const said = new Float64Array((ofPairs.length / pairs.length) * classes)

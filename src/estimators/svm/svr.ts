@@ -10,13 +10,13 @@ import { requireSquares } from '../require-squares.ts'
 import { ofValues } from './kernel-form.ts'
 import { kernelDefaults, type KernelOptions, kernelPlan, knownKernelOptions, warnIfUnfinished, withGamma } from './kernel-options.ts'
 
-/** Options of {@link SVR} beside {@link KernelOptions}, with scikit-learn's names and meanings. */
+/** Options of {@link SVR} in addition to {@link KernelOptions}, with scikit-learn's names and meanings. */
 export interface SVROptions extends KernelOptions {
-  /** How far off costs nothing (default 0.1) */
+  /** Errors up to this size have no loss (default: 0.1). */
   readonly epsilon?: number
 }
 
-/** Values by a support vector machine with a kernel. @see Drucker et al., Support vector regression machines, NIPS 1996 */
+/** A kernel support vector regressor. @see Drucker et al., Support vector regression machines, NIPS 1996 */
 export class SVR extends Regressor<SVROptions, KernelMachine> {
   protected readonly form = ofValues
 
@@ -38,12 +38,12 @@ export class SVR extends Regressor<SVROptions, KernelMachine> {
     return this.eachBlock(x, 1, deciderOf(this.model))
   }
 
-  /** Rows that the answer depends on, `[vectors, d]`. */
+  /** The support vectors, `[vectors, d]`. */
   get supportVectors_(): Float32Array | Float64Array {
     return this.model.vectors
   }
 
-  /** Their coefficients, `[vectors]`. */
+  /** The coefficients of the support vectors, `[vectors]`. */
   get dualCoef_(): Float64Array {
     return this.model.coef
   }
@@ -52,7 +52,7 @@ export class SVR extends Regressor<SVROptions, KernelMachine> {
     return this.model.intercepts[0]
   }
 
-  /** Steps that it took. */
+  /** Number of iterations of the fit. */
   get nIter_(): number {
     return this.run_.summary.steps
   }

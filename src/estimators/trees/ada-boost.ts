@@ -13,19 +13,19 @@ import { centred, treeNodes } from './tree-nodes.ts'
 
 /** Options of {@link AdaBoostClassifier}, with scikit-learn's names and meanings. */
 export interface AdaBoostOptions {
-  /** Most trees (default 50) */
+  /** Maximum number of trees (default: 50). */
   readonly nEstimators?: number
-  /** How much a tree counts, and changes what rows count (default 1) */
+  /** Factor for the vote of each tree, and for its update of the row weights (default: 1). */
   readonly learningRate?: number
-  /** Splits on the longest path of a tree (default 1; 3 for values): what scikit-learn takes as `estimator` */
+  /** Maximum depth of each tree. It replaces scikit-learn's option `estimator` (default: 1 for classification, 3 for regression). */
   readonly maxDepth?: number
-  /** Default 1 */
+  /** Seed of the random numbers (default: 1). */
   readonly seed?: number
 }
 
 /** Options of {@link AdaBoostRegressor}. */
 export interface AdaBoostRegressorOptions extends AdaBoostOptions {
-  /** What a row counts by how far it is off: `linear` (default), `square` or `exponential` */
+  /** How the error of a row increases its weight: `linear`, `square` or `exponential` (default: `linear`). */
   readonly loss?: 'linear' | 'square' | 'exponential'
 }
 
@@ -44,18 +44,20 @@ const known = {
   loss: oneOf('linear', 'square', 'exponential'),
 }
 
-/** Shares of votes become probabilities by a softmax of so many times them. */
+/** The fractions of the votes are multiplied by this factor before the softmax that gives the probabilities. */
 const sharpness = (classes: number): number => (classes < 2 ? 1 : classes / (classes - 1) ** 2)
 
-/** What columns have done for the splits. @throws {ConfigError} when the system has not counted it */
+/** The normalised feature importances. @throws {ConfigError} if the system did not compute them */
 function importancesOf({ importances }: Committee): Float64Array {
   if (importances.length > 0) return sharesOfSum(importances)
-  throw new ConfigError('featureImportances_: sites that boost together do not count them — expected the system boost-adaboost')
+  throw new ConfigError('featureImportances_: the system of this fit does not compute them — expected the system boost-adaboost')
 }
 
 /**
- * Classes by trees that vote (SAMME); `fit` with `system: 'boost-lo-dist'` lets workers boost together that keep their rows (AdaBoost.M2).
- * @see Hastie, Rosset, Zhu, Zou, Multi-class AdaBoost, Statistics and Its Interface 2, 2009; Lazarevic, Obradovic 2002 for workers that keep their rows
+ * An AdaBoost classifier, in which trees cast weighted votes (SAMME). To boost on workers that do not share their rows (AdaBoost.M2), pass
+ * `system: 'boost-lo-dist'` to `fit`.
+ * @see Hastie, Rosset, Zhu, Zou, Multi-class AdaBoost, Statistics and Its Interface 2, 2009; Lazarevic, Obradovic 2002 for workers that
+ * keep their rows
  */
 export class AdaBoostClassifier extends Classifier<AdaBoostOptions, Committee> {
   override readonly takes = 'codes and gaps'
@@ -80,19 +82,19 @@ export class AdaBoostClassifier extends Classifier<AdaBoostOptions, Committee> {
     )
   }
 
-  /** Share of the votes for every class. */
+  /** The fraction of the votes for every class. */
   protected classScores(x: Rows): Float64Array {
     return this.eachBlock(x, this.classes_.length, (rows, width) => committeeShares(this.model, rows, width))
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total gain of all splits. */
   get featureImportances_(): Float64Array {
     return importancesOf(this.model)
   }
 }
 
 /**
- * Values by the middle of what trees say that vote (R2).
+ * An AdaBoost regressor, which predicts the weighted median of its trees (AdaBoost.R2).
  * @see Drucker, Improving regressors using boosting techniques, ICML 1997
  */
 export class AdaBoostRegressor extends Regressor<AdaBoostRegressorOptions, Committee> {
@@ -112,13 +114,15 @@ export class AdaBoostRegressor extends Regressor<AdaBoostRegressorOptions, Commi
     return this.eachBlock(x, 1, (rows, width) => committeeMedians(this.model, rows, width))
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total gain of all splits. */
   get featureImportances_(): Float64Array {
     return importancesOf(this.model)
   }
 }
 
-/** Every group's shares `[batch, groups, classes]`, added up by votes. */
+/**
+ * Adds the class probabilities to a graph. It sums the class fractions of all groups, `[batch, groups, classes]`, weighted by their votes.
+ */
 function lowerShares({ groups, votes }: Committee, graph: Graph): string {
   const { onnx, classes: K, dtype } = graph
   const groupOf = groups.flatMap((group, t) => group.map(() => t))
@@ -137,7 +141,7 @@ function lowerShares({ groups, votes }: Committee, graph: Graph): string {
   return onnx.node('Softmax', [scores], { axis: 1 }, 1)[0]
 }
 
-/** The first answer, by rising value, at which half of the votes are reached. */
+/** Adds the weighted median to a graph: the lowest prediction at which the cumulative votes reach half of the total. */
 function lowerMedians({ groups, votes, centre }: Committee, graph: Graph): string {
   const { onnx, dtype } = graph
   const T = groups.length

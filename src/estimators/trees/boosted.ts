@@ -1,5 +1,5 @@
 /**
- * What estimators share that answer with a sum of trees.
+ * The base classes of estimators that predict with a sum of trees.
  * @packageDocumentation
  */
 import type { FitRun } from '../../run/fit.ts'
@@ -33,24 +33,24 @@ const boostedTrees = defineForm<BoostedTrees>(
   },
 )
 
-/** The values of `validationFraction`. */
+/** The rule for `validationFraction`. */
 export const heldOutShare: Kind = {
-  expected: 'a share from 0 to 0.9',
+  expected: 'a fraction from 0 to 0.9',
   fits: (value) => kinds.notNegative.fits(value) && (value as number) <= 0.9,
 }
 
-/** What the system calls a loss of scikit-learn's name. */
+/** Translates the scikit-learn name of a loss to the options of the system. */
 export function systemLoss(loss: string, quantile: number): { readonly loss: string; readonly quantile: number } {
   if (loss === 'absoluteError') return { loss: 'quantile', quantile: 0.5 }
   return { loss: loss === 'squaredError' || loss === 'logLoss' ? 'auto' : loss, quantile }
 }
 
-/** Rows that are worth a rank: ranks meet at every leaf. */
+/** Minimum number of rows per worker. Fewer rows do not pay off, because the workers synchronise at every leaf. */
 const rowsOfRank = 50_000
 
 const worthwhile = (how: FitOptions, { rows }: Dataset): FitOptions => atMostWorkers(Math.max(1, Math.floor(rows / rowsOfRank)), how)
 
-/** Classes by boosted trees. */
+/** The base class of gradient-boosted classifiers. */
 export abstract class BoostedClassifier<Options extends object> extends Classifier<Options, BoostedTrees> {
   override readonly takes = 'codes and gaps'
   protected readonly form = boostedTrees
@@ -59,7 +59,7 @@ export abstract class BoostedClassifier<Options extends object> extends Classifi
     return super.learn(data, plan, worthwhile(how, data))
   }
 
-  /** What the trees add up to, float64 `[rows]` for two classes, `[rows, classes]` for more. */
+  /** The sum of the trees, float64 `[rows]` for two classes, or `[rows, classes]` for more. */
   decisionFunction(x: Rows): Float64Array {
     const classes = this.classes_.length
     return this.eachBlock(x, classes > 2 ? classes : 1, (rows, width) => scoresOf(this.model, rows, width))
@@ -74,18 +74,18 @@ export abstract class BoostedClassifier<Options extends object> extends Classifi
     return this.predictProba(x)
   }
 
-  /** Loss after each round: of the rows learned from, or of those held out. */
+  /** The loss after each round, on the training rows or on the held-out rows. */
   get trainScore_(): Float64Array {
     return this.model.losses
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total gain of all splits. */
   get featureImportances_(): Float64Array {
     return sharesOfSum(this.model.gains ?? new Float64Array(this.nFeaturesIn_))
   }
 }
 
-/** Values by boosted trees. */
+/** The base class of gradient-boosted regressors. */
 export abstract class BoostedRegressor<Options extends object> extends Regressor<Options, BoostedTrees> {
   override readonly takes = 'codes and gaps'
   protected readonly form = boostedTrees
@@ -99,12 +99,12 @@ export abstract class BoostedRegressor<Options extends object> extends Regressor
     return this.model.isLog ? scores.map(Math.exp) : scores
   }
 
-  /** Loss after each round: of the rows learned from, or of those held out. */
+  /** The loss after each round, on the training rows or on the held-out rows. */
   get trainScore_(): Float64Array {
     return this.model.losses
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total gain of all splits. */
   get featureImportances_(): Float64Array {
     return sharesOfSum(this.model.gains ?? new Float64Array(this.nFeaturesIn_))
   }

@@ -6,15 +6,15 @@ import { ForestClassifier, ForestRegressor } from './forest.ts'
 import type { ClassWeight } from '../class-weight.ts'
 import { readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
 
-/** Options of single trees beside those that all trees have. */
+/** Options of a single tree, in addition to {@link TreeOptions}. */
 export interface DecisionTreeOptions extends TreeOptions {
-  /** `best`, or `random`: thresholds are drawn, and the best of them is taken (default `best`) */
+  /** `best` searches all thresholds. `random` draws random thresholds and uses the best of those (default: `best`). */
   readonly splitter?: 'best' | 'random'
 }
 
-/** Options of single trees that answer with classes. */
+/** Options of {@link DecisionTreeClassifier}. */
 export interface DecisionTreeClassifierOptions extends DecisionTreeOptions {
-  /** `balanced`: classes weigh the same; or a weight for each label (default `none`) */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
 }
 
@@ -28,7 +28,7 @@ function planOf(who: string, options: Required<DecisionTreeOptions>, data: Datas
   return { ...plan, systemOptions: { ...plan.systemOptions, thresholds: options.splitter } }
 }
 
-/** A single tree balances classes by the number of their rows, whatever these weigh. Forests go by the weights. */
+/** A single tree balances classes by their number of rows and ignores `sampleWeight`. Forests use the weights instead. */
 function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Record<string, number>> {
   const counts = new Float64Array(classes.length)
   for (const label of target!.values) counts[label]++
@@ -36,7 +36,7 @@ function balancedByRows({ rows, classes = [], target }: Dataset): Readonly<Recor
 }
 
 /**
- * Classes by one tree. Missing values (NaN) are learned from as they are.
+ * A decision tree classifier. It supports missing values (NaN).
  * @see Breiman, Friedman, Olshen, Stone, Classification and regression trees, 1984
  */
 export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassifierOptions> {
@@ -51,7 +51,7 @@ export class DecisionTreeClassifier extends ForestClassifier<DecisionTreeClassif
   }
 }
 
-/** Values by one tree; as {@link DecisionTreeClassifier} otherwise. */
+/** A decision tree regressor. Otherwise it works like {@link DecisionTreeClassifier}. */
 export class DecisionTreeRegressor extends ForestRegressor<DecisionTreeOptions> {
   constructor(options: Given<DecisionTreeOptions> = {}) {
     super({ ...treeDefaults, criterion: 'squared_error', splitter: 'best' }, options, reading('values'))

@@ -6,7 +6,7 @@ import { type ForestClassifierOptions, type ForestOptions, forestDefaults, fores
 import { readingOf } from './tree-options.ts'
 
 /**
- * Classes by extremely randomised trees: thresholds are drawn, the best of a few is taken, and every tree learns from all rows.
+ * A classifier of extremely randomised trees. Each split uses the best of a few random thresholds, and each tree trains on all rows.
  * @see Geurts, Ernst, Wehenkel, Extremely randomized trees, Machine Learning 63, 2006
  */
 export class ExtraTreesClassifier extends ForestClassifier<ForestClassifierOptions> {
@@ -19,13 +19,13 @@ export class ExtraTreesClassifier extends ForestClassifier<ForestClassifierOptio
     return forestPlan('ExtraTreesClassifier', this.options, data, 'random')
   }
 
-  /** Accuracy on the rows that trees have not drawn, with `oobScore: true` and `bootstrap: true`. */
+  /** The out-of-bag accuracy. It needs `oobScore: true` and `bootstrap: true`. */
   get oobScore_(): number {
     return outOfBag('ExtraTreesClassifier', this.model)
   }
 }
 
-/** Values by extremely randomised trees; as {@link ExtraTreesClassifier} otherwise. */
+/** A regressor of extremely randomised trees. Otherwise it works like {@link ExtraTreesClassifier}. */
 export class ExtraTreesRegressor extends ForestRegressor<ForestOptions> {
   constructor(options: Given<ForestOptions> = {}) {
     super({ ...forestDefaults, criterion: 'squared_error', bootstrap: false }, options, readingOf('values'))
@@ -35,7 +35,7 @@ export class ExtraTreesRegressor extends ForestRegressor<ForestOptions> {
     return forestPlan('ExtraTreesRegressor', this.options, data, 'random')
   }
 
-  /** R² on the rows that trees have not drawn, with `oobScore: true` and `bootstrap: true`. */
+  /** The out-of-bag R². It needs `oobScore: true` and `bootstrap: true`. */
   get oobScore_(): number {
     return outOfBag('ExtraTreesRegressor', this.model)
   }

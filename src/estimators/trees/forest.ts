@@ -1,5 +1,5 @@
 /**
- * What estimators share that answer with the mean of their trees.
+ * The base classes of estimators that predict with the mean of their trees.
  * @packageDocumentation
  */
 import { NotFittedError } from '../../errors.ts'
@@ -22,12 +22,12 @@ const forest = defineForm<Forest>(
   },
 )
 
-/** Classes by the mean of trees. */
+/** The base class of single-tree and forest classifiers. */
 export abstract class ForestClassifier<Options extends object> extends Classifier<Options, Forest> {
   override readonly takes = 'codes and gaps'
   protected readonly form = forest
 
-  /** Probability of every class, float64 `[rows, classes]`: the mean of its shares in the leaves. */
+  /** Probability of every class, float64 `[rows, classes]`. It is the mean of the class fractions in the leaves that a row reaches. */
   predictProba(x: Rows): Float64Array {
     return this.eachBlock(x, this.classes_.length, (rows, width) => forestMeans(this.model, rows, width))
   }
@@ -36,19 +36,19 @@ export abstract class ForestClassifier<Options extends object> extends Classifie
     return this.predictProba(x)
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total decrease in impurity. */
   get featureImportances_(): Float64Array {
     return sharesOfSum(this.model.importances)
   }
 }
 
-/** 1 − the error of rows that trees have not drawn. @throws {NotFittedError} without `oobScore: true` */
+/** The out-of-bag score: 1 minus the error on the rows that a tree did not sample. @throws {NotFittedError} without `oobScore: true` */
 export function outOfBag(who: string, { error }: Forest): number {
   if (error !== undefined) return 1 - error
   throw new NotFittedError(`${who}: there is no oobScore_ — expected the options oobScore: true and bootstrap: true`)
 }
 
-/** Values by the mean of trees. */
+/** The base class of single-tree and forest regressors. */
 export abstract class ForestRegressor<Options extends object> extends Regressor<Options, Forest> {
   override readonly takes = 'codes and gaps'
   protected readonly form = forest
@@ -57,7 +57,7 @@ export abstract class ForestRegressor<Options extends object> extends Regressor<
     return this.eachBlock(x, 1, (rows, width) => forestMeans(this.model, rows, width))
   }
 
-  /** What each column has done for the splits, as a share. */
+  /** The importance of each feature: its fraction of the total decrease in impurity. */
   get featureImportances_(): Float64Array {
     return sharesOfSum(this.model.importances)
   }

@@ -6,41 +6,44 @@ import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from '.
 
 /** Options of {@link GradientBoostingClassifier} and {@link GradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface GradientBoostingOptions {
-  /** Rounds: each grows a tree, or one for each of more than two classes (default 100). */
+  /** Number of boosting rounds. Each round adds one tree, or one per class if there are more than two classes (default: 100). */
   readonly nEstimators?: number
-  /** Share of each tree's step that is taken (default 0.1). */
+  /** Factor by which the contribution of each tree is shrunk (default: 0.1). */
   readonly learningRate?: number
-  /** Splits on the longest path of a tree (default 3). */
+  /** Maximum depth of a tree (default: 3). */
   readonly maxDepth?: number
-  /** Most leaves of a tree, the best first (default: as `maxDepth` allows). With `maxDepth: 64`, `maxLeafNodes: 31` trees are those of LightGBM. */
+  /**
+   * Maximum number of leaves in a tree, grown best-first. `maxDepth: 64` with `maxLeafNodes: 31` gives the trees of LightGBM (default:
+   * limited only by `maxDepth`).
+   */
   readonly maxLeafNodes?: number
-  /** Fewest rows of a leaf, whatever they weigh (default 1). */
+  /** Minimum number of rows in a leaf, regardless of their weights (default: 1). */
   readonly minSamplesLeaf?: number
-  /** Share of the rows that a round learns from, drawn anew for each (default 1): less makes it stochastic gradient boosting. */
+  /** Fraction of the rows that is sampled for each round. A value below 1 gives stochastic gradient boosting (default: 1). */
   readonly subsample?: number
-  /** λ of the leaves (default 0). */
+  /** Strength of the L2 penalty on the leaf values (default: 0). */
   readonly l2Regularization?: number
-  /** Most bins of a feature, up to 255 (default 255). */
+  /** Maximum number of histogram bins per feature, at most 255 (default: 255). */
   readonly maxBins?: number
-  /** Stop when the score of held-out rows did not improve for so many rounds (default 0: never). */
+  /** Stop after this many rounds without an improvement on held-out rows; 0 never stops early (default: 0). */
   readonly nIterNoChange?: number
-  /** Share of the rows that are held out for that (default 0.1). */
+  /** Fraction of the rows to hold out for `nIterNoChange`, 0 to 0.9 (default: 0.1). */
   readonly validationFraction?: number
-  /** Default 1. */
+  /** Seed for sampling rows (default: 1). */
   readonly seed?: number
 }
 
-/** Options of {@link GradientBoostingClassifier} beside {@link GradientBoostingOptions}. */
+/** Options of {@link GradientBoostingClassifier}, in addition to {@link GradientBoostingOptions}. */
 export interface GradientBoostingClassifierOptions extends GradientBoostingOptions {
-  /** `logLoss` (default), or for two classes `exponential`, that of AdaBoost. */
+  /** The loss function. `exponential` is the loss of AdaBoost, and supports only two classes (default: `logLoss`). */
   readonly loss?: 'logLoss' | 'exponential'
 }
 
-/** Options of {@link GradientBoostingRegressor} beside {@link GradientBoostingOptions}. */
+/** Options of {@link GradientBoostingRegressor}, in addition to {@link GradientBoostingOptions}. */
 export interface GradientBoostingRegressorOptions extends GradientBoostingOptions {
-  /** `squaredError` (default), `absoluteError`, `quantile`, or `huber`, which bears with rows that are far off. */
+  /** The loss function: `squaredError`, `absoluteError`, `quantile`, or `huber`, which is robust to outliers (default: `squaredError`). */
   readonly loss?: 'squaredError' | 'absoluteError' | 'huber' | 'quantile'
-  /** Which quantile the loss `quantile` learns; of `huber`, the share of rows that is not far off (default 0.9). */
+  /** For the loss `quantile`, the quantile to predict. For `huber`, the fraction of rows that do not count as outliers (default: 0.9). */
   readonly alpha?: number
 }
 
@@ -63,14 +66,14 @@ const known: KnownOptions = {
   learningRate: kinds.positive,
   maxDepth: { expected: 'a positive integer, or Infinity', fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value) },
   minSamplesLeaf: kinds.count,
-  subsample: { expected: 'a share above 0, up to 1', fits: (value) => kinds.positive.fits(value) && (value as number) <= 1 },
+  subsample: { expected: 'a fraction above 0, up to 1', fits: (value) => kinds.positive.fits(value) && (value as number) <= 1 },
   l2Regularization: kinds.notNegative,
   maxBins: kinds.count,
   nIterNoChange: kinds.wholeNumber,
   validationFraction: heldOutShare,
 }
 
-/** What is asked of the system. */
+/** The plan for the system `gbt-hist`. */
 function planOf(options: Required<GradientBoostingOptions>, rows: number, loss: ReturnType<typeof systemLoss>): Plan {
   const { nEstimators: maxSteps, learningRate, maxDepth, maxLeafNodes, minSamplesLeaf, l2Regularization, maxBins, seed } = options
   const { nIterNoChange: patience, validationFraction } = options
@@ -96,7 +99,7 @@ function planOf(options: Required<GradientBoostingOptions>, rows: number, loss: 
 }
 
 /**
- * Classes by gradient-boosted trees: log-loss, histograms of at most 255 bins. Missing values (NaN) are learned from as they are.
+ * A classifier of gradient-boosted trees, with log loss and histograms of at most 255 bins. It supports missing values (NaN).
  *
  * @example
  * ```ts
@@ -115,7 +118,7 @@ export class GradientBoostingClassifier extends BoostedClassifier<GradientBoosti
   }
 }
 
-/** Values or quantiles by gradient-boosted trees. As {@link GradientBoostingClassifier} otherwise. */
+/** A regressor of gradient-boosted trees, for means or quantiles. Otherwise it works like {@link GradientBoostingClassifier}. */
 export class GradientBoostingRegressor extends BoostedRegressor<GradientBoostingRegressorOptions> {
   constructor(options: Given<GradientBoostingRegressorOptions> = {}) {
     const loss = oneOf('squaredError', 'absoluteError', 'huber', 'quantile')

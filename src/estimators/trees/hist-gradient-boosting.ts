@@ -11,47 +11,56 @@ import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from '.
 
 /** Options of {@link HistGradientBoostingClassifier} and {@link HistGradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface HistGradientBoostingOptions {
-  /** Most rounds: each grows a tree, or one for each of more than two classes (default 100) */
+  /** Maximum number of boosting rounds. Each round adds one tree, or one per class if there are more than two classes (default: 100). */
   readonly maxIter?: number
-  /** Share of each tree's step that is taken (default 0.1) */
+  /** Factor by which the contribution of each tree is shrunk (default: 0.1). */
   readonly learningRate?: number
-  /** Most leaves of a tree, the best first (default 31) */
+  /** Maximum number of leaves in a tree, grown best-first (default: 31). */
   readonly maxLeafNodes?: number
-  /** Splits on the longest path of a tree (default: any number) */
+  /** Maximum depth of a tree (default: no limit). */
   readonly maxDepth?: number
-  /** Fewest rows of a leaf, whatever they weigh (default 20) */
+  /** Minimum number of rows in a leaf, regardless of their weights (default: 20). */
   readonly minSamplesLeaf?: number
-  /** λ of the leaves (default 0) */
+  /** Strength of the L2 penalty on the leaf values (default: 0). */
   readonly l2Regularization?: number
-  /** Most bins of a column, up to 255 (default 255) */
+  /** Maximum number of histogram bins per feature, at most 255 (default: 255). */
   readonly maxBins?: number
-  /** Columns whose values are told apart, not ordered: `from_dtype` (default) takes those of words, if they have up to 255; or their numbers or names */
+  /**
+   * The features to treat as unordered categories, by number or name (default: `from_dtype`, which selects the text columns with at most
+   * 255 categories).
+   */
   readonly categoricalFeatures?: 'from_dtype' | readonly (number | string)[]
-  /** For each column 1 where the answer may only rise with it, −1 where it may only fall, else 0; or by name (default: 0 for all) */
+  /**
+   * Monotonic constraints, as a list or by feature name: 1 if the prediction may only rise with the feature, -1 if it may only fall, and 0
+   * for no constraint (default: 0 for all).
+   */
   readonly monotonicCst?: readonly number[] | Readonly<Record<string, number>>
-  /** Stop when held-out rows are no longer answered better: `auto` (default) for more than 10,000 rows, true or false */
+  /** Whether to stop when the loss on held-out rows no longer improves (default: `auto`, which is true for more than 10000 rows). */
   readonly earlyStopping?: 'auto' | boolean
-  /** After how many rounds without that (default 10) */
+  /** With early stopping, stop after this many rounds without an improvement (default: 10). */
   readonly nIterNoChange?: number
-  /** By how much their loss must be better to be so (default 1e-7) */
+  /** With early stopping, the loss must fall by this much to count as an improvement (default: 1e-7). */
   readonly tol?: number
-  /** Share of the rows that are held out (default 0.1) */
+  /** Fraction of the rows to hold out for early stopping, 0 to 0.9 (default: 0.1). */
   readonly validationFraction?: number
-  /** Default 1 */
+  /** Seed for sampling rows (default: 1). */
   readonly seed?: number
 }
 
-/** Options of {@link HistGradientBoostingClassifier} beside {@link HistGradientBoostingOptions}. */
+/** Options of {@link HistGradientBoostingClassifier}, in addition to {@link HistGradientBoostingOptions}. */
 export interface HistGradientBoostingClassifierOptions extends HistGradientBoostingOptions {
-  /** Weight of the rows of each class: by label, or `balanced` (default `none`) */
+  /** A weight for each class name, or `balanced` to give all classes the same total weight (default: `none`). */
   readonly classWeight?: ClassWeight
 }
 
-/** Options of {@link HistGradientBoostingRegressor} beside {@link HistGradientBoostingOptions}. */
+/** Options of {@link HistGradientBoostingRegressor}, in addition to {@link HistGradientBoostingOptions}. */
 export interface HistGradientBoostingRegressorOptions extends HistGradientBoostingOptions {
-  /** `squaredError` (default), `absoluteError`, `poisson` for counts, `gamma` for amounts above 0, or `quantile` */
+  /**
+   * The loss function: `squaredError`, `absoluteError`, `poisson` for counts, `gamma` for positive amounts, or `quantile` (default:
+   * `squaredError`).
+   */
   readonly loss?: 'squaredError' | 'absoluteError' | 'poisson' | 'gamma' | 'quantile'
-  /** Which one the loss `quantile` learns: 0.9 is exceeded by a tenth of the answers (default 0.5) */
+  /** For the loss `quantile`, the quantile to predict. With 0.9, a tenth of the true values exceed the prediction (default: 0.5). */
   readonly quantile?: number
 }
 
@@ -77,7 +86,7 @@ const orEndless: Kind = {
   fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value),
 }
 const reading: Reading = {
-  // None: no categories, and the fitted rows are scored.
+  // `null` means no categorical features, and early stopping on the training rows.
   ifNull: { categoricalFeatures: [], validationFraction: 0 },
   known: {
     maxIter: kinds.count,
@@ -117,13 +126,13 @@ function planOf(who: string, options: Required<HistGradientBoostingOptions>, dat
   }
 }
 
-/** Number of a column that is named so. */
+/** Resolves a column name or number to its position. */
 function columnOf(who: string, name: number | string, data: Dataset): number {
   const d = widthOf(data)
   const column = typeof name === 'number' ? name : (data.featureNames?.indexOf(name) ?? -1)
   if (Number.isInteger(column) && column >= 0 && column < d) return column
   throw new ConfigError(
-    `${who}: there is no column ${shown(name)} — expected ${data.featureNames?.join(', ') ?? `a number from 0 to ${d - 1}`}`,
+    `${who}: unknown column ${shown(name)} — expected ${data.featureNames?.join(', ') ?? `a number from 0 to ${d - 1}`}`,
   )
 }
 
@@ -137,7 +146,7 @@ function categoriesOf(who: string, named: 'from_dtype' | readonly (number | stri
       for (let at = column; at < values.length; at += d) {
         const value = values[at] * scale + shift
         if (Number.isNaN(value) || (Number.isInteger(value) && value >= 0 && value < 255)) continue
-        throw new ConfigError(`${who}: column ${column} holds no categories — expected whole numbers from 0 to 254, got ${value}`)
+        throw new ConfigError(`${who}: column ${column} is not categorical — expected integers from 0 to 254, got ${value}`)
       }
   return columns.sort((a, b) => a - b)
 }
@@ -148,14 +157,14 @@ function monotonicOf(who: string, given: Required<HistGradientBoostingOptions>['
   const directions = new Array<number>(widthOf(data)).fill(0)
   for (const [name, direction] of entries) {
     if (![-1, 0, 1].includes(direction))
-      throw new ConfigError(`${who}: monotonicCst of ${name} — expected 1, 0 or -1, got ${shown(direction)}`)
+      throw new ConfigError(`${who}: invalid monotonicCst for ${name} — expected 1, 0 or -1, got ${shown(direction)}`)
     directions[columnOf(who, name, data)] = direction
   }
   return directions
 }
 
 /**
- * Classes by gradient-boosted trees on binned columns, the best leaf first. Missing values (NaN) and words are learned from as they are.
+ * A classifier of gradient-boosted trees that are grown best-first on binned features. It supports missing values (NaN) and categories.
  *
  * @example
  * ```ts
@@ -171,7 +180,7 @@ export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradie
 
   protected override learn(data: Dataset, plan: Plan, how: FitOptions): Promise<FitRun> {
     const { sampleWeight: given, ...others } = how
-    // Classes are balanced by the number of their rows, whatever these weigh.
+    // Classes are balanced by their number of rows, regardless of `sampleWeight`.
     const { sampleWeight: ofClasses } = withClassWeight(this.constructor.name, data, this.options.classWeight, others)
     const both = given && ofClasses ? Float64Array.from(given, (weight, row) => weight * ofClasses[row]) : (given ?? ofClasses)
     return super.learn(data, plan, { ...others, ...(both && { sampleWeight: both }) })
@@ -182,7 +191,10 @@ export class HistGradientBoostingClassifier extends BoostedClassifier<HistGradie
   }
 }
 
-/** Values, counts, amounts or quantiles by gradient-boosted trees on binned columns. As {@link HistGradientBoostingClassifier} otherwise. */
+/**
+ * A regressor of gradient-boosted trees on binned features, for values, counts, amounts or quantiles. Otherwise it works like
+ * {@link HistGradientBoostingClassifier}.
+ */
 export class HistGradientBoostingRegressor extends BoostedRegressor<HistGradientBoostingRegressorOptions> {
   constructor(options: Given<HistGradientBoostingRegressorOptions> = {}) {
     const loss = oneOf('squaredError', 'absoluteError', 'poisson', 'gamma', 'quantile')
@@ -197,9 +209,9 @@ export class HistGradientBoostingRegressor extends BoostedRegressor<HistGradient
     const { loss, quantile } = this.options
     if (plan.extra?.['monotonic'] && (loss === 'absoluteError' || loss === 'quantile'))
       throw new ConfigError(
-        `HistGradientBoostingRegressor: monotonicCst does not go with ${loss} — expected squaredError, poisson or gamma (or leave out monotonicCst)`,
+        `HistGradientBoostingRegressor: monotonicCst does not support the loss ${loss} — expected squaredError, poisson or gamma (change the loss, or omit monotonicCst)`,
       )
-    // scikit-learn compares halves of the squares.
+    // The tolerance is doubled, because scikit-learn applies it to half the squared error.
     const least = loss === 'squaredError' ? 2 * this.options.tol : this.options.tol
     return { ...plan, systemOptions: { ...plan.systemOptions, ...systemLoss(loss, quantile), least } }
   }

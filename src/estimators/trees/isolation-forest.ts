@@ -11,22 +11,22 @@ import { treeNodes } from './tree-nodes.ts'
 
 /** Options of {@link IsolationForest}, with scikit-learn's names and meanings. */
 export interface IsolationForestOptions {
-  /** Trees (default 100) */
+  /** Number of trees (default: 100). */
   readonly nEstimators?: number
-  /** Rows of a tree: `auto` (default) for 256, a number, or a share up to 1 */
+  /** Number of rows to sample for each tree, or a fraction up to 1 (default: `auto`, which is at most 256). */
   readonly maxSamples?: 'auto' | number
-  /** Share of the fitted rows that are called odd; `auto` (default): those with a score above ½ */
+  /** Fraction of the training rows that are outliers, at most 0.5 (default: `auto`, which selects rows with an anomaly score above 0.5). */
   readonly contamination?: 'auto' | number
-  /** Columns that a tree looks at: a share up to 1, or a number (default 1: all) */
+  /** Number of features for each tree, or a fraction up to 1 (default: 1, which means all). */
   readonly maxFeatures?: number
-  /** Default 1 */
+  /** Seed of the samples and the splits (default: 1). */
   readonly seed?: number
 }
 
-/** Trees whose leaves hold the path to them. */
+/** Trees whose leaves store their path length. */
 interface Isolation extends Forest {
   readonly samples: number
-  /** Scores below it are odd. */
+  /** Rows with a score below this are outliers. */
   offset: number
 }
 
@@ -46,7 +46,7 @@ const isolation = defineForm<Isolation>(
   ({ trees, samples, offset }, graph) => {
     const { onnx, dtype } = graph
     const constant = (value: number): string => onnx.constant([value], [1], dtype)
-    // As shares of the mean path: rows that no tree can split have exactly 1, and 2⁻¹ is exact, too.
+    // Path lengths are divided by the mean path first. Rows that no tree can split then get exactly 1, and 2⁻¹ is exact, too.
     const c = Math.fround(meanPath(samples))
     const ofPath = (path: number): number => (c > 0 ? path / c : 1)
     const shares = trees.map((tree) => ({ ...tree, leaves: tree.leaves.map(ofPath) }))
@@ -58,12 +58,12 @@ const isolation = defineForm<Isolation>(
 )
 
 /**
- * Detects outliers: rows that a few random splits isolate. Missing values (NaN) are learned from as they are.
+ * Detects outliers: rows that a few random splits isolate. It supports missing values (NaN).
  *
  * @example
  * ```ts
  * const model = await new IsolationForest().fit(payments)
- * console.log(model.predict(more)) // −1 for odd rows, 1 for others
+ * console.log(model.predict(more)) // −1 for outliers, 1 for other rows
  * ```
  * @see Liu, Ting, Zhou, Isolation forest, ICDM 2008
  */
@@ -74,7 +74,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
 
   constructor(options: Given<IsolationForestOptions> = {}) {
     const share = (more: string) => ({
-      expected: `${more}a share up to 1, or a whole number`,
+      expected: `${more}a fraction up to 1, or an integer`,
       fits: (value: unknown) =>
         (value === 'auto' && more !== '') || (kinds.positive.fits(value) && ((value as number) <= 1 || Number.isInteger(value))),
     })
@@ -83,7 +83,7 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
       maxSamples: share('"auto", '),
       maxFeatures: share(''),
       contamination: {
-        expected: '"auto", or a share up to 0.5',
+        expected: '"auto", or a fraction up to 0.5',
         fits: (value: unknown) => value === 'auto' || (kinds.positive.fits(value) && (value as number) <= 0.5),
       },
     }
@@ -110,23 +110,23 @@ export class IsolationForest extends Estimator<IsolationForestOptions, Isolation
     return this
   }
 
-  /** How usual each row is, from −1 for the oddest to 0, float64 `[rows]`. */
+  /** The negated anomaly score of each row, float64 `[rows]`. It ranges from −1 for the most abnormal rows to 0. */
   scoreSamples(x: Rows): Float64Array {
     const paths = this.eachBlock(x, 1, (rows, width) => forestMeans(this.model, rows, width))
     return anomalyScores(paths, this.model.samples).map((score) => -score)
   }
 
-  /** The same less {@link offset_}: below 0 for odd rows. */
+  /** {@link scoreSamples} minus {@link offset_}, which is negative for outliers. */
   decisionFunction(x: Rows): Float64Array {
     return this.scoreSamples(x).map((score) => score - this.offset_)
   }
 
-  /** −1 for odd rows, 1 for others, int32 `[rows]`. */
+  /** Predicts −1 for outliers and 1 for other rows, int32 `[rows]`. */
   predict(x: Rows): Int32Array {
     return Int32Array.from(this.decisionFunction(x), (score) => (score < 0 ? -1 : 1))
   }
 
-  /** Scores below it are odd. */
+  /** The threshold for {@link scoreSamples}. Rows below it are outliers. */
   get offset_(): number {
     return this.model.offset
   }

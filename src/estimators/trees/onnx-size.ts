@@ -5,9 +5,9 @@ import { maximumOnnxBytes } from '../../runtime/onnx.ts'
 import { integerBytes } from '../../runtime/onnx-list.ts'
 
 /**
- * Refuses trees that need more than an ONNX file can hold, before anything is written.
- * @param valueBytes - Bytes of a threshold, of a weight and of an element of the rows
- * @throws {ConfigError} when the trees do not fit
+ * Rejects trees that are too large for an ONNX file, before anything is written.
+ * @param valueBytes - Size of a threshold, a weight and an input value, in bytes
+ * @throws {ConfigError} if the trees do not fit
  */
 export function requireOnnxSize(trees: readonly Tree[], valueBytes: number): void {
   const size = treesBytes(trees, valueBytes)
@@ -19,7 +19,10 @@ export function requireOnnxSize(trees: readonly Tree[], valueBytes: number): voi
   )
 }
 
-/** Bytes of the attributes that `treeNodes` writes, within 1 %. This follows from the numbers of nodes, so it takes much less time than writing them. */
+/**
+ * Estimates the size of the attributes that `treeNodes` writes, within 1%. It uses only node counts, so it is much faster than writing
+ * them.
+ */
 export function treesBytes(trees: readonly Tree[], valueBytes: number): number {
   let size = 0
   for (const [t, { feature, leaves, outputs, sets }] of trees.entries()) {
@@ -30,7 +33,7 @@ export function treesBytes(trees: readonly Tree[], valueBytes: number): number {
     size += 12 * inner + 6 * leafCount
     // The number of the tree, for each node and for each weight.
     size += integerBytes(t) * (nodes + leaves.length)
-    // Every node but the first is the child of another one. Leaves name 0 twice.
+    // Every node except the root is listed once as a child. Leaves list the child 0 twice.
     size += 2 * idBytes(nodes) - 1 + 2 * leafCount
     // The leaf and the output of each weight.
     size += outputs * (idBytes(nodes) - idBytes(inner)) + leafCount * idBytes(outputs)
@@ -43,7 +46,7 @@ export function treesBytes(trees: readonly Tree[], valueBytes: number): number {
   return size
 }
 
-/** Nodes, and numbers in their leaves. */
+/** The total number of nodes, and of values in the leaves. */
 export function countsOf(trees: readonly Tree[]): readonly [number, number] {
   let [nodes, weights] = [0, 0]
   for (const { feature, leaves, outputs } of trees) {
@@ -53,7 +56,7 @@ export function countsOf(trees: readonly Tree[]): readonly [number, number] {
   return [nodes, weights]
 }
 
-/** Bytes of the integers from 0 to count − 1. */
+/** The encoded size of the integers from 0 to count − 1, in bytes. */
 function idBytes(count: number): number {
   return [7, 14, 21, 28].reduce((sum, bits) => sum + Math.max(0, count - 2 ** bits), count)
 }

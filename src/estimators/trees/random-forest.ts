@@ -4,27 +4,30 @@ import type { Plan } from '../estimator.ts'
 import { ForestClassifier, ForestRegressor, outOfBag } from './forest.ts'
 import { type ForestClassWeight, readingOf, treeDefaults, type TreeOptions, treePlan } from './tree-options.ts'
 
-/** Options of forests beside those of their trees, with scikit-learn's names and meanings. */
+/** Options of a forest in addition to {@link TreeOptions}, with scikit-learn's names and meanings. */
 export interface ForestOptions extends TreeOptions {
-  /** Trees (default 100) */
+  /** Number of trees (default: 100). */
   readonly nEstimators?: number
-  /** Each tree draws rows, with replacement (default true; false for extra trees) */
+  /** Whether each tree trains on rows sampled with replacement (default: true for random forests, false for extra trees). */
   readonly bootstrap?: boolean
-  /** Rows that a tree draws: a share up to 1, or a number (default 1: as many as there are) */
+  /** Number of rows to sample for each tree, or a fraction up to 1 (default: 1, which means as many as the dataset has). */
   readonly maxSamples?: number
-  /** Scores the forest on the rows that its trees have not drawn, as `oobScore_` (default false) */
+  /** Whether to compute `oobScore_`, which scores each row with the trees that did not sample it (default: false). */
   readonly oobScore?: boolean
 }
 
-/** Options of forests that answer with classes. */
+/** Options of forest classifiers. */
 export interface ForestClassifierOptions extends ForestOptions {
-  /** `balanced`: classes weigh the same; `balanced_subsample`: in the rows of each tree; or a weight for each label (default `none`) */
+  /**
+   * A weight for each class name, `balanced` to give all classes the same total weight, or `balanced_subsample` to do so within the sample
+   * of each tree (default: `none`).
+   */
   readonly classWeight?: ForestClassWeight
 }
 
 export const forestDefaults = { ...treeDefaults, nEstimators: 100, bootstrap: true, maxSamples: 1, oobScore: false }
 
-/** What is asked of `rf-dist` for a forest. */
+/** The plan for a forest on the system `rf-dist`. */
 export function forestPlan(who: string, options: Required<ForestOptions>, data: Dataset, thresholds: 'best' | 'random' = 'best'): Plan {
   const tree = treePlan(who, options, data)
   const { nEstimators: maxSteps, bootstrap, maxSamples: drawn, oobScore } = options
@@ -32,7 +35,8 @@ export function forestPlan(who: string, options: Required<ForestOptions>, data: 
 }
 
 /**
- * Classes by a random forest: trees on rows drawn by chance, each split by the best of a few columns. Missing values (NaN) are learned from as they are.
+ * A random forest classifier. Each tree trains on a random sample of the rows, and each split uses the best of a few random features. It
+ * supports missing values (NaN).
  *
  * @example
  * ```ts
@@ -50,13 +54,13 @@ export class RandomForestClassifier extends ForestClassifier<ForestClassifierOpt
     return forestPlan('RandomForestClassifier', this.options, data)
   }
 
-  /** Accuracy on the rows that trees have not drawn, with `oobScore: true`. */
+  /** The out-of-bag accuracy. It needs `oobScore: true`. */
   get oobScore_(): number {
     return outOfBag('RandomForestClassifier', this.model)
   }
 }
 
-/** Values by a random forest; as {@link RandomForestClassifier} otherwise. */
+/** A random forest regressor. Otherwise it works like {@link RandomForestClassifier}. */
 export class RandomForestRegressor extends ForestRegressor<ForestOptions> {
   constructor(options: Given<ForestOptions> = {}) {
     super({ ...forestDefaults, criterion: 'squared_error' }, options, readingOf('values'))
@@ -66,7 +70,7 @@ export class RandomForestRegressor extends ForestRegressor<ForestOptions> {
     return forestPlan('RandomForestRegressor', this.options, data)
   }
 
-  /** R² on the rows that trees have not drawn, with `oobScore: true`. */
+  /** The out-of-bag R². It needs `oobScore: true`. */
   get oobScore_(): number {
     return outOfBag('RandomForestRegressor', this.model)
   }

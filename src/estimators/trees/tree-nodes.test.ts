@@ -14,7 +14,7 @@ function chain(inner: number, outputs: number): Tree {
 
 const graph = () => ({ onnx: new OnnxBuilder(), x: 'x', dtype: 'float32', width: 200, classes: 0 }) as const
 
-it('knows the size of the file before writing it', () => {
+it('treesBytes predicts the size of the ONNX file', () => {
   const trees = [chain(20_000, 2), chain(300, 2), chain(0, 2)]
   const { onnx, ...rest } = graph()
   treeNodes(trees, { onnx, ...rest }, { outputs: 2 })
@@ -24,7 +24,7 @@ it('knows the size of the file before writing it', () => {
   expect(size - treesBytes(trees, 4)).toBeLessThan(names)
 })
 
-it('refuses trees that need more than an ONNX file can hold', () => {
+it('treeNodes rejects trees that are too large for an ONNX file', () => {
   const tree = chain(2 ** 19, 1)
   const trees = Array.from({ length: 80 }, () => tree)
   expect(() => treeNodes(trees, graph(), { outputs: 1 })).toThrow(

@@ -3,26 +3,26 @@ import { type Each, OnnxList } from '../../runtime/onnx-list.ts'
 import type { Graph } from '../form.ts'
 import { countsOf, requireOnnxSize } from './onnx-size.ts'
 
-/** How trees are added up in a graph. */
+/** How an ONNX graph combines the outputs of trees. */
 export interface TreeSum {
-  /** Numbers that a row is answered with. */
+  /** Number of output values per row. */
   readonly outputs: number
-  /** To which of them the first number in a leaf of tree t belongs (default 0). */
+  /** The output that the first leaf value of tree t is added to (default: 0). */
   readonly outputOf?: (t: number) => number
   readonly aggregate?: 'SUM' | 'AVERAGE'
-  /** What the sums start from. */
+  /** The initial value of each output. */
   readonly base?: ArrayLike<number>
 }
 
 /**
- * Trees as one node of an ONNX graph. Returns the name of its output, `[batch, outputs]`, which has the element kind of the graph.
- * @throws {ConfigError} when the trees do not fit in an ONNX file
+ * Adds trees to an ONNX graph as one node. Returns the name of its output, `[batch, outputs]`, which has the dtype of the graph.
+ * @throws {ConfigError} if the trees do not fit in an ONNX file
  */
 export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outputOf = () => 0, aggregate = 'SUM', base }: TreeSum): string {
   const { onnx, dtype } = graph
   const isExact = dtype === 'float64' && trees.some(({ threshold }) => threshold instanceof Float64Array)
   requireOnnxSize(trees, isExact ? 8 : 4)
-  // Trees with float32 thresholds compare float32 values, whatever rows they are given.
+  // Trees with float32 thresholds compare float32 values, so float64 rows are cast first.
   const rows = dtype === 'float32' || isExact ? graph.x : onnx.node('Cast', [graph.x], { to: 1 }, 1)[0]
   const { x, columnOf } = withSets(trees, { ...graph, x: rows, dtype: isExact ? 'float64' : 'float32' })
   /** A value for every inner node, then for every leaf, of each tree. */
@@ -46,7 +46,7 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   const ints = (inner: (tree: Tree, node: number, t: number) => number, leaf: (node: number, t: number) => number = none): OnnxList =>
     OnnxList.ints(ofNodes(inner, leaf))
   const targets = (value: (tree: Tree, at: number, t: number) => number): OnnxList => OnnxList.ints(ofWeights(value))
-  // In the set is 1, which is above ½: the left child is the one where that is false.
+  // A set test reads a column that is 1 for members and has the threshold ½. Members go left, so the left child is the false branch.
   const child = (tree: Tree, node: number, isTrue: boolean): number => {
     const found = tree.children[2 * node + (isTrue === asksSet(tree, node) ? 1 : 0)]
     return found < 0 ? tree.feature.length + ~found : found
@@ -81,7 +81,7 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
     target_treeids: targets((_tree, _at, t) => t),
     target_nodeids: targets((tree, at) => tree.feature.length + Math.floor(at / tree.outputs)),
     target_ids: targets((tree, at, t) => outputOf(t) + (at % tree.outputs)),
-    // ONNX Runtime takes float64 rows only if thresholds and weights are float64 tensors.
+    // ONNX Runtime accepts float64 rows only if the thresholds and weights are float64 tensors.
     ...(isExact
       ? {
           nodes_values_as_tensor: { doubles: collected(limits, nodeCount) },
@@ -92,18 +92,18 @@ export function treeNodes(trees: readonly Tree[], graph: Graph, { outputs, outpu
   }
   const [sums] = onnx.node('TreeEnsembleRegressor', [x], attributes, 1, 'ai.onnx.ml') as [string]
   if (dtype === 'float32') return sums
-  // The node answers with float32 in any case.
+  // The tree operator always outputs float32.
   const [exact] = onnx.node('Cast', [sums], { to: 11 }, 1) as [string]
   return base ? onnx.node('Add', [exact, onnx.constant(Array.from(base), [base.length], dtype)], {}, 1)[0] : exact
 }
 
-/** The column that a node asks about, counted from `ofCategories` where it asks for a set. */
+/** The column that a node tests. For a set test, it is offset by `ofCategories`. */
 function columnAt({ feature }: Tree, node: number): number {
   const f = feature[node]
   return f < 0 ? ~f : f
 }
 
-/** Whether a node asks if a category is in its set. */
+/** Whether a node tests if a category is in a set. */
 const asksSet = (tree: Tree, node: number): boolean => columnAt(tree, node) >= ofCategories
 
 /** The values as an array. */
@@ -116,7 +116,7 @@ function collected(each: Each<number>, count: number): Float64Array {
   return values
 }
 
-/** The largest float32 value up to x: float32 rows lie on the same side of both. */
+/** The largest float32 value that is at most x. Every float32 value compares the same with it as with x. */
 function float32UpTo(x: number): number {
   const near = Math.fround(x)
   if (!(near > x)) return near
@@ -125,12 +125,12 @@ function float32UpTo(x: number): number {
   return new Float32Array(words.buffer)[0]
 }
 
-/** Values from what they count from. */
+/** Adds the centre that the leaf values are relative to. */
 export function centred(values: string, centre: number | undefined, { onnx, dtype }: Graph): string {
   return centre ? onnx.node('Add', [values, onnx.constant([centre], [1], dtype)], {}, 1)[0] : values
 }
 
-/** The rows with a column of 0 and 1 more for each node that asks whether a category is in its set. */
+/** Extends the rows by one column for each node that tests a set of categories. The column is 1 for members of the set, and 0 otherwise. */
 function withSets(
   trees: readonly Tree[],
   { onnx, x, dtype, width }: Graph,
@@ -158,7 +158,7 @@ function withSets(
       for (const [at, [tree, node]] of nodes.entries())
         table[category * nodes.length + at] = Number(isInSet(tree.sets!, tree.threshold[node], category) ?? tree.feature[node] < 0)
     const [values] = onnx.node('Gather', [x, onnx.constant([feature], [], 'int64')], { axis: 1 }, 1) as [string]
-    // What is no category, missing values with it, has the last row.
+    // Missing values and other values that are not categories use the last row of the table.
     const [isLow] = onnx.node('GreaterOrEqual', [values, number(0)], {}, 1) as [string]
     const [isHigh] = onnx.node('Less', [values, number(255)], {}, 1) as [string]
     const [isOne] = onnx.node('And', [isLow, isHigh], {}, 1) as [string]

@@ -7,32 +7,38 @@ import type { Plan, Reading } from '../estimator.ts'
 
 /** Options of single trees and forests, with scikit-learn's names and meanings. */
 export interface TreeOptions {
-  /** What a split lowers: `gini`, `entropy` (or `log_loss`) of classes, `squared_error` (or `friedman_mse`), `poisson` of values (default: the first) */
+  /**
+   * The impurity that splits reduce. Classifiers accept `gini` and `entropy` (or `log_loss`). Regressors accept `squared_error` (or
+   * `friedman_mse`) and `poisson` (default: `gini` or `squared_error`).
+   */
   readonly criterion?: string
-  /** Splits on the longest path (default: until the rows of a leaf are alike) */
+  /** Maximum depth of a tree (default: no limit, so nodes are split until they are pure). */
   readonly maxDepth?: number
-  /** Fewest rows of a node that is split (default 2); below 1 a share of all */
+  /** Minimum number of rows that a node needs to be split, or a fraction of all rows if below 1 (default: 2). */
   readonly minSamplesSplit?: number
-  /** Fewest rows of a leaf (default 1); below 1 a share of all */
+  /** Minimum number of rows in a leaf, or a fraction of all rows if below 1 (default: 1). */
   readonly minSamplesLeaf?: number
-  /** Least share of the weight of all rows that a leaf has (default 0) */
+  /** Minimum weight of a leaf, as a fraction of the total weight of all rows (default: 0). */
   readonly minWeightFractionLeaf?: number
-  /** Columns that a split chooses from: `sqrt`, `log2`, a number above 1, or a share of them. Default: all; `sqrt` in forests that answer with classes */
+  /**
+   * Number of random features that each split chooses from: `sqrt`, `log2`, an integer above 1, or a fraction up to 1 (default: `sqrt` for
+   * forest classifiers, otherwise all).
+   */
   readonly maxFeatures?: 'sqrt' | 'log2' | number
-  /** Most leaves, the best first (default: any number) */
+  /** Maximum number of leaves in a tree, grown best-first (default: no limit). */
   readonly maxLeafNodes?: number
-  /** Least fall of the impurity by a split, by the share of the rows that it parts (default 0) */
+  /** Minimum decrease in impurity that a split must achieve, weighted by the fraction of rows in its node (default: 0). */
   readonly minImpurityDecrease?: number
-  /** What a leaf must lower the impurity by to stay when the tree is pruned: α of Breiman and others (default 0: nothing is pruned) */
+  /** The α of cost-complexity pruning: a subtree is kept only if it reduces the impurity by this much per leaf (default: 0, no pruning). */
   readonly ccpAlpha?: number
-  /** Default 1 */
+  /** Seed for sampling rows, features and thresholds (default: 1). */
   readonly seed?: number
 }
 
-/** What rows of each class count; `balanced_subsample` balances those that a tree draws. */
+/** The class weights of a forest. `balanced_subsample` balances the classes within the sample of each tree. */
 export type ForestClassWeight = ClassWeight | 'balanced_subsample'
 
-/** What {@link TreeOptions} are where nobody says otherwise. */
+/** The defaults of {@link TreeOptions}. */
 export const treeDefaults = {
   maxDepth: Number.POSITIVE_INFINITY,
   minSamplesSplit: 2,
@@ -50,16 +56,16 @@ const orEndless = (kind: Kind): Kind => ({
   fits: (value) => value === Number.POSITIVE_INFINITY || kind.fits(value),
 })
 const rowsOrShare: Kind = {
-  expected: 'a whole number of rows, or a share of them below 1',
+  expected: 'a number of rows, or a fraction of them below 1',
   fits: (value) => kinds.positive.fits(value) && ((value as number) < 1 || Number.isInteger(value)),
 }
 const some: Kind = {
-  expected: '"sqrt", "log2", a whole number above 1, or a share up to 1',
+  expected: '"sqrt", "log2", an integer above 1, or a fraction up to 1',
   fits: (value) =>
     value === 'sqrt' || value === 'log2' || (kinds.positive.fits(value) && ((value as number) <= 1 || Number.isInteger(value))),
 }
 const weightsOfClasses: Kind = {
-  expected: '"balanced", "balanced_subsample", "none" or a weight for each label',
+  expected: '"balanced", "balanced_subsample", "none" or a weight for each class',
   fits: (value) => ['none', 'balanced', 'balanced_subsample'].includes(value as string) || kinds.object.fits(value),
 }
 
@@ -68,7 +74,7 @@ const criteria = {
   values: { squared_error: 'squared_error', friedman_mse: 'squared_error', poisson: 'poisson' },
 } as const
 
-/** How trees read their options. */
+/** The validation rules for the options of trees. */
 export function readingOf(task: keyof typeof criteria): Reading {
   const known: KnownOptions = {
     criterion: oneOf(...Object.keys(criteria[task])),
@@ -86,17 +92,17 @@ export function readingOf(task: keyof typeof criteria): Reading {
     maxSamples: some,
     classWeight: weightsOfClasses,
   }
-  // None: all columns.
+  // `maxFeatures: null` means all features.
   return { known, ifNull: { maxFeatures: 1 } }
 }
 
-/** What is asked of `rf-dist` for a tree of these options. */
+/** The plan for a single tree on the system `rf-dist`. */
 export function treePlan(who: string, options: Required<TreeOptions> & { readonly classWeight?: ForestClassWeight }, data: Dataset): Plan {
   const { criterion, maxDepth, minSamplesSplit, minSamplesLeaf, maxLeafNodes, seed, classWeight = 'none' } = options
   const share = (of: number): number => (of < 1 ? Math.max(1, Math.ceil(of * data.rows)) : of)
   const minLeaf = share(minSamplesLeaf)
   if (data.target?.values.some((y) => criterion === 'poisson' && y < 0))
-    throw new ConfigError(`${who}: criterion poisson counts something — expected values from 0 on, got less`)
+    throw new ConfigError(`${who}: criterion poisson needs counts — expected targets of at least 0, got a negative one`)
   const isText = typeof classWeight === 'string'
   return {
     system: 'rf-dist',
