@@ -71,7 +71,7 @@ describe('Batches, shared order', () => {
     )
     expect(() => new Batches({ rows: 10, globalBatchSize: 1, worldSize: 2 })).toThrow(ConfigError)
     expect(() => new Batches({ rows: 10, globalBatchSize: 4, worldSize: 2, rank: 2 })).toThrow(/rank is out of range/)
-    expect(() => new Batches({ rows: [Int32Array.of(1)], globalBatchSize: 4, worldSize: 2 })).toThrow(/the partition does not fit/)
+    expect(() => new Batches({ rows: [Int32Array.of(1)], globalBatchSize: 4, worldSize: 2 })).toThrow(/the partition has the wrong size/)
   })
 })
 

@@ -242,8 +242,8 @@ describe('search path', () => {
     expect(message).toMatch(/^data: dataset a9a not found — expected a9a\.gz with SHA-256 f5d5ffd8/)
     for (const root of ['empty/deep/er/data/a9a', 'empty/deep/shared/data/a9a', 'cache/tutti/a9a'])
       expect(message).toContain(join(folder, root))
-    expect(message).toMatch(/\(put it into \.\/data\/a9a\/, or set TUTTI_DATA to the folder that has a9a\/\)$/)
-    expect((offline as DataError).message).toMatch(/fetching is switched off; it is at https:/)
+    expect(message).toMatch(/\(copy it to \.\/data\/a9a\/, or set TUTTI_DATA to the folder that contains a9a\/\)$/)
+    expect((offline as DataError).message).toMatch(/downloads are disabled; the file is at https:/)
   })
 
   it.skipIf(!found.mnist)('downloads missing files into the cache', async () => {

@@ -69,9 +69,9 @@ describe('predictions and true values', () => {
         () => metrics.accuracyScore(animals, [0, 1, 0, 1]),
         'accuracyScore: the predictions are numbers — expected names, like the true values (pass classes:',
       ],
-      [() => metrics.accuracyScore([1, 2], [1]), 'accuracyScore: predictions has 1 entries — expected 2, one a row'],
+      [() => metrics.accuracyScore([1, 2], [1]), 'accuracyScore: predictions has the wrong length — expected 2, one value per row, got 1'],
       [() => metrics.f1Score([0, 1, 2], [0, 1, 2]), "f1Score: there are 3 classes — expected two, or average: 'macro'"],
-      [() => metrics.f1Score(animals, animals, { posLabel: 'cow' }), 'f1Score: posLabel is no class — expected one of cat, dog, got cow'],
+      [() => metrics.f1Score(animals, animals, { posLabel: 'cow' }), 'f1Score: posLabel is not a class — expected one of cat, dog, got cow'],
       [
         () => metrics.rocAucScore([0, 1, 2], [0, 1, 1]),
         'rocAucScore: there are 3 scores for 3 rows of 3 classes — expected one for each class',
@@ -117,11 +117,11 @@ describe('difficult rows', () => {
     const refusals: [() => unknown, string][] = [
       [() => metrics.accuracyScore([1, 0, 0], values), 'accuracyScore: predictions has'],
       [() => metrics.accuracyScore(values, [1, 0, 0]), 'accuracyScore: truth has'],
-      [() => metrics.meanSquaredError([1, 0, 0], values), 'meanSquaredError: answers has'],
+      [() => metrics.meanSquaredError([1, 0, 0], values), 'meanSquaredError: predictions has'],
       [() => metrics.r2Score([1, 0, 0], [1, 0, 0], { sampleWeight: values }), 'r2Score: sampleWeight has'],
       [() => metrics.rocAucScore([0, 1, 1], values), 'rocAucScore: scores has'],
-      [() => metrics.adjustedRandScore([0, 1, 1], values), 'adjustedRandScore: answers has'],
-      [() => metrics.silhouetteScore([[1], [2], [3]], values), 'silhouetteScore: answers has'],
+      [() => metrics.adjustedRandScore([0, 1, 1], values), 'adjustedRandScore: predictions has'],
+      [() => metrics.silhouetteScore([[1], [2], [3]], values), 'silhouetteScore: predictions has'],
       [() => metrics.silhouetteScore([[1], [missing as number], [3]], [0, 1, 1]), 'silhouetteScore: x has'],
     ]
     for (const [refused, message] of refusals) expect(refused).toThrow(`${message} a missing value — expected none, got `)
@@ -138,7 +138,7 @@ describe('difficult rows', () => {
 describe('report', () => {
   it('shows a confusion matrix for classes', () => {
     expect(metrics.report(['cat', 'dog', 'dog'], ['cat', 'dog', 'cat'])).toContain(
-      '  answered →\nright ↓  cat  dog\n    cat    1    0\n    dog    1    1\n',
+      '  predicted →\ntrue ↓  cat  dog\n   cat    1    0\n   dog    1    1\n',
     )
   })
 

@@ -50,7 +50,7 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
       ["rock 'n' roll", 'x'],
     ],
   ],
-  'a column of percents': [
+  'a column of percentages': [
     'share,y\n12%,x\n7.5 %,z\n,x\n',
     [
       [12, 'x'],
@@ -58,7 +58,7 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
       [null, 'x'],
     ],
   ],
-  'a column of percents beside listed words': [
+  'a column of percentages beside listed categories': [
     'share,kind,y\n12%,a,1.5\n7%,b,2.5\n',
     [
       [12, 'a', 1.5],
@@ -66,7 +66,7 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
     ],
     { categorical: ['kind'] },
   ],
-  'percents, dates and times without a header': [
+  'percentages, dates and times without a header': [
     '12%,2024-01-31,08:00,x\n7%,2024-02-01,20:00,z\n',
     [
       [12, 19_753, 0.333333, 'x'],
@@ -312,23 +312,23 @@ const forms: Record<string, [content: string | Buffer, rows: Cell[][], options?:
 
 const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
   amounts: ['price,y\n$1200,x\n$2300,z\n', /column 0 \(price\) can be read as numbers or as text .* got '\$1200' \(numeric: \['price'\]/],
-  'a percent without its sign': [
+  'a percentage without its sign': [
     'rate,y\n2.4%,x\n,z\n2.5,x\n2.6%,z\n',
     /line 4: column 0 \(rate\) has percentages, but not in this line — expected a field such as 2\.4%, got '2\.5' \(add the percent sign, or numeric: \['rate'\] reads the field as 2\.5\)$/,
   ],
-  'a number far down in a column of percents': [
+  'a number far down in a column of percentages': [
     `rate,y\n${'5%,x\n6%,z\n'.repeat(600)}7,x\n`,
     /line 1202: column 0 \(rate\) has percentages, but not in this line — expected a field such as 30%, got '7' \(add the percent sign, or numeric: \['rate'\]/,
   ],
-  'a number far down among percents to predict': [
+  'a number far down among percentages to predict': [
     `x,rate\n${Array.from({ length: 1200 }, (_, i) => `${i % 7},${i}%`).join('\n')}\n1,7\n`,
     /line 1202: column 1 \(rate\) has percentages, but not in this line/,
   ],
   'a number with another decimal point': [
     `a;b;y\n${'1.5;2;x\n'.repeat(1200)}1.033.222;3;z\n`,
-    /line 1202: column 0 \(a\) is not a number — expected a number, got '1\.033\.222' \(decimal: ',' reads it as 1033222, or read it as words/,
+    /line 1202: column 0 \(a\) is not a number — expected a number, got '1\.033\.222' \(decimal: ',' reads it as 1033222, or read it as text/,
   ],
-  'a word among percents to predict': [
+  'a text among percentages to predict': [
     'x,rate\n1,2.4%\n2,high\n3,2.6%\n',
     /line 3: column 1 \(rate\) has percentages, .* got 'high' \(correct the field/,
   ],

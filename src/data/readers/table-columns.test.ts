@@ -102,7 +102,7 @@ describe.each(formats)('dates in %s', (format) => {
     const dataset = await read(format, 'when kind y', table, { label: 'y' })
     expect(dataset.categories?.[0]).toEqual(['03/04/2024', '05/06/2024'])
     expect(notes(dataset, 'dates')).toEqual([
-      "column 0 (when) has dates such as '03/04/2024', which can be read in several ways: it is read as words, write 2024-12-31, or say what comes first with dates: 'day' or 'month'",
+      "column 0 (when) has ambiguous dates such as '03/04/2024': it is read as text; write them as 2024-12-31, or set the order with dates: 'day' or 'month'",
     ])
     const told = await read(format, 'when kind y', table, { label: 'y', dates: 'day' })
     expect(told.features.values[0]).toBe(day('2024-04-03'))
