@@ -4,7 +4,8 @@ import { copiedRows, sparseBlocks } from './disk/blocks.ts'
 import { cutRange } from './disk/lazy-tensor.ts'
 import { changeDataset } from './make-dataset.ts'
 import type { RowRange } from './row-numbers.ts'
-import { isSparse, joinSparse, sparseFeatures, sparseOf, widthOf } from './sparse.ts'
+import { isSparse, joinSparse, sparseFeatures, widthOf } from './sparse.ts'
+import { countMissing } from './take.ts'
 
 /** Options of {@link blocks}. */
 export interface BlocksOptions {
@@ -28,7 +29,7 @@ export function* blocks(dataset: Dataset, options: BlocksOptions = {}): Generato
     yield changeDataset(dataset, {
       features,
       target: target && copiedRows(target, range),
-      missingValues: (missingValues && countMissing(features)) || undefined,
+      missingValues: countMissing({ features, missingValues }),
       source: undefined,
       test: undefined,
     })
@@ -38,11 +39,4 @@ export function* blocks(dataset: Dataset, options: BlocksOptions = {}): Generato
 function featuresIn({ features, name }: Dataset, range: RowRange): Dataset['features'] {
   if (!isSparse(features)) return copiedRows(features, range)
   return sparseFeatures(joinSparse(sparseBlocks(features, range), features.dtype as 'float32' | 'float64'), widthOf({ features }), name)
-}
-
-function countMissing(features: Dataset['features']): number {
-  const { values } = sparseOf(features) ?? features
-  let count = 0
-  for (let at = 0; at < values.length; at++) if (Number.isNaN(values[at])) count++
-  return count
 }

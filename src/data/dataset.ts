@@ -1,7 +1,7 @@
 import type { ArrayOf, DType } from '../memory/dtype.ts'
 import type { Assumption } from './assumption.ts'
 import type { DateOrder } from './date-text.ts'
-import type { PartIndex } from './readers/parts.ts'
+import type { PartIndex } from './readers/detected.ts'
 
 /** Values with a shape, in row-major order. `shape[0]` is the number of rows. */
 export interface Tensor<D extends DType = DType> {

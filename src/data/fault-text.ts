@@ -9,8 +9,8 @@ export function shownText(text: string): string {
 }
 
 /** Formats an error message about input: `area: what failed — expected …, got … (how to fix)`. */
-export function faultText(what: string, expected: Shown, got: Shown, mend: string): string {
-  return shownText(`${what} — expected ${expected}, got ${got} (${mend})`)
+export function faultText(what: string, expected: Shown, got: Shown, fix: string): string {
+  return shownText(`${what} — expected ${expected}, got ${got} (${fix})`)
 }
 
 /** Joins the first twelve names with commas. */

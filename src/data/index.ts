@@ -19,7 +19,7 @@ export { readCsv, readFile, type ReadFileOptions, readIdx, readLibsvm } from './
 export { type ReaderId, readers } from './readers/index.ts'
 export type { CifarOptions } from './readers/cifar.ts'
 export type { CorpusOptions } from './corpora/corpus.ts'
-export type { CsvOptions } from './readers/csv.ts'
+export type { CsvOptions } from './readers/csv-options.ts'
 export type { TableOptions } from './readers/table-options.ts'
 export type { IdxOptions } from './readers/idx.ts'
 export type { LibsvmOptions } from './readers/libsvm.ts'

@@ -220,13 +220,13 @@ async function fetchFile(
   context: ReadContext,
 ): Promise<string> {
   const folder = entry.folders[0]
-  const mend = `copy it to ./data/${folder}/, or set TUTTI_DATA to the folder that contains ${folder}/`
+  const fix = `copy it to ./data/${folder}/, or set TUTTI_DATA to the folder that contains ${folder}/`
   const details = { id: entry.id, file: file.name, roots, rejected }
   const others = rejected.length > 0 ? `; wrong checksum in ${rejected.join(', ')}` : ''
   const looked = `looked in ${roots.map((root) => join(root, folder)).join(', ')}${others}`
   const expected = `${file.name} with SHA-256 ${file.sha256}`
   const missing = (reason: string, cause?: unknown): DataError =>
-    new DataError(faultText(`data: dataset ${entry.id} not found`, expected, `no such file: ${looked}; ${reason}`, mend), details, cause)
+    new DataError(faultText(`data: dataset ${entry.id} not found`, expected, `no such file: ${looked}; ${reason}`, fix), details, cause)
   if (file.urls.length === 0) throw missing(`it has no download URL (${entry.origin})`)
   if (offline) throw missing(`downloads are disabled; the file is at ${file.urls[0]}`)
   const path = join(cacheFolder(), folder, file.name)

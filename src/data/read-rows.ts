@@ -16,18 +16,12 @@ import { type GeneratorId, generators } from './generators/index.ts'
 import { fileSourceOf } from './load.ts'
 import type { ReadContext } from './read-context.ts'
 import { readerById } from './readers/index.ts'
-import { type PartIndex, Parts } from './readers/parts.ts'
+import { Parts } from './readers/parts.ts'
+import type { PartIndex } from './readers/detected.ts'
 import { readFile, type ReadFileOptions, readParts } from './readers/read-file.ts'
 import { resolveSource } from './resolve-source.ts'
 import { type RowNumbers, type RowRange, spanOf } from './row-numbers.ts'
-
-/** Facts about the whole dataset, which ensure that all ranges are read in the same way. */
-export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dates'> {
-  /** Number of elements in one row. */
-  readonly width: number
-  /** The dtype of the target. */
-  readonly targetDtype?: string | undefined
-}
+import type { KnownRows } from './disk/recipe.ts'
 
 /** Consecutive rows of a dataset. */
 export interface SomeRows {

@@ -1,4 +1,4 @@
-import type { CsvOptions } from './readers/csv.ts'
+import type { CsvOptions } from './readers/csv-options.ts'
 import { networkEntries } from './registry-network-entries.ts'
 import { file, type RegistryEntry } from './registry-entry.ts'
 

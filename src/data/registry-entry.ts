@@ -1,6 +1,6 @@
 import type { CorpusId } from './corpora/index.ts'
 import type { CifarOptions } from './readers/cifar.ts'
-import type { CsvOptions } from './readers/csv.ts'
+import type { CsvOptions } from './readers/csv-options.ts'
 import type { IdxOptions } from './readers/idx.ts'
 import type { LibsvmOptions } from './readers/libsvm.ts'
 import type { Task } from './task.ts'

@@ -61,7 +61,7 @@ export function standardise(dataset: Dataset, moments?: ColumnMoments): Dataset 
       faultText(`standardise: the features of ${dataset.name} are word ids`, 'numbers', 'ids', 'pass them to an embedding instead'),
     )
   }
-  const width = features.shape.slice(1).reduce((a, b) => a * b, 1)
+  const width = rowLength(features)
   if (mean.length !== width || std.length !== width) {
     throw new ShapeError(
       faultText(

@@ -3,7 +3,7 @@ import type { Dataset, DatasetSource, Tensor } from './dataset.ts'
 import { copiedRows, sparseBlocks, storedValues } from './disk/blocks.ts'
 import { lazyOf, lazyTensor } from './disk/lazy-tensor.ts'
 import { RowSet } from './disk/row-set.ts'
-import { changeDataset } from './make-dataset.ts'
+import { changeDataset, type DatasetParts } from './make-dataset.ts'
 import { faultText } from './fault-text.ts'
 import { joinSparse, sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
 
@@ -80,7 +80,8 @@ export function takeOf<T extends Tensor>(tensor: T, rows: ArrayLike<number>): T 
   return copiedRows(tensor, rows instanceof Int32Array ? rows : Int32Array.from(rows))
 }
 
-function countMissing(dataset: Dataset): number | undefined {
+/** Counts the missing values in a subset of a dataset, if that dataset had any. Returns undefined if there are none. */
+export function countMissing(dataset: Pick<DatasetParts, 'features' | 'missingValues'>): number | undefined {
   if (!dataset.missingValues) return undefined
   let missing = 0
   for (const values of storedValues(dataset.features)) for (let at = 0; at < values.length; at++) if (Number.isNaN(values[at])) missing++

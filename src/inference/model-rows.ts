@@ -64,9 +64,9 @@ function refuseMissing({ inputs }: Model, rows: InputRows): void {
       const value = values[i]
       if (value !== null && value !== undefined && !Number.isNaN(value)) continue
       const [row, column] = [Math.floor(i / width), i % width]
-      const mend = 'fill it, or train with prepare and a SimpleImputer'
+      const fix = 'fill it, or train with prepare and a SimpleImputer'
       const got = `a missing value in row ${row}, column ${column}`
-      throw new DataError(faultText(`predict: ${name} cannot be used`, 'finite numbers', got, mend), { row, column })
+      throw new DataError(faultText(`predict: ${name} cannot be used`, 'finite numbers', got, fix), { row, column })
     }
   }
 }

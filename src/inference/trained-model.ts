@@ -116,8 +116,8 @@ export class TrainedModel implements AsyncDisposable {
     requireKind('save', 'path', kinds.text, path)
     const extension = extname(path)
     if (extension.toLowerCase() !== '.onnx') {
-      const mend = extension === '.safetensors' ? 'tutti export writes safetensors' : 'tutti export writes other formats'
-      throw new ConfigError(`save: a model is written as ONNX — expected a path that ends in .onnx, got ${shown(path)} (${mend})`, { path })
+      const fix = extension === '.safetensors' ? 'tutti export writes safetensors' : 'tutti export writes other formats'
+      throw new ConfigError(`save: a model is written as ONNX — expected a path that ends in .onnx, got ${shown(path)} (${fix})`, { path })
     }
     replaceFile(path, exportOnnx(this.model, this.values, this.table))
   }

@@ -1,10 +1,10 @@
 /**
- * Metrics for how well scores rank rows. Each threshold predicts the class for the rows with at least that score. `hits` counts the true
- * positives, and `falsePositives` the false positives.
+ * Metrics for how well scores rank rows. Each threshold predicts the class for the rows with at least that score.
  *
- *     score   0.9  0.7  0.4  0.1
- *     truth    ×    ·    ×    ·
- *     hits     1    1    2    2      falsePositives   0  1  1  2
+ *     score            0.9  0.7  0.4  0.1
+ *     truth             ×    ·    ×    ·
+ *     hits              1    1    2    2
+ *     falsePositives    0    1    1    2
  *
  * @packageDocumentation
  */
@@ -28,7 +28,7 @@ export interface CurveOptions extends ClassOptions {
   readonly posLabel?: Label
 }
 
-/** The true positives (`hits`) and the false positives (`falsePositives`) at each threshold. */
+/** The true positives (`hits`) and the false positives at each threshold. */
 interface Cuts {
   readonly hits: number[]
   readonly falsePositives: number[]

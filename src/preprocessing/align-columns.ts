@@ -40,8 +40,8 @@ export function alignedValues(table: Table, columns: readonly ColumnInfo[]): Flo
     const unknown = words ? column.findIndex((code) => code >= words.length) : -1
     if (unknown >= 0) {
       const got = `'${matched.columns[at].words![column[unknown]]}' in row ${unknown}`
-      const mend = 'to accept new categories, train with preprocessing: train({ prepare })'
-      throw new DataError(faultText(`data: column ${name} of ${table.name} has an unknown category`, listed(words!), got, mend))
+      const fix = 'to accept new categories, train with preprocessing: train({ prepare })'
+      throw new DataError(faultText(`data: column ${name} of ${table.name} has an unknown category`, listed(words!), got, fix))
     }
     for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]
   })

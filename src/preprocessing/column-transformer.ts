@@ -2,12 +2,11 @@ import { faultText, listed } from '../data/fault-text.ts'
 import { ConfigError } from '../errors.ts'
 import { nearestName } from '../nearest-name.ts'
 import { type Kind, kinds, oneOf, requireKind, requireOptions } from '../option-checks.ts'
-import type { Part } from './fitted.ts'
 import { KBinsDiscretizer } from './k-bins-discretizer.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
-import type { Rule } from './rule.ts'
+import type { Part, Rule } from './rule.ts'
 import { SimpleImputer } from './simple-imputer.ts'
 import { StandardScaler } from './standard-scaler.ts'
 import type { Table } from './table.ts'
@@ -121,8 +120,8 @@ function placesOf({ name, columns }: Table, selection: ColumnSelection): number[
     if (at !== undefined && columns[at]) return at
     const names = columns.map((each) => each.name)
     const nearest = nearestName(String(column), names)
-    const mend = nearest === undefined ? 'name an existing column' : `did you mean ${nearest}?`
-    throw new ConfigError(faultText(`ColumnTransformer: ${name} lacks a column`, `one of ${listed(names)}`, column, mend))
+    const fix = nearest === undefined ? 'name an existing column' : `did you mean ${nearest}?`
+    throw new ConfigError(faultText(`ColumnTransformer: ${name} lacks a column`, `one of ${listed(names)}`, column, fix))
   })
 }
 

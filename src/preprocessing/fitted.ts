@@ -14,23 +14,9 @@ import type { ScaledColumns } from '../kernels/scale-columns.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
 import { remembered } from './remembered.ts'
-import { addBlock, type Pass, type Rule } from './rule.ts'
+import { addBlock, type Part, type Pass, type Step } from './rule.ts'
 import { scaledPart, sumByKernel } from './scaled-part.ts'
 import { type Column, type ColumnInfo, matchColumns, type Table } from './table.ts'
-
-/** A step and its options. After fitting, `facts` contains the learned state for each input column of the step. */
-export interface Step {
-  readonly rule: Rule
-  readonly options: object
-  readonly facts?: readonly unknown[]
-}
-
-/** A group of columns, given by their positions in the table, and the steps that are applied to them. */
-export interface Part {
-  readonly name: string
-  readonly columns: readonly number[]
-  readonly steps: readonly Step[]
-}
 
 /** The fitted state of a transformer. */
 export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {

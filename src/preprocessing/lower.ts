@@ -9,8 +9,8 @@
  */
 import { spellingsOf } from '../data/spellings.ts'
 import type { OnnxBuilder } from '../runtime/onnx.ts'
-import { applySteps, type Fitted, type Part } from './fitted.ts'
-import { elementKinds } from './rule.ts'
+import { applySteps, type Fitted } from './fitted.ts'
+import { elementKinds, type Part } from './rule.ts'
 import { type ColumnInfo, missingTexts, numbersIn } from './table.ts'
 
 /**

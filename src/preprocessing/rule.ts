@@ -55,6 +55,20 @@ export interface Rule<Options = object, Fact = unknown> {
   lower(x: string, step: Lowered<Options, Fact>): string
 }
 
+/** A step and its options. After fitting, `facts` contains the learned state for each input column of the step. */
+export interface Step {
+  readonly rule: Rule
+  readonly options: object
+  readonly facts?: readonly unknown[]
+}
+
+/** A group of columns, given by their positions in the table, and the steps that are applied to them. */
+export interface Part {
+  readonly name: string
+  readonly columns: readonly number[]
+  readonly steps: readonly Step[]
+}
+
 /** The ONNX codes of the floating-point types. */
 export const elementKinds = { float32: 1, float64: 11 } as const
 

@@ -4,8 +4,7 @@
  */
 import { cutRange } from '../data/disk/lazy-tensor.ts'
 import { mostScaled, ScaledColumns, type Scaling } from '../kernels/scale-columns.ts'
-import type { Part, Step } from './fitted.ts'
-import type { Pass } from './rule.ts'
+import type { Part, Pass, Step } from './rule.ts'
 import type { Table } from './table.ts'
 
 /** The combined effect of the steps on the column with index `at`. Undefined unless they only fill it and then scale it. */

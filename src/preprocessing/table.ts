@@ -193,8 +193,8 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     const [expected, got] = [asked, table.columns].map((columns) => listed(columns.map(({ name }) => name)))
     const which = `${absent.length === 1 ? 'column' : 'columns'} ${listed(absent.map(({ name }) => name))}`
     const nearest = nearestName(absent[0].name, placesByName.keys())
-    const mend = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
-    throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, mend))
+    const fix = nearest === undefined ? 'name the columns as in training' : `rename ${nearest} to ${absent[0].name}`
+    throw new DataError(faultText(`data: ${table.name} lacks ${which}`, expected, got, fix))
   }
   if (!byName && table.columns.length !== like.columns.length) {
     const what = `data: ${table.name} has the wrong number of columns`

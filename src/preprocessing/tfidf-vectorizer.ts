@@ -203,14 +203,11 @@ function countTerms(
   return counts
 }
 
-const sets = new WeakMap<readonly string[], ReadonlySet<string>>()
+const setOfWords = remembered((list: readonly string[]): ReadonlySet<string> => new Set(list.map((word) => word.normalize())))
 
 function stopSet(given: 'english' | readonly string[] | null): ReadonlySet<string> {
   if (given === null) return new Set()
-  const list = given === 'english' ? englishStopWords : given
-  const set = sets.get(list) ?? new Set(list.map((word) => word.normalize()))
-  sets.set(list, set)
-  return set
+  return setOfWords(given === 'english' ? englishStopWords : given)
 }
 
 /** The column and the value of each term in a text, sorted by column. */

@@ -5,8 +5,8 @@ import { changeDataset, makeDataset } from '../data/make-dataset.ts'
 import { CheckpointError, DataError, NotFittedError } from '../errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../option-checks.ts'
 import { replaceFile } from '../records/replace-file.ts'
-import { type Fitted, learn, outputNames, type Part, type Step, Transformation } from './fitted.ts'
-import type { Rule } from './rule.ts'
+import { type Fitted, learn, outputNames, Transformation } from './fitted.ts'
+import type { Part, Rule, Step } from './rule.ts'
 import { type Table, type TableRows, tableOf } from './table.ts'
 
 /** A fitted transformer as plain data. Each step is identified by its class name. */

@@ -122,8 +122,8 @@ export function requireLoadable(tensor: TensorType): void {
   const what = `an array of ${tensor.shape[0].toLocaleString('en')} rows × ${rowLength(tensor)}`
   requireRowMemory(askedBytes, what)
   if (askedBytes <= largestDenseBytes) return
-  const mend = 'load fewer rows with the option rows'
-  const text = faultText(`memory: ${what} does not fit`, `at most ${formatBytes(largestDenseBytes)}`, formatBytes(askedBytes), mend)
+  const fix = 'load fewer rows with the option rows'
+  const text = faultText(`memory: ${what} does not fit`, `at most ${formatBytes(largestDenseBytes)}`, formatBytes(askedBytes), fix)
   throw new MemoryError(text, { what, askedBytes, freeBytes: largestDenseBytes })
 }
 

@@ -1,10 +1,17 @@
-import type { DatasetSource, Tensor } from '../dataset.ts'
+import type { Dataset, DatasetSource, Tensor } from '../dataset.ts'
 import type { DatasetParts } from '../make-dataset.ts'
-import type { KnownRows } from '../read-rows.ts'
 import type { ScratchRef } from './scratch-file.ts'
 
 /** Describes how a lazy tensor gets its rows, so that a worker can get its own rows in the same way. Plain data. */
 export type Recipe = Pick<Tensor, 'dtype' | 'shape'> & (StoredRecipe | FirstRecipe | SubsetRecipe | PreparedRecipe | SparseRecipe)
+
+/** Facts about the whole dataset, which ensure that all ranges are read in the same way. */
+export interface KnownRows extends Pick<Dataset, 'classes' | 'categories' | 'dates'> {
+  /** Number of elements in one row. */
+  readonly width: number
+  /** The dtype of the target. */
+  readonly targetDtype?: string | undefined
+}
 
 /** Rows in a scratch file of the driver. */
 export interface StoredRecipe {

@@ -2,7 +2,7 @@ import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { csvRecords } from './csv-records.ts'
-import type { CsvOptions } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 import { Table } from './table.ts'
 
 /**

@@ -1,5 +1,6 @@
 import { CellParser, type CellSyntax } from '../../kernels/cells.ts'
 import type { Letters } from '../files/text-bytes.ts'
+import type { TextRecord } from './detected.ts'
 
 /** Matches any character outside printable ASCII. */
 const notPlain = /[^ -~]/
@@ -51,13 +52,13 @@ export class TextHead {
   }
 
   /** Parses up to `limit` records from the first `mostBytes` bytes. A last record that may be incomplete is left out. */
-  records(syntax: CellSyntax, limit: number, mostBytes = Number.POSITIVE_INFINITY): { fields: string[]; line: number }[] {
+  records(syntax: CellSyntax, limit: number, mostBytes = Number.POSITIVE_INFINITY): TextRecord[] {
     this.#parser ??= new CellParser(this.bytes.length, syntax, new Uint8Array(0))
     const parser = this.#parser
     parser.restart(syntax)
     parser.push(this.bytes.subarray(0, mostBytes), this.isWhole && this.bytes.length <= mostBytes)
     const texts = new Texts(parser, this.#letters)
-    const found: { fields: string[]; line: number }[] = []
+    const found: TextRecord[] = []
     for (let end = parser.next(); ; end = parser.next()) {
       for (let r = 0, at = 0; r < parser.numRecords && found.length < limit; r++) {
         const fields: string[] = []

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Dataset } from '../dataset.ts'
-import { csv, type CsvOptions } from './csv.ts'
+import { csv } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 
 type Cell = number | string | null
 

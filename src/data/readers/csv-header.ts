@@ -1,6 +1,6 @@
 import { isDate } from '../date-text.ts'
-import type { CsvOptions } from './csv.ts'
-import type { TextRecord } from './csv-layout.ts'
+import type { CsvOptions } from './csv-options.ts'
+import type { TextRecord } from './detected.ts'
 import { type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import { missingWords } from './table-columns.ts'
 

@@ -1,34 +1,10 @@
-import type { CellSyntax } from '../../kernels/cells.ts'
 import type { Assumption } from '../assumption.ts'
 import { isDate } from '../date-text.ts'
-import type { CsvOptions } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 import type { TextHead } from './csv-cells.ts'
 import { findHeader } from './csv-header.ts'
+import type { CsvLayout, TextRecord } from './detected.ts'
 import { findPoint, numberOf } from './number-text.ts'
-
-/** The fields of one record, and the line on which it begins. */
-export interface TextRecord {
-  readonly fields: readonly string[]
-  readonly line: number
-}
-
-/** The format of a CSV file, as detected from its first records. */
-export interface CsvLayout extends CellSyntax {
-  readonly point: '.' | ','
-  /** Number of records before the first row: titles and the header. */
-  readonly skip: number
-  /** The line on which the last skipped record begins, or 0. */
-  readonly skipLines: number
-  /** The fields of the header, as they are written. */
-  readonly header: readonly string[] | undefined
-  /** Number of fields in a row. */
-  readonly width: number
-  /** The column names. Undefined if neither a header nor an option gives them. */
-  readonly names: readonly string[] | undefined
-  /** The first rows. */
-  readonly sample: readonly TextRecord[]
-  readonly assumed: readonly Assumption[]
-}
 
 /** In order of preference, in case several delimiters fit equally well. */
 const delimiters = ['\t', ';', '|', ',', ' '] as const

@@ -1,6 +1,6 @@
 import { excerpt, fileFault } from '../files/file-fault.ts'
 import type { ReadContext } from '../read-context.ts'
-import type { CsvOptions } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 import { csvRecords } from './csv-records.ts'
 import { numberOf } from './number-text.ts'
 

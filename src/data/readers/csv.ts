@@ -1,5 +1,4 @@
 import { basename } from 'node:path'
-import { kinds, type KnownOptions, oneOf } from '../../option-checks.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
@@ -9,47 +8,14 @@ import { fileFault } from '../files/file-fault.ts'
 import { isUtf16 } from '../files/text-bytes.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { Texts } from './csv-cells.ts'
-import type { CsvLayout } from './csv-layout.ts'
+import type { CsvLayout } from './detected.ts'
+import { type CsvOptions, csvOptions } from './csv-options.ts'
 import { csvRecords } from './csv-records.ts'
 import { extrapolate } from './estimate-lines.ts'
 import { Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
 import { Table } from './table.ts'
 import { refusesNumbers } from './table-columns.ts'
-import { type TableOptions, tableOptions } from './table-options.ts'
-
-/** Options for reading a CSV file. The defaults fit most files. */
-export interface CsvOptions extends TableOptions {
-  /** Whether the first line contains the column names (default: `auto`, which compares it with the lines below). */
-  readonly header?: boolean | 'auto'
-  /** One character; `' '` means any run of spaces and tabs (default: `auto`, which detects comma, tab, semicolon, bar or spaces). */
-  readonly delimiter?: string
-  /** The names of all columns, for a file without a header. */
-  readonly columns?: readonly string[]
-  /** The decimal separator. The other character may separate thousands (default: detected from the first rows). */
-  readonly decimal?: '.' | ','
-  /**
-   * The decimal separator if the numbers are ambiguous, such as `1.200` (default: a comma if the delimiter is a semicolon, otherwise a
-   * point).
-   */
-  readonly usualDecimal?: '.' | ','
-  /** The text encoding, such as `windows-1250` or `shift_jis` (default: detects UTF-8, UTF-16 or Windows-1252). */
-  readonly encoding?: string
-}
-
-/** {@link CsvOptions}, for `Reader.options`. */
-export const csvOptions: KnownOptions = {
-  ...tableOptions,
-  header: { expected: "true, false or 'auto'", fits: (value) => typeof value === 'boolean' || value === 'auto' },
-  delimiter: {
-    expected: "one character, or 'auto'",
-    fits: (value) => value === 'auto' || (typeof value === 'string' && /^[\t -~]$/.test(value)),
-  },
-  columns: kinds.array,
-  decimal: oneOf('.', ','),
-  usualDecimal: oneOf('.', ','),
-  encoding: kinds.text,
-}
 
 /**
  * Reads text separated by commas, tabs, semicolons, bars or spaces. Categories become codes, with their sorted names in

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../errors.ts'
 import { partFiles } from '../files/part-files.ts'
-import type { CsvOptions } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { startsWithRecord } from './json.ts'
 import { type NumpyOptions, numpyRows } from './numpy.ts'

@@ -1,6 +1,7 @@
 import { arrow } from './arrow.ts'
 import { cifar, type CifarOptions } from './cifar.ts'
-import { csv, type CsvOptions, tsv } from './csv.ts'
+import { csv, tsv } from './csv.ts'
+import type { CsvOptions } from './csv-options.ts'
 import { idx, type IdxOptions } from './idx.ts'
 import { images, type ImagesOptions } from './images.ts'
 import { json } from './json.ts'

@@ -196,8 +196,8 @@ function parsed(text: string, path: string, line: number): unknown {
     return JSON.parse(text)
   } catch (error) {
     // Python writes NaN and Infinity, which are not valid JSON.
-    const mended = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word])
-    if (mended !== text) return parsed(mended, path, line)
+    const valid = text.replaceAll(/("(?:[^"\\]|\\.)*")|\b(?:NaN|Infinity)\b/g, (word, quoted?: string) => quoted ?? others[word])
+    if (valid !== text) return parsed(valid, path, line)
     const got = error instanceof Error ? error.message : excerpt(text)
     const mend = 'fix the line, or check whether the file is complete'
     throw fileFault({ area: 'json', path, line, what: 'the JSON cannot be read', expected: 'a record', got, mend }, error)

@@ -2,28 +2,7 @@ import { listed } from '../fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { totalBytes } from '../files/part-files.ts'
 import type { DataProgress, ReadContext } from '../read-context.ts'
-import type { CsvLayout } from './csv-layout.ts'
-import type { PlainColumns } from './table-columns.ts'
-
-/** The rows that one part has contributed to a dataset. */
-export interface PartRows {
-  readonly path: string
-  readonly rows: number
-  /** Rows at its beginning that `skipRows` left out. */
-  readonly skipped: number
-}
-
-/** The column types and the layout that a reader detected from all parts, as plain data. With them, any part can be read alone. */
-export interface Settled {
-  readonly columns: PlainColumns
-  readonly layout?: CsvLayout
-}
-
-/** Which rows of a dataset are in which file. Plain data. */
-export interface PartIndex {
-  readonly files: readonly PartRows[]
-  readonly settled?: Settled
-}
+import type { PartRows, Settled } from './detected.ts'
 
 /** The files that a reader joins into one dataset. The reader also records its results here. */
 export class Parts {

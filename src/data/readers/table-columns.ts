@@ -8,9 +8,7 @@ import { areMostlyDates, dateColumn } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
-
-/** How a column is read. */
-export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
+import type { ColumnRole, PlainColumns } from './detected.ts'
 
 /** The texts that mark a missing value, unless `missingValues` is set. */
 export const missingWords: readonly string[] = [
@@ -48,13 +46,6 @@ export interface TableColumns extends Pick<TableSample, 'area' | 'path' | 'names
   /** Text columns whose sampled values are mostly dates. The decision is made after all rows have been read. */
   readonly perhapsDates: ReadonlySet<number>
   readonly assumed: readonly Assumption[]
-}
-
-/** {@link TableColumns} as plain data, once all rows have been seen. */
-export interface PlainColumns extends Pick<TableColumns, 'names' | 'point' | 'roles'> {
-  readonly amounts: readonly number[]
-  readonly percents: readonly number[]
-  readonly dates: readonly (readonly [column: number, order: DateOrder])[]
 }
 
 /** Restores the columns that were detected from other files, to read this file in the same way. */

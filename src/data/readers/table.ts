@@ -19,11 +19,11 @@ import {
   missingWords,
   nameOfColumn,
   percentFault,
-  type PlainColumns,
   refusesNumbers,
   type TableColumns,
   valueIn,
 } from './table-columns.ts'
+import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
 import { unitOf } from './units.ts'

@@ -8,7 +8,8 @@ import { mostTextBytes } from '../files/whole-limit.ts'
 import { zipEntries } from '../files/zip-entries.ts'
 import { changeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
-import { type CsvOptions, csvOptions, readTable } from './csv.ts'
+import { readTable } from './csv.ts'
+import { type CsvOptions, csvOptions } from './csv-options.ts'
 import type { Reader } from './reader.ts'
 
 /** Options for reading an Excel workbook. */

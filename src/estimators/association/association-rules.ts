@@ -1,5 +1,5 @@
-import { requireOptions } from '../../option-checks.ts'
-import { frequentItemsets, type Item, type ItemsetOptions, knownItemsetOptions, share } from './frequent-itemsets.ts'
+import { kinds, requireOptions } from '../../option-checks.ts'
+import { frequentItemsets, type Item, type ItemsetOptions, knownItemsetOptions } from './frequent-itemsets.ts'
 
 /** Options of {@link associationRules}, in addition to {@link ItemsetOptions}. */
 export interface AssociationOptions extends ItemsetOptions {
@@ -29,7 +29,7 @@ export interface AssociationRule {
  * ```
  */
 export function associationRules(baskets: readonly (readonly Item[])[], options: AssociationOptions = {}): readonly AssociationRule[] {
-  requireOptions('associationRules', options, { ...knownItemsetOptions, minConfidence: share })
+  requireOptions('associationRules', options, { ...knownItemsetOptions, minConfidence: kinds.share })
   const { minConfidence = 0.5, ...ofSets } = options
   const sets = frequentItemsets(baskets, ofSets)
   const keyOf = (items: readonly Item[]): string => JSON.stringify(items)

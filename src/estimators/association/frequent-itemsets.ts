@@ -1,5 +1,5 @@
 import { DataError } from '../../errors.ts'
-import { kinds, type Kind, requireOptions, shown } from '../../option-checks.ts'
+import { kinds, requireOptions, shown } from '../../option-checks.ts'
 
 /** An item in a basket, identified by a name or a number. */
 export type Item = string | number
@@ -20,8 +20,7 @@ export interface Itemset {
   readonly support: number
 }
 
-export const share: Kind = { expected: 'a number from 0 to 1', fits: (value) => kinds.notNegative.fits(value) && (value as number) <= 1 }
-export const knownItemsetOptions = { minSupport: share, maxLength: kinds.count }
+export const knownItemsetOptions = { minSupport: kinds.share, maxLength: kinds.count }
 
 /**
  * Finds the sets of items that occur in many baskets, sorted by size. An item that occurs twice in a basket counts once.

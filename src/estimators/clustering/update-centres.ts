@@ -5,7 +5,7 @@
 import type { Dataset } from '../../data/dataset.ts'
 import { copiedRows, sparseBlocks, tensorBlocks } from '../../data/disk/blocks.ts'
 import { cutRange, lazyOf } from '../../data/disk/lazy-tensor.ts'
-import { isSparse, sparseOf, type SparseRows, widthOf } from '../../data/sparse.ts'
+import { isSparse, joinSparse, sparseOf, widthOf } from '../../data/sparse.ts'
 import { drawing } from '../../learners/clustering/drawn-rows.ts'
 import { middleOf } from '../../learners/clustering/middle-of.ts'
 import { type BatchRows, layOutBatch, moveCentres, openBatches } from '../../learners/clustering/mini-batch.ts'
@@ -24,7 +24,9 @@ export function seedFromBlock(data: Dataset, weight: Float64Array | undefined, k
   const { scale, shift } = data.normalize
   const [d, numbers] = [widthOf(data), sampleOf(data.rows, weight, Math.max(2000, 3 * k), seed)]
   if (isSparse(data.features))
-    return seedSparseCentres({ ...sparseSample(data, numbers), scale }, d, k, rng(seed, 0)).map((value) => value + shift)
+    return seedSparseCentres({ ...joinSparse(sparseBlocks(data.features, numbers), 'float64'), scale }, d, k, rng(seed, 0)).map(
+      (value) => value + shift,
+    )
   const sample = { features: copiedRows(data.features, numbers).values as BatchRows['features'], scale }
   const [range, origin] = [{ start: 0, end: numbers.length }, new Float64Array(d)]
   setOrigin(sample, d, range, origin)
@@ -38,16 +40,6 @@ function sampleOf(rows: number, weight: Float64Array | undefined, size: number, 
   if (!weight && rows <= size) return new Int32Array(rows).map((_, row) => row)
   const range = { start: 0, end: rows, weight: weight?.reduce((a, b) => a + b, 0) ?? rows }
   return drawing({ data: { weight }, range, blocks: [range], rank: 0, seed })(0, size).rows.sort()
-}
-
-function sparseSample({ features }: Dataset, numbers: Int32Array): SparseRows {
-  const [starts, columns, values]: [number[], number[], number[]] = [[0], [], []]
-  for (const block of sparseBlocks(features, numbers)) {
-    for (const end of block.starts.subarray(1)) starts.push(columns.length + end)
-    for (const column of block.columns) columns.push(column)
-    for (const value of block.values) values.push(value)
-  }
-  return { starts: Int32Array.from(starts), columns: Int32Array.from(columns), values: Float64Array.from(values) }
 }
 
 /** Returns the centres after one step on all rows. @param counts - Number of rows that each centre is the mean of so far */

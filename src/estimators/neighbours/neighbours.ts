@@ -94,8 +94,8 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     requireLoadable(all)
     const [needBytes, limit] = [4 * denseBytes(all), memoryOf(how)]
     const given = limit === undefined ? undefined : { totalBytes: limit, freeBytes: limit }
-    const mend = `load fewer rows with the option rows${given ? ', or raise the option memory' : ''}`
-    requireMemory(needBytes, `${this.constructor.name} on ${name}`, given, mend)
+    const fix = `load fewer rows with the option rows${given ? ', or raise the option memory' : ''}`
+    requireMemory(needBytes, `${this.constructor.name} on ${name}`, given, fix)
   }
 
   /** Stores the rows. The record comes from a trial search on some of them. */

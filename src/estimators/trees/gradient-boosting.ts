@@ -3,6 +3,7 @@ import type { Dataset } from '../../data/dataset.ts'
 import { type KnownOptions, kinds, oneOf } from '../../option-checks.ts'
 import type { Plan } from '../estimator.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
+import { countOrInfinity } from './tree-options.ts'
 
 /** Options of {@link GradientBoostingClassifier} and {@link GradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface GradientBoostingOptions {
@@ -64,7 +65,7 @@ const defaults: Required<GradientBoostingOptions> = {
 const known: KnownOptions = {
   nEstimators: kinds.count,
   learningRate: kinds.positive,
-  maxDepth: { expected: 'a positive integer, or Infinity', fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value) },
+  maxDepth: countOrInfinity,
   minSamplesLeaf: kinds.count,
   subsample: { expected: 'a fraction above 0, up to 1', fits: (value) => kinds.positive.fits(value) && (value as number) <= 1 },
   l2Regularization: kinds.notNegative,

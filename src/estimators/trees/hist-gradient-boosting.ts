@@ -4,10 +4,11 @@ import type { Dataset } from '../../data/dataset.ts'
 import { denseValues } from '../../data/disk/blocks.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../errors.ts'
-import { type Kind, kinds, oneOf, shown } from '../../option-checks.ts'
+import { kinds, oneOf, shown } from '../../option-checks.ts'
 import { type ClassWeight, withClassWeight } from '../class-weight.ts'
 import type { FitOptions, Plan, Reading } from '../estimator.ts'
 import { BoostedClassifier, BoostedRegressor, heldOutShare, systemLoss } from './boosted.ts'
+import { countOrInfinity } from './tree-options.ts'
 
 /** Options of {@link HistGradientBoostingClassifier} and {@link HistGradientBoostingRegressor}, with scikit-learn's names and meanings. */
 export interface HistGradientBoostingOptions {
@@ -81,17 +82,13 @@ const defaults: Required<HistGradientBoostingOptions> = {
   seed: 1,
 }
 
-const orEndless: Kind = {
-  expected: 'a positive integer, or Infinity',
-  fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value),
-}
 const reading: Reading = {
   // `null` means no categorical features, and early stopping on the training rows.
   ifNull: { categoricalFeatures: [], validationFraction: 0 },
   known: {
     maxIter: kinds.count,
-    maxLeafNodes: orEndless,
-    maxDepth: orEndless,
+    maxLeafNodes: countOrInfinity,
+    maxDepth: countOrInfinity,
     earlyStopping: { expected: '"auto", true or false', fits: (value) => value === 'auto' || typeof value === 'boolean' },
     categoricalFeatures: {
       expected: '"from_dtype" or a list of columns',

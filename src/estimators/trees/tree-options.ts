@@ -51,10 +51,11 @@ export const treeDefaults = {
   seed: 1,
 } as const
 
-const orEndless = (kind: Kind): Kind => ({
-  expected: `${kind.expected}, or Infinity`,
-  fits: (value) => value === Number.POSITIVE_INFINITY || kind.fits(value),
-})
+/** The rule for a limit such as `maxDepth`, where Infinity means no limit. */
+export const countOrInfinity: Kind = {
+  expected: 'a positive integer, or Infinity',
+  fits: (value) => value === Number.POSITIVE_INFINITY || kinds.count.fits(value),
+}
 const rowsOrShare: Kind = {
   expected: 'a number of rows, or a fraction of them below 1',
   fits: (value) => kinds.positive.fits(value) && ((value as number) < 1 || Number.isInteger(value)),
@@ -78,12 +79,12 @@ const criteria = {
 export function readingOf(task: keyof typeof criteria): Reading {
   const known: KnownOptions = {
     criterion: oneOf(...Object.keys(criteria[task])),
-    maxDepth: orEndless(kinds.count),
+    maxDepth: countOrInfinity,
     minSamplesSplit: rowsOrShare,
     minSamplesLeaf: rowsOrShare,
     minWeightFractionLeaf: kinds.notNegative,
     maxFeatures: some,
-    maxLeafNodes: orEndless(kinds.count),
+    maxLeafNodes: countOrInfinity,
     minImpurityDecrease: kinds.notNegative,
     ccpAlpha: kinds.notNegative,
     nEstimators: kinds.count,

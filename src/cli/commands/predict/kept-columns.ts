@@ -1,6 +1,6 @@
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { csvRecords } from '../../../data/readers/csv-records.ts'
-import type { CsvOptions } from '../../../data/readers/csv.ts'
+import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { findReader, readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex } from '../../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../../data/read-context.ts'

@@ -1,0 +1,65 @@
+/**
+ * The facts that readers detect in files, as plain data. A dataset's source carries them, so that workers read their files in the same way.
+ * @packageDocumentation
+ */
+import type { CellSyntax } from '../../kernels/cells.ts'
+import type { Assumption } from '../assumption.ts'
+import type { DateOrder } from '../date-text.ts'
+import type { DecimalPoint } from './number-text.ts'
+
+/** The fields of one record, and the line on which it begins. */
+export interface TextRecord {
+  readonly fields: readonly string[]
+  readonly line: number
+}
+
+/** The format of a CSV file, as detected from its first records. */
+export interface CsvLayout extends CellSyntax {
+  readonly point: '.' | ','
+  /** Number of records before the first row: titles and the header. */
+  readonly skip: number
+  /** The line on which the last skipped record begins, or 0. */
+  readonly skipLines: number
+  /** The fields of the header, as they are written. */
+  readonly header: readonly string[] | undefined
+  /** Number of fields in a row. */
+  readonly width: number
+  /** The column names. Undefined if neither a header nor an option gives them. */
+  readonly names: readonly string[] | undefined
+  /** The first rows. */
+  readonly sample: readonly TextRecord[]
+  readonly assumed: readonly Assumption[]
+}
+
+/** How a column is read. */
+export type ColumnRole = 'numeric' | 'categorical' | 'label' | 'ignored'
+
+/** The final names and types of the columns of a table, after all rows have been read. */
+export interface PlainColumns {
+  readonly names: readonly string[] | undefined
+  readonly point: DecimalPoint
+  readonly roles: readonly ColumnRole[]
+  readonly amounts: readonly number[]
+  readonly percents: readonly number[]
+  readonly dates: readonly (readonly [column: number, order: DateOrder])[]
+}
+
+/** The rows that one part has contributed to a dataset. */
+export interface PartRows {
+  readonly path: string
+  readonly rows: number
+  /** Rows at its beginning that `skipRows` left out. */
+  readonly skipped: number
+}
+
+/** The column types and the layout that a reader detected from all parts, as plain data. With them, any part can be read alone. */
+export interface Settled {
+  readonly columns: PlainColumns
+  readonly layout?: CsvLayout
+}
+
+/** Which rows of a dataset are in which file. Plain data. */
+export interface PartIndex {
+  readonly files: readonly PartRows[]
+  readonly settled?: Settled
+}
