@@ -1,9 +1,9 @@
 import { ConfigError } from './errors.ts'
 
-/** What to do when a bundler has put the package into the program's own file: ranks start from files of their own. */
+/** The error for a script into which a bundler has inlined tutti. Workers start from separate files, which a bundle does not have. */
 export function bundledFault(missing: string): ConfigError {
   return new ConfigError(
-    `tutti: ${missing} is not there — expected the package in node_modules, got a bundle (leave tutti out of it: esbuild --external:tutti, "external" of others; and install it beside the program)`,
+    `tutti: ${missing} not found — expected the package in node_modules, got a bundle (mark tutti as external, such as with esbuild --external:tutti, and install it next to your script)`,
     { missing },
   )
 }

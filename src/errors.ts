@@ -1,11 +1,11 @@
 /**
- * Every error that a caller can act on. Message form (docs/errors.md has one section per code):
- * `area: what failed — expected …, got … (how to mend)`.
- * Errors cross threads and sockets as plain data (`toJSON`) and are rebuilt as the same class (`errorFromJSON`).
+ * All errors that a caller can act on. docs/errors.md has one section per code. Messages have the form
+ * `area: what failed — expected …, got … (how to fix)`.
+ * Errors are sent between threads and processes as plain data (`toJSON`), and rebuilt as the same class (`errorFromJSON`).
  * @packageDocumentation
  */
 
-/** What went wrong, from a closed list; stable across minor versions. */
+/** The kind of an error. The codes are stable across minor versions. */
 export type ErrorCode =
   | 'SHAPE'
   | 'DTYPE'
@@ -31,7 +31,7 @@ export interface ErrorJSON {
   readonly details: Readonly<Record<string, unknown>>
 }
 
-/** Base class of all errors of this package. `details` is plain data and names ranks, steps and sizes where they apply. */
+/** The base class of all errors of this package. `details` is plain data, with ranks, steps and sizes where they apply. */
 export class TuttiError extends Error {
   readonly code: ErrorCode
   readonly details: Readonly<Record<string, unknown>>
@@ -43,7 +43,7 @@ export class TuttiError extends Error {
     this.details = details
   }
 
-  /** True when the input or the configuration is at fault (command line: exit code 2), false when a run failed (1). */
+  /** True if the input or the configuration is wrong (exit code 2 on the command line), false if a run failed (exit code 1). */
   get isUsage(): boolean {
     return usageCodes.has(this.code)
   }
@@ -55,84 +55,84 @@ export class TuttiError extends Error {
 
 const usageCodes: ReadonlySet<ErrorCode> = new Set(['SHAPE', 'DTYPE', 'CONFIG', 'DATA', 'MEMORY', 'NOT_FITTED'])
 
-/** A tensor has another shape than the operator, layer or collective needs. */
+/** A tensor has the wrong shape for an operator, layer or collective. */
 export class ShapeError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('SHAPE', message, details)
   }
 }
 
-/** An element type that the operation does not take. */
+/** An operation does not support the element type. */
 export class DTypeError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('DTYPE', message, details)
   }
 }
 
-/** An option, or a relation between options, that cannot be. */
+/** An option, or a combination of options, is invalid. */
 export class ConfigError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('CONFIG', message, details)
   }
 }
 
-/** A file or data set that cannot be read; names file and line or byte. */
+/** A file or dataset cannot be read. The message names the file and the line or byte. */
 export class DataError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
     super('DATA', message, details, cause)
   }
 }
 
-/** Not enough memory in a segment or on the machine; `details` has `askedBytes`, `usedBytes`, `freeBytes`. */
+/** A segment or the machine has too little memory. `details` has `askedBytes`, `usedBytes` and `freeBytes`. */
 export class MemoryError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('MEMORY', message, details)
   }
 }
 
-/** `predict` before `fit`. */
+/** A method such as `predict` was called before `fit`. */
 export class NotFittedError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('NOT_FITTED', message, details)
   }
 }
 
-/** The native runtime refused a graph or failed while running it. */
+/** The backend rejected a graph, or failed while running it. */
 export class BackendError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
     super('BACKEND', message, details, cause)
   }
 }
 
-/** A transport could not start or broke (no mpirun, wrong library, no connection). */
+/** A fabric could not start or broke down, for example because mpirun, a library or a connection is missing. */
 export class TransportError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
     super('TRANSPORT', message, details, cause)
   }
 }
 
-/** One or more ranks ended before the run did; `details.ranks` names them. What recovers: resume from the checkpoint. */
+/** One or more workers were lost before the run ended. `details.ranks` lists them. To recover, resume from the checkpoint. */
 export class PeerLostError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('PEER_LOST', message, details)
   }
 }
 
-/** A rank waited longer than its time-out; `details.ranks` names the ranks that did not arrive. */
+/** A worker waited longer than its timeout. `details.ranks` lists the workers that did not arrive. */
 export class CollectiveTimeoutError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('COLLECTIVE_TIMEOUT', message, details)
   }
 }
 
-/** Ranks disagree (on a collective, a Program, a version, a hash). Nothing recovers but a corrected program. */
+/** Workers disagree on a collective, a Program, a version or a hash. Retrying does not help; the code must be fixed. */
 export class ProtocolError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('PROTOCOL', message, details)
   }
 }
 
-/** A checkpoint that is missing, damaged or does not fit the run. */
+/** A checkpoint is missing or damaged, or does not match the run. */
 export class CheckpointError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
     super('CHECKPOINT', message, details, cause)
@@ -143,7 +143,7 @@ export class CheckpointError extends TuttiError {
   }
 }
 
-/** A result could not be written because the disk is full or broken; the message says where the model is now, or what to do. */
+/** A result could not be written, because the disk is full or broken. The message says where the model is now, or what to do. */
 export class StorageError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('STORAGE', message, details)
@@ -157,14 +157,14 @@ export class AbortError extends TuttiError {
   }
 }
 
-/** The loss or a parameter is no longer a finite number; `details.step` is the first such step. */
+/** The loss or a parameter became NaN or infinite. `details.step` is the first such step. */
 export class DivergedError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>) {
     super('DIVERGED', message, details)
   }
 }
 
-/** Code on a rank threw something that is none of the above; `details.rank` names it, `cause` is the original. */
+/** Code on a worker threw an error that is not a `TuttiError`. `details.rank` names the worker, and `cause` is the original error. */
 export class RankFailedError extends TuttiError {
   constructor(message: string, details?: Record<string, unknown>, cause?: unknown) {
     super('RANK_FAILED', message, details, cause)
@@ -190,12 +190,12 @@ const classes = {
   RANK_FAILED: RankFailedError,
 } satisfies Record<ErrorCode, new (message: string, details?: Record<string, unknown>) => TuttiError>
 
-/** Rebuilds an error that crossed a thread or a socket. */
+/** Rebuilds an error that was received from another thread or process. */
 export function errorFromJSON(json: ErrorJSON): TuttiError {
   return new classes[json.code](json.message, { ...json.details })
 }
 
-/** The serialisable form of anything that was thrown; `rank` is named when it is not one of our own errors. */
+/** Serialises any thrown value. If it is not a `TuttiError`, the message starts with `rank`. */
 export function errorToJSON(thrown: unknown, rank?: number): ErrorJSON {
   if (thrown instanceof TuttiError) return thrown.toJSON()
   const message = thrown instanceof Error ? thrown.message : String(thrown)

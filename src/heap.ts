@@ -1,4 +1,4 @@
-/** A binary heap: whatever is before all others comes out first. */
+/** A binary heap. `pop` returns the first item in the order of `isBefore`. */
 export class Heap<T> {
   readonly #items: T[] = []
   readonly #isBefore: (a: T, b: T) => boolean

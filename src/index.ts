@@ -1,5 +1,6 @@
 /**
- * tutti: parallel and distributed machine learning. A model or an estimator is described once; a system says how it is spread, a fabric carries it.
+ * tutti: parallel and distributed machine learning. You define a model or an estimator once. A system determines how its training is
+ * distributed, and a fabric determines where the workers run.
  * @packageDocumentation
  */
 export * as data from './data/index.ts'

@@ -11,7 +11,7 @@ describe('editDistance', () => {
     ['kitten', 'sitting', 3],
     ['', 'abc', 3],
     ['ca', 'abc', 3],
-  ])('%s → %s takes %i', (a, b, expected) => {
+  ])('the distance from %s to %s is %i', (a, b, expected) => {
     expect(editDistance(a, b)).toBe(expected)
   })
 
@@ -45,7 +45,7 @@ describe('nearestName', () => {
     expect(nearestName(typed, systems)).toBe(expected)
   })
 
-  it('makes the tail of a message', () => {
+  it('builds the suggestion at the end of a message', () => {
     expect(didYouMean('sollo', systems)).toBe(' — did you mean solo?')
     expect(didYouMean('transformer', systems)).toBe('')
   })

@@ -1,6 +1,6 @@
 /**
- * The name that was probably meant: Damerau–Levenshtein distance in its restricted form (insert, delete, replace, swap neighbours; no
- * part is edited twice).
+ * The restricted Damerau–Levenshtein distance. An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. No substring
+ * is edited twice.
  * @see Damerau, A technique for computer detection and correction of spelling errors, CACM 7(3), 1964
  */
 export function editDistance(a: string, b: string): number {
@@ -23,8 +23,8 @@ export function editDistance(a: string, b: string): number {
 }
 
 /**
- * The one of `names` that is closest to what was typed, or undefined when none is close: at most a third of the letters may differ (at
- * least one), or one is the beginning of the other. Upper and lower case count as equal; the first of several equally close names wins.
+ * Returns the name that is closest to `typed`, or undefined if none is close. A name is close if at most a third of the letters differ (one
+ * is always allowed), or if one string is a prefix of the other. Case is ignored. Of equally close names, the first wins.
  */
 export function nearestName(typed: string, names: Iterable<string>): string | undefined {
   const wanted = typed.toLowerCase()
@@ -35,7 +35,7 @@ export function nearestName(typed: string, names: Iterable<string>): string | un
     const isBeginning = wanted.length >= 2 && (candidate.startsWith(wanted) || wanted.startsWith(candidate)) && candidate.length >= 2
     const allowed = Math.max(1, Math.floor(Math.max(wanted.length, candidate.length) / 3))
     const distance = editDistance(wanted, candidate)
-    // A beginning counts as close, but a real near-miss comes first.
+    // A prefix counts as close, but a name within the allowed distance is preferred.
     const isClose = distance <= allowed && distance < wanted.length
     const rank = isClose ? distance : isBeginning ? allowed + 1 : Number.POSITIVE_INFINITY
     if (rank < bestDistance) {
@@ -46,7 +46,7 @@ export function nearestName(typed: string, names: Iterable<string>): string | un
   return best
 }
 
-/** ` — did you mean bsp?` or nothing: the tail of a message about an unknown name. */
+/** The end of a message about an unknown name: ` — did you mean bsp?`, or an empty string if no name is close. */
 export function didYouMean(typed: string, names: Iterable<string>): string {
   const nearest = nearestName(typed, names)
   return nearest === undefined ? '' : ` — did you mean ${nearest}?`

@@ -1,9 +1,9 @@
-/** Linear-interpolation quantile of unsorted values, `NaN` without any. */
+/** The quantile of unsorted values, with linear interpolation. It is `NaN` if there are no values. */
 export function quantile(values: readonly number[], q: number): number {
   return ofSorted(Float64Array.from(values).sort(), q)
 }
 
-/** The same of sorted values. */
+/** Like {@link quantile}, for sorted values. */
 export function ofSorted(sorted: Float64Array, q: number): number {
   if (sorted.length === 0) return Number.NaN
   const position = (sorted.length - 1) * q
@@ -12,7 +12,7 @@ export function ofSorted(sorted: Float64Array, q: number): number {
 }
 
 /**
- * The same of some numbers in any order, which are put in another: for many, of which no more is asked.
+ * Like {@link quantile}, but uses quickselect, which reorders `values`. Use it to get a single quantile of many values.
  * @see Hoare, Algorithm 65: find, Communications of the ACM 4, 1961
  */
 export function ofUnsorted(values: Float32Array | Float64Array, q: number): number {
@@ -34,7 +34,7 @@ export function ofUnsorted(values: Float32Array | Float64Array, q: number): numb
     else if (below >= i) low = i
     else break
   }
-  // What stands behind is not less.
+  // No value after `below` is smaller than it, so their minimum is the next value in sorted order.
   let next = Number.POSITIVE_INFINITY
   for (let i = below + 1; i < values.length; i++) next = Math.min(next, values[i])
   return between(values[below], below + 1 < values.length ? next : values[below], position - below)
@@ -44,7 +44,7 @@ function between(low: number, high: number, share: number): number {
   return low === high ? low : low + (high - low) * share
 }
 
-/** Middle value; `NaN` without any. */
+/** The median, or `NaN` if there are no values. */
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5)
 }

@@ -4,7 +4,7 @@ import { permutation, philoxBlock, rng, u, word, z } from './rng.ts'
 
 const mask32 = 0xffffffffn
 
-/** Philox4x32-10 written out again with 64-bit integers, straight from the paper. */
+/** A second implementation of Philox4x32-10 with 64-bit integers, straight from the paper. */
 function philoxWide(key: [bigint, bigint], counter: [bigint, bigint, bigint, bigint]): number[] {
   let [k0, k1] = key
   let [c0, c1, c2, c3] = counter
@@ -20,7 +20,7 @@ function philoxWide(key: [bigint, bigint], counter: [bigint, bigint, bigint, big
 
 const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 })
 
-test('check values of the authors’ known-answer file', () => {
+test('matches the known-answer values of the authors', () => {
   const out = new Uint32Array(4)
   philoxBlock(0, 0, 0, 0, 0, 0, out)
   expect([...out].map((w) => w.toString(16))).toEqual(['6627e8d5', 'e169c58d', 'bc57ac4c', '9b00dbd8'])
@@ -31,7 +31,7 @@ test('check values of the authors’ known-answer file', () => {
   expect([...out].map((w) => w.toString(16))).toEqual(['d16cfe09', '94fdcceb', '5001e420', '24126ea1'])
 })
 
-test('word equals the 64-bit form for rows up to 2^53', () => {
+test('word matches the 64-bit implementation for rows up to 2^53', () => {
   fc.assert(
     fc.property(uint32, uint32, fc.maxSafeNat(), uint32, (seed, stream, row, j) => {
       const counter = [BigInt(row) & mask32, BigInt(row) >> 32n, BigInt(j) >> 2n, 0n] as [bigint, bigint, bigint, bigint]
@@ -40,7 +40,7 @@ test('word equals the 64-bit form for rows up to 2^53', () => {
   )
 })
 
-test('u and z are the stated functions of the words', () => {
+test('u and z are the documented functions of the words', () => {
   expect(u(0, 0, 0, 0)).toBe((0x6627e8d5 + 0.5) / 2 ** 32)
   for (let m = 0; m < 4; m++) {
     const radius = Math.sqrt(-2 * Math.log(u(3, 1, 7, 2 * m)))
@@ -50,7 +50,7 @@ test('u and z are the stated functions of the words', () => {
   }
 })
 
-test('moments of u and z are those of their distributions', () => {
+test('u and z have the moments of their distributions', () => {
   const n = 40_000
   let [uniform, normal, square] = [0, 0, 0]
   for (let row = 0; row < n; row++) {
@@ -63,7 +63,7 @@ test('moments of u and z are those of their distributions', () => {
   expect(Math.abs(square / n - 1)).toBeLessThan(5 * Math.sqrt(2 / n))
 })
 
-test('permutation visits every row once, in the order of rising u', () => {
+test('permutation visits every row once, in ascending order of u', () => {
   fc.assert(
     fc.property(fc.nat(1000), uint32, fc.nat(7), (n, seed, j) => {
       const order = permutation(seed, 6, n, j)
@@ -81,7 +81,7 @@ test('the sequential generator draws the words of row 0 in order, and repeats fo
   for (let j = 0; j < 6; j++) expect(normals.normal()).toBeCloseTo(z(5, 9, 0, j), 14)
 })
 
-test('integer is in range and even; shuffle keeps the elements', () => {
+test('integer is in range and uniform, and shuffle keeps the elements', () => {
   const source = rng(11)
   const counts = new Int32Array(7)
   for (let i = 0; i < 14_000; i++) {

@@ -1,12 +1,11 @@
 /**
  * Counter-based random numbers: Philox4x32-10 (Salmon, Moraes, Dror & Shaw, "Parallel random numbers: as easy as 1, 2, 3", SC 2011).
- * A number is a pure function of (seed, stream, row, j), so that ranks, threads and other languages draw the same one without passing
- * state around.
+ * Each number is a pure function of (seed, stream, row, j), so workers, threads and other languages get the same number without sharing
+ * state.
  *
  * word(s, k, i, j) is word j mod 4 of the block with key (s, k) and counter (i mod 2³², i ≫ 32, j ≫ 2, 0); u = (word + ½)/2³².
  * @packageDocumentation
  */
-import type { I32 } from './memory/dtype.ts'
 
 const two32 = 2 ** 32
 const block = new Uint32Array(4)
@@ -24,8 +23,8 @@ function highProduct(a: number, b: number): number {
 }
 
 /**
- * One Philox4x32-10 block: four unsigned words into `into` from position `at`. Every argument counts modulo 2³².
- * Check value: all zero gives 6627e8d5 e169c58d bc57ac4c 9b00dbd8.
+ * Computes one Philox4x32-10 block, and writes its four unsigned words to `into`, starting at `at`. Keys and counters are taken modulo 2³².
+ * Check value: all zeros give 6627e8d5 e169c58d bc57ac4c 9b00dbd8.
  */
 export function philoxBlock(
   key0: number,
@@ -74,12 +73,15 @@ export function word(seed: number, stream: number, row: number, j: number): numb
   return block[j & 3]
 }
 
-/** Uniform in (0, 1), never 0 or 1 in float64 (1 can appear by rounding to float32). Arguments as {@link word}. */
+/** A uniform number in (0, 1). It is never 0 or 1 in float64, but may round to 1 in float32. The arguments are those of {@link word}. */
 export function u(seed: number, stream: number, row: number, j: number): number {
   return (word(seed, stream, row, j) + 0.5) / two32
 }
 
-/** Standard normal by Box and Muller (1958): z(2m), z(2m+1) = √(−2 ln u(2m)) · cos, sin 2π u(2m+1). Arguments as {@link word}. */
+/**
+ * A standard normal number, by the Box–Muller transform (1958): z(2m), z(2m+1) = √(−2 ln u(2m)) · cos, sin 2π u(2m+1). The arguments are
+ * those of {@link word}.
+ */
 export function z(seed: number, stream: number, row: number, j: number): number {
   philoxBlock(seed, stream, row >>> 0, Math.floor(row / two32), j >>> 2, 0, block)
   const pair = j & 2
@@ -89,10 +91,11 @@ export function z(seed: number, stream: number, row: number, j: number): number 
 }
 
 /**
- * The rows 0 … n − 1 in the order of rising u(seed, stream, row, j), equal ones by row: a shuffle that any rank can make alone.
- * @remarks O(n): a stable radix sort of the words.
+ * Shuffles the rows 0 … n − 1 by sorting them by u(seed, stream, row, j), with ties in row order. Every worker can compute it without
+ * communication.
+ * @remarks It takes O(n) time, using a stable radix sort of the words.
  */
-export function permutation(seed: number, stream: number, n: number, j = 0): I32 {
+export function permutation(seed: number, stream: number, n: number, j = 0): Int32Array<ArrayBuffer> {
   const bits = 11
   const mask = (1 << bits) - 1
   let keys = new Uint32Array(n)
@@ -125,21 +128,21 @@ export function permutation(seed: number, stream: number, n: number, j = 0): I32
 }
 
 /**
- * Numbers drawn one after the other, for code that has no row and place to name: draw n of `rng(seed, stream)` is word n of row 0 (then of
- * row 1, …). Not for anything that several ranks must agree on without drawing in the same order.
+ * A sequential generator, for code that has no row and index. Draw n of `rng(seed, stream)` is word n of row 0 (then of row 1, …). Workers
+ * get the same numbers from it only if they draw in the same order.
  */
 export interface Rng {
   /** Uniform in (0, 1). */
   uniform(): number
   /** Standard normal. */
   normal(): number
-  /** A whole number from 0 to n − 1, all equally likely; 1 ≤ n ≤ 2³². */
+  /** A uniform integer from 0 to n − 1, for 1 ≤ n ≤ 2³². */
   integer(n: number): number
-  /** Puts the elements in random order, in place (Fisher and Yates), and returns the array. */
+  /** Shuffles the array in place (Fisher–Yates) and returns it. */
   shuffle<A extends Int32Array | Uint32Array>(array: A): A
 }
 
-/** A sequential generator; equal (seed, stream) draw equal numbers. */
+/** Creates a sequential generator. The same seed and stream give the same numbers. */
 export function rng(seed: number, stream = 0): Rng {
   const words = new Uint32Array(4)
   let drawn = 0
@@ -153,7 +156,7 @@ export function rng(seed: number, stream = 0): Rng {
   }
 
   function integer(n: number): number {
-    // Words at the uneven end of the range would favour small numbers: draw again.
+    // Words from `limit` upwards would favour small numbers, so they are rejected.
     const limit = two32 - (two32 % n)
     let drawnWord = next()
     while (drawnWord >= limit) drawnWord = next()

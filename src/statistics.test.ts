@@ -5,20 +5,20 @@ import { type Sample, compareRatio, equalBand, median, quantile, singleRunBand, 
 const bySeed = (...values: number[]): Sample[] => values.map((value, i) => ({ seed: i + 1, value }))
 
 describe('quantile', () => {
-  it('interpolates between neighbours, in any order of the values', () => {
+  it('interpolates between neighbouring values, regardless of their order', () => {
     expect(quantile([4, 1, 3, 2], 0.25)).toBe(1.75)
     expect(median([9, 1, 5])).toBe(5)
     expect(median([])).toBeNaN()
   })
 
-  it('gives median and quartiles as spread and ignores what was not measured', () => {
+  it('reports median and quartiles as the spread, and ignores values that are not finite', () => {
     expect(spreadOf([10, Number.NaN, 30, 20])).toEqual({ median: 20, low: 15, high: 25, runs: 3 })
     expect(spreadOf([Number.POSITIVE_INFINITY])).toBeUndefined()
   })
 })
 
 describe('compareRatio', () => {
-  it('separates runs whose paired ratios all lie off 1', () => {
+  it('finds a difference when all paired ratios are far from 1', () => {
     const test = compareRatio(bySeed(20, 21, 22), bySeed(10, 10.4, 11.1))
     expect(test.outcome).toBe('larger')
     expect(test.ratio).toBeCloseTo(2.0, 1)
@@ -27,7 +27,7 @@ describe('compareRatio', () => {
     expect(test.runs).toBe(3)
   })
 
-  it('pairs by seed: a seed that is slow for both does not hide the difference', () => {
+  it('pairs by seed, so a seed that is slow for both does not hide the difference', () => {
     const slow = [
       { seed: 1, value: 10 },
       { seed: 2, value: 100 },
@@ -46,20 +46,20 @@ describe('compareRatio', () => {
     expect(compareRatio(bySeed(8, 13, 10), bySeed(10, 10, 10)).outcome).toBe('unclear')
   })
 
-  it('takes single runs as different only beyond the single-run band', () => {
+  it('finds a difference between single runs only beyond the single-run band', () => {
     expect(compareRatio(bySeed(11.9), bySeed(10)).outcome).toBe('unclear')
     expect(compareRatio(bySeed(10 * singleRunBand * 1.01), bySeed(10)).outcome).toBe('larger')
     expect(compareRatio(bySeed(10), bySeed(12.2, 12.3)).outcome).toBe('smaller')
     expect(compareRatio(bySeed(10.4), bySeed(10), equalBand).outcome).toBe('tie')
   })
 
-  it('has no answer without samples', () => {
+  it('is unclear without samples', () => {
     expect(compareRatio([], bySeed(1)).outcome).toBe('unclear')
   })
 
   const group = fc.array(fc.double({ min: 0.01, max: 1000, noNaN: true }), { minLength: 1, maxLength: 9 })
   const few = fc.array(fc.double({ min: 0.01, max: 1000, noNaN: true }), { minLength: 1, maxLength: 3 })
-  it('is its own mirror: swapping the groups inverts the ratio and the outcome', () => {
+  it('inverts the ratio and the outcome when the groups are swapped', () => {
     const mirrored = { larger: 'smaller', smaller: 'larger', tie: 'tie', unclear: 'unclear' } as const
     fc.assert(
       fc.property(few, few, (a, b) => {
@@ -73,7 +73,7 @@ describe('compareRatio', () => {
     )
   })
 
-  it('gives an interval that holds the ratio, the same each time', () => {
+  it('gives a deterministic interval that contains the ratio', () => {
     fc.assert(
       fc.property(group, group, (a, b) => {
         const test = compareRatio(bySeed(...a), bySeed(...b))

@@ -1,14 +1,14 @@
 /**
- * Spread and separation of a few repeats. A ratio counts as a difference when its 95 % bootstrap interval lies outside the band in
- * which two groups of the same runs would fall; it is a tie when the interval lies inside [0.9, 1.11]; otherwise it is unclear.
- * One run has no spread: then only a large difference counts.
+ * Statistics for a few repeated runs. A ratio counts as a difference if its 95 % bootstrap interval lies outside `equalBand`, the normal
+ * variation between two groups of identical runs. It is a tie if the interval lies inside [0.9, 1.11], and otherwise it is unclear. A
+ * single run has no spread, so only a large difference counts.
  * @packageDocumentation
  */
 import { median, ofSorted, quantile } from './quantile.ts'
 
 export { median, quantile }
 
-/** One repeat: runs of two configurations are paired by seed. */
+/** The value of one run. The runs of two configurations are paired by seed. */
 export interface Sample {
   readonly seed: number
   readonly value: number
@@ -22,40 +22,40 @@ export interface Spread {
   readonly runs: number
 }
 
-/** Band around 1 in which two groups of the same configuration may fall. */
+/** The factor by which two groups of runs with the same configuration may differ. */
 export const equalBand = 1.05
 /** An interval inside [1 / tieBand, tieBand] is a tie. */
 export const tieBand = 1 / 0.9
-/** What a ratio must exceed to count when a configuration ran only once. */
+/** The ratio needed for a difference if a configuration ran only once. */
 export const singleRunBand = 1.2
 
-/** How `a` compares with `b`: the ratio a / b of their geometric means and what it allows to say. */
+/** The comparison of `a` with `b`: the ratio a / b of their geometric means, its interval and the outcome. */
 export interface RatioTest {
   readonly ratio: number
   readonly low: number
   readonly high: number
-  /** Repeats of the smaller group. */
+  /** The number of runs in the smaller group. */
   readonly runs: number
   readonly outcome: 'larger' | 'smaller' | 'tie' | 'unclear'
 }
 
-/** Median and quartiles, undefined without values. */
+/** The median and quartiles of the finite values, or undefined if there are none. */
 export function spreadOf(values: readonly number[]): Spread | undefined {
   const finite = values.filter(Number.isFinite)
   if (finite.length === 0) return undefined
   return { median: median(finite), low: quantile(finite, 0.25), high: quantile(finite, 0.75), runs: finite.length }
 }
 
-/** Mean, 0 without values. */
+/** The mean, or 0 if there are no values. */
 export function mean(values: readonly number[]): number {
   return values.length === 0 ? 0 : values.reduce((sum, value) => sum + value, 0) / values.length
 }
 
 /**
- * Tests whether positive values of `a` are larger or smaller than those of `b`, paired by seed where both ran the same seeds once.
- * Deterministic: resamples are enumerated while they are few and drawn from a fixed sequence otherwise.
- * @param singleBand - What the ratio must exceed when a group has one run (default {@link singleRunBand}). For quantities that hardly
- *   vary between repeats it is {@link equalBand}, and what lies inside is then a tie.
+ * Tests whether the positive values of `a` are larger or smaller than those of `b`. They are paired by seed if both groups ran the same
+ * seeds once. The result is deterministic, because the resamples are either enumerated or drawn from a fixed sequence.
+ * @param singleBand - The ratio needed for a difference if a group has one run (default: {@link singleRunBand}). For quantities that hardly
+ * vary between runs, pass {@link equalBand}; a ratio inside that band is then a tie.
  */
 export function compareRatio(a: readonly Sample[], b: readonly Sample[], singleBand: number = singleRunBand): RatioTest {
   const runs = Math.min(a.length, b.length)
@@ -87,7 +87,7 @@ function pairedLogs(a: readonly Sample[], b: readonly Sample[]): number[] | unde
 
 const numDraws = 4096
 
-/** Means of resamples with replacement: all n^n of them up to n = 5, 4,096 drawn ones beyond. */
+/** The means of resamples with replacement: all n^n resamples up to n = 5, and otherwise 4096 random ones. */
 function bootstrapMeans(values: readonly number[], stream: number): number[] {
   const n = values.length
   const total = n ** n
@@ -110,14 +110,16 @@ function bootstrapMeans(values: readonly number[], stream: number): number[] {
   })
 }
 
-/** Differences of two lists of resampled means: every pair while few, drawn pairs otherwise. */
+/** The differences between two lists of resampled means: all pairs if there are few, and otherwise random pairs. */
 function difference(a: readonly number[], b: readonly number[]): number[] {
   if (a.length * b.length <= 1e4) return a.flatMap((x) => b.map((y) => x - y))
   const next = sequence(3)
   return Array.from({ length: numDraws }, () => a[Math.floor(next() * a.length)] - b[Math.floor(next() * b.length)])
 }
 
-/** Fixed sequence of numbers in [0, 1): a Weyl sequence through a 32-bit mixer, the same in every report. */
+/**
+ * A fixed sequence of numbers in [0, 1), so that every report gets the same intervals. It passes a Weyl sequence through a 32-bit mixer.
+ */
 function sequence(stream: number): () => number {
   let state = Math.imul(stream, 0x9e3779b1) >>> 0
   return () => {

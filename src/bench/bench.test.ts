@@ -9,7 +9,7 @@ import { PythonPeer } from './python-peer.ts'
 describe('interleave', () => {
   it('takes the median of the ratios within a round, in alternating order', async () => {
     const order: string[] = []
-    // Both sides slow down together, fourfold: the ratio must not see it.
+    // Both sides slow down by a factor of four, which must not affect the ratio.
     const ours = [9, 1, 2, 4]
     const peer = [9, 3, 6, 12]
     const round = (name: string, values: number[]) => () => {
@@ -21,7 +21,7 @@ describe('interleave', () => {
     expect(order).toEqual(['ours', 'peer', 'ours', 'peer', 'peer', 'ours', 'ours', 'peer'])
   })
 
-  it('has ratios above 1 for better, also where more is better', async () => {
+  it('reports a ratio above 1 when tutti is better, also if higher values are better', async () => {
     const result = await interleave(
       () => 200,
       () => 100,
@@ -31,17 +31,17 @@ describe('interleave', () => {
     expect(result.ratio).toBe(2)
   })
 
-  it('still measures ours without a peer', async () => {
+  it('measures tutti alone when the baseline is missing', async () => {
     const values = [0, 1, 2, 3]
     const result = await interleave(() => values.shift()!, undefined, 3)
     expect(result).toMatchObject({ ours: 2, peer: null, ratio: null })
   })
 
-  it('refuses too few rounds', async () => {
+  it('rejects too few rounds', async () => {
     await expect(interleave(() => 1, undefined, 2)).rejects.toThrow('at least 3 rounds, got 2')
   })
 
-  it('states the spread as half the distance between the quartiles', () => {
+  it('reports the spread as half the interquartile range', () => {
     expect(relativeSpread([1, 2, 3])).toBe(0.25)
   })
 })
@@ -63,7 +63,7 @@ describe('PythonPeer', () => {
     return join(home, name)
   }
 
-  it.runIf(hasPython)('times rounds in one process and passes on what else it says', async () => {
+  it.runIf(hasPython)('times all rounds in one process and returns the extra fields of the response', async () => {
     const script = await write(
       'peer.py',
       `import json, os, sys
@@ -82,7 +82,7 @@ for line in sys.stdin:
     expect(peer.versions).toEqual({ lib: '1.2' })
     await peer.close()
     await peer.close()
-    await expect(peer.round(1)).rejects.toThrow(/peer\.py ended — expected an answer, got exit code 0/)
+    await expect(peer.round(1)).rejects.toThrow(/peer\.py exited — expected a response, got exit code 0/)
   })
 
   it.runIf(hasPython)('names the command that installs a missing package', async () => {
@@ -92,12 +92,12 @@ for line in sys.stdin:
     })
   })
 
-  it.runIf(hasPython)('throws the last line of a peer that fails for another reason', async () => {
+  it.runIf(hasPython)('throws the last error line of a script that fails for another reason', async () => {
     const script = await write('broken.py', 'raise ValueError("no rows")\n')
     await expect(PythonPeer.start({ script, install: 'pip install x' })).rejects.toThrow(/ValueError: no rows/)
   })
 
-  it('says how to get Python where it is missing', async () => {
+  it('explains how to install Python if it is missing', async () => {
     vi.stubEnv('TUTTI_PYTHON', 'surely-not-python')
     const answer = await PythonPeer.start({ script: 'x.py', install: 'pip install x' })
     vi.unstubAllEnvs()

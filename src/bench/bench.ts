@@ -1,9 +1,9 @@
 /**
- * Measuring ours against a peer: rounds of both are interleaved, so that a machine that slows down slows both, and what is reported is
- * the median of the ratios within a round, not the ratio of two medians taken at different times.
+ * Benchmarks tutti (`ours`) against a baseline (`peer`). Their rounds are interleaved, so a machine that slows down affects both. The
+ * result is the median of the ratios within each round, not the ratio of two medians that were measured at different times.
  *
  *   round 0   ours  peer
- *   round 1   peer  ours        the order alternates: neither side always finds the caches warm
+ *   round 1   peer  ours        the order alternates, so neither side always gets warm caches
  *   round 2   ours  peer        ratio = median over rounds of (peer / ours)
  * @packageDocumentation
  */
@@ -13,62 +13,62 @@ export { mean, median } from '../statistics.ts'
 export { peakBytes } from '../fabric/launchers/usage.ts'
 export { type PythonAnswer, PythonPeer, type PythonPeerOptions } from './python-peer.ts'
 
-/** One case of a benchmark. `ratio` above 1 means that ours is better, whichever way the unit goes. */
+/** One case of a benchmark. For every unit, a `ratio` above 1 means that tutti is better. */
 export interface BenchRow {
   readonly case: string
-  /** What `ours` and `peer` are measured in: `ms`, `samples/s`. */
+  /** The unit of `ours` and `peer`, such as `ms` or `samples/s`. */
   readonly unit: string
   readonly ours: number
-  /** null when the peer is missing; `note` says how to install it. */
+  /** The result of the baseline, or null if it is missing. `note` then says how to install it. */
   readonly peer: number | null
   readonly peerName: string
   readonly ratio: number | null
-  /** Half the distance between the quartiles of the rounds' ratios (of our times, without a peer), as a share of their median. */
+  /** Half the interquartile range of the ratios, as a fraction of their median. Without a baseline, it refers to tutti's values. */
   readonly spread: number
   readonly note?: string
 }
 
-/** What a benchmark's `run` is given. */
+/** The argument of a benchmark's `run`. */
 export interface BenchContext {
-  /** Rounds per case: `--rounds`, or the benchmark's own choice where this is undefined. */
+  /** The rounds per case, from `--rounds`. If it is undefined, the benchmark decides. */
   readonly rounds?: number
-  /** Fewer iterations, for a first look and for tests: figures are not for reporting. */
+  /** Run fewer iterations, for a first look and for tests. Such results should not be reported. */
   readonly quick: boolean
   readonly signal: AbortSignal
-  /** Rows of a measurement that was interrupted, for benchmarks that go on with it. */
+  /** The rows of an interrupted measurement, for benchmarks that can resume it. */
   readonly kept: readonly BenchRow[]
-  /** Folder of the benchmark, where `peers/` lies. */
+  /** The folder of the benchmark, which contains `peers/`. */
   readonly dir: string
-  /** Says what is being measured, on standard error. */
+  /** Prints a progress message to standard error. */
   log(line: string): void
 }
 
-/** What `benchmarks/<name>/main.ts` exports. */
+/** The exports of `benchmarks/<name>/main.ts`. */
 export interface Benchmark {
-  /** An `async function*` that yields each row when it has it loses none of them when it is stopped or fails; or all rows at the end. */
+  /** Returns all rows at the end, or yields them one by one. Yielded rows are kept if the benchmark is stopped or fails. */
   run(context: BenchContext): AsyncIterable<BenchRow> | Promise<readonly BenchRow[]>
-  /** Threads that each side uses, for the head: `1 each`. */
+  /** The threads that each side uses, for the report header, such as `1 each`. */
   readonly threads?: string
-  /** Versions of the peers, asked for after the run. */
+  /** The versions of the baselines. It is called after the run. */
   versions?(): Readonly<Record<string, string>>
 }
 
-/** What `tutti bench NAME --json` prints. */
+/** The output of `tutti bench NAME --json`. */
 export interface BenchReport {
   readonly name: string
   readonly threads: string
   readonly machine: { readonly cpu: string; readonly cores: number; readonly simd: readonly string[]; readonly platform: string }
-  /** Of Node, this package, ONNX Runtime, and what the peers say of themselves. */
+  /** The versions of Node, tutti, ONNX Runtime and the baselines. */
   readonly versions: Readonly<Record<string, string>>
-  /** Load average over one minute before the first round, as a share of the cores: above 0.3 the figures are noisy. */
+  /** The one-minute load average before the first round, divided by the number of cores. Above 0.3, the results are noisy. */
   readonly load: number
   readonly rows: readonly BenchRow[]
 }
 
-/** One timed round: the measured value, in any unit. */
+/** Runs one round and returns the measured value, in any unit. */
 export type Round = () => number | Promise<number>
 
-/** What {@link interleave} found: medians of both sides, the median of the paired ratios and its spread. */
+/** The result of {@link interleave}: the medians of both sides, and the median and spread of the paired ratios. */
 export interface Interleaved {
   readonly ours: number
   readonly peer: number | null
@@ -77,10 +77,10 @@ export interface Interleaved {
 }
 
 /**
- * Runs both sides in turn, after one discarded round each.
- * @param rounds - at least 3, so that a median means something
+ * Runs both sides alternately, after one warm-up round each.
+ * @param rounds - At least 3, so that the median is meaningful
  * @param better - `lower` for times (ratio = peer / ours), `higher` for rates (ratio = ours / peer)
- * @param peer - undefined where it is missing: ours is still measured
+ * @param peer - The baseline. If it is undefined, only `ours` is measured
  */
 export async function interleave(
   ours: Round,
@@ -104,12 +104,12 @@ export async function interleave(
   return { ours: quantile(ourValues, 0.5), peer: quantile(peerValues, 0.5), ratio: quantile(ratios, 0.5), spread: relativeSpread(ratios) }
 }
 
-/** Half the distance between the quartiles, as a share of the median. */
+/** Half the interquartile range, as a fraction of the median. */
 export function relativeSpread(values: readonly number[]): number {
   return (quantile(values, 0.75) - quantile(values, 0.25)) / 2 / quantile(values, 0.5)
 }
 
-/** Seconds per iteration of `iterations` calls. */
+/** Calls `once` repeatedly and returns the mean seconds per call. */
 export async function timePerIteration(iterations: number, once: () => unknown): Promise<number> {
   const started = performance.now()
   for (let i = 0; i < iterations; i++) await once()

@@ -1,10 +1,12 @@
 /**
- * The other side of a benchmark, in Python or behind any other command, in a process of its own that stays alive between rounds.
+ * Runs the baseline of a benchmark, in Python or with any other command. Its process stays alive between rounds.
  *
- *   we write    run 200\n                                   200 iterations, timed inside the peer
- *   it answers  {"seconds_per_iteration": 0.00166, …}\n     further fields are the benchmark's (inertia, accuracy); `versions`, an
- *                                                           object of strings, goes into the head of the report
- * What it prints before the first `run` and lines that are not JSON objects are passed over. It ends when its standard input closes.
+ *   request    run 200\n                                  200 iterations, timed by the script
+ *   response   {"seconds_per_iteration": 0.00166, …}\n
+ *
+ * A response may have more fields for the benchmark, such as inertia or accuracy. Its `versions`, an object of strings, appears in the
+ * report header. Output before the first `run` and lines that are not JSON objects are ignored. The script exits when its standard input
+ * closes.
  * @packageDocumentation
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
@@ -13,7 +15,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { BackendError } from '../errors.ts'
 
-/** What a round answers. */
+/** The script's response to one round. */
 export interface PythonAnswer {
   readonly seconds_per_iteration: number
   readonly versions?: Readonly<Record<string, string>>
@@ -22,19 +24,19 @@ export interface PythonAnswer {
 
 /** Options of {@link PythonPeer.start}. */
 export interface PythonPeerOptions {
-  /** The script. */
+  /** The path or URL of the script. */
   readonly script: string | URL
   readonly args?: readonly string[]
-  /** Command that installs what it imports: `pip install torch==2.13.0`. */
+  /** The command that installs the script's dependencies, such as `pip install torch==2.13.0`. */
   readonly install: string
-  /** Threads of its numerical libraries (default 1), set through OMP_NUM_THREADS and its kin before anything is imported. */
+  /** The number of threads for numerical libraries, set through OMP_NUM_THREADS and similar variables (default: 1). */
   readonly threads?: number
-  /** What runs the script, with the arguments before it; default `python3 -u`, or what `TUTTI_PYTHON` names in its place. */
+  /** The program that runs the script, and its arguments (default: `python3 -u`; `TUTTI_PYTHON` replaces `python3`). */
   readonly command?: readonly [program: string, ...args: string[]]
   readonly signal?: AbortSignal
 }
 
-/** A process, usually of Python, that times rounds on demand. Close it, or bind it with `await using`. */
+/** A process, usually Python, that times rounds on demand. Close it, or bind it with `await using`. */
 export class PythonPeer implements AsyncDisposable {
   readonly #child: ChildProcessWithoutNullStreams
   readonly #script: string
@@ -51,14 +53,14 @@ export class PythonPeer implements AsyncDisposable {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#errorText = (this.#errorText + text).slice(-10_000)
     })
-    // A peer that has gone makes writing fail; the missing answer tells it better.
+    // Writing fails if the process has exited. The error is ignored, because `round` reports the missing response more clearly.
     child.stdin.on('error', () => {})
   }
 
   /**
-   * Starts the script and lets it run one iteration, which loads everything.
-   * @returns the peer, or how to install what is missing: without the command, or when an import of the script fails.
-   * @throws {BackendError} BACKEND when the script fails for another reason; the message ends with its last line.
+   * Starts the script and runs one iteration, so that everything is loaded.
+   * @returns The process, or installation instructions if the command or one of the script's imports is missing.
+   * @throws {BackendError} BACKEND if the script fails for another reason. The message ends with its last error line.
    */
   static async start(options: PythonPeerOptions): Promise<PythonPeer | { readonly missing: string }> {
     const script = typeof options.script === 'string' ? options.script : fileURLToPath(options.script)
@@ -76,7 +78,7 @@ export class PythonPeer implements AsyncDisposable {
       const first = options.command === undefined ? 'apt-get install python3 python3-pip, then ' : ''
       return { missing: `${program} is not installed: ${first}${options.install}` }
     }
-    // An abort ends the process through this event; the missing answer tells it to who waits for one.
+    // An abort kills the process and emits this event. It is ignored, because `round` reports the abort to the caller.
     child.on('error', () => {})
     const peer = new PythonPeer(child, script, options.signal)
     try {
@@ -90,14 +92,14 @@ export class PythonPeer implements AsyncDisposable {
     }
   }
 
-  /** Runs one timed round. @throws {BackendError} BACKEND when the peer ends instead of answering, and the reason of the signal that ended it. */
+  /** Runs one timed round. @throws {BackendError} BACKEND if the process exits without responding; after an abort, the signal's reason. */
   async round(iterations: number): Promise<PythonAnswer> {
     this.#child.stdin.write(`run ${iterations}\n`)
     for (;;) {
       const { value, done } = await this.#answers.next()
       if (done === true) {
         this.#signal?.throwIfAborted()
-        throw new BackendError(`bench: the peer ${this.#script} ended — expected an answer, got ${await this.#lastWords()}`)
+        throw new BackendError(`bench: the baseline ${this.#script} exited — expected a response, got ${await this.#lastWords()}`)
       }
       const answer = parseAnswer(value)
       if (answer === undefined) continue
@@ -106,17 +108,17 @@ export class PythonPeer implements AsyncDisposable {
     }
   }
 
-  /** Shorthand for {@link interleave}: seconds per iteration of one round. */
+  /** Runs one round and returns the seconds per iteration, for use with {@link interleave}. */
   async seconds(iterations: number): Promise<number> {
     return (await this.round(iterations)).seconds_per_iteration
   }
 
-  /** What the peer has said about the versions of its libraries. */
+  /** The library versions that the script has reported. */
   get versions(): Readonly<Record<string, string>> {
     return this.#versions
   }
 
-  /** Closes its standard input and waits for its end. Idempotent. */
+  /** Closes the standard input of the process and waits for it to exit. Idempotent. */
   async close(): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
     const ended = once(this.#child, 'exit')
@@ -136,7 +138,7 @@ export class PythonPeer implements AsyncDisposable {
   }
 }
 
-/** How Python and Node say that a package is not there. */
+/** Matches the errors of Python and Node for a missing package. */
 const missingModule = /ModuleNotFoundError: No module named '([^']+)'|ImportError: |Cannot find (?:package|module) '([^']+)'/
 
 function parseAnswer(line: string): PythonAnswer | undefined {

@@ -5,7 +5,7 @@ const truth = ['cat', 'dog', 'dog', '<b>cow</b>']
 const answers = ['cat', 'dog', 'cat', '<b>cow</b>']
 
 describe('charts', () => {
-  it('are images of their own, in which names stay text', () => {
+  it('are standalone images in which names are escaped', () => {
     const shares = [1, 0, 0, 0, 0, 1, 0, 1, 0, 0, 0, 1]
     const images = [
       charts.confusionMatrix(truth, answers),
@@ -19,10 +19,10 @@ describe('charts', () => {
     }
   })
 
-  it('show the largest importances first, and write the area beside a curve', () => {
+  it('show the largest importances first, and the area next to each ROC curve', () => {
     const image = charts.importances(['age', 'job', 'town'], [0.2, 0.7, 0.1], { most: 2 })
     expect([...image.matchAll(/text-anchor="end">(\w+)</g)].map(([, name]) => name)).toEqual(['job', 'age'])
     expect(charts.rocCurve([0, 0, 1, 1], [0.1, 0.4, 0.35, 0.8])).toContain('1  0.750')
-    expect(() => charts.importances(['age'], [1, 2])).toThrow('importances: there are 1 names — expected 2, one for each value')
+    expect(() => charts.importances(['age'], [1, 2])).toThrow('importances: wrong number of names — expected 2, one for each value, got 1')
   })
 })

@@ -6,7 +6,8 @@ import { image, roomFor, shortened } from './svg.ts'
 const cell = { width: 64, height: 34 } as const
 
 /**
- * What was taken for what, as an SVG image: right classes down, answers across, darker where a larger share of the class went.
+ * Draws a confusion matrix as an SVG image. Rows are true classes and columns are predictions. The darker a cell, the larger its fraction
+ * of the true class.
  * @example
  * ```ts
  * writeFileSync('confusion.svg', charts.confusionMatrix(test, model.predict(test)))
@@ -40,7 +41,7 @@ export function confusionMatrix(truth: Truth, answers: ArrayLike<Label>, options
 ${cells}`
   })
   const width = margin + names.length * cell.width + (isTurned ? margin * 0.7 : 0) + 12
-  return image(Math.max(300, Math.ceil(width)), Math.ceil(top + names.length * cell.height + 12), 'Right classes (rows) and answers', [
+  return image(Math.max(300, Math.ceil(width)), Math.ceil(top + names.length * cell.height + 12), 'True (rows) and predicted classes', [
     ...heads,
     ...rows,
   ])

@@ -4,23 +4,24 @@ import { colours, image, roomFor, shortened } from './svg.ts'
 
 /** Options of {@link importances}. */
 export interface ImportanceOptions {
-  /** The most columns that are shown (default 20). */
+  /** The maximum number of features to show (default: 20). */
   readonly most?: number
-  /** Above the bars (default `Importance of columns`). */
+  /** The title above the bars (default: `Feature importances`). */
   readonly title?: string
 }
 
 const [top, step, width] = [38, 22, 360]
 
 /**
- * What columns count, the most important first, as an SVG image: `featureImportances_` of trees, `coef_` of linear models, whose bars go both ways.
- * @param names - Of the columns, as `getFeatureNamesOut` of a preparation has them
- * @throws {ShapeError} when there is not one name for each value
+ * Draws a bar chart of feature importances as an SVG image, largest first. Pass `featureImportances_` of a tree model, or `coef_` of a
+ * linear model. Negative values point to the left.
+ * @param names - The feature names, such as those from `getFeatureNamesOut` of the preprocessing
+ * @throws {ShapeError} if the numbers of names and values differ
  */
 export function importances(names: readonly string[], values: ArrayLike<number>, options: ImportanceOptions = {}): string {
   if (names.length !== values.length)
-    throw new ShapeError(`importances: there are ${names.length} names — expected ${values.length}, one for each value`)
-  const { most = 20, title = 'Importance of columns' } = options
+    throw new ShapeError(`importances: wrong number of names — expected ${values.length}, one for each value, got ${names.length}`)
+  const { most = 20, title = 'Feature importances' } = options
   const shown = names
     .map((name, at) => ({ name: shortened(name), value: values[at]! }))
     .sort((a, b) => Math.abs(b.value) - Math.abs(a.value))

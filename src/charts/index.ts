@@ -1,5 +1,5 @@
 /**
- * Images for people who would rather look: each function gives a whole SVG file as text. At the root of the package they are the name `charts`.
+ * Charts for evaluating models. Each function returns the text of a complete SVG file. The package exports them as `charts`.
  * @packageDocumentation
  */
 export { confusionMatrix } from './confusion-matrix.ts'

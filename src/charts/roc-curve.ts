@@ -8,8 +8,9 @@ import { colours, image, shortened } from './svg.ts'
 const [left, top, size] = [52, 40, 320]
 
 /**
- * ROC curves as an SVG image, with the area under each: one for two classes, otherwise one for each against the rest.
- * @param scores - As `predictProba` gives them
+ * Draws ROC curves as an SVG image, with the area under each. There is one curve for two classes, and otherwise one per class
+ * (one-vs-rest).
+ * @param scores - The result of `predictProba`
  */
 export function rocCurve(truth: Truth, scores: Scores, options: CurveOptions = {}): string {
   const scored = scoredRows('rocCurve', truth, scores, options)
@@ -30,13 +31,13 @@ export function rocCurve(truth: Truth, scores: Scores, options: CurveOptions = {
 `,
   )
   const height = Math.max(top + size + 44, top + 18 * labels.length + 20)
-  return image(left + size + 190, height, 'ROC curve, and the area under it', [
+  return image(left + size + 190, height, 'ROC curve and area under it (AUC)', [
     html`<rect x="${left}" y="${top}" width="${size}" height="${size}" fill="none" stroke="#dfe3e9"/>
 <line x1="${left}" y1="${top + size}" x2="${left + size}" y2="${top}" stroke="#bcc4cf" stroke-dasharray="4 4"/>
 `,
     ...ticks,
-    html`<text x="${left + size / 2}" y="${top + size + 34}" text-anchor="middle">share of the other rows above a threshold</text>
-<text transform="translate(14 ${top + size / 2}) rotate(-90)" text-anchor="middle">share of the rows of the class</text>
+    html`<text x="${left + size / 2}" y="${top + size + 34}" text-anchor="middle">False positive rate</text>
+<text transform="translate(14 ${top + size / 2}) rotate(-90)" text-anchor="middle">True positive rate</text>
 `,
     ...curves,
   ])

@@ -51,7 +51,7 @@ describe('Predictor', () => {
       )
     for (const wrong of [undefined, 'x.csv', ['1', '2', '3'], Promise.resolve([])]) {
       await expect(predictor.predict(wrong as never)).rejects.toThrow(
-        /^predict: the rows cannot be read — expected a dataset, a flat array of numbers, .* got/,
+        /^predict: the rows cannot be read — expected a dataset, a flat array of numbers .* got/,
       )
     }
     await expect(nn.Predictor.open(model, values, { batchSzie: 2 } as object)).rejects.toThrow(

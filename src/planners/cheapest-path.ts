@@ -1,13 +1,13 @@
-/** States in a row, and what they cost together. */
+/** A sequence of states and its total cost. */
 export interface Path<S> {
   readonly cost: number
   readonly states: readonly S[]
 }
 
 /**
- * One state for each of `length` places, so that the steps between them cost least: dynamic programming over places. Of equally cheap paths the one whose
- * last states were named first.
- * @param step - Cost of a state at a place behind another; `before` is undefined at the first place
+ * Chooses a state for each of `length` positions so that the total cost is minimal, by dynamic programming. Of equally cheap paths, it
+ * returns the one whose last states come first in `states`.
+ * @param step - The cost of `state` at a position when it follows `before`, which is undefined at the first position
  */
 export function cheapestPath<S>(
   length: number,

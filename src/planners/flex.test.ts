@@ -9,11 +9,11 @@ const speeds = { operationsPerS: 1000, bandwidthBytesPerS: 1000, latencyMs: 100 
 const secondsOf = (layers: readonly NetworkLayer[], workers: number, strategy: Parameters<typeof stepOf>[2]): number =>
   stepOf(layers, { workers, types: [], ...speeds }, strategy).run()
 
-test('a device does what is ready first; of equally ready tasks the one that was added first', () => {
+test('a device runs the task that is ready first, and breaks ties by the order of adding', () => {
   const graph = new TaskGraph(2)
   const first = graph.add(0, 1)
   const second = graph.add(0, 2)
-  // Ready at 3 and at 1.
+  // These tasks are ready at times 3 and 1.
   graph.add(1, 2, [second])
   graph.add(1, 5, [first])
   expect(graph.run()).toBe(1 + 5 + 2)
@@ -29,19 +29,19 @@ const [whole, other] = [
   { rows: 1, units: 1, first: 1 },
 ]
 
-test('a step takes what its parts and messages take', () => {
+test('the time of a step includes computation and messages', () => {
   expect(secondsOf(two, 2, [whole, whole])).toBeCloseTo(6, 9)
-  // Activations go there, errors come back.
+  // Activations are sent forward, and gradients are sent back.
   expect(secondsOf(two, 2, [whole, other])).toBeCloseTo(6 + 2 * (0.1 + 0.5), 9)
-  // Half the work; the ring of the last layer runs while the first computes.
+  // Each worker does half the work. The all-reduce of the last layer overlaps with the backward pass of the first.
   const rows = { rows: 2, units: 1, first: 0 }
   expect(secondsOf(two, 2, [rows, rows])).toBeCloseTo(3 + 2 * 0.1 + 0.3, 9)
-  // Each half needs the other half of activations, scores and errors; no weights are held twice.
+  // Each worker needs the other half of the activations, scores and gradients. No weights are replicated.
   const units = { rows: 1, units: 2, first: 0 }
   expect(secondsOf(two, 2, [units, units])).toBeCloseTo(3 + 2 * (0.1 + 0.25) + 0.1 + 0.1, 9)
 })
 
-test('the search finds what trying everything finds', () => {
+test('the search finds the same cost as an exhaustive search', () => {
   fc.assert(
     fc.property(smallNetworks(4), fc.integer({ min: 2, max: 4 }), (all, workers) => {
       const layers = all.slice(0, workers === 4 ? 2 : workers === 3 ? 3 : 4)

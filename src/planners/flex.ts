@@ -5,8 +5,8 @@ import type { Cut, Machines, Planner } from './plan.ts'
 import { type Task, TaskGraph } from './task-graph.ts'
 
 /**
- * Equal parts of a layer, `rows` × `units` of them, each on a rank of its own: those of the first rows on the ranks from `first` on, and so
- * forth.
+ * Splits a layer into `rows` × `units` equal parts, one per worker. The parts are assigned to consecutive ranks, starting at `first`, in
+ * row-major order.
  */
 export interface Configuration {
   readonly rows: number
@@ -15,22 +15,24 @@ export interface Configuration {
 }
 
 const randomStarts = 3
-/** Steps of a search at least. */
+/** The minimum number of steps of a search. */
 const leastSteps = 400
-/** Tasks that a search simulates at most, which takes half a second. */
+/** The maximum number of tasks that a search simulates, which takes about half a second. */
 const mostTasks = 3e5
-/** β of the search: one that takes a thirtieth longer than the best known is accepted once in e times. */
+/** β of the search. A change that adds a thirtieth of the best known time is accepted with probability 1/e. */
 const sharpness = 30
 
 /**
- * FlexFlow: every layer has a configuration of its own, which says in how many parts rows and units are cut and who has them (samples,
- * parameters and operators of the paper's SOAP; attributes of a sample stay together). What a strategy takes is simulated as a graph of
- * tasks, and a Markov chain looks for the best: it changes one layer at a time and accepts the change with probability
+ * FlexFlow gives every layer its own configuration: how its rows and units are split, and which workers compute the parts. These are the
+ * sample, parameter and operator dimensions of the paper's SOAP space; the attributes of a sample are not split. The time of a strategy is
+ * simulated with a task graph. A Markov chain searches for the best strategy. It changes one layer at a time, and accepts the change with
+ * probability
  *
  *   min(1, exp(β (cost(S) − cost(S*))))
  *
- * One chain starts from shared rows, one from a single worker, others from chance. Each ends when its best strategy has not changed for
- * half of its steps, or after so many simulated tasks, which with dozens of workers is much sooner. It draws the same numbers every time.
+ * One chain starts from data parallelism, one from a single worker, and the others from random strategies. A chain ends when its best
+ * strategy has not changed for half of its steps, or after `mostTasks` simulated tasks. With dozens of workers, the second limit comes much
+ * sooner. The seed is fixed, so the result is deterministic.
  *
  * @see Jia, Zaharia, Aiken, Beyond data and model parallelism for deep neural networks, MLSys 2019
  */
@@ -74,7 +76,10 @@ export const flex: Planner = (layers, machines) => {
 
 const cut = (along: Cut['along'], parts: number): Cut => ({ along, parts })
 
-/** Every way to have a layer: as many parts as divide the ranks, on neighbours that other layers may have, too. */
+/**
+ * All configurations of a layer. The number of parts divides the number of workers, and the parts are on consecutive ranks. Several layers
+ * may use the same ranks.
+ */
 export function configurationsOf(workers: number): Configuration[] {
   const divisors = upTo(workers + 1).filter((parts) => workers % parts === 0)
   return divisors.flatMap((parts) =>
@@ -85,8 +90,8 @@ export function configurationsOf(workers: number): Configuration[] {
 }
 
 /**
- * The tasks of a training step: every part forward and backward, a message wherever a part needs what lies on another rank, and rings that
- * add up the gradients of parts with the same weights.
+ * Builds the tasks of a training step: the forward and backward pass of every part, a message wherever a part needs data from another
+ * worker, and a ring all-reduce for the gradients of parts with the same weights.
  */
 export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machines>, strategy: readonly Configuration[]): TaskGraph {
   const { workers, operationsPerS, bandwidthBytesPerS, latencyMs } = machines
@@ -105,7 +110,7 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
       const rank = own.first + part
       const row = Math.floor(part / own.units)
       const needed: Task[] = []
-      // Rows are counted in parts of both layers: of a whole, one has own.rows · from.rows.
+      // To compare the row ranges of both layers with integers, the batch is divided into own.rows · from.rows units.
       const [start, end] = [row * from.rows, (row + 1) * from.rows]
       for (let n = Math.floor(start / own.rows) * from.units; n < earlier.length; n++) {
         const first = Math.floor(n / from.units) * own.rows
@@ -129,7 +134,8 @@ export function stepOf(layers: readonly NetworkLayer[], machines: Required<Machi
 }
 
 /**
- * Bytes between two steps of computing: what the later layer reads, or the scores, of which the loss needs whole rows. Errors are as large.
+ * The bytes between two computations: the input of the later layer, or the scores, because the loss needs complete rows of them. The
+ * gradients have the same size.
  */
 function between(layers: readonly NetworkLayer[], one: number, other: number): number {
   const later = layers[Math.max(one, other)]

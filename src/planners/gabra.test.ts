@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { combinations, smallNetworks } from '../../tests/small-networks.ts'
 import { spreadLayers } from './index.ts'
 
-test('the search comes within a twentieth of what trying every placement finds', () => {
+test('the search comes within 5 % of an exhaustive search', () => {
   fc.assert(
     fc.property(smallNetworks(7), (layers) => {
       const makespan = (placed: readonly number[]): number => {

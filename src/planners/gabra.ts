@@ -2,28 +2,29 @@ import { rng as rngOf } from '../rng.ts'
 import type { NetworkLayer } from './network.ts'
 import { type Machines, type Planner, rowsOnlySeconds } from './plan.ts'
 
-/** Of the genetic search. */
+/** Parameters of the genetic search. */
 const population = 50
 const generations = 100
-/** Generations without gain after which it ends. */
+/** The search ends after this many generations without improvement. */
 const patience = 20
 const tournament = 3
 const elite = 2
 const crossoverRate = 0.8
 
-/** For each layer the machine that has it, and how long a step takes so. */
+/** The machine of each layer, and the time of a step with this placement. */
 interface Individual {
   readonly genes: readonly number[]
   readonly seconds: number
 }
 
 /**
- * GABRA: a genetic algorithm says which machine has which layer, so that the work of the busiest machine and what travels between layers take least:
+ * GABRA places layers on machines with a genetic algorithm. It minimises the work of the busiest machine plus the communication between
+ * layers:
  *
  *   makespan(x) = max over machines d of Σ { t_j : x_j = d } + Σ { 2(α + a_j β) : x_j ≠ x_{j−1} }
  *
- * The two best live on; others are children of parents that win tournaments, crossed at one point, each layer moved with probability 1/layers. It draws the same
- * numbers every time.
+ * The two best individuals survive each generation. The others are bred by tournament selection and one-point crossover, and each layer
+ * mutates with probability 1/layers. The seed is fixed, so the result is deterministic.
  *
  * @see Akintoye et al., A hybrid parallelization approach for distributed and scalable deep learning, IEEE Access 2022
  */
@@ -33,7 +34,7 @@ export const gabra: Planner = (layers, machines) => {
   const rng = rngOf(1)
   const ranked = (all: readonly (readonly number[])[]): Individual[] =>
     all.map((genes) => ({ genes, seconds: makespan(layers, machines, genes) })).sort((a, b) => a.seconds - b.seconds)
-  // The best of some that chance picks: the first, since the fittest come first.
+  // Tournament selection. The individuals are sorted by fitness, so the smallest random index wins.
   const winner = (all: readonly Individual[]): Individual =>
     all[Math.min(...Array.from({ length: tournament }, () => rng.integer(all.length)))]
   const child = (all: readonly Individual[]): number[] => {

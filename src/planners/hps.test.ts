@@ -10,11 +10,11 @@ const gpu = { name: 'gpu', dollarsPerHour: 6, operationsPerS: 20_000, tableBytes
 const old = { name: 'old', dollarsPerHour: 2, operationsPerS: 4000, tableBytesPerS: 1000, count: 3 }
 const links = { workers: 4, operationsPerS: 1000, bandwidthBytesPerS: 20_000, latencyMs: 1 }
 
-/** Networks of tables and dense layers. */
+/** Networks of embedding tables and dense layers. */
 const networks = (most: number): fc.Arbitrary<NetworkLayer[]> =>
   smallNetworks(most).map((layers) => layers.map((layer, l) => ({ ...layer, kind: l % 3 === 0 ? 'embedding' : 'dense' })))
 
-test('stages get the machines that trying all numbers of them finds', () => {
+test('stages get the same numbers of machines as with an exhaustive search', () => {
   fc.assert(
     fc.property(
       networks(4),
@@ -40,9 +40,9 @@ test('stages get the machines that trying all numbers of them finds', () => {
 
 test.each([
   [12, 2, [cpu, gpu]],
-  // 2 % is the aim here, too, and is missed: one of these four networks, whose best plan changes its type four times, costs 16 % more.
+  // The goal is 2 % here too, but it is missed. One of these four networks, whose best plan changes the type four times, costs 16 % more.
   [7, 17, [cpu, gpu, old]],
-])('up to %i layers: within %i percent of the cheapest plan, and never dearer than one type', (most, percent, types) => {
+])('up to %i layers: within %i percent of the cheapest plan, and never more expensive than a single type', (most, percent, types) => {
   fc.assert(
     fc.property(networks(most), (layers) => {
       const machines = { ...links, types }

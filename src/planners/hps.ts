@@ -6,35 +6,35 @@ import { type Provision, provision, stageSeconds, stagesOf } from './provision.t
 import { RecurrentPolicy } from './recurrent-policy.ts'
 import { sharesOf } from './stages.ts'
 
-/** Of the training of the policy. */
+/** Parameters for training the policy. */
 const rounds = 100
 const plansPerRound = 32
 const learningRate = 0.05
-/** How fast the baseline follows. */
+/** γ, the rate at which the baseline follows the mean reward. */
 const following = 0.1
-/** What a plan counts for that cannot be fast enough: so many times what machines of the first type cost. */
+/** The cost of a plan that cannot be fast enough, as a multiple of the cost on machines of the first type. */
 const refused = 10
 
-/** For each layer the number of a type, and what that costs. */
+/** The index of the machine type of each layer, and the cost of these choices. */
 interface Plan {
   readonly choices: readonly number[]
   readonly cost: number
-  /** Undefined where no machines make it fast enough. */
+  /** Undefined if no number of machines makes the plan fast enough. */
   readonly found: Provision | undefined
 }
 
 /**
- * HeterPS: a recurrent policy says which type of machine has which layer; neighbours on one type are a stage of a pipeline, and stages get
- * the machines with which all is cheapest, as long as a batch takes no longer than on `workers` machines of the first type that share rows.
- * What plans cost teaches the policy, by REINFORCE with a moving baseline b:
+ * HeterPS uses a recurrent policy to choose a machine type for each layer. Consecutive layers of one type form a pipeline stage. The stages
+ * get the numbers of machines that minimise the cost, provided that a batch takes no longer than with data parallelism on `workers`
+ * machines of the first type. The policy learns from the costs by REINFORCE, with a moving baseline b:
  *
  *   θ ← θ + η/N Σ ∇ log P(a) (R − b)     b ← (1 − γ) b + γ mean R     R = −log cost
  *
- * Unlike in the paper, its best plan and those of one type are then improved: runs of layers change their type while that saves money. It
- * draws the same numbers every time.
+ * Unlike in the paper, a local search then improves the best plan and the plans with a single type. The seed is fixed, so the result is
+ * deterministic.
  *
- * @see Liu et al., HeterPS: distributed deep learning with reinforcement learning based scheduling in heterogeneous environments, Future Generation
- * Computer Systems 148, 2023
+ * @see Liu et al., HeterPS: distributed deep learning with reinforcement learning based scheduling in heterogeneous environments, Future
+ * Generation Computer Systems 148, 2023
  */
 export const hps: Planner = (layers, machines) => {
   const { workers, types } = machines
@@ -83,7 +83,7 @@ export const hps: Planner = (layers, machines) => {
 
 const cheapest = (plans: readonly Plan[]): Plan => plans.reduce((best, plan) => (plan.cost < best.cost ? plan : best))
 
-/** Gives runs of layers another type, as long as there is one with which that saves money. */
+/** Local search: changes the type of consecutive layers until no such change lowers the cost. */
 function improved(plan: Plan, types: number, planOf: (choices: readonly number[]) => Plan): Plan {
   let best = plan
   for (const start of plan.choices.keys())

@@ -6,7 +6,7 @@ import { vgg } from '../nn/models/vgg.ts'
 import { combinations, smallNetworks } from '../../tests/small-networks.ts'
 import { type NetworkLayer, networkLayers, spreadLayers } from './index.ts'
 
-/** The table of the paper, for two groups: bytes one way. */
+/** The communication table of the paper, for two groups, in bytes per direction. */
 function bytesOf(layers: readonly NetworkLayer[], halves: readonly string[]): number {
   return layers.reduce((sum, { weightBytes, outputBytes, inputBytes }, l) => {
     const before = l === 0 ? undefined : `${halves[l - 1]} ${halves[l]}`
@@ -15,7 +15,7 @@ function bytesOf(layers: readonly NetworkLayer[], halves: readonly string[]): nu
   }, 0)
 }
 
-test('two groups: the search finds what trying everything finds', () => {
+test('two groups: the search finds the same cost as an exhaustive search', () => {
   fc.assert(
     fc.property(smallNetworks(8), (layers) => {
       const all = combinations(layers.length, ['rows', 'inputs']).map((halves) => 2 * bytesOf(layers, halves))
@@ -29,13 +29,13 @@ test('two groups: the search finds what trying everything finds', () => {
   )
 })
 
-test('rows alone cost what p ranks send in a ring: 2n(p − 1)', () => {
+test('data parallelism costs as much as a ring all-reduce on p workers: 2n(p − 1)', () => {
   const layers = networkLayers(mlp([64, 32, 8]), 32)
   const bytes = 4 * (64 * 32 + 32 + 32 * 8 + 8)
   for (const workers of [1, 2, 4, 8]) expect(spreadLayers('hypar', layers, { workers }).rowsOnlyCost).toBe(2 * bytes * (workers - 1))
 })
 
-test('large batches: convolutions are shared by rows, dense layers by their inputs, as owt does', () => {
+test('large batches: convolutions are split by rows and dense layers by inputs, as in owt', () => {
   for (const model of [alexnet(), vgg('A')]) {
     const layers = networkLayers(model, 256)
     const plan = spreadLayers('hypar', layers, { workers: 4 })
@@ -47,11 +47,13 @@ test('large batches: convolutions are shared by rows, dense layers by their inpu
   }
 })
 
-test('says what it takes, in one line', () => {
+test('rejects invalid arguments with a one-line error', () => {
   const layers = networkLayers(mlp([4, 2]), 32)
   expect(() => spreadLayers('hypar', layers, { workers: 6 })).toThrow(
-    'hypar: halves its workers until one is left — expected 2, 4, 8, …, got 6',
+    'hypar: the number of workers is not a power of two — expected 2, 4, 8, …, got 6',
   )
   expect(() => spreadLayers('hypar', layers, { workers: 0 })).toThrow('expected a positive integer, got 0')
-  expect(() => spreadLayers('hyper' as 'hypar', layers, { workers: 2 })).toThrow(/^planner: there is no hyper — .* did you mean hypar\?$/)
+  expect(() => spreadLayers('hyper' as 'hypar', layers, { workers: 2 })).toThrow(
+    /^planner: unknown planner 'hyper' — .* did you mean hypar\?$/,
+  )
 })

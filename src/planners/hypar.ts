@@ -3,32 +3,32 @@ import { cheapestPath } from './cheapest-path.ts'
 import type { NetworkLayer } from './network.ts'
 import { cutsOf, type Planner, ringBytes } from './plan.ts'
 
-/** Half of the rows, or half of the inputs: data or model parallelism (dp, mp). */
+/** A group gets half of the rows (data parallelism, dp) or half of the inputs (model parallelism, mp). */
 type Half = 'rows' | 'inputs'
 
 const sides = ['rows', 'inputs'] as const
 
-/** What each group of ranks has of a layer: bytes. */
+/** The bytes of a layer that each group of workers holds. */
 interface Part {
-  /** W, and its gradient. */
+  /** The weights W, and their gradient. */
   readonly weights: number
-  /** F, as the layer reads it. */
+  /** The input feature map F. */
   readonly input: number
-  /** What its products write: partial sums where inputs are shared. */
+  /** The output of the layer's product. It holds partial sums if the inputs are split. */
   readonly sums: number
-  /** E, as the layer needs it. */
+  /** The error E, which is the gradient of the layer's output. */
   readonly error: number
 }
 
 /**
- * HyPar: ranks stand in a binary tree. At each level two groups share every layer by its rows or by its inputs, so that least travels between them, which
- * takes time in proportion to the layers; then each group does the same with its half.
+ * HyPar arranges the workers in a binary tree. At each level, two groups split every layer by rows or by inputs, so that they communicate
+ * as little as possible. This search is linear in the number of layers. Each group then splits its half in the same way.
  *
  *   within a layer    rows: ∂W       inputs: partial sums of F
- *   rows → inputs     ¼F + ¼E        each group has a quarter of what it needs
- *   inputs → either   ½E             sums are whole on both sides; the error comes in halves
+ *   rows → inputs     ¼F + ¼E        each group lacks a quarter of each tensor
+ *   inputs → either   ½E             both groups have the complete sums, but half of the error
  *
- * The cost counts both ways of every exchange.
+ * The cost counts both directions of every exchange.
  * @see Song et al., HyPar: towards hybrid parallelism for deep learning accelerator array, HPCA 2019
  */
 export const hypar: Planner = (layers, { workers }) => {
@@ -61,12 +61,12 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
   return { cost, levels }
 }
 
-/** What one of two groups gets from the other for a layer by itself. */
+/** The bytes that a group receives from the other group within one layer. */
 function within({ weights, sums }: Part, half: Half): number {
   return half === 'rows' ? weights : sums
 }
 
-/** What it gets to go from the layer before to layer `k`, and back. */
+/** The bytes that a group receives between layer `k` and the layer before it, in the forward and backward pass together. */
 function between(parts: readonly Part[], k: number, before: Half | undefined, half: Half): number {
   if (before === undefined) return 0
   const { error } = parts[k - 1]

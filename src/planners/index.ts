@@ -1,5 +1,5 @@
 /**
- * The planners of papers: each chooses how the layers of a network are spread, by its own costs and its own search.
+ * Planners from the literature. Each decides how to distribute the layers of a network, with its own cost model and search.
  * @packageDocumentation
  */
 export type { MachineType } from './machine-types.ts'

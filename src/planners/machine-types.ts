@@ -1,22 +1,22 @@
 import { ConfigError } from '../errors.ts'
 import { kinds, required, requireOptions } from '../option-checks.ts'
 
-/** Machines of one kind that can be had. */
+/** A type of machine that can be rented. */
 export interface MachineType {
   readonly name: string
-  /** Price of one. */
+  /** The price of one machine. */
   readonly dollarsPerHour: number
-  /** What one computes in a second. */
+  /** The compute speed of one machine. */
   readonly operationsPerS: number
-  /** What one reads and writes of tables of embeddings in a second, rows here and there. */
+  /** The speed of one machine at reading and writing random rows of embedding tables. */
   readonly tableBytesPerS: number
-  /** How many there are. */
+  /** The number of available machines. */
   readonly count: number
 }
 
 /**
- * Cores like those that are known, and graphics cards that compute much more for their price but reach large tables over their bus. Prices
- * and speeds are rough ones of rented machines.
+ * The default types: CPUs with the given speed, and GPUs. GPUs compute much more per dollar, but access large tables over their bus. Prices
+ * and speeds are rough values for rented machines.
  */
 export function usualTypes(workers: number, operationsPerS: number): MachineType[] {
   return [
@@ -25,7 +25,7 @@ export function usualTypes(workers: number, operationsPerS: number): MachineType
   ]
 }
 
-/** @throws {ConfigError} for types that cannot be used, or too few of the first to be as fast as so many of them */
+/** @throws {ConfigError} if a type is invalid, or if there are fewer than `workers` machines of the first type */
 export function requireTypes(types: readonly MachineType[], workers: number): void {
   for (const type of types) {
     requireOptions('types', type, {
@@ -38,7 +38,10 @@ export function requireTypes(types: readonly MachineType[], workers: number): vo
   }
   const [first] = types
   if (first === undefined || first.count < workers)
-    throw new ConfigError(`types: there are ${first?.count ?? 0} of the first — expected at least as many as workers, ${workers}`, {
-      option: 'types',
-    })
+    throw new ConfigError(
+      `types: too few machines of the first type — expected at least ${workers}, one per worker, got ${first?.count ?? 0}`,
+      {
+        option: 'types',
+      },
+    )
 }

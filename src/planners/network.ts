@@ -4,20 +4,23 @@ import type { LossName } from '../nn/losses.ts'
 import type { Model } from '../nn/model.ts'
 import { trainingGraph } from '../nn/training-graph.ts'
 
-/** What a layer multiplies its rows with. */
+/** The main operation of a layer. */
 export type LayerKind = 'convolution' | 'dense' | 'embedding' | 'recurrent'
 
-/** A layer with weights and what follows it until the next, as planners see it: operations and bytes are those of a whole batch. */
+/**
+ * The planners' view of a layer: a layer with weights, and everything up to the next such layer. Operations and bytes refer to the global
+ * batch.
+ */
 export interface NetworkLayer {
   readonly name: string
   readonly kind: LayerKind
-  /** Operations going forward. */
+  /** The number of operations in the forward pass. */
   readonly forward: number
   readonly backward: number
   readonly weightBytes: number
-  /** What it reads, one way: activations of the layers before. */
+  /** The size of its input, the activations of the earlier layers. Gradients are not counted. */
   readonly inputBytes: number
-  /** What its product writes, before activations and pools. */
+  /** The size of its product, before activation functions and pooling. */
   readonly outputBytes: number
 }
 
@@ -29,9 +32,9 @@ const kindOf: Partial<Record<OpName, LayerKind>> = {
 }
 
 /**
- * Describes a network to planners. What has no product of its own, such as a norm, belongs to the layer before it.
- * @param batchSize - Rows of the global batch
- * @param loss - Default cross-entropy
+ * Describes a network for the planners. A layer without a product, such as a normalisation, is counted with the layer before it.
+ * @param batchSize - The number of rows in the global batch
+ * @param loss - The loss function (default: cross-entropy)
  */
 export function networkLayers(model: Model, batchSize: number, loss: LossName = 'cross-entropy'): NetworkLayer[] {
   const layers: { -readonly [K in keyof NetworkLayer]: NetworkLayer[K] }[] = []

@@ -6,7 +6,7 @@ import { type NetworkLayer, networkLayers, spreadLayers } from './index.ts'
 
 const speeds = { operationsPerS: 1000, bandwidthBytesPerS: 1000 }
 
-/** Every pipeline of some layers on so many machines, as the seconds of its slowest part. */
+/** The seconds of the slowest part of every possible pipeline of `layers` on `machines` machines. */
 function everyPipeline(layers: readonly NetworkLayer[], machines: number, boundary = 0): number[] {
   return layers.flatMap((_, last) => {
     const [stage, rest] = [layers.slice(0, last + 1), layers.slice(last + 1)]
@@ -26,7 +26,7 @@ function everyPipeline(layers: readonly NetworkLayer[], machines: number, bounda
   })
 }
 
-test('the search finds the pipeline that trying all of them finds', () => {
+test('the search finds the same cost as an exhaustive search', () => {
   fc.assert(
     fc.property(smallNetworks(7), fc.integer({ min: 1, max: 4 }), (layers, workers) => {
       const { cost, rowsOnlyCost, speedup } = spreadLayers('pdream', layers, { workers, ...speeds })
@@ -38,7 +38,7 @@ test('the search finds the pipeline that trying all of them finds', () => {
   )
 })
 
-test('VGG: the first convolutions on several machines, dense layers on one; with fast links all machines share all rows', () => {
+test('VGG: convolutions get several machines and dense layers get one; with fast links, all layers are data-parallel', () => {
   const layers = networkLayers(vgg('A'), 32)
   const at = (bandwidthBytesPerS: number) => spreadLayers('pdream', layers, { workers: 4, operationsPerS: 4e12, bandwidthBytesPerS })
   const ranks = at(1.25e9).layers.map((layer) => layer.ranks.length)

@@ -2,16 +2,17 @@ import { upTo } from '../up-to.ts'
 import type { Planner } from './plan.ts'
 import { sharesOf, type Stage } from './stages.ts'
 
-/** Stages that layers before some place form on so many machines. */
+/** A pipeline for the first layers of the network, on a given number of machines. */
 interface Pipeline {
-  /** Seconds that its slowest stage or boundary takes for a batch. */
+  /** The time per batch of the slowest stage or transfer between stages, in seconds. */
   readonly slowest: number
   readonly stages: readonly Stage[]
 }
 
 /**
- * The partitioner of PipeDream: a pipeline of stages, each on one machine or on several that share its batches, so that the slowest of them takes as little time
- * as can be. The best pipeline of all layers on M machines ends with a stage on m of them, behind the best one of what is left:
+ * The partitioner of PipeDream splits the layers into stages so that the slowest stage is as fast as possible. A stage runs on one machine,
+ * or on several that take turns with its batches. The best pipeline on M machines ends with a stage on m machines, which follows the best
+ * pipeline for the remaining layers and machines:
  *
  *   T(i … j, m) = 1/m · max(Σ T_l, 2(m − 1) Σ |w_l| / B)
  *   A(j, M)     = min(T(0 … j, M), min over s, m of max(A(s, M − m), 2a_s / B, T(s … j, m)))
@@ -33,7 +34,7 @@ export const pdream: Planner = (layers, { workers, operationsPerS, bandwidthByte
     const stage = { start: 0, end, machines }
     return { slowest: stageSeconds(stage), stages: [stage] }
   }
-  /** By layers, then by machines, from one on. */
+  /** `best[j - 1][m - 1]` is the best pipeline for the first j layers on m machines. */
   const best: Pipeline[][] = []
   for (let end = 1; end <= layers.length; end++) {
     const row = upTo(workers).map((rank) => {

@@ -1,79 +1,79 @@
 /**
- * What a planner is asked and what it answers, as plain data.
+ * The inputs and results of planners, as plain data.
  * @packageDocumentation
  */
 import type { MachineType } from './machine-types.ts'
 import type { NetworkLayer } from './network.ts'
 
-/** What a layer is cut along: rows of the batch, what it reads, or what it computes. */
+/** The dimension along which a layer is split: the rows of the batch, its input features or its output units. */
 export type Side = 'rows' | 'inputs' | 'units'
 
-/** How the work of one layer is shared. */
+/** Describes how the work of one layer is split. */
 export interface LayerShare {
   readonly layer: string
-  /** Who computes it. */
+  /** The ranks of the workers that compute the layer. */
   readonly ranks: readonly number[]
-  /** Its cuts, the outermost first: `{ along: 'rows', parts: 2 }` gives each half of the ranks half of the batch. */
+  /** The splits, outermost first. `{ along: 'rows', parts: 2 }` gives each half of the workers half of the batch. */
   readonly cuts: readonly Cut[]
-  /** What their machines are, where there are several types. */
+  /** The machine type of these workers, if there are several types. */
   readonly machine?: MachineType
 }
 
-/** Equal parts of a layer. */
+/** A split of a layer into equal parts. */
 export interface Cut {
   readonly along: Side
   readonly parts: number
 }
 
-/** How a network is spread, and what a step of that costs by the planner's formula. */
+/** A distribution of the layers, and the cost of one step according to the planner's formula. */
 export interface SpreadPlan {
   readonly layers: readonly LayerShare[]
   readonly cost: number
-  /** The same where ranks share the rows of every layer. */
+  /** The cost with data parallelism, where the workers split the rows for every layer. */
   readonly rowsOnlyCost: number
   readonly unit: 'bytes' | 'seconds' | 'dollars'
-  /** How many times as fast it is as that, where costs do not tell. */
+  /** The speed-up over data parallelism, if it cannot be derived from the costs. */
   readonly speedup?: number
 }
 
-/** What a network is spread over: equal machines, each linked to all others. */
+/** The cluster to plan for: equal machines, each connected to all others. */
 export interface Machines {
   readonly workers: number
-  /** What each computes in a second (default 20 billion operations). */
+  /** The speed of each machine, in operations per second (default: 20e9). */
   readonly operationsPerS?: number
-  /** What a link carries each way in a second (default a gigabyte). */
+  /** The bandwidth of a link in each direction, in bytes per second (default: 1e9). */
   readonly bandwidthBytesPerS?: number
-  /** Delay of a message (default 0). */
+  /** The latency of a message, in ms (default: 0). */
   readonly latencyMs?: number
   /**
-   * For `hps`: types of machines that can be rented. A step then takes no longer than on `workers` of the first (default: cores that
-   * compute as much as said above, and graphics cards).
+   * For `hps`: the machine types that can be rented. In the resulting plan, a step takes no longer than on `workers` machines of the first
+   * type (default: CPUs with `operationsPerS`, and GPUs).
    */
   readonly types?: readonly MachineType[]
 }
 
-/** Finds a cheap way to spread layers over machines. */
+/** Finds a cheap way to distribute layers over machines. */
 export type Planner = (layers: readonly NetworkLayer[], machines: Required<Machines>) => SpreadPlan
 
-/** What ranks that share the rows of every layer send in a step, all together: gradients in a ring. */
+/** The total bytes that data-parallel workers send per step, for a ring all-reduce of the gradients. */
 export function ringBytes(layers: readonly NetworkLayer[], workers: number): number {
   return 2 * (workers - 1) * layers.reduce((sum, { weightBytes }) => sum + weightBytes, 0)
 }
 
-/** Seconds of a step whose work is shared evenly, while all workers together send so many bytes. */
+/** The seconds of a step in which the work is split evenly and the workers send `bytes` in total. */
 export function evenSeconds(layers: readonly NetworkLayer[], machines: Required<Machines>, bytes: number): number {
   const { workers, operationsPerS, bandwidthBytesPerS } = machines
   const operations = layers.reduce((sum, { forward, backward }) => sum + forward + backward, 0)
   return (operations / operationsPerS + bytes / bandwidthBytesPerS) / workers
 }
 
-/** Seconds of a step in which ranks share the rows of every layer, then add up gradients in a ring. */
+/** The seconds of a data-parallel step, including the ring all-reduce of the gradients. */
 export function rowsOnlySeconds(layers: readonly NetworkLayer[], machines: Required<Machines>): number {
   const { workers, latencyMs } = machines
   return evenSeconds(layers, machines, ringBytes(layers, workers)) + (2 * (workers - 1) * latencyMs) / 1000
 }
 
-/** One after the other, with equal neighbours joined: halves of halves are quarters. */
+/** Turns successive halvings into splits. Consecutive halvings along the same dimension are merged, so two give four parts. */
 export function cutsOf(halves: readonly Side[]): Cut[] {
   const cuts: Cut[] = []
   for (const along of halves) {

@@ -8,23 +8,23 @@ export interface TypedStage extends Stage {
   readonly type: MachineType
 }
 
-/** Machines for the stages of a pipeline, and what a batch costs with them. */
+/** The machines for the stages of a pipeline, and the time and cost of a batch on them. */
 export interface Provision {
   readonly stages: readonly TypedStage[]
   readonly seconds: number
   readonly dollars: number
 }
 
-/** Layers of one type that follow each other are a stage. */
+/** Groups consecutive layers with the same machine type into stages. */
 export function stagesOf(typeOf: readonly MachineType[]): TypedStage[] {
   const starts = [...typeOf.keys()].filter((l) => typeOf[l] !== typeOf[l - 1])
   return starts.map((start, n) => ({ start, end: starts[n + 1] ?? typeOf.length, machines: 1, type: typeOf[start] }))
 }
 
 /**
- * The cheapest machines for stages with which no stage takes longer than `most` seconds. All begin with one; the slowest gets one more,
- * over and over, so that they come to take as long: every throughput is reached with the fewest machines.
- * @returns undefined where there are too few machines
+ * Finds the cheapest numbers of machines with which no stage takes longer than `most` seconds. Every stage starts with one machine, and the
+ * slowest stage repeatedly gets one more. This reaches each throughput with the fewest machines.
+ * @returns undefined if there are too few machines
  */
 export function provision(
   layers: readonly NetworkLayer[],
@@ -54,8 +54,8 @@ export function provision(
 }
 
 /**
- * Seconds that a stage takes for a batch: machines share its work and what comes in, and add up gradients in a ring while they compute. Of
- * tables only the rows of the batch are touched.
+ * The seconds that a stage needs for a batch. Its machines split the work and the input, and all-reduce the gradients in a ring while they
+ * compute. In embedding tables, only the rows of the batch are accessed.
  */
 export function stageSeconds(
   layers: readonly NetworkLayer[],

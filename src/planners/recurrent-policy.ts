@@ -1,22 +1,22 @@
 import type { Rng } from '../rng.ts'
 import { upTo } from '../up-to.ts'
 
-/** Choices that a policy drew one after the other, and what it thought. */
+/** A sequence of choices sampled from the policy, with the intermediate values that learning needs. */
 export interface Draw {
   readonly choices: readonly number[]
-  /** State behind each place, and the chances of its choices. */
+  /** The hidden state after each position, and the probabilities of the choices there. */
   readonly states: readonly Float64Array[]
   readonly chances: readonly Float64Array[]
 }
 
-/** Units of the state. */
+/** The size of the hidden state. */
 const size = 8
 
-/** One row a unit, a place or a choice. */
+/** Has one row per unit, position or choice. */
 type Matrix = readonly Float64Array[]
 
 /**
- * A recurrent network that makes one choice after the other, knowing where it is and what it chose before:
+ * A recurrent network that makes a sequence of choices, given the position and its previous choice:
  *
  *   h_l = tanh(P_l + C_a(l−1) + W h_(l−1))     P(a_l) = softmax(V h_l)
  */
@@ -52,13 +52,13 @@ export class RecurrentPolicy {
     return { choices, states, chances }
   }
 
-  /** REINFORCE: a step along the mean of Σ ∇ log P(a) · advantage, through all places of each draw, the last first. */
+  /** REINFORCE: takes a step along the mean of Σ ∇ log P(a) · advantage, with backpropagation through time. */
   learn(draws: readonly Draw[], advantages: readonly number[], rate: number): void {
     const like = (matrix: Matrix): Matrix => matrix.map(zeros)
     const [places, choices, recurrent, out] = [like(this.#places), like(this.#choices), like(this.#recurrent), like(this.#out)]
     for (const [n, { choices: made, states, chances }] of draws.entries()) {
       const advantage = advantages[n]
-      /** Of the state behind place l. */
+      /** The gradient of the hidden state after position l. */
       let gradient = zeros()
       for (let l = made.length - 1; l >= 0; l--) {
         const state = states[l]
@@ -89,7 +89,7 @@ export class RecurrentPolicy {
   }
 }
 
-/** Chances may add up to a little less than one: the last choice has the rest. */
+/** The probabilities may sum to slightly less than 1, so the last choice gets the remainder. */
 function drawn(chances: Float64Array, rng: Rng): number {
   let left = rng.uniform()
   let choice = 0

@@ -5,21 +5,21 @@ import { alexnet } from '../nn/models/alexnet.ts'
 import { vgg } from '../nn/models/vgg.ts'
 import { type NetworkLayer, networkLayers, spreadLayers } from './index.ts'
 
-/** Bytes that travel to hold a tensor of one byte in another way. */
+/** The bytes sent to convert a one-byte tensor from one tiling to another. */
 const travels: Record<string, number> = { RC: 0.5, CR: 0.5, Rr: 1, Cr: 1, '+R': 1, '+C': 1, '+r': 2 }
 
-/** Bytes, and the name under which it is said how they are held. */
+/** The size of a tensor, and the name under which its tiling is chosen. */
 type Tensor = readonly [bytes: number, heldAs: string]
 
-/** One operator of a training step, and the ways to hold its tensors in which nothing travels; + are partial sums. */
+/** An operator of a training step, and the tilings of its tensors that need no communication. + means partial sums. */
 interface Operator {
   readonly tensors: readonly Tensor[]
   readonly forms: readonly string[]
 }
 
 /**
- * A whole training step: x is the data, w are weights, z what products write, dz its error, dx what goes back to the layer before. Between layers lies z, smaller where
- * there is a pool.
+ * A complete training step. x is the data, w the weights, z the result of a product, dz its gradient, and dx the gradient for the previous
+ * layer. The next layer reads z, which is smaller after pooling.
  */
 function trainingStep(layers: readonly NetworkLayer[]): Operator[] {
   const last = layers.length - 1
@@ -54,7 +54,7 @@ function bytesOf(step: readonly Operator[], held: ReadonlyMap<string, string>): 
   return step.reduce((sum, { tensors, forms }) => sum + Math.min(...forms.map((form) => costOf(tensors, form))), 0)
 }
 
-test('two groups: the search finds what trying every way to hold every tensor finds', () => {
+test('two groups: the search finds the same cost as trying every tiling of every tensor', () => {
   fc.assert(
     fc.property(smallNetworks(2), (layers) => {
       const step = trainingStep(layers)
@@ -67,7 +67,7 @@ test('two groups: the search finds what trying every way to hold every tensor fi
   )
 })
 
-test('large activations: all layers are shared by rows, as bsp does; large weights: none, and it costs less than half', () => {
+test('with large activations all layers are split by rows, as in bsp; with large weights none is, at less than half the cost', () => {
   fc.assert(
     fc.property(smallNetworks(5), fc.constantFrom(2, 4), (layers, workers) => {
       const activations = layers.map((layer) => ({ ...layer, inputBytes: layer.inputBytes * 1e5, outputBytes: layer.outputBytes * 1e5 }))
@@ -82,7 +82,7 @@ test('large activations: all layers are shared by rows, as bsp does; large weigh
   )
 })
 
-test('AlexNet and VGG: rows for convolutions, units and inputs in turn for dense layers', () => {
+test('AlexNet and VGG: convolutions are split by rows, and dense layers alternately by units and inputs', () => {
   for (const model of [alexnet(), vgg('A')]) {
     const layers = networkLayers(model, 256)
     const plan = spreadLayers('soyb', layers, { workers: 2 })

@@ -3,17 +3,17 @@ import { cheapestPath } from './cheapest-path.ts'
 import type { NetworkLayer } from './network.ts'
 import { cutsOf, type Planner, ringBytes, type Side } from './plan.ts'
 
-/** How two groups hold a tensor: halves by its first dimension (R), halves by its second (C), or all of it each (r). */
+/** The tiling of a tensor across two groups: split by rows (R), split by columns (C) or replicated (r). */
 type Tile = 'R' | 'C' | 'r'
 
-/** Ways to hold the operands and the result of an operator in which nothing travels; `red` are partial sums. */
+/** Tilings of the operands and the result with which an operator needs no communication. `red` means partial sums. */
 interface Form {
   readonly a: Tile
   readonly b: Tile
   readonly result: Tile | 'red'
 }
 
-/** F W, and what each way of it shares. */
+/** F W, and the dimension that each form splits. */
 const forward: readonly (Form & { readonly shares: Side })[] = [
   { a: 'R', b: 'r', result: 'R', shares: 'rows' },
   { a: 'r', b: 'C', result: 'C', shares: 'units' },
@@ -32,19 +32,19 @@ const inputGradient: readonly Form[] = [
   { a: 'C', b: 'C', result: 'red' },
 ]
 
-/** Activations and their errors, place by place. */
+/** Element-wise operators: activation functions and their gradients. */
 const elementwise: readonly Form[] = [
   { a: 'R', b: 'R', result: 'R' },
   { a: 'C', b: 'C', result: 'C' },
   { a: 'r', b: 'r', result: 'r' },
 ]
-/** The error of scores needs whole rows of them. */
+/** The gradient of the loss needs complete rows of scores. */
 const loss: readonly Form[] = [
   { a: 'R', b: 'r', result: 'R' },
   { a: 'r', b: 'r', result: 'r' },
 ]
 
-/** What travels to hold a tensor in another way, of its size and both ways. */
+/** The bytes sent to convert one tiling to another, in both directions together, as a multiple of the tensor's size. */
 const conversion: Readonly<Record<Tile | 'red', Readonly<Record<Tile, number>>>> = {
   R: { R: 0, C: 0.5, r: 1 },
   C: { R: 0.5, C: 0, r: 1 },
@@ -52,25 +52,25 @@ const conversion: Readonly<Record<Tile | 'red', Readonly<Record<Tile, number>>>>
   red: { R: 1, C: 1, r: 2 },
 }
 
-/** Bytes that a group holds of the tensors of a layer. */
+/** The bytes of a layer's tensors that one group holds. */
 interface Part {
-  /** F, what the layer reads, and the error E that it hands back. */
+  /** The input F, and its gradient E, which goes to the previous layer. */
   readonly input: number
   readonly inputError: number
-  /** W, with its gradient and its new values. */
+  /** The weights W. Their gradient and their updated values have the same size. */
   readonly weights: number
-  /** What the product writes, before activations and pools, and its error. */
+  /** The product before activation functions and pooling, and its gradient. */
   readonly sums: number
   readonly sumsError: number
 }
 
-/** How activations and errors are held between two layers. */
+/** The tilings of the activations and their gradients between two layers. */
 interface Boundary {
   readonly values: Tile
   readonly errors: Tile
 }
 
-/** How a layer computes between two boundaries. */
+/** The tilings of one layer between two boundaries. */
 interface LayerTiles {
   readonly cost: number
   readonly input: Boundary
@@ -81,14 +81,15 @@ interface LayerTiles {
 }
 
 const tiles = ['R', 'C', 'r'] as const
-/** Whole ones first: where halves cost as much, they would only seem to be less for the next halving. */
+/** Replication comes first so that it wins ties. A split of equal cost would only make the weights look smaller at the next level. */
 const weightTiles = ['r', 'R', 'C'] as const
 const boundaries = tiles.flatMap((values) => tiles.map((errors): Boundary => ({ values, errors })))
 
 /**
- * SoyBean: every tensor of a training step is halved by rows, halved by columns or held twice, so that least travels between two groups of ranks; each group
- * then does the same with its half. Between two layers there are nine ways to hold activations and errors; the cheapest row of them is found by dynamic programming,
- * each layer choosing the best for its weights and its three products:
+ * SoyBean splits every tensor of a training step by rows or by columns, or replicates it, so that two groups of workers communicate as
+ * little as possible. Each group then splits its half in the same way. Between two layers, there are nine tilings of the activations and
+ * their gradients. Dynamic programming finds the cheapest sequence of them, and each layer chooses the best tilings for its weights and its
+ * three products:
  *
  *   Z = F W     ∂W = Fᵀ ∂Z     ∂F = ∂Z Wᵀ     W ← W − η ∂W
  *
@@ -131,7 +132,9 @@ function spread(layers: readonly NetworkLayer[], workers: number) {
   return { cost, levels }
 }
 
-/** How layer `k` computes best between two boundaries; the first reads data, which are there as it wants them. */
+/**
+ * The cheapest tilings for layer `k` between two boundaries. The first layer reads the data, which is available in any tiling at no cost.
+ */
 function cheapestTiles(parts: readonly Part[], k: number, before: Boundary | undefined, output: Boundary): LayerTiles {
   const { input, inputError, weights, sums, sumsError } = parts[k]
   const next = parts[k + 1]
@@ -155,7 +158,7 @@ function cheapestTiles(parts: readonly Part[], k: number, before: Boundary | und
   return best as LayerTiles
 }
 
-/** The form of an operator for which least travels, given how its operands are held and its result is to be. */
+/** The form of an operator that communicates least, given the tilings of its operands and of its result. */
 function cheapest<F extends Form>(forms: readonly F[], sizeA: number, a: Tile, sizeB: number, b: Tile, sizeOfResult: number, result: Tile) {
   const all = forms.map((form) => ({
     form,

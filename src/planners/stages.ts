@@ -1,14 +1,14 @@
 import type { NetworkLayer } from './network.ts'
 import type { LayerShare } from './plan.ts'
 
-/** Layers from `start` to before `end`, on so many machines that share their batches. */
+/** The layers from `start` up to, but not including, `end`. They run data-parallel on `machines` machines. */
 export interface Stage {
   readonly start: number
   readonly end: number
   readonly machines: number
 }
 
-/** Who has which layer of a pipeline: stages stand on ranks in their order. */
+/** Assigns the layers of a pipeline to workers. The stages occupy consecutive ranks, in order. */
 export function sharesOf(layers: readonly NetworkLayer[], stages: readonly Stage[]): LayerShare[] {
   let first = 0
   return stages.flatMap(({ start, end, machines }) => {

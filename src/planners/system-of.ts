@@ -1,15 +1,15 @@
 import type { NetworkLayer } from './network.ts'
 import type { Cut, LayerShare } from './plan.ts'
 
-/** A system of this package, and the options with which it shares layers in some way. */
+/** The tutti system that runs a plan, and the options that it needs for it. */
 export interface RunBy {
   readonly system?: string
   readonly systemOptions?: Readonly<Record<string, number>>
 }
 
 /**
- * The system of this package that shares layers in such a way, if there is one.
- * @param pipeline - The one for layers in stages
+ * Finds the tutti system that splits the layers as `shares` does, if there is one.
+ * @param pipeline - The system to use if the layers form pipeline stages
  */
 export function systemOf(shares: readonly LayerShare[], layers: readonly NetworkLayer[], workers: number, pipeline?: string): RunBy {
   if (shares.some(({ machine }) => machine)) return {}
@@ -18,7 +18,7 @@ export function systemOf(shares: readonly LayerShare[], layers: readonly Network
   return system === undefined ? {} : { system }
 }
 
-/** The same where every rank has a part of every layer. */
+/** Finds the system for a plan in which every worker has a part of every layer. */
 function systemOfAll(shares: readonly LayerShare[], layers: readonly NetworkLayer[]): string | undefined {
   const byRows = shares.map(({ cuts }) => partsOf(cuts, true))
   const byWeights = shares.map(({ cuts }) => partsOf(cuts, false))
@@ -27,11 +27,11 @@ function systemOfAll(shares: readonly LayerShare[], layers: readonly NetworkLaye
   if (byRows.every(isWhole)) return 'tp'
   const isTrick = layers.every(({ kind }, k) => isWhole((kind === 'convolution' ? byWeights : byRows)[k]))
   if (isTrick) return 'owt'
-  // Pairs that share a model, unless yadan is told otherwise.
+  // By default, yadan splits each replica of the model across two workers.
   return byWeights.every((parts) => parts === 2) ? 'yadan' : undefined
 }
 
-/** Every rank has one run of layers for itself, but for those that share the first. */
+/** A pipeline system can run the plan if every worker has one stage. Only the first stage may be replicated. */
 function pipelineOf(shares: readonly LayerShare[], workers: number, pipeline: string): RunBy {
   const stages = shares.filter(({ ranks }, k) => ranks[0] !== shares[k - 1]?.ranks[0]).map(({ ranks }) => ranks)
   const [replicas = 0, ...others] = stages.map(({ length }) => length)

@@ -13,14 +13,14 @@ import { soyb } from './soyb.ts'
 import { type RunBy, systemOf } from './system-of.ts'
 import { torchgpipe } from './torchgpipe.ts'
 
-/** A planner, and what must be so for it. */
+/** A planner and its requirements. */
 interface PlannerEntry {
   readonly plan: Planner
-  /** Cuts everything in halves. */
+  /** The planner repeatedly halves the workers. */
   readonly needsPowerOfTwo?: true
-  /** Gives every worker layers of its own. */
+  /** The planner gives every worker at least one layer of its own. */
   readonly needsLayerEach?: true
-  /** The system of this package that runs layers on machines of their own as this planner wants it. */
+  /** The tutti system that runs the pipelines of this planner. */
   readonly pipeline?: string
 }
 
@@ -34,29 +34,29 @@ const planners = {
   hps: { plan: hps },
 } satisfies Record<string, PlannerEntry>
 
-/** What a planner found. */
+/** The result of a planner. */
 export interface PlannedLayers extends SpreadPlan {
   readonly planner: PlannerName
   readonly workers: number
-  /** What each of them, and each link, is taken for. */
+  /** The assumed speeds of the workers and links. */
   readonly assumed: Required<Omit<Machines, 'workers' | 'types'>>
-  /** How many times as fast as sharing the rows of every layer, with machines as these. */
+  /** The speed-up over data parallelism on the same machines. */
   readonly speedup: number
-  /** The system of this package that shares layers in this way; absent where none does. */
+  /** The tutti system that splits the layers in this way. It is absent if there is none. */
   readonly system?: string
-  /** Options with which it does. */
+  /** The options that `system` needs for this plan. */
   readonly systemOptions?: RunBy['systemOptions']
 }
 
-/** Name of a planner. */
+/** The name of a planner. */
 export type PlannerName = keyof typeof planners
 
-/** Names of the planners, as `spreadLayers` takes them. */
+/** The planner names that `spreadLayers` accepts. */
 export const plannerNames = Object.keys(planners) as readonly PlannerName[]
 
 /**
- * How a planner spreads layers, and what a step of that costs by the formula of its paper.
- * @throws {ConfigError} for a name that no planner has, and for numbers of workers that it cannot use
+ * Distributes layers with a planner, and estimates the cost of a step with the formula of its paper.
+ * @throws {ConfigError} if the planner is unknown or cannot use this number of workers
  * @example
  * ```ts
  * const { layers, cost } = planners.spreadLayers('hypar', planners.networkLayers(nn.alexnet(), 256), { workers: 4 })
@@ -88,19 +88,23 @@ export function spreadLayers(planner: PlannerName, layers: readonly NetworkLayer
   }
 }
 
-/** @throws {ConfigError} for a name that no planner has, and for numbers of workers that it cannot use */
+/** @throws {ConfigError} if the planner is unknown or cannot use this number of workers */
 export function requireFit(planner: PlannerName, layers: readonly NetworkLayer[], workers: number): void {
   const { needsPowerOfTwo, needsLayerEach } = entryOf(planner)
   if (needsPowerOfTwo && !Number.isInteger(Math.log2(workers)))
-    throw new ConfigError(`${planner}: halves its workers until one is left — expected 2, 4, 8, …, got ${workers}`, { option: 'workers' })
+    throw new ConfigError(`${planner}: the number of workers is not a power of two — expected 2, 4, 8, …, got ${workers}`, {
+      option: 'workers',
+    })
   if (needsLayerEach && layers.length < workers)
-    throw new ConfigError(`${planner}: the model has ${layers.length} layers — expected at most as many workers, got ${workers}`, {
+    throw new ConfigError(`${planner}: too many workers — expected at most ${layers.length}, one per layer, got ${workers}`, {
       option: 'workers',
     })
 }
 
 function entryOf(planner: PlannerName): PlannerEntry {
   if (!Object.hasOwn(planners, planner))
-    throw new ConfigError(`planner: there is no ${planner} — expected ${plannerNames.join(', ')}${didYouMean(planner, plannerNames)}`)
+    throw new ConfigError(
+      `planner: unknown planner '${planner}' — expected one of ${plannerNames.join(', ')}${didYouMean(planner, plannerNames)}`,
+    )
   return planners[planner]
 }

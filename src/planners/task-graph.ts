@@ -1,22 +1,22 @@
 import { Heap } from '../heap.ts'
 
-/** Something that a device is busy with for a while. */
+/** A piece of work that occupies a device for some time. */
 export interface Task {
   readonly device: number
   readonly seconds: number
-  /** Of equally ready tasks the one that was added first runs first, so that the same graph always takes as long. */
+  /** The order in which the task was added. It breaks ties between ready tasks, so the simulation is deterministic. */
   readonly place: number
   readonly next: Task[]
   waitsFor: number
   readyAt: number
 }
 
-/** Tasks that wait for others. Every device does one at a time, in the order in which they are ready. */
+/** Tasks with dependencies. Each device runs one task at a time, in the order in which they become ready. */
 export class TaskGraph {
   readonly #devices: number
   readonly #tasks: Task[] = []
 
-  /** @param devices - How many there are; links are devices, too */
+  /** @param devices - The number of devices; links count as devices too */
   constructor(devices: number) {
     this.#devices = devices
   }
@@ -25,7 +25,7 @@ export class TaskGraph {
     return this.#tasks.length
   }
 
-  /** @param after - What must have ended before */
+  /** @param after - The tasks that must finish first */
   add(device: number, seconds: number, after: readonly Task[] = []): Task {
     const task: Task = { device, seconds, place: this.#tasks.length, next: [], waitsFor: after.length, readyAt: 0 }
     for (const each of after) each.next.push(task)
@@ -33,13 +33,13 @@ export class TaskGraph {
     return task
   }
 
-  /** Simulates the graph, once. @returns Seconds until the last task has ended */
+  /** Simulates the graph. Call it only once. @returns The seconds until the last task has finished */
   run(): number {
     const freeAt = new Float64Array(this.#devices)
     const queue = new Heap(isBefore)
     for (const task of this.#tasks) if (task.waitsFor === 0) queue.push(task)
     let last = 0
-    // Whatever becomes ready does so no earlier than the task that it waited for: tasks leave the queue in the order in which devices do them.
+    // A task never becomes ready before a task that it depends on, so tasks leave the queue in the order in which the devices run them.
     for (let task = queue.pop(); task !== undefined; task = queue.pop()) {
       const end = Math.max(task.readyAt, freeAt[task.device]) + task.seconds
       freeAt[task.device] = end

@@ -5,13 +5,13 @@ import { blockPartition } from './torchgpipe.ts'
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
-/** The largest run of the best partition. */
+/** The largest block sum of the best partition. */
 function best(numbers: readonly number[], runs: number): number {
   if (runs === 1) return sum(numbers)
   return Math.min(...numbers.slice(runs - 1).map((_, n) => Math.max(sum(numbers.slice(0, n + 1)), best(numbers.slice(n + 1), runs - 1))))
 }
 
-test('runs differ by no more than the largest number, which is how far the largest run may be from the best', () => {
+test('block sums differ by at most the largest number, and so do the largest block and the optimum', () => {
   const numbers = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 1, maxLength: 10 })
   fc.assert(
     fc.property(numbers, fc.integer({ min: 1, max: 4 }), (row, wanted) => {
@@ -27,12 +27,10 @@ test('runs differ by no more than the largest number, which is how far the large
   )
 })
 
-test('equal layers: K machines take (m + K − 1)/m of a K-th', () => {
+test('with equal layers, K machines take (m + K − 1)/(m K) of the serial time', () => {
   const layer = { kind: 'dense', forward: 100, backward: 200, weightBytes: 1, inputBytes: 1, outputBytes: 1 } as const
   const layers = Array.from({ length: 8 }, (_, n) => ({ name: `layer ${n}`, ...layer }))
   const { cost, system } = spreadLayers('torchgpipe', layers, { workers: 4, operationsPerS: 300 })
   expect([cost, system]).toEqual([(2 * (4 + 4 - 1)) / 4, 'gpipe'])
-  expect(() => spreadLayers('torchgpipe', layers, { workers: 9 })).toThrow(
-    'the model has 8 layers — expected at most as many workers, got 9',
-  )
+  expect(() => spreadLayers('torchgpipe', layers, { workers: 9 })).toThrow('too many workers — expected at most 8, one per layer, got 9')
 })

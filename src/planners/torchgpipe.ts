@@ -1,12 +1,12 @@
 import { type Planner, rowsOnlySeconds } from './plan.ts'
 import { sharesOf } from './stages.ts'
 
-/** Parts of a batch that are under way at once, as gpipe has them unless told otherwise. */
+/** The number of micro-batches, which is the default of gpipe. */
 const microBatches = 4
 
 /**
- * The balance of torchgpipe: layers in as many blocks as there are machines, by what they take. With m parts of a batch under way on K machines every tick lasts as long as
- * the slowest block, and there are m + K − 1 of them.
+ * The balancing of torchgpipe splits the layers into one block per machine, by their computation time. With m micro-batches on K machines,
+ * a step has m + K − 1 ticks, and each tick lasts as long as the slowest block.
  *
  * @see Kim et al., torchgpipe: on-the-fly pipeline parallelism for training giant models, arXiv 2004.09910, 2020
  */
@@ -25,9 +25,9 @@ export const torchgpipe: Planner = (layers, machines) => {
 }
 
 /**
- * Parts numbers into runs whose sums differ by no more than the largest number: while they do, one number at a time moves along the row towards the smallest
- * run, from the side of the largest.
- * @returns Where each run ends
+ * Partitions a sequence into blocks whose sums differ by at most the largest number. While they differ by more, the smallest block takes
+ * one number from its neighbour on the side of the largest block.
+ * @returns The end of each block
  * @see Bárány, Grinberg, Block partitions of sequences, Israel Journal of Mathematics 206, 2015
  */
 export function blockPartition(numbers: readonly number[], runs: number): number[] {
@@ -39,7 +39,7 @@ export function blockPartition(numbers: readonly number[], runs: number): number
     const [most, least] = [Math.max(...now), Math.min(...now)]
     if (most <= least + largest) return ends
     const p = now.indexOf(most)
-    // The smallest run that is closest to the largest.
+    // Of the smallest blocks, take the one nearest to the largest block.
     const q = now.reduce((best, size, k) => (size === least && (now[best] !== least || Math.abs(k - p) < Math.abs(best - p)) ? k : best), 0)
     if (p < q) ends[q - 1] = ends[q - 1] - 1
     else ends[q] = ends[q] + 1

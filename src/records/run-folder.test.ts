@@ -56,7 +56,7 @@ describe('RunFolder', () => {
     expect(readMetrics(dir)).toEqual(JSON.parse(JSON.stringify(rows)))
     for (const line of ['{"kind":"st', 'null', '{}']) {
       writeFileSync(join(dir, 'metrics.jsonl'), `${JSON.stringify(rows[0])}\n${line}\n`)
-      expect(() => readMetrics(dir)).toThrow(/metrics\.jsonl is damaged — line 2 is no row/)
+      expect(() => readMetrics(dir)).toThrow(/metrics\.jsonl is damaged — line 2 is not a row/)
     }
     expect(readMetrics(folder())).toEqual([])
   })
@@ -76,7 +76,7 @@ describe('RunFolder', () => {
     writeFileSync(join(dir, 'summary.json'), '{')
     expect(() => readRun(dir)).toThrow(/summary\.json is damaged/)
     writeFileSync(join(dir, 'config.json'), JSON.stringify({ ...record.config, recordVersion: 99 }))
-    expect(() => readRun(dir)).toThrow(/form 99 — expected 1/)
+    expect(() => readRun(dir)).toThrow(/record version 99 — expected 1/)
     rmSync(dir, { recursive: true })
   })
 })

@@ -104,7 +104,7 @@ describe.each(driverNames.filter((name) => name !== 'onednn' || hasLibrary()))('
     expect(() => executable.bind(incomplete)).toThrow(new ConfigError('bind: there is no array for target — expected int32 of length 2'))
     expect(() => executable.bind({ ...arrays(), x: new Float64Array(4) })).toThrow(DTypeError)
     expect(() => executable.bind({ ...arrays(), y: new Float32Array(7) })).toThrow(
-      new ShapeError('bind: the array for y has another length — expected 6 ([2, 3]), got 7'),
+      new ShapeError('bind: the array for y has the wrong length — expected 6 ([2, 3]), got 7'),
     )
   })
 

@@ -79,7 +79,7 @@ describe('cost', () => {
       { paradigm: 'distributed', stepSeconds: 0.003, startupSeconds: 30, communicateSeconds: 0 },
     )
     expect(cost.leaders).toEqual(['distributed'])
-    expect(cost.text).toContain('so solo is first there')
+    expect(cost.text).toContain('so solo is fastest in total')
     expect(cost.ahead).toEqual({ train: 'distributed', total: 'solo' })
   })
 
@@ -122,7 +122,7 @@ describe('scalability', () => {
       at('distributed', 8, 0.02),
     )
     expect(scale).toMatchObject({ outcome: 'wins', leaders: ['parallel'] })
-    expect(scale.text).toContain('8 workers at half their worth or more')
+    expect(scale.text).toContain('8 workers with an efficiency of at least 50 %')
     expect(scale.values).toMatchObject({ parallel: { usefulWorkers: 8 }, distributed: { usefulWorkers: 2 } })
   })
 
@@ -138,8 +138,8 @@ describe('scalability', () => {
       outcome: 'not measured',
       sentences: ['Not measured: no finished run used more than one worker.'],
     })
-    expect(verdict('scalability', { paradigm: 'parallel' }).text).toContain('no run with one worker says what one worker is worth')
-    expect(verdict('scalability', {}, { paradigm: 'hybrid' }).text).toContain('more ranks than cores')
+    expect(verdict('scalability', { paradigm: 'parallel' }).text).toContain('there is no run with one worker to compare with')
+    expect(verdict('scalability', {}, { paradigm: 'hybrid' }).text).toContain('more workers than cores')
     expect(verdict('scalability', {}, { paradigm: 'parallel' })).toMatchObject({ outcome: 'no contest', leaders: ['parallel'] })
   })
 })
@@ -152,7 +152,7 @@ describe('accuracy', () => {
     })
     const apart = verdict('accuracy', { finalMetric: 0.985 }, { paradigm: 'parallel', finalMetric: 0.97 })
     expect(apart).toMatchObject({ outcome: 'wins', leaders: ['solo'] })
-    expect(apart.text).toContain('parallel 96.99 % is worse by more than half a point')
+    expect(apart.text).toContain('parallel 96.99 % is worse by more than half a percentage point')
   })
 
   it('widens the tie to the range of the repeats', () => {
@@ -196,7 +196,7 @@ describe('communication', () => {
       { paradigm: 'parallel', communicateSeconds: 0.0048 },
     )
     expect(closer.ahead).toEqual({ bytes: 'parallel' })
-    expect(closer.text).toContain('may be ahead (with one run each only a difference above 20 % counts)')
+    expect(closer.text).toContain('may be ahead (with one run each, only a difference above 20 % counts)')
   })
 
   it('calls it a trade-off when each is better in one', () => {
@@ -239,9 +239,9 @@ describe('a lost worker', () => {
     )
     expect(found).toMatchObject({ outcome: 'wins', leaders: ['distributed'] })
     expect(found.text).toContain(
-      'Parallel (bsp) lost rank 1 on purpose and ended at step 562 of 1404: “mpi: rank 1 was lost”; it can be resumed from runs/x/checkpoint.',
+      'Parallel (bsp) lost rank 1 on purpose and stopped at step 562 of 1404: “mpi: rank 1 was lost”; it can be resumed from runs/x/checkpoint.',
     )
-    expect(found.text).toContain('Distributed (bsp) lost rank 1 on purpose and went on to its end')
+    expect(found.text).toContain('Distributed (bsp) lost rank 1 on purpose and continued to the end')
     expect(found.text).toContain('Not measured for solo')
   })
 

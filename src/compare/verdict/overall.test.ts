@@ -35,7 +35,7 @@ describe('overallVerdicts', () => {
       leader: 'parallel',
       decided: 3,
       cases: 4,
-      sentence: 'Parallel is fastest on the train clock in a and b, solo in c; solo and parallel are level in d.',
+      sentence: 'Parallel is fastest on the train clock in a and b, solo in c; solo and parallel tie in d.',
     })
   })
 
@@ -47,7 +47,7 @@ describe('overallVerdicts', () => {
       judged('b', 1_000_000, 'wins', 'parallel'),
     )
     expect(byRows).toMatchObject({ outcome: 'depends' })
-    expect(byRows.sentence).toContain('For a and b it depends on the rows: solo below 1 M, parallel from there on.')
+    expect(byRows.sentence).toContain('For a and b, the winner depends on the number of rows: solo below 1 M, otherwise parallel.')
     const byWorkload = cost(
       judged('a', 1000, 'wins', 'solo'),
       judged('a', 9000, 'wins', 'solo'),
@@ -89,7 +89,7 @@ describe('whyMissing', () => {
     expect(why('hybrid', of, { ...machine, cores: 8 })).toBe('Hybrid is missing: no such run is in the records.')
     const alone = groupCases([summarizeRun(syntheticRecord())])[0] as Case
     expect(why('hybrid', alone, { ...machine, versions: { node: '20' } })).toBe(
-      'Hybrid is missing: the records name no MPI on this machine.',
+      'Hybrid is missing: the records show no MPI on this machine.',
     )
     expect(why('hybrid', of, machine, [{ paradigm: 'hybrid', reason: 'it was not asked for' }])).toBe(
       'Hybrid is missing: it was not asked for.',

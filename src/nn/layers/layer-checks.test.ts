@@ -67,7 +67,7 @@ describe('layers reject', () => {
     [
       'nothing to add',
       build(sequence, (x) => nn.add(x, given(undefined))),
-      'add-1: an input is no value of a graph — expected what a layer returned, got nothing',
+      'add-1: an input is not a value of a graph — expected the result of a layer, got nothing',
     ],
     [
       'no list of tensors',

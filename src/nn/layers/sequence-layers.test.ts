@@ -76,7 +76,7 @@ describe('sequence layers', () => {
     )
     expect(build((x) => nn.mean(x, [0], { name: 'm' }))).toThrow(ShapeError)
     expect(build((x) => nn.concat([x, short(x)], 2, { name: 'c' }))).toThrow(
-      'c: the inputs cannot be joined along dim 2 — expected [batch, 5, 8] up to that extent, got [batch, 2, 8]',
+      'c: the inputs cannot be joined along dimension 2 — expected [batch, 5, 8] in the other dimensions, got [batch, 2, 8]',
     )
   })
 })

@@ -44,6 +44,6 @@ test('the error names a missing required option', () => {
     'transformerLm: vocabulary cannot be used — expected a positive integer, got nothing',
   )
   expect(() => (nn.gcn as Build)({ nodes: 3, features: 2, classes: 2 })).toThrow(
-    /^gcn: edges cannot be used — expected a flat list of node pairs .*, got nothing$/,
+    /^gcn: edges cannot be used — expected a flat list of node pairs, .*, got nothing$/,
   )
 })
