@@ -64,7 +64,7 @@ describe('tutti export', () => {
     const target = join(home, 'x.onnx')
     for (const [from, to, line] of [
       [join(home, 'unfinished'), target, 'holds no model.onnx'],
-      [join(home, 'foreign.onnx'), target, 'expected a whole model in the ONNX format'],
+      [join(home, 'foreign.onnx'), target, 'expected a complete ONNX model'],
       [join(home, 'run'), join(home, 'foreign.onnx', 'x.onnx'), 'cannot write'],
       [join(home, 'run'), join(home, 'run', 'model.onnx'), 'is the file that is read'],
     ] as const) {

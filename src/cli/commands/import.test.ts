@@ -50,13 +50,13 @@ describe('tutti import', () => {
     await writeFile(broken, 'no model')
     await copyFile(golden('mlp'), join(home, 'mlp.onnx'))
     for (const [args, line] of [
-      [[broken, '-o', join(home, 'x.onnx')], /import: .*broken\.onnx: 8 bytes are no ONNX file .*cut off/],
+      [[broken, '-o', join(home, 'x.onnx')], /import: .*broken\.onnx: 8 bytes are not an ONNX file .*truncated/],
       [[golden('mlp'), '-o', join(home, 'x.bin')], /expected a file ending in \.onnx/],
-      [[golden('mlp'), '-o', join(home, 'x.onnx'), '--freeze', 'conv*'], /freeze: no parameter is called conv\*/],
+      [[golden('mlp'), '-o', join(home, 'x.onnx'), '--freeze', 'conv*'], /freeze: unknown parameter conv\*/],
       [[golden('mlp'), '-o', join(home, 'x.onnx'), '--dim', 'sequence'], /expected a name and a number such as sequence=64/],
       [
         [golden('mlp'), '-o', join(home, 'x.onnx'), '--dim', 'sequence=4'],
-        /mlp\.onnx: there is no free dim sequence — expected one of rows/,
+        /mlp\.onnx: unknown dynamic dimension sequence — expected one of rows/,
       ],
       [[golden('mlp'), '-o', join(home, 'x.onnx'), '--output-name', 'y'], /the file has no output y — expected one of scores/],
       [[join(home, 'absent.onnx'), '-o', join(home, 'x.onnx')], /absent\.onnx does not exist/],

@@ -133,7 +133,7 @@ describe('tutti predict', () => {
       const { exitCode, stderr } = await tutti('predict', path, await csv('bad.csv', rows), '--batch-size', '1')
       expect(exitCode).toBe(2)
       expect(stderr).toBe(
-        `tutti: predict: tokens cannot be used — expected whole numbers from 0 to 4 (rows of words.weight), ${got} of bad.csv (rows and columns count from 0)\n`,
+        `tutti: predict: tokens cannot be used — expected integers from 0 to 4 (rows of words.weight), ${got} of bad.csv (rows and columns count from 0)\n`,
       )
     }
   })
