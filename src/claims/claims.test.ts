@@ -1,9 +1,12 @@
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { readCsv } from '../data/index.ts'
 import { bsp } from '../systems/data-parallel/bsp.ts'
 import type { Claim } from './claim.ts'
 import type { AnySystem } from '../systems/define.ts'
+import { systems } from '../systems/index.ts'
 import { measureClaims } from './claims.ts'
+import { builtInClaims } from './papers/index.ts'
 
 const system = (...measures: Claim['measure'][]): AnySystem => ({
   ...bsp,
@@ -32,4 +35,15 @@ it('rejects as soon as the signal is aborted, even if a claim never ends', async
   ).next()
   stop.abort(new Error('enough'))
   await expect(measuring).rejects.toThrow('enough')
+})
+
+it('has claims for every built-in system except solo, and for no other id', () => {
+  expect([...Object.keys(builtInClaims), 'solo'].sort()).toEqual(Object.keys(systems).sort())
+})
+
+it('stores only results that belong to a current claim', () => {
+  const file = new URL('../../benchmarks/claims/results/claims.json', import.meta.url)
+  const results = JSON.parse(readFileSync(file, 'utf8')) as { system: string; claim: string }[]
+  expect(results.length).toBeGreaterThan(0)
+  expect(results.filter(({ system, claim }) => !systems[system]?.claims.some(({ text }) => text === claim))).toEqual([])
 })

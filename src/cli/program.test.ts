@@ -33,7 +33,7 @@ describe('the command line', () => {
     [['bench', 'x', '--rounds'], "option '--rounds <n>' argument missing"],
     [['exec'], "missing required argument 'script'"],
     [['exec', 'no-such-script.ts'], 'module: no such file — expected a .ts or .js file, got no-such-script.ts'],
-    [['systems', 'nothing-like-it'], 'no system nothing-like-it'],
+    [['systems', 'nothing-like-it'], "unknown system 'nothing-like-it'"],
     [['data', 'show', 'mnits'], "unknown dataset 'mnits' — did you mean mnist?"],
     [['export', 'x.onnx'], "required option '-o, --output <file>' not specified"],
     [['import'], "'-o, --output <file>' not specified (--help"],

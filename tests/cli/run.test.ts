@@ -149,7 +149,7 @@ describe('tutti run', () => {
 
   it.each([
     [['--workers', '0'], '--workers <n>'],
-    [['--system', 'bspp'], /no system .*bspp.*bsp/],
+    [['--system', 'bspp'], /unknown system .*bspp.*bsp/],
     [['--workload', 'mlp/wavefrom'], 'mlp/waveform'],
     [['--fabric', 'thread'], 'expected virtual | threads'],
     [['--global-batch-size', '100000'], '100000'],
