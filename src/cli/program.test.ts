@@ -36,10 +36,10 @@ describe('the command line', () => {
     [['systems', 'nothing-like-it'], "unknown system 'nothing-like-it'"],
     [['data', 'show', 'mnits'], "unknown dataset 'mnits' — did you mean mnist?"],
     [['export', 'x.onnx'], "required option '-o, --output <file>' not specified"],
-    [['import'], "'-o, --output <file>' not specified (--help"],
+    [['import'], "'-o, --output <file>' not specified (add --help"],
     [['export', 'x.onnx', '-o', 'y.safetensors', '--names', 'x'], "'--names <naming>': expected one of tutti, hugging-face, got 'x'"],
     [['export', 'x.onnx', '-o', 'y.pt'], 'expected a file ending in .onnx or .safetensors, got y.pt'],
-    [['export', 'no-such-run', '-o', 'y.onnx'], 'there is no no-such-run'],
+    [['export', 'no-such-run', '-o', 'y.onnx'], 'no-such-run does not exist'],
   ])('ends %j with code 2 and one line', async (args, line) => {
     const { exitCode, stdout, stderr } = await tutti(...args)
     expect(exitCode).toBe(2)
@@ -62,7 +62,7 @@ describe('the command line', () => {
   it('lists systems with their fabrics, and the options of one', async () => {
     expect((await tutti('systems')).stdout).toMatch(/^ssp +Stale synchronous parallel .*threads/m)
     const ssp = (await tutti('systems', 'ssp')).stdout
-    expect(ssp).toMatch(/^staleness +3 +whole number ≥ 0 /m)
+    expect(ssp).toMatch(/^staleness +3 +integer ≥ 0 /m)
     expect(ssp).toContain('Parameter Server')
     const own = (await tutti('systems', './examples/my-roles.ts')).stdout
     expect(own).toMatch(/^rate +0.9 /m)

@@ -15,9 +15,9 @@ it.each<[string, WorkloadOptions, string]>([
   [
     'kmeans/blobs-small',
     { until: { epochs: 2 }, train: { globalBatchSize: 8 } },
-    'no until.epochs, globalBatchSize — expected until.steps,',
+    'not accept until.epochs, globalBatchSize — expected only until.steps,',
   ],
-  ['rl/cart-pole', { train: { keepBest: true } }, 'no keepBest — expected until.steps, until.metric,'],
+  ['rl/cart-pole', { train: { keepBest: true } }, 'not accept keepBest — expected only until.steps, until.metric,'],
   ['rl/cart-pole', { rows: 8 }, 'expected no rows, got 8'],
   ['kmeans/blobs-small', { workers: 4, threadsPerProcess: 2 }, 'threads has 4 for 4 workers, got 2 — expected fabric hybrid'],
 ])('%s rejects %o', async (id, options, message) => {
@@ -28,7 +28,7 @@ it('a comparison gives each workload the options that it supports, and rejects t
   const spec = { workers: [1], fabrics: ['virtual'], rows: [200] } as const
   const both = { ...spec, workloads: ['mlp/waveform', 'kmeans/blobs-small'], until: { epochs: 1 }, train: { globalBatchSize: 50 } }
   expect((await compare(both)).records.every(({ summary }) => summary.status === 'done')).toBe(true)
-  await expect(compare({ ...spec, workloads: ['kmeans/blobs-small'], until: { epochs: 1 } })).rejects.toThrow('no until.epochs')
+  await expect(compare({ ...spec, workloads: ['kmeans/blobs-small'], until: { epochs: 1 } })).rejects.toThrow('not accept until.epochs')
 })
 
 it('the number of steps comes from the workload, or from the learner if it has one', async () => {
@@ -55,7 +55,7 @@ it('federated clients clip gradients like other workers', async () => {
 it('an unsupported model is reported before an unsupported option', async () => {
   const normed = nn.model('normed', { x: [21] }, ({ x }) => nn.dense(nn.batchNorm(nn.dense(x, 8)), 3))
   await expect(run({ ...federated, model: normed, optimizer: sgd })).rejects.toThrow('normed: normalises by statistics')
-  await expect(run(federated)).rejects.toThrow('fl-fedavg: has no evaluateEvery')
+  await expect(run(federated)).rejects.toThrow('fl-fedavg: does not support evaluateEvery')
 })
 
 it('the preflight has no expected time for systems with roles', async () => {

@@ -93,7 +93,7 @@ const optionColumns = [
 function describeValues(spec: OptionSpec): string {
   if (spec.type === 'boolean') return 'true | false'
   if (spec.type === 'choice') return spec.choices.join(' | ')
-  const kind = spec.type === 'integer' ? 'whole number' : 'number'
+  const kind = spec.type === 'integer' ? 'integer' : 'number'
   const low = spec.min === undefined ? '' : ` ≥ ${spec.min}`
   const high = spec.max === undefined ? '' : ` ≤ ${spec.max}`
   return kind + low + high

@@ -8,16 +8,16 @@ import { ConfigError } from '../../../errors.ts'
 import type { Fitted } from '../../../preprocessing/fitted.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
 
-/** Rows of a file whose texts are in memory at once. */
+/** The number of rows whose texts are in memory at once. */
 const windowRows = 2 ** 19
 
-/** Rows by column name, letter for letter: `{ customer_id: '0017' }`. */
+/** The unchanged text of the kept columns of one row: `{ customer_id: '0017' }`. */
 export type KeptRow = Readonly<Record<string, string>>
 
 /**
- * Columns by which the rows of a file are known again, read beside what the model gets of it.
- * @param keep - Names, or numbers from 0
- * @throws {ConfigError} for a column that is not there, and a file that has none
+ * Reads the columns of `--keep`, separately from the features.
+ * @param keep - Column names, or numbers from 0
+ * @throws {ConfigError} for an unknown column, or a file without columns
  */
 export async function* keptRows(
   path: string,
@@ -37,14 +37,14 @@ export async function* keptRows(
   }
 }
 
-/** The next so many of the rows. */
+/** Takes the next `count` rows. */
 export async function nextRows(rows: AsyncGenerator<KeptRow>, count: number): Promise<readonly KeptRow[]> {
   const next: KeptRow[] = []
   while (next.length < count) next.push((await rows.next()).value as KeptRow)
   return next
 }
 
-/** The first column of a file that a model was told of and does not use: one that tells rows apart. */
+/** Finds a likely ID column: the first column of the file that was present in training, but that the model does not use. */
 export async function idColumn(path: string, { columns, parts }: Fitted, { label, ...options }: RowOptions): Promise<string | undefined> {
   if (!(await isSeparatedText(path))) return undefined
   const used = new Set(parts.flatMap((part) => part.columns))
@@ -58,7 +58,7 @@ async function* keptOfFile(path: string, keep: readonly string[], context: ReadC
   const all: CsvOptions = { label: 'none', dtype: 'float64' }
   const { featureNames: names = [] } = await readFile(path, { ...all, rows: 1 }, context)
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
-  // No text stands for a missing value here.
+  // Every text is kept as it is, even one that usually means a missing value.
   const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }
   for (let skipRows = 0; ; skipRows += windowRows) {
     const { rows, features, featureNames = [], categories = [] } = await readFile(path, { ...asText, skipRows, rows: windowRows }, context)

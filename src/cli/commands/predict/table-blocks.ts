@@ -18,19 +18,19 @@ import { commandFault } from './command-fault.ts'
 import { readForModel } from './read-libsvm.ts'
 import { type InputWidth, isSeparatedText, type RowOptions } from './row-blocks.ts'
 
-/** Rows that are prepared at once. */
+/** The number of rows that are preprocessed at once. */
 const blockRows = 4096
 /** Wide rows come in shorter blocks, because preprocessing may make them dense. */
 const blockValues = 2 ** 22
 
-/** Whether a model knows what raw rows are. What scales them by hand goes without that. */
+/** Whether to read files as the model's table. `--scale` and `--shift` turn this off, unless the model has preprocessing. */
 export function knowsTables({ preparation, columns, scaled }: ModelTable, { scale, shift }: RowOptions): boolean {
   return preparation !== undefined || ((columns ?? scaled) !== undefined && scale === undefined && shift === undefined)
 }
 
 /**
- * The rows of a file in blocks, each column read as in training.
- * @throws {DataError} naming a column that is not there, or column, word and line of what does not fit
+ * Reads a file in blocks, with each column parsed as in training.
+ * @throws {DataError} naming a missing column, or the column, text and line of an invalid value
  */
 export async function* tableBlocks(
   path: string,
@@ -66,7 +66,7 @@ export async function* tableBlocks(
   }
 }
 
-/** A file that is not read line by line. If it is large, its rows go to a scratch file. */
+/** Reads a file that cannot be read line by line. If it is large, its rows go to a scratch file. */
 async function readWhole(
   path: string,
   like: Pick<Table, 'columns' | 'isNamed'> | undefined,
@@ -80,7 +80,7 @@ async function readWhole(
     return await readFile(path, unused.length > 0 ? { ...options, ignore: [...(options.ignore ?? []), ...unused] } : options, context)
   }
   const dataset = await read().catch((error: unknown) => {
-    // Lists and objects that the model does not ask for.
+    // Tries again without the columns of lists and objects, unless the model uses them.
     const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable : undefined
     const isAsked = like?.columns.some(({ name }, at) => used?.has(at) !== false && unreadable?.includes(name)) !== false
     if (!unreadable || isAsked) throw error
@@ -98,7 +98,7 @@ async function readWhole(
   return dataset
 }
 
-/** Columns of texts that the model does not use. They may be ids, which are too many to keep. */
+/** Text columns that the model does not use. They may be IDs, which would take too much memory. */
 async function unusedTexts(
   path: string,
   like: Pick<Table, 'columns'>,
@@ -107,12 +107,12 @@ async function unusedTexts(
 ): Promise<readonly string[]> {
   const { featureNames: names = [], categories = [] } = await readFile(path, { ...options, rows: 1 })
   const asked = new Set(like.columns.flatMap(({ name }, at) => (used?.has(at) === false ? [] : [name])))
-  // The error about an absent column lists all columns of the file.
+  // If a column is missing, nothing is ignored, so that the error lists all columns of the file.
   if (new Set(names).size < names.length || [...asked].some((name) => !names.includes(name))) return []
   return names.filter((name, at) => categories[at] && !asked.has(name))
 }
 
-/** Which columns of a file are asked for, and which of them hold words. */
+/** The reader options that select the model's columns, and parse each as in training. */
 async function columnOptions(
   path: string,
   like: Pick<Table, 'columns' | 'isNamed'> | undefined,
@@ -125,9 +125,9 @@ async function columnOptions(
   const there = found.map(({ column }, at) => ({ column, name: names[at]! }))
   const isNamed = found.some(({ name }) => name !== undefined) && like.isNamed
   if (!isNamed && there.length === like.columns.length + 1) {
-    const what = `predict: ${basename(path)} has a column more than was learned`
+    const what = `predict: ${basename(path)} has one more column than the training data`
     throw new ShapeError(
-      faultText(what, like.columns.length, there.length, 'if one is the label, --label leaves it out: last, first, or its number from 0'),
+      faultText(what, like.columns.length, there.length, 'if one is the label, ignore it with --label: last, first, or its number from 0'),
     )
   }
   const table = { name: basename(path), rows: 0, isNamed, dtype: 'float32', columns: there } as const
@@ -140,11 +140,11 @@ async function columnOptions(
   const words = features.map((column) => column?.words ?? null)
   return {
     categorical: columnsOf((column) => column?.words !== undefined),
-    // By their places columns are found only where all are there.
+    // Without names, columns are matched by position, so none may be ignored.
     ...(isNamed ? { ignore: columnsOf((column) => column === undefined) } : {}),
     numeric: columnsOf((column) => column?.isAmount === true),
     dates: features.map((column) => column?.date ?? null),
-    // Without a preparation a word is nothing but its number.
+    // Without preprocessing, the model sees only the code of a category, so the codes must be those of training.
     ...(used || words.every((each) => each === null) ? {} : { categories: words }),
   }
 }
