@@ -14,6 +14,7 @@ import { resolveSource } from './resolve-source.ts'
 import { split } from './split.ts'
 import { standardise } from './standardise.ts'
 import { take } from './take.ts'
+import { slowExcept } from '../../tests/slow.ts'
 
 // The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
 const ownCache = await mkdtemp(join(tmpdir(), 'tutti-cache-'))
@@ -43,7 +44,7 @@ describe('registry', () => {
   })
 })
 
-describe.each(fileIds)('%s', (id) => {
+describe.each(fileIds)('%s', slowExcept(1, 6), (id) => {
   it.skipIf(!found[id])('has the registered number of rows', async () => {
     const row = registry[id]
     const dataset = await load(id)

@@ -20,7 +20,7 @@ const stepsOf = ({ ranks }: TrainRun, rank: number): number =>
 const seconds = ({ summary }: TrainRun): number => summary.trainSeconds
 
 describe('backup workers', () => {
-  it.each(fabrics)('without spare workers, has the bits of bsp on %s', { ...slowExcept(0), timeout: 60_000 }, async (fabric) => {
+  it.each(fabrics)('without spare workers, has the bits of bsp on %s', { ...slow, timeout: 60_000 }, async (fabric) => {
     const bsp = { ...backup, fabric, system: 'bsp', systemOptions: { aggregate: 'parameter-server' } }
     expect(sameBits(await run({ ...backup, fabric, systemOptions: { spare: 0 } }), await run(bsp))).toBe(true)
   })

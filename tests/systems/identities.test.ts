@@ -48,7 +48,7 @@ describe('bsp does not depend on the all-reduce algorithm', () => {
     },
   )
 
-  it('the parameter server equals the all-reduce, bit for bit if the order is fixed', async () => {
+  it('the parameter server equals the all-reduce, bit for bit if the order is fixed', slow, async () => {
     const reduce = await run({ system: 'bsp', fabric: 'threads', workers: 3, optimizer: momentum })
     const server = await run({
       system: 'bsp',
@@ -127,7 +127,7 @@ describe('repeatable', () => {
     ['local', 'threads'],
     ['asp', 'virtual'],
     ['ssp', 'virtual'],
-  ] as const)('%s on %s gives the same bits twice', async (system, fabric) => {
+  ] as const)('%s on %s gives the same bits twice', slowExcept(0), async (system, fabric) => {
     const spec = { system, fabric, workers: 3, optimizer: momentum, reproducible: true }
     expect(sameBits(await run(spec), await run(spec))).toBe(true)
   })

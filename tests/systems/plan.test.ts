@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { nn, optim, plan, type PlanSpec } from '../../dist/index.js'
 import { run, waveform } from './small-run.ts'
+import { slow } from '../slow.ts'
 
 const slow = { latencyMs: 0.1, bandwidthBytesPerS: 1e6 }
 
@@ -16,7 +17,7 @@ const spec = (units: number, more: Partial<PlanSpec> = {}): PlanSpec => ({
 it.each([
   ['many parameters and few rows', 512, 16, 'gpipe', 'bsp'],
   ['few parameters and many rows', 8, 600, 'bsp', 'gpipe'],
-])('on slow links, %s', async (_, units, globalBatchSize, better, worse) => {
+])('on slow links, %s', slow, async (_, units, globalBatchSize, better, worse) => {
   const { ways } = await plan(spec(units, { globalBatchSize, network: slow, systems: [worse, better] }))
   expect(ways.map(({ system }) => system)).toEqual([better, worse])
 })
@@ -31,7 +32,7 @@ it('counts the bytes of bsp, and separates systems that learn differently', asyn
   expect([ways.length, others.map(({ system }) => system)]).toEqual([1, ['pdream']])
 })
 
-it('leaves out unsuitable systems, each with a one-line reason', async () => {
+it('leaves out unsuitable systems, each with a one-line reason', slow, async () => {
   const { ways, leftOut } = await plan(spec(8, { workers: 5, network: slow, systems: ['gpipe', 'fl-fedavg', 'bsp'] }))
   expect(ways.map(({ system }) => system)).toEqual(['bsp'])
   expect(leftOut).toEqual([
@@ -48,7 +49,7 @@ it('rejects a spec that no system can train, and a single worker', async () => {
   await expect(plan(spec(8, { workers: 1 }))).rejects.toThrow(/at least 2 workers, got 1/)
 })
 
-it('auto takes the first system that the fabric can run, and the record names it', async () => {
+it('auto takes the first system that the fabric can run, and the record names it', slow, async () => {
   const chosen: string[] = []
   const { config } = await run(
     { system: 'auto', workers: 2 },

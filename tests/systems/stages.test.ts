@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { data, nn, optim, type TrainRun, type TrainSpec } from '../../dist/index.js'
 import { distance, run, sameBits } from './small-run.ts'
 import { type Recursion, stalePerceptron } from './stale-perceptron.ts'
-import { slow } from '../slow.ts'
+import { slow, slowExcept } from '../slow.ts'
 
 const momentum = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const virtual = { fabric: 'virtual', driver: 'onnxruntime', optimizer: momentum } as const
@@ -54,7 +54,7 @@ describe('stages read the weight versions that the papers describe', () => {
     ['spect', {}, flows['spect']!],
     ['fdg', { shrink: 0.5 }, { ...flows['fdg']!, shrink: 0.5 }],
     ['fdg', { shrink: 1, weights: 'stash' }, { forward: delayed, backward: delayed }],
-  ] as const)('%s %o', async (system, systemOptions, flow) => {
+  ] as const)('%s %o', slowExcept(0), async (system, systemOptions, flow) => {
     const expected = byHand(flow)
     expect(distance(await run({ ...spec, system, systemOptions, workers: K }), expected)).toBeLessThan(1e-5)
     expect(distance(byHand(serial), expected)).toBeGreaterThan(1e-3)
@@ -65,7 +65,7 @@ describe('stages read the weight versions that the papers describe', () => {
     ['spect', 4, 'bsp', 2],
     ['gpipe', 2, 'pdream', 4],
     ['tp', 2, 'fdg', 4],
-  ] as const)('a checkpoint of %s on %i workers resumes as %s on %i', async (first, ranks, second, workers) => {
+  ] as const)('a checkpoint of %s on %i workers resumes as %s on %i', slowExcept(0), async (first, ranks, second, workers) => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-stages-'))
     const options = { systemOptions: second === 'fdg' ? { shrink: 1 } : {} }
     await run({ ...spec, system: first, workers: ranks, until: { steps: round }, out })
