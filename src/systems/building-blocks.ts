@@ -59,7 +59,7 @@ export { waitFor } from '../train/roles/row-stream.ts'
 export { type PlacedRows, unitsOf } from '../train/rows/batch-source.ts'
 export { partsOf, placeOf, visibleRows } from '../train/rows/row-window.ts'
 export { ShuffledPasses } from '../train/rows/shuffled-passes.ts'
-export type { Allocate } from '../train/buffers/buffers.ts'
+export type { Allocate } from '../memory/allocate.ts'
 export type { F32, F64, I32, U8 } from '../memory/dtype.ts'
 export { Segment } from '../memory/segment.ts'
 

@@ -24,7 +24,7 @@ export function statisticRole(learner: StatisticLearner): RoleCode {
     ...(takesPasses && { takesPasses }),
     replicated: true,
     resumesAfterEnd: true,
-    outboxBytes: 1024,
+    outboxBytes: 0,
     statisticLength: (shape) => learner.statisticLength(shape),
     layOut: (shape, allocate) => learner.layOut?.(shape, allocate),
     roles: { site: (site) => learn(learner, site) },

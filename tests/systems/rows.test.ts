@@ -152,11 +152,13 @@ describe('rows are dealt out as in train', () => {
     await refused({ partition: { kind: 'byLabel' }, data: line, workers: 2 }).toThrow(/linear has no classes/)
     await refused({ partition: { kind: 'random' } as never }).toThrow(/fit: partition cannot be used — expected one of/)
     await refused({ sampleWeight: [1, 2] }).toThrow(/expected 300 weights, got 2/)
-    await refused({ sampleWeight: new Float32Array(300).fill(-1) }).toThrow(/sampleWeight of row 0 — expected a number from 0 on, got -1/)
+    await refused({ sampleWeight: new Float32Array(300).fill(-1) }).toThrow(
+      /sampleWeight of row 0 — expected a finite number of at least 0, got -1/,
+    )
     await refused({ sampleWeight: new Float32Array(300) }).toThrow(/at least one weight above 0/)
     await refused({ system: 'svm-dpsvm', sampleWeight: new Float32Array(300).fill(1) }).toThrow(/counts every row once/)
     await refused({ system: 'automl-asha', partition: { kind: 'byLabel' } }).toThrow(/automl-asha does not partition its rows/)
     await refused({ system: 'automl-asha', data: line }).toThrow(/automl-asha: the target cannot be learned — expected one class a row/)
-    await refused({ data: undefined as never }).toThrow(/km-lloyd learns from rows — expected a data set/)
+    await refused({ data: undefined as never }).toThrow(/km-lloyd learns from rows — expected a dataset/)
   })
 })

@@ -11,8 +11,6 @@ import { instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
 import { tallyLength } from './tally-length.ts'
 
-export { type Allocate, countBytes } from '../../memory/allocate.ts'
-
 /** The limits of one evaluation batch: rows, and bytes of activations. */
 const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
 

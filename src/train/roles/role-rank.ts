@@ -21,7 +21,7 @@ import { RoleSaver } from './role-saver.ts'
 import type { Place, Role, RoleCode, RoleShape, Site } from './role.ts'
 import { largestBlock, type RowBlock } from '../rows/row-plan.ts'
 import type { NeededRows, ProcessNeeds } from '../rows/row-layout.ts'
-import { siteMessages } from './site-messages.ts'
+import { noMessages, siteMessages } from './site-messages.ts'
 import { siteProgress } from './site-progress.ts'
 import { siteSums, stagingBytes } from './site-sums.ts'
 
@@ -71,12 +71,12 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   const { outbox, staging, requests, summed } = layOutBuffers(code, shape, (...of) => rank.allocate(...of))
   const clock = new RoleClock(rank, job.maxSteps)
   const saver = new RoleSaver(job, rank, clock)
-  const post = comm.openPost(outbox)
+  const post = outbox.length > 0 ? comm.openPost(outbox) : undefined
   const { reached, end, ...progress } = siteProgress(rank, code, data.rows, requests, summed, clock, saver)
   const site: Site = {
     ...shape,
     ...placeOf(rank, code, shape, clock),
-    ...siteMessages(rank, post, clock),
+    ...(post ? siteMessages(rank, post, clock) : noMessages),
     ...siteSums(rank, staging, clock),
     ...progress,
     data,
@@ -95,7 +95,7 @@ export function* runRoles(rank: RankEnvironment<RoleJob>, findRoles: FindRoles):
   clock.charge()
   const { trainSeconds, totals, samples, trace } = clock
   yield* end()
-  yield post.leave()
+  yield* wait(post?.leave())
   return {
     ...reached(),
     trainSeconds,

@@ -144,7 +144,7 @@ export interface Progress {
   readonly statistic: F64
   /**
    * Sums `statistic` over all workers, in place and without a copy. The same all-reduce decides whether to stop or to save, so the next `step` needs
-   * no all-reduce of its own. On `mpi` it blocks, so no messages may be in flight.
+   * no all-reduce of its own.
    * @returns false if the user asked for a stop
    */
   sumStatistic(algorithm: AllReduceAlgorithm): Task<boolean>
@@ -243,6 +243,6 @@ export interface RoleCode<Memory = unknown, O extends Options = Options> {
   readonly takesMissing?: boolean
   /** The columns are ids, such as user numbers. Without this, tutti warns if categories are used as numbers. */
   readonly takesCodes?: boolean
-  /** The size of a worker's outbox, in bytes (default: 1 MiB). */
+  /** The size of a worker's outbox, in bytes. With 0 there are no messages, which makes `sumStatistic` faster on `mpi` (default: 1 MiB). */
   readonly outboxBytes?: number
 }

@@ -1,3 +1,4 @@
+import { ConfigError } from '../../errors.ts'
 import type { Letter, Post, Tags } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { Messages, Task } from './role.ts'
@@ -6,6 +7,13 @@ import { letterSeconds } from '../job/virtual-costs.ts'
 
 /** Alarms have tags below this one, so they cannot be confused with messages. */
 const firstAlarm = -1000
+
+function refuse(): never {
+  throw new ConfigError('site: the system has no outbox for messages — expected outboxBytes of at least 1024, got 0')
+}
+
+/** For systems with `outboxBytes: 0`. */
+export const noMessages: Messages = { lost: new Set(), send: refuse, receive: refuse, poll: refuse, receiveWithin: refuse }
 
 /** Sends and receives messages for a role. On `virtual`, workers with earlier clocks go first. */
 export function siteMessages(rank: RankEnvironment, post: Post, clock: RoleClock): Messages {
