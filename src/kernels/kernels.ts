@@ -7,8 +7,7 @@
  * products, `lloyd` and `gram` accumulate in float64, in an order that differs between the versions.
  * @packageDocumentation
  */
-import type { ReduceOp } from '../memory/dtype.ts'
-import type { NumericArray } from '../memory/dtype.ts'
+import type { NumericArray, ReduceOp } from '../memory/dtype.ts'
 
 /** The stored rows of a dataset. Kernels read float32 and bytes. Other types, and scaled float32, fall back to slower plain loops. */
 export type Rows = Float32Array | Uint8Array | Float64Array | Int32Array
@@ -239,7 +238,7 @@ export interface Kernels {
   philox(seed: number, stream: number, row: number, first: number, into: Int32Array): void
   /**
    * Bernoulli mask for dropout: into[b, j] = 1/keepProbability where u < keepProbability, else 0. u comes from word j mod 4 of the block
-   * with key (seed, stream) and counter (samples[b], 0, j ≫ 2, step): it depends on the sample, not on the rank or batch that holds it.
+   * with key (seed, stream) and counter (samples[b], 0, j ≫ 2, step): it depends on the sample, not on the worker or batch that holds it.
    */
   dropoutMask(
     seed: number,

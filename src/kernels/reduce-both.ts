@@ -1,5 +1,4 @@
-import type { ReduceOp } from '../memory/dtype.ts'
-import type { DType } from '../memory/dtype.ts'
+import type { DType, ReduceOp } from '../memory/dtype.ts'
 import type { KernelExports } from './exports.ts'
 
 /** The number that the kernels use for each reduction. */

@@ -179,7 +179,7 @@ describe('a worker that fails', () => {
       })
       expect(result.error).toMatchObject({
         code: 'PEER_LOST',
-        message: expect.stringMatching(/^mpirun ended and all ranks.* got: SIGKILL/),
+        message: expect.stringMatching(/^mpirun ended and all workers.* got: SIGKILL/),
       })
       expect(segments).not.toEqual([])
       // The processes end by themselves and remove the segments, because mpirun no longer can.

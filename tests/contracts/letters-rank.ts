@@ -103,8 +103,8 @@ function same(a: Uint8Array, b: Uint8Array | undefined): boolean {
 function refusals(post: Post, size: number, failures: string[]): void {
   const nothing = new Uint8Array(0)
   refused(() => post.send(size, 0, nothing), `expected a rank from 0 to ${size - 1}, got ${size}`, failures)
-  refused(() => post.send(0, -1, nothing), 'wrong tag', failures)
-  refused(() => post.send(0, 0.5, nothing), 'wrong tag', failures)
+  refused(() => post.send(0, -1, nothing), 'invalid tag', failures)
+  refused(() => post.send(0, 0.5, nothing), 'invalid tag', failures)
   refused(() => post.send(0, 0, 'text' as unknown as Uint8Array), 'expected a Uint8Array', failures)
 }
 

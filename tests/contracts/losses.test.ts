@@ -19,12 +19,12 @@ describe('a run that may lose workers', () => {
   const ways: [FabricName, string, Partial<LossesJob>, FaultSpec[], string][] = [
     ['virtual', 'crash', { victim }, faults('crash'), 'injected crash'],
     ['virtual', 'throw', { victim, way: 'throw' }, [], 'out of ideas'],
-    ['virtual', 'hang', { victim }, faults('hang'), 'no sign of life within 1500 ms'],
+    ['virtual', 'hang', { victim }, faults('hang'), 'no response within 1500 ms'],
     ['threads', 'crash', { victim }, faults('crash'), 'ended with code 0'],
     ['threads', 'throw', { victim, way: 'throw' }, [], 'out of ideas'],
     ['threads', 'exit', { victim, way: 'exit' }, [], 'ended with code 0'],
-    ['threads', 'hang', { victim }, faults('hang'), 'no sign of life within 1500 ms'],
-    ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no sign of life within 1500 ms'],
+    ['threads', 'hang', { victim }, faults('hang'), 'no response within 1500 ms'],
+    ['threads', 'endless loop', { victim, way: 'stuck' }, [], 'no response within 1500 ms'],
   ]
   it.each(ways)('%s: continues after %s', { ...slowExcept(0, 1, 2, 3, 4, 5), timeout: 40_000 }, async (name, _, job, given, reason) => {
     const result = await run(name, job, { faults: given })
@@ -69,7 +69,7 @@ describe('waiting for messages', () => {
       const { error } = await run(name, { forgets: true }, { mayLose: false })
       expect(error).toMatchObject({ code: 'PROTOCOL', details: { ranks: [0, 1, 2, 3] } })
       expect(error?.message).toMatch(
-        /deadlock: no rank can go on.*rank 0 waits for letter with tag 4.*rank 1 waits for letter with tag 2,3 from 0/,
+        /deadlock: all workers are waiting.*rank 0 waits for message with tag 4.*rank 1 waits for message with tag 2,3 from 0/,
       )
     },
   )

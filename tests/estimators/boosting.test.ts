@@ -97,7 +97,9 @@ describe('subsampled and held-out rows', () => {
 
   it('rejects a validationFraction that leaves no rows', async () => {
     const model = new HistGradientBoostingRegressor({ earlyStopping: true, validationFraction: 0.9, seed: 1 })
-    await expect(model.fit([[1]], [1])).rejects.toThrow(/no rows are left to learn from — expected fewer held-out rows, got a share of 0.9/)
+    await expect(model.fit([[1]], [1])).rejects.toThrow(
+      /no rows are left to learn from — expected fewer held-out rows, got a fraction of 0.9/,
+    )
     expect(() => new GradientBoostingRegressor({ validationFraction: 0.95 })).toThrow('expected a share from 0 to 0.9, got 0.95')
   })
 })

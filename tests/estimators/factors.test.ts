@@ -51,7 +51,7 @@ describe.each([
 
   it('rejects invalid input with one line', async () => {
     await expect(make().fit([[1, 2, 3]], [1], on)).rejects.toThrow(/expected rows of a user and an item with one rating, got 3 columns/)
-    await expect(make().fit([[1, -2]], [1], on)).rejects.toThrow(/users and items are numbers — expected whole ones .* got -2 in row 0/)
+    await expect(make().fit([[1, -2]], [1], on)).rejects.toThrow(/invalid user or item number — expected integers .* got -2 in row 0/)
     await expect(make().fit(x, undefined, on)).rejects.toThrow(/expected them as y/)
     await expect(make().fit(x, y, { ...on, signal: AbortSignal.abort() })).rejects.toThrow(/aborted/)
   })

@@ -83,7 +83,7 @@ it('rejects a bad block, and keeps what it has learned', async () => {
   await expect(model.partialFit([x[0]!], [5])).rejects.toThrow('row 0 has an unknown class')
   await expect(model.partialFit(x, labels, { classes: [3, 7] })).rejects.toThrow('classes have changed')
   await expect(model.partialFit([[1]], [3])).rejects.toThrow('rows have 1 columns')
-  await expect(model.partialFit([[1, 1, 1, -1]], [3])).rejects.toThrow('cannot be counted')
+  await expect(model.partialFit([[1, 1, 1, -1]], [3])).rejects.toThrow('a count is negative')
   await expect(model.partialFit([[1, 1, 1, Number.NaN]], [3])).rejects.toThrow('finite numbers')
   await expect(model.partialFit(x, labels, { sampleWeight: [1] })).rejects.toThrow('expected 60 weights')
   await expect(model.partialFit(x, labels, { workers: 2 } as never)).rejects.toThrow('workers')

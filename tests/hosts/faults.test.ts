@@ -73,7 +73,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
     const job = { length: 1000, algorithm: 'native', times: 1e6, cut: hosts.links[1] } as const
     const { error } = await launch({ job, timeoutMs: 3_600_000 })
     expect(error).toMatchObject({ code: 'PEER_LOST', details: { ranks: [1] } })
-    expect(error?.message).toContain('no sign of life')
+    expect(error?.message).toContain('no response')
     expect(processesOn(hosts.names[0])).toEqual([])
   })
 })

@@ -49,8 +49,8 @@ describe('svm-dpsvm', () => {
     const named = await learn({ data: data.fromArrays({ features, shape, target: names }) })
     expect(objectives(named)[0]).toBeCloseTo(objectives(await central)[0]!, 6)
     const refused = (target: Int32Array | Float32Array) => expect(learn({ data: data.fromArrays({ features, shape, target }) })).rejects
-    await refused(Int32Array.from(names, (_, i) => i % 3)).toThrow(/svm: .* expected one of two classes a row, got 3 classes/)
-    await refused(Float32Array.from(names, (_, i) => i / 2)).toThrow(/svm: .* expected one of two classes a row, got values/)
+    await refused(Int32Array.from(names, (_, i) => i % 3)).toThrow(/svm: .* expected one of two classes per row, got 3 classes/)
+    await refused(Float32Array.from(names, (_, i) => i / 2)).toThrow(/svm: .* expected one of two classes per row, got values/)
     const many = data.fromArrays({ features: new Float32Array(50_001), target: Int32Array.from({ length: 50_001 }, (_, i) => i % 2) })
     await expect(learn({ data: many })).rejects.toThrow(/svm: .* expected at most 50000, got 50001/)
   })
@@ -122,8 +122,8 @@ describe('mf-nomad', () => {
   it('rejects rows that are not ratings with one line', async () => {
     const refused = (spec: Partial<FitSpec>) => expect(factorise({ workers: 2, ...spec })).rejects
     await refused({ data: rings }).toThrow(/ratings: expected rows of a user and an item with one rating, got 20 columns/)
-    await refused({ partition: { kind: 'iid' } }).toThrow(/ratings: users stay where they are .* \(partition byGroup, column 0\)/)
+    await refused({ partition: { kind: 'iid' } }).toThrow(/ratings: a user is split across workers .* \(partition byGroup, column 0\)/)
     const halves = data.fromArrays({ features: Float32Array.of(0, 0.5, 1, 1), shape: [2, 2], target: Float32Array.of(1, 2) })
-    await refused({ data: halves }).toThrow(/ratings: users and items are numbers .* got 0.5 in row/)
+    await refused({ data: halves }).toThrow(/ratings: invalid user or item number .* got 0.5 in row/)
   })
 })
