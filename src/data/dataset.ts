@@ -95,6 +95,12 @@ export interface Dataset {
   readonly test?: Dataset
 }
 
+/** The fields of a {@link Dataset} that are not computed from its arrays. Optional fields may be undefined. */
+export type DatasetParts = { readonly [K in keyof Omit<Dataset, 'rows' | 'hash'>]: Dataset[K] | undefined } & Pick<
+  Dataset,
+  'name' | 'features' | 'normalize'
+>
+
 /** Whether a value has the fields of a dataset. */
 export function isDataset(value: unknown): value is Dataset {
   return typeof value === 'object' && value !== null && 'features' in value && 'rows' in value && 'normalize' in value

@@ -57,7 +57,9 @@ describe('fromArrays', () => {
     expect(() => fromArrays({ features: new Float32Array(6), shape: [2, 3], target: Int32Array.of(1) })).toThrow(
       /expected 2 values for 2 rows, got 1/,
     )
-    expect(() => fromArrays({ features: [[1, 2], [3]], target: [1, 2] })).toThrow(/row 1 of arrays has another length — expected 2, got 1/)
+    expect(() => fromArrays({ features: [[1, 2], [3]], target: [1, 2] })).toThrow(
+      /row 1 of arrays has the wrong length — expected 2, got 1/,
+    )
     expect(() => fromArrays({ features: new BigInt64Array(2) as unknown as Float32Array, target: [1, 2] })).toThrow(DTypeError)
     expect(() => fromArrays({ features: [[1], [2]], target: [1, Number.NaN] })).toThrow(/target 1 of arrays is NaN/)
     expect(() => fromArrays({ features: [[1], [2]], target: ['a', 'z'], classes: ['a', 'b'] })).toThrow(DataError)
@@ -75,7 +77,7 @@ describe('fromArrays', () => {
     expect(data.classes).toEqual(['0', '1', '2'])
     expect(() => fromArrays({ features: ids, rowShape: [3], target: Int32Array.of(0, -1) })).toThrow(/target 1 of arrays is not a class/)
     expect([...standardise(data).features.values]).toEqual([1, -1, -1, -1, 1, 1])
-    expect(() => standardise({ ...data, vocabulary: ['a'] })).toThrow(/the features of arrays are words/)
+    expect(() => standardise({ ...data, vocabulary: ['a'] })).toThrow(/the features of arrays are word ids/)
     expect(() => split(data, { test: 1, stratify: true })).toThrow(/has no classes/)
   })
 

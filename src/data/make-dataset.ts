@@ -1,11 +1,5 @@
-import type { Dataset } from './dataset.ts'
+import type { Dataset, DatasetParts } from './dataset.ts'
 import { hashDataset } from './hash.ts'
-
-/** The fields of a {@link Dataset} that are not computed from its arrays. Optional fields may be undefined. */
-export type DatasetParts = { readonly [K in keyof Omit<Dataset, 'rows' | 'hash'>]: Dataset[K] | undefined } & Pick<
-  Dataset,
-  'name' | 'features' | 'normalize'
->
 
 /**
  * Makes a dataset that uses the given arrays. The hash is computed on first use, because it requires a pass over all bytes.

@@ -1,9 +1,9 @@
 import { ConfigError } from '../errors.ts'
-import type { Dataset, DatasetSource, Tensor } from './dataset.ts'
+import type { Dataset, DatasetParts, DatasetSource, Tensor } from './dataset.ts'
 import { copiedRows, sparseBlocks, storedValues } from './disk/blocks.ts'
 import { lazyOf, lazyTensor } from './disk/lazy-tensor.ts'
 import { RowSet } from './disk/row-set.ts'
-import { changeDataset, type DatasetParts } from './make-dataset.ts'
+import { changeDataset } from './make-dataset.ts'
 import { faultText } from './fault-text.ts'
 import { joinSparse, sparseFeatures, sparseOf, takeSparse } from './sparse.ts'
 

@@ -30,7 +30,9 @@ describe('TrainedModel', () => {
   })
 
   test.each([undefined, 'x.csv'])('rejects %j as rows', async (rows) => {
-    await expect(trained.predict(rows as never)).rejects.toThrow(/^predict: the rows cannot be read — expected a data set or numbers/)
+    await expect(trained.predict(rows as never)).rejects.toThrow(
+      /^predict: the rows cannot be read — expected a dataset, a flat array of numbers/,
+    )
   })
 
   test.each([Number.NaN, null, undefined])('rejects %j as an element of a row', async (missing) => {

@@ -147,7 +147,7 @@ describe('texts', () => {
     )
     expect(() => new TfidfVectorizer().fit([[1], [2]])).toThrow('TfidfVectorizer: column x0 contains numbers — expected texts')
     expect(() => new TfidfVectorizer({ ngramRange: [2, 1] })).toThrow(
-      'ngramRange cannot be used — expected fewest and most words, such as [1, 2]',
+      'ngramRange cannot be used — expected the minimum and maximum number of words, such as [1, 2]',
     )
   })
 })

@@ -1,5 +1,4 @@
-import type { Dataset, DatasetSource, Tensor } from '../dataset.ts'
-import type { DatasetParts } from '../make-dataset.ts'
+import type { Dataset, DatasetParts, DatasetSource, Tensor } from '../dataset.ts'
 import type { ScratchRef } from './scratch-file.ts'
 
 /** Describes how a lazy tensor gets its rows, so that a worker can get its own rows in the same way. Plain data. */

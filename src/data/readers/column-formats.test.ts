@@ -116,7 +116,7 @@ testReader({
     files: { 'x.npy': Buffer.from('\x93NUMPY\x01\x00\x10\x00 no array at all ', 'latin1') },
     message: /the elements cannot be read/,
   },
-  badLabel: { files: { 'x.npz': unlabelledNpz }, message: /label 2 cannot be used — expected a label, got 'nan'/ },
+  badLabel: { files: { 'x.npz': unlabelledNpz }, message: /label 2 cannot be used — expected a value, got 'nan'/ },
   unknownLabel: {
     files: { 'x.npz': npz },
     options: { classes: ['yes', 'maybe'] },

@@ -42,7 +42,7 @@ testReader({
   },
   badLabel: {
     files: files(images, floatLabels(Number.NaN)),
-    message: /labels-idx1-ubyte byte 12: label 1 cannot be used — expected a label, got NaN/,
+    message: /labels-idx1-ubyte byte 12: label 1 cannot be used — expected a value, got NaN/,
   },
   unknownLabel: {
     files: files(images, labels(0, 1, 9)),

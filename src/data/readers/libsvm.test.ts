@@ -27,7 +27,7 @@ testReader({
     message: /x\.libsvm line 2: an entry cannot be read — expected index:value, got '2:'/,
   },
   malformed: { files: { 'x.libsvm': '+1 1:1\n-1 3:1 2:1\n' }, message: /line 2: the indices are not ascending .* got 2 after 3/ },
-  badLabel: { files: { 'x.libsvm': '+1 1:1\nnan 2:1\n' }, message: /line 2: the label cannot be used — expected a label, got 'nan'/ },
+  badLabel: { files: { 'x.libsvm': '+1 1:1\nnan 2:1\n' }, message: /line 2: the label cannot be used — expected a value, got 'nan'/ },
   unknownLabel: {
     files: { 'x.libsvm': '+1 1:1\n2 2:1\n' },
     options: { classes: ['-1', '1'] },

@@ -138,7 +138,7 @@ describe.each(formats)('dates in %s', (format) => {
       [2, '05/06/2024'],
     ])
     expect(unclear.classes).toHaveLength(2)
-    expect(notes(unclear, 'dates')[0]).toContain('which can be read in several ways')
+    expect(notes(unclear, 'dates')[0]).toContain('has ambiguous dates')
   })
 })
 
