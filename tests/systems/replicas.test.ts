@@ -180,7 +180,7 @@ describe('invalid options are rejected with one line', () => {
     [{ system: 'detsgrad', workers: 1 }, /at least 2 workers, got 1/],
     [{ system: 'detsgrad', systemOptions: { consensus: 2 } }, /consensus — expected a number ≥ 0 ≤ 0.25, got 2/],
     [{ system: 'easgd', systemOptions: { pull: 1.5 } }, /pull — expected a number ≥ 0 ≤ 1, got 1.5/],
-    [{ system: 'downpour', systemOptions: { pushEvery: 0 } }, /pushEvery — expected a whole number ≥ 1, got 0/],
+    [{ system: 'downpour', systemOptions: { pushEvery: 0 } }, /pushEvery — expected an integer ≥ 1, got 0/],
     [{ system: 'asp', optimizer: optim.lamb({ learningRate: 0.01 }) }, /asp: a parameter server splits the parameters/],
   ] as const)('%o', async (spec, line) => {
     expect(await refused(spec)).toMatch(line)
