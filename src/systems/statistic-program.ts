@@ -1,6 +1,6 @@
 import type { AllReduceAlgorithm } from '../fabric/communicator.ts'
 import { type Instruction, type Program, repeat } from '../train/program/program.ts'
-import type { Stage } from '../train/statistic/statistic.ts'
+import type { Stage } from './statistic-learner.ts'
 
 /** `localStat`, then the all-reduce, then `nextState`. */
 function learningStep(stage: Stage, algorithm: AllReduceAlgorithm): Instruction[] {

@@ -5,7 +5,7 @@
 import { CheckpointError, ConfigError } from '../errors.ts'
 import { type Instruction, instructionsOf, type Program } from '../train/program/program.ts'
 import type { Outcome, RoleCode, Site, State, Task } from '../train/roles/role.ts'
-import type { Learner, StatisticLearner } from '../train/statistic/statistic.ts'
+import type { Learner, StatisticLearner } from './statistic-learner.ts'
 
 /** The key under which the driver adds the Program to the options. It is no identifier, so no option of a user has this name. */
 export const programKey = 'statistic program'

@@ -1,4 +1,4 @@
-import type { StatisticLearner } from '../../train/statistic/statistic.ts'
+import type { StatisticLearner } from '../statistic-learner.ts'
 import { allReduceOption, chooseAllReduce } from '../data-parallel/all-reduce-option.ts'
 import { defineStatisticSystem, option } from '../define.ts'
 import { statisticProgram } from '../statistic-program.ts'

@@ -2,7 +2,7 @@ import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'
 import { shifted } from '../../learners/clustering/shifted.ts'
 import type { F32, F64, I32, U8 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
-import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../train/statistic/statistic.ts'
+import type { Learner, LearnerContext, Stage, StatisticLearner } from '../statistic-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
 
 /** The arrays of one worker in the data segment. */

@@ -6,7 +6,7 @@ import { usesMargins } from '../../kernels/segment-kernels.ts'
 import { addSparseRow, nearerSparse, SparseCentres } from '../../learners/clustering/sparse-centres.ts'
 import type { F32, F64 } from '../../memory/dtype.ts'
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
-import type { LearnerContext, LearnerShape } from '../../train/statistic/statistic.ts'
+import type { LearnerContext, LearnerShape } from '../statistic-learner.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 
 /** Centres `[k, d]`, or one of them. */

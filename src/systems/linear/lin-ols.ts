@@ -1,6 +1,6 @@
 import { placeOf, visibleRows } from '../../train/rows/row-window.ts'
 import { packAboutMean, solveNormalEquations } from './normal-equations.ts'
-import type { Learner, StatisticLearner } from '../../train/statistic/statistic.ts'
+import type { Learner, StatisticLearner } from '../statistic-learner.ts'
 import { DataError } from '../../errors.ts'
 import { gramScratchBytes } from '../../kernels/scratch.ts'
 import { copyFloats } from '../../learners/float-rows.ts'

@@ -1,15 +1,16 @@
 import { blockRange } from '../../fabric/communicator.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import type { F32, F64, I32 } from '../../memory/dtype.ts'
-import { carryPrefix } from '../../graph/graph.ts'
+import { carryPrefix, elementsPerSample } from '../../graph/graph.ts'
+import { modelFromJSON } from '../../nn/model.ts'
 import { layerRows } from '../../nn/summary.ts'
+import { evaluationGraph } from '../../nn/training-graph.ts'
 import { cacheLength } from '../disk/disk-table.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tailLength } from '../parameters/layout.ts'
 import { batchParts, frameCount } from '../program/frames.ts'
 import { instructionsOf } from '../program/program.ts'
 import { makeSlots } from '../parameters/update-rule.ts'
-import { tallyLength } from './tally-length.ts'
 
 /** The limits of one evaluation batch: rows, and bytes of activations. */
 const evaluationLimits = { rows: 500, bytes: 2 ** 26 }
@@ -151,4 +152,10 @@ export function stagingBuffers(job: TrainJob, rank: number, worldSize: number, s
     train: Array.from({ length: frameCount(job.program, rank) }, () => batch(size)),
     evaluation: batch(evaluationBatchSize(job, shape.evaluationRows, worldSize)),
   }
+}
+
+/** The number of sums that the metric of a job needs in addition to the loss. */
+export function tallyLength({ model, loss, metric }: Pick<TrainJob, 'model' | 'loss' | 'metric'>): number {
+  const tally = evaluationGraph(modelFromJSON(model), loss, metric).outputs.find(({ name }) => name === 'tally')
+  return tally === undefined ? 0 : elementsPerSample(tally.shape)
 }

@@ -15,7 +15,7 @@ import { evaluationGraph, trainingGraph } from '../../nn/training-graph.ts'
 import type { Rng } from '../../rng.ts'
 import type { Bound } from '../../runtime/executable.ts'
 import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
-import type { BatchBuffers } from '../buffers/buffers.ts'
+import { type BatchBuffers, tallyLength } from '../buffers/buffers.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
 import type { PartitionSpec } from '../job/job.ts'
@@ -23,7 +23,6 @@ import { viewsByName } from '../parameters/layout.ts'
 import { layOutNetwork, Network, type NetworkMemory } from './network.ts'
 import type { Judged, Site, Task } from './role.ts'
 import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
-import { tallyLength } from '../buffers/tally-length.ts'
 
 /** The model, and how it is trained and evaluated. */
 export interface Learning extends ClipLimits {

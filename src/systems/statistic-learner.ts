@@ -3,12 +3,12 @@
  * `nextState` updates the model from the sum.
  * @packageDocumentation
  */
-import type { Kernels } from '../../kernels/kernels.ts'
-import type { F64 } from '../../memory/dtype.ts'
-import type { Allocate } from '../../memory/allocate.ts'
-import type { NamedTensor } from '../checkpoint/safetensors.ts'
-import type { PlacedRows } from '../rows/batch-source.ts'
-import type { RowBlock, TakesPasses } from '../rows/row-plan.ts'
+import type { Kernels } from '../kernels/kernels.ts'
+import type { F64 } from '../memory/dtype.ts'
+import type { Allocate } from '../memory/allocate.ts'
+import type { NamedTensor } from '../train/checkpoint/safetensors.ts'
+import type { PlacedRows } from '../train/rows/batch-source.ts'
+import type { RowBlock, TakesPasses } from '../train/rows/row-plan.ts'
 
 /** The values of a system's options, and the `extra` data of `fit`. */
 type Options = Readonly<Record<string, unknown>>
