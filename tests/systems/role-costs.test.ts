@@ -1,7 +1,7 @@
 /** What roles cost on the clocks of `virtual`. */
 import { expect, it } from 'vitest'
 import { runWhole } from '../../dist/workloads/run.js'
-import { fit as learn } from '../../dist/index.js'
+import { fit as learn, systems } from '../../dist/index.js'
 import slow, { relay } from './slow-system.ts'
 
 const [steps, ms] = [4, 20]
@@ -33,8 +33,10 @@ it('the measured time does not change who is first', async () => {
 it.each([
   ['km-lsp2p', 'kmeans/blobs-small'],
   ['fl-fedavg', 'mlp/waveform'],
+  ['rl-impala', systems['rl-impala']!.workloads[0]!],
 ])('%s: stated costs are the same in every run', async (system, workload) => {
-  const run = () => runWhole(workload, { system, fabric: 'virtual', workers: 3, rows: 600, until: { steps: 3 } })
+  const run = () =>
+    runWhole(workload, { system, fabric: 'virtual', workers: 3, ...(!system.startsWith('rl-') && { rows: 600 }), until: { steps: 3 } })
   const [first, second] = [await run(), await run()]
   expect(first.summary.trainSeconds).toBe(second.summary.trainSeconds)
   expect(first.metrics).toEqual(second.metrics)

@@ -155,7 +155,8 @@ export class RoleClock extends StepClock {
   }
 
   override endStep(step: number): void {
-    this.charge()
+    // A role may report step 0 before it has stated its first cost.
+    if (step > 0) this.charge()
     super.endStep(step)
   }
 
