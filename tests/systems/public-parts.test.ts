@@ -12,9 +12,12 @@ const manifest = JSON.parse(readFileSync(join(source, '../package.json'), 'utf8'
 /** The arithmetic of single families of models is internal. */
 const internal = ['learners', 'kernels']
 
+const parsed = new Map<string, ts.SourceFile>()
+
 /** The names that a file imports from, or re-exports from, other files of src/. `*` means all names. */
 function linksOf(file: string, kind: 'import' | 'export'): { file: string; name: string; as: string }[] {
-  return ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest).statements.flatMap((node) => {
+  if (!parsed.has(file)) parsed.set(file, ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest))
+  return parsed.get(file)!.statements.flatMap((node) => {
     if (!((kind === 'import' && ts.isImportDeclaration(node)) || (kind === 'export' && ts.isExportDeclaration(node)))) return []
     const path = (node.moduleSpecifier as ts.StringLiteral | undefined)?.text
     if (!path?.startsWith('.')) return []
