@@ -71,7 +71,7 @@ it('every estimator that has random_state in scikit-learn takes randomState', ()
     expect(new Make({ randomState: 42 }).options).toMatchObject({ seed: 42 })
     expect(new Make({ randomState: null }).options).toEqual(new Make().options)
   }
-  expect(() => new SVC({ randomState: 0.5 })).toThrow('SVC: randomState cannot be used — expected a whole number from 0 on, got 0.5')
+  expect(() => new SVC({ randomState: 0.5 })).toThrow('SVC: randomState cannot be used — expected an integer of at least 0, got 0.5')
   const bins = { nBins: 2, encode: 'ordinal' } as const
   const binned = [{ randomState: 42 }, { randomState: null }, {}].map((given) =>
     new KBinsDiscretizer({ ...bins, ...given }).fitTransform([[1], [2], [3], [4]]),

@@ -35,11 +35,11 @@ describe('checkTrainSpec', () => {
   test.each<[object, string]>([
     [{ gradClipNorm: 0 }, 'gradClipNorm cannot be used — expected a number above 0, got 0'],
     [{ gradClipValue: '1' }, 'gradClipValue cannot be used — expected a number above 0, got "1"'],
-    [{ seed: 'x' }, 'seed cannot be used — expected a whole number from 0 on, got "x"'],
-    [{ seed: -3.5 }, 'seed cannot be used — expected a whole number from 0 on, got -3.5'],
+    [{ seed: 'x' }, 'seed cannot be used — expected an integer of at least 0, got "x"'],
+    [{ seed: -3.5 }, 'seed cannot be used — expected an integer of at least 0, got -3.5'],
     [{ lastBatch: 'keep' }, 'lastBatch cannot be used — expected one of "drop", "pad", got "keep"'],
     [{ keepBest: 'yes' }, 'keepBest cannot be used — expected true or false, got "yes"'],
-    [{ checkpointEverySeconds: -1 }, 'checkpointEverySeconds cannot be used — expected a number from 0 on, got -1'],
+    [{ checkpointEverySeconds: -1 }, 'checkpointEverySeconds cannot be used — expected a number of at least 0, got -1'],
     [{ validation: 2 }, 'validation cannot be used — expected a fraction of the rows between 0 and 1, or a dataset, got 2'],
     [
       { model: undefined },
