@@ -12,7 +12,7 @@ export interface KernelOptions {
   /** Inverse strength of the regularisation: a larger value fits the training rows more closely, with a narrower margin (default: 1). */
   readonly C?: number
   /**
-   * The kernel function: `rbf` is exp(−γ\|x−y\|²), `linear` is x·y, `poly` is (γ·x·y + coef0)^degree, and `sigmoid` is tanh(γ·x·y + coef0)
+   * The kernel function: `rbf` is exp(−γ‖x − y‖²), `linear` is x·y, `poly` is (γ·x·y + coef0)^degree, and `sigmoid` is tanh(γ·x·y + coef0)
    * (default: `rbf`).
    */
   readonly kernel?: 'rbf' | 'linear' | 'poly' | 'sigmoid'
