@@ -20,7 +20,7 @@ afterAll(async () => {
 
 it('tutti data show suggests --ignore for lists and objects, and then reads the file', async () => {
   const { exitCode, stderr } = await tutti('data', 'show', file)
-  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/column 1 \(tags\) holds lists or objects .* --ignore tags,at\)\n$/)])
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/column 1 \(tags\) contains lists or objects .* --ignore tags,at\)\n$/)])
   const shown = JSON.parse((await tutti('data', 'show', file, '--ignore', 'tags,at', '--json')).stdout)
   expect(shown.columns.map(({ name }: { name: string }) => name)).toEqual(['name', 'age', 'paid'])
 })

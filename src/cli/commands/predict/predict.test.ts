@@ -100,9 +100,9 @@ describe('tutti predict', () => {
     const short = await csv('short.csv', '1,2\n3\n')
     const empty = await csv('empty.csv', 'a,b\n')
     for (const [args, line] of [
-      [[wide], /wide\.csv line 1: the rows do not fit — expected 2 features, got 3 of 3 columns/],
-      [[text], /text\.csv line 3: column 1 is no number — expected a finite number, got 'two'/],
-      [[short], /short\.csv line 2: another number of fields — expected 2 as in the first line, got 1/],
+      [[wide], /wide\.csv line 1: wrong number of features — expected 2 features, got 3 of 3 columns/],
+      [[text], /text\.csv line 3: column 1 is not a number — expected a finite number, got 'two'/],
+      [[short], /short\.csv line 2: wrong number of fields — expected 2,? as in the first line, got 1/],
       [[empty], /empty\.csv line 1: there are no rows/],
       [[join(home, 'absent.csv')], /absent\.csv: cannot be opened/],
       [[wide, '--label', '0', '--top', '3'], /expected --top up to 2, got 3/],
@@ -203,7 +203,7 @@ describe('tutti predict', () => {
       const { stdout, stderr } = await tutti('predict', table, await csv('people.json', JSON.stringify(people)))
       expect([stdout, stderr]).toEqual([`'=1+1,0.982014\n"a, ""b""",0.999665\n`, ''])
       const wrong = await csv('wrong.json', '[{"job":["cook"],"age":40}]')
-      expect((await tutti('predict', table, wrong)).stderr).toMatch(/column 0 \(job\) holds lists or objects/)
+      expect((await tutti('predict', table, wrong)).stderr).toMatch(/column 0 \(job\) contains lists or objects/)
     })
 
     it('reports how it reads an ambiguous number, and obeys --decimal', async () => {
@@ -222,9 +222,9 @@ describe('tutti predict', () => {
       const json = await csv('ids.json', '[{"id":16777217,"age":40,"job":"cook"},{"age":20,"job":"clerk"}]')
       const { predictions } = JSON.parse((await tutti('predict', table, json, '--keep', 'id', '--json')).stdout)
       expect(predictions.map(({ kept }: { kept: object }) => kept)).toEqual([{ id: '16777217' }, { id: '' }])
-      expect((await tutti('predict', table, path, '--keep', 'nota')).stderr).toMatch(/no column 'nota' .*did you mean 'note'\?/)
+      expect((await tutti('predict', table, path, '--keep', 'nota')).stderr).toMatch(/unknown column 'nota' .*did you mean 'note'\?/)
       expect((await tutti('predict', table, path, '--keep', 'xyz')).stderr).toMatch(
-        /^tutti: csv: there is no column 'xyz' — expected one of .*, got 'xyz' \(columns are counted from 0\)\n$/,
+        /^tutti: csv: unknown column 'xyz' — expected one of .*, got 'xyz' \(columns are counted from 0\)\n$/,
       )
       // A model without column names uses all other columns.
       const plain = await csv('plain.csv', 'id,a,b,kind\nx,1,0,u\n')
@@ -248,9 +248,9 @@ describe('tutti predict', () => {
       const path = await csv('gaps.csv', 'job,age\ncook,40\n\n,\ncook,20\n')
       const { stdout } = await tutti('predict', table, path)
       expect(stdout.split('\n')).toHaveLength(4)
-      expect((await tutti('predict', model, path)).stderr).toMatch(/gaps\.csv line 2: column 0 is no number/)
+      expect((await tutti('predict', model, path)).stderr).toMatch(/gaps\.csv line 2: column 0 is not a number/)
       const numbers = await csv('gaps.csv', 'a,b\n1,0\n,\n0,1\n')
-      expect((await tutti('predict', model, numbers)).stderr).toMatch(/gaps\.csv line 3: column 0 is no number/)
+      expect((await tutti('predict', model, numbers)).stderr).toMatch(/gaps\.csv line 3: column 0 is not a number/)
     })
 
     it('names the column, text and line of an invalid value', async () => {
