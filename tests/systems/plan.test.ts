@@ -4,7 +4,7 @@ import { nn, optim, plan, type PlanSpec } from '../../dist/index.js'
 import { run, waveform } from './small-run.ts'
 import { slow } from '../slow.ts'
 
-const slow = { latencyMs: 0.1, bandwidthBytesPerS: 1e6 }
+const slowLinks = { latencyMs: 0.1, bandwidthBytesPerS: 1e6 }
 
 const spec = (units: number, more: Partial<PlanSpec> = {}): PlanSpec => ({
   model: nn.mlp([21, units, units, 3]),
@@ -18,12 +18,12 @@ it.each([
   ['many parameters and few rows', 512, 16, 'gpipe', 'bsp'],
   ['few parameters and many rows', 8, 600, 'bsp', 'gpipe'],
 ])('on slow links, %s', slow, async (_, units, globalBatchSize, better, worse) => {
-  const { ways } = await plan(spec(units, { globalBatchSize, network: slow, systems: [worse, better] }))
+  const { ways } = await plan(spec(units, { globalBatchSize, network: slowLinks, systems: [worse, better] }))
   expect(ways.map(({ system }) => system)).toEqual([better, worse])
 })
 
 it('counts the bytes of bsp, and separates systems that learn differently', async () => {
-  const { alone, ways, others } = await plan(spec(64, { network: slow, systems: ['pdream', 'bsp'] }))
+  const { alone, ways, others } = await plan(spec(64, { network: slowLinks, systems: ['pdream', 'bsp'] }))
   const parameters = 21 * 64 + 64 * 64 + 64 * 3 + 64 + 64 + 3
   const bsp = ways.find(({ system }) => system === 'bsp')!
   expect(bsp.bytesPerStep / (4 * parameters)).toBeCloseTo(1, 1)
@@ -33,14 +33,14 @@ it('counts the bytes of bsp, and separates systems that learn differently', asyn
 })
 
 it('leaves out unsuitable systems, each with a one-line reason', slow, async () => {
-  const { ways, leftOut } = await plan(spec(8, { workers: 5, network: slow, systems: ['gpipe', 'fl-fedavg', 'bsp'] }))
+  const { ways, leftOut } = await plan(spec(8, { workers: 5, network: slowLinks, systems: ['gpipe', 'fl-fedavg', 'bsp'] }))
   expect(ways.map(({ system }) => system)).toEqual(['bsp'])
   expect(leftOut).toEqual([
     { system: 'gpipe', reason: expect.stringMatching(/^stages: the model has 3 layers .* got 5/) },
     { system: 'fl-fedavg', reason: expect.stringMatching(/^its workers have roles/) },
   ])
   // The reason omits advice that applies only to a run.
-  const parts = await plan(spec(8, { microBatches: 2, network: slow, systems: ['gpipe', 'bsp'] }))
+  const parts = await plan(spec(8, { microBatches: 2, network: slowLinks, systems: ['gpipe', 'bsp'] }))
   expect(parts.leftOut).toEqual([{ system: 'gpipe', reason: expect.stringMatching(/microBatches 1 — got 2$/) }])
 })
 
