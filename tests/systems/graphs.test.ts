@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { data, fit as run, type FitRun, type FitSpec, type RunEvent } from '../../dist/index.js'
 import { factorsFrom, ratingsOf } from '../../dist/learners/factors/factors.js'
 import { decisions, machineFrom } from '../../dist/learners/svm/kernel-machine.js'
+import { slow, slowExcept } from '../slow.ts'
 
 const rings = await data.load('ringnorm', { rows: 300, testRows: 500 })
 
@@ -16,7 +17,7 @@ const objectives = ({ state }: FitRun): number[] => Array.from(state['objective'
 describe('svm-dpsvm', () => {
   const central = learn({})
 
-  it.each(['ring', 'scale-free', 'full'])('every worker of a %s graph reaches the optimum of all rows', async (topology) => {
+  it.each(['ring', 'scale-free', 'full'])('every worker of a %s graph reaches the optimum of all rows', slowExcept(2), async (topology) => {
     const [optimum] = objectives(await central)
     const sites = objectives(await learn({ workers: 6, systemOptions: { topology } }))
     expect(sites).toHaveLength(6)
@@ -55,7 +56,7 @@ describe('svm-dpsvm', () => {
     await expect(learn({ data: many })).rejects.toThrow(/svm: .* expected at most 50000, got 50001/)
   })
 
-  it('resumes with the same bits after a stop or a lost worker', async () => {
+  it('resumes with the same bits after a stop or a lost worker', slow, async () => {
     const whole = await learn({ workers: 4 })
     for (const cut of [
       { maxSteps: 2 },
@@ -100,7 +101,7 @@ describe('mf-nomad', () => {
     for (const workers of [1, 4]) expect(error(await factorise({ workers }))).toBeLessThan(0.2)
   })
 
-  it('resumes a finished run with any number of workers', async () => {
+  it('resumes a finished run with any number of workers', slow, async () => {
     const out = mkdtempSync(join(tmpdir(), 'tutti-graphs-'))
     const half = await factorise({ workers: 3, out, maxSteps: 20 })
     const whole = await factorise({ workers: 2, out, resume: out })

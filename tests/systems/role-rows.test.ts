@@ -5,6 +5,7 @@ import { defineRoleSystem } from '../../dist/systems/index.js'
 import { hasMpi } from '../contracts/built.ts'
 import { resultOf } from './message-systems.ts'
 import { byColumns, ownSource, single, streaming } from './row-systems.ts'
+import { slowExcept } from '../slow.ts'
 
 const options = { testRows: 0, dims: 3 }
 const [short, long] = [await data.load('linear', { ...options, rows: 4 }), await data.load('linear', { ...options, rows: 2000 })]
@@ -13,7 +14,7 @@ const rowsOf = (start: number, end: number) => ({
   targets: [...long.target!.values.subarray(start, end)],
 })
 
-describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', (fabric) => {
+describe.each(['virtual', 'threads', ...(hasMpi() ? (['mpi'] as const) : [])] as const)('on %s', slowExcept(0), (fabric) => {
   const given = async (spec: FitSpec) => resultOf(await learn({ fabric, workers: 2, ...spec }))
 
   it("rows: 'single' puts all rows on rank 0", async () => {
