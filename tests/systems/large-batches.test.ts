@@ -77,7 +77,7 @@ describe('sblast', () => {
   it('fails clearly when no worker is left', async () => {
     const faults = [{ rank: 1, kind: 'crash', afterOperations: 3 }] as const
     await expect(learn({ fabric: 'virtual', workers: 2, faults })).rejects.toThrow(
-      /no worker is left .* \(with out, the next run keeps checkpoints/,
+      /no worker is left .* \(set out, so that the next run writes checkpoints/,
     )
   })
 
