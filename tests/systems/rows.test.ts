@@ -158,7 +158,7 @@ describe('rows are dealt out as in train', () => {
     await refused({ sampleWeight: new Float32Array(300) }).toThrow(/at least one weight above 0/)
     await refused({ system: 'svm-dpsvm', sampleWeight: new Float32Array(300).fill(1) }).toThrow(/counts every row once/)
     await refused({ system: 'automl-asha', partition: { kind: 'byLabel' } }).toThrow(/automl-asha does not partition its rows/)
-    await refused({ system: 'automl-asha', data: line }).toThrow(/automl-asha: the target cannot be learned — expected one class a row/)
+    await refused({ system: 'automl-asha', data: line }).toThrow(/automl-asha: the target cannot be learned — expected one class per row/)
     await refused({ data: undefined as never }).toThrow(/km-lloyd learns from rows — expected a dataset/)
   })
 })

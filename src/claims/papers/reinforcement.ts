@@ -34,7 +34,7 @@ export const reinforcement: Readonly<Record<string, readonly Claim[]>> = {
         const [alone, four] = seconds as [number, number]
         return {
           baseline: 'one worker, whose environments take 1 ms per step',
-          measured: `four workers reach a return of 475 ${(alone / four).toFixed(1)} times as fast: median of three seeds, by simulated clocks`,
+          measured: `four workers are ${(alone / four).toFixed(1)} times as fast to reach a return of 475, median of three seeds, by simulated clocks`,
           expected: 'at least twice as fast',
           holds: alone >= 2 * four,
         }
