@@ -185,7 +185,7 @@ describe('a one-line error reports', () => {
     const workloads = ['ols/linear-small']
     expect(await lineOf(compare({ systems: twice, workloads }))).toMatch(/^compare: two systems have the id gd-ols/)
     expect(await lineOf(compare({ systems: [gradientDescent], workloads, systemOptions: { rates: 1 } }))).toBe(
-      'compare: no option rates — the options of gd-ols are rate',
+      'compare: unknown option rates — the options of gd-ols are rate',
     )
   })
 
