@@ -95,6 +95,6 @@ describe('MiniBatchKMeans.partialFit', () => {
     const model = await batches({ k: 1 }).fit([[2], [2], [2]], alone)
     expect([...(await model.partialFit([[6]])).clusterCenters_]).toEqual([3])
     model.fromBytes((await lloyd({ k: 1 }).fit([[2]], alone)).toBytes(), 'model')
-    await expect(model.partialFit([[6]])).rejects.toThrow('give clusterCenters_ as init')
+    await expect(model.partialFit([[6]])).rejects.toThrow('pass clusterCenters_ as init')
   })
 })
