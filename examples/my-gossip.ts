@@ -7,13 +7,13 @@
  * Run it with `tutti run --system ./examples/my-gossip.ts --workload mlp/waveform --workers 4 --fabric virtual`.
  */
 import { applyUpdate, averageParameters, combine, computeGradients } from 'tutti/systems'
-import { defineSystem, every, overlay, tellNeighbours, trainingProgram } from 'tutti/systems'
+import { defineSystem, every, overlay, sendToNeighbours, trainingProgram } from 'tutti/systems'
 
 export default defineSystem({
   id: 'ring-gossip',
   title: 'Decentralised parallel SGD on a ring (after Lian et al. 2017)',
   build(context) {
-    const { heard, arrays, talk } = tellNeighbours(overlay('ring', context.worldSize), 'parameters')
+    const { heard, arrays, talk } = sendToNeighbours(overlay('ring', context.worldSize), 'parameters')
     const share = 1 / (heard.length + 1)
     return trainingProgram(
       context,
