@@ -1,15 +1,22 @@
 import type { CsvOptions } from './readers/csv-options.ts'
 import { networkEntries } from './registry-network-entries.ts'
-import { file, type RegistryEntry } from './registry-entry.ts'
+import { file, type RegistryEntry, type RegistryFile } from './registry-entry.ts'
 
 // The URL is pinned to a commit, so that the content matches the checksums below.
-const jbrownlee = (file: string): string =>
-  `https://raw.githubusercontent.com/jbrownlee/Datasets/d20fcb6402ae34e653d4513b00f39257bb37ed7f/${file}`
+const uciMirror = 'https://raw.githubusercontent.com/jbrownlee/Datasets/d20fcb6402ae34e653d4513b00f39257bb37ed7f'
+const mnistMirrors = ['https://storage.googleapis.com/cvdf-datasets/mnist', 'https://ossci-datasets.s3.amazonaws.com/mnist']
 
-const mnistMirrors = (file: string): readonly string[] => [
-  `https://storage.googleapis.com/cvdf-datasets/mnist/${file}`,
-  `https://ossci-datasets.s3.amazonaws.com/mnist/${file}`,
-]
+/** A file on the UCI mirror, which stores it uncompressed. */
+const uciFile = (name: string, bytes: number, sha256: string) => file(name, bytes, sha256, [`${uciMirror}/${name.replace(/\.gz$/, '')}`])
+
+function mnistFile(name: string, bytes: number, sha256: string): RegistryFile {
+  const urls = mnistMirrors.map((mirror) => `${mirror}/${name}`)
+  return file(name, bytes, sha256, urls)
+}
+
+// The fields that the CSV files of the UCI repository share.
+const uciClassification = { task: 'classification', licence: 'CC BY 4.0 by the UCI listing', reader: 'csv' } as const
+const uciRegression = { ...uciClassification, task: 'regression' } as const
 
 const digits = ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9'] as const
 
@@ -39,30 +46,10 @@ export const registryEntries = {
     licence: 'unknown',
     folders: ['mnist'],
     files: [
-      file(
-        'train-images-idx3-ubyte.gz',
-        47_040_016,
-        'ba891046e6505d7aadcbbe25680a0738ad16aec93bde7f9b65e87a2fc25776db',
-        mnistMirrors('train-images-idx3-ubyte.gz'),
-      ),
-      file(
-        'train-labels-idx1-ubyte.gz',
-        60_008,
-        '65a50cbbf4e906d70832878ad85ccda5333a97f0f4c3dd2ef09a8a9eef7101c5',
-        mnistMirrors('train-labels-idx1-ubyte.gz'),
-      ),
-      file(
-        't10k-images-idx3-ubyte.gz',
-        7_840_016,
-        '0fa7898d509279e482958e8ce81c8e77db3f2f8254e26661ceb7762c4d494ce7',
-        mnistMirrors('t10k-images-idx3-ubyte.gz'),
-      ),
-      file(
-        't10k-labels-idx1-ubyte.gz',
-        10_008,
-        'ff7bcfd416de33731a308c3f266cc351222c34898ecbeaf847f06e48f7ec33f2',
-        mnistMirrors('t10k-labels-idx1-ubyte.gz'),
-      ),
+      mnistFile('train-images-idx3-ubyte.gz', 47_040_016, 'ba891046e6505d7aadcbbe25680a0738ad16aec93bde7f9b65e87a2fc25776db'),
+      mnistFile('train-labels-idx1-ubyte.gz', 60_008, '65a50cbbf4e906d70832878ad85ccda5333a97f0f4c3dd2ef09a8a9eef7101c5'),
+      mnistFile('t10k-images-idx3-ubyte.gz', 7_840_016, '0fa7898d509279e482958e8ce81c8e77db3f2f8254e26661ceb7762c4d494ce7'),
+      mnistFile('t10k-labels-idx1-ubyte.gz', 10_008, 'ff7bcfd416de33731a308c3f266cc351222c34898ecbeaf847f06e48f7ec33f2'),
     ],
     reader: 'idx',
     train: { file: 0, labels: 1, rows: 60_000, options: { classes: digits } },
@@ -72,15 +59,13 @@ export const registryEntries = {
   pendigits: {
     id: 'pendigits',
     title: 'pen-based digits, 8 points each',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Alpaydin and Alimoglu, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['pendigits'],
     files: [
       file('pendigits.tra.gz', 367_892, '13a29b9cc1b40503c51030840092d32e0e99efcbd5331146f832a2e815bb4c35'),
       file('pendigits.tes.gz', 171_731, '70124fa8a06bc820d38591f297271c364b215174410d9711ffafcfc857ff945f'),
     ],
-    reader: 'csv',
     train: { file: 0, rows: 7494, options: { header: false, classes: digits } },
     test: { file: 1, rows: 3498, options: { header: false, classes: digits } },
     sizes: { S: 749, M: 7494 },
@@ -120,19 +105,13 @@ export const registryEntries = {
   adult: {
     id: 'adult',
     title: 'census income, numeric and categorical columns',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Becker and Kohavi, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['adult'],
     files: [
-      file('adult-train.csv.gz', 3_974_305, '5b00264637dbfec36bdeaab5676b0b309ff9eb788d63554ca0a249491c86603d', [
-        jbrownlee('adult-train.csv'),
-      ]),
-      file('adult-test.csv.gz', 2_003_132, '72567b94f5c1a6f8501377dd80f93892c3848ff071cf91ba47e00b0785a28074', [
-        jbrownlee('adult-test.csv'),
-      ]),
+      uciFile('adult-train.csv.gz', 3_974_305, '5b00264637dbfec36bdeaab5676b0b309ff9eb788d63554ca0a249491c86603d'),
+      uciFile('adult-test.csv.gz', 2_003_132, '72567b94f5c1a6f8501377dd80f93892c3848ff071cf91ba47e00b0785a28074'),
     ],
-    reader: 'csv',
     train: { file: 0, rows: 32_561, options: adult },
     test: { file: 1, rows: 16_281, options: { ...adult, stripLabel: '.' } },
   },
@@ -152,12 +131,10 @@ export const registryEntries = {
   iris: {
     id: 'iris',
     title: 'three species of iris',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Fisher 1936, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'iris'],
-    files: [file('iris.csv', 4_549, 'f5d0c11e5c78a69a20dbb80baf2b24703f59a6687595752abb397d23732647c5', [jbrownlee('iris.csv')])],
-    reader: 'csv',
+    files: [uciFile('iris.csv', 4_549, 'f5d0c11e5c78a69a20dbb80baf2b24703f59a6687595752abb397d23732647c5')],
     train: {
       file: 0,
       rows: 150,
@@ -171,27 +148,19 @@ export const registryEntries = {
   wine: {
     id: 'wine',
     title: 'wines of three cultivars by chemical analysis',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Forina, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'wine'],
-    files: [file('wine.csv', 10_782, 'e9c16b779f9194945067f65118da6afb317ef60c6515879c50124dc4f6cdd756', [jbrownlee('wine.csv')])],
-    reader: 'csv',
+    files: [uciFile('wine.csv', 10_782, 'e9c16b779f9194945067f65118da6afb317ef60c6515879c50124dc4f6cdd756')],
     train: { file: 0, rows: 178, options: { header: false, classes: ['1', '2', '3'] } },
   },
   'breast-cancer': {
     id: 'breast-cancer',
     title: 'cells of breast tumours; 16 missing values are filled with the mean',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Wolberg, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'breast-cancer'],
-    files: [
-      file('breast-cancer-wisconsin.data', 19_889, '402c585309c399237740f635ef9919dc512cca12cbeb20de5e563a4593f22b64', [
-        jbrownlee('breast-cancer-wisconsin.data'),
-      ]),
-    ],
-    reader: 'csv',
+    files: [uciFile('breast-cancer-wisconsin.data', 19_889, '402c585309c399237740f635ef9919dc512cca12cbeb20de5e563a4593f22b64')],
     train: { file: 0, rows: 699, options: { header: false, ignore: [0], missing: 'mean', classes: ['2', '4'] } },
   },
   housing: {
@@ -201,88 +170,62 @@ export const registryEntries = {
     origin: 'Harrison and Rubinfeld 1978, StatLib',
     licence: 'unknown',
     folders: ['uci-small', 'housing'],
-    files: [file('housing.data', 49_081, 'e3e36f7b9e5435f9eb8320e106aebad00031fefa3064527da0c71dec59e49b76', [jbrownlee('housing.data')])],
+    files: [uciFile('housing.data', 49_081, 'e3e36f7b9e5435f9eb8320e106aebad00031fefa3064527da0c71dec59e49b76')],
     reader: 'csv',
     train: { file: 0, rows: 506, options: { header: false, delimiter: ' ', task: 'regression' } },
   },
   'winequality-red': {
     id: 'winequality-red',
     title: 'taste of red wine by chemical analysis',
-    task: 'regression',
+    ...uciRegression,
     origin: 'Cortez et al. 2009, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'winequality-red'],
-    files: [
-      file('winequality-red.csv', 84_028, 'c9614512e980f1cbd221c796daa97f00c4898c3cd1716863abac60f6cd1a522e', [
-        jbrownlee('winequality-red.csv'),
-      ]),
-    ],
-    reader: 'csv',
+    files: [uciFile('winequality-red.csv', 84_028, 'c9614512e980f1cbd221c796daa97f00c4898c3cd1716863abac60f6cd1a522e')],
     train: { file: 0, rows: 1599, options: { header: false, task: 'regression' } },
   },
   'winequality-white': {
     id: 'winequality-white',
     title: 'taste of white wine by chemical analysis',
-    task: 'regression',
+    ...uciRegression,
     origin: 'Cortez et al. 2009, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'winequality-white'],
-    files: [
-      file('winequality-white.csv', 264_255, '659d419fff887f225bf977d20520bb64a64cae203e460087f809721d4430ba27', [
-        jbrownlee('winequality-white.csv'),
-      ]),
-    ],
-    reader: 'csv',
+    files: [uciFile('winequality-white.csv', 264_255, '659d419fff887f225bf977d20520bb64a64cae203e460087f809721d4430ba27')],
     train: { file: 0, rows: 4898, options: { header: false, task: 'regression' } },
   },
   abalone: {
     id: 'abalone',
     title: 'rings of abalone shells by size and weight',
-    task: 'regression',
+    ...uciRegression,
     origin: 'Nash et al. 1994, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'abalone'],
-    files: [file('abalone.csv', 191_872, 'eb2de13be807e9bb9ec4128b9c89b98ab23d7739121cfd17b7dde69b46ba7bf6', [jbrownlee('abalone.csv')])],
-    reader: 'csv',
+    files: [uciFile('abalone.csv', 191_872, 'eb2de13be807e9bb9ec4128b9c89b98ab23d7739121cfd17b7dde69b46ba7bf6')],
     train: { file: 0, rows: 4177, options: { header: false, task: 'regression', columns: abaloneColumns } },
   },
   ionosphere: {
     id: 'ionosphere',
     title: 'radar returns from the ionosphere',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Sigillito et al. 1989, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'ionosphere'],
-    files: [
-      file('ionosphere.csv', 76_466, 'fd6dd7864b55d56dac0a1e6e24af9ccc35bf2555ac79af8ab9f3d1daa065ab83', [jbrownlee('ionosphere.csv')]),
-    ],
-    reader: 'csv',
+    files: [uciFile('ionosphere.csv', 76_466, 'fd6dd7864b55d56dac0a1e6e24af9ccc35bf2555ac79af8ab9f3d1daa065ab83')],
     train: { file: 0, rows: 351, options: { header: false, classes: ['b', 'g'] } },
   },
   sonar: {
     id: 'sonar',
     title: 'sonar returns from rocks and mines',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Gorman and Sejnowski 1988, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'sonar'],
-    files: [file('sonar.csv', 87_775, '3079c09b5d2789a0f96aff82c28e5164fafe2495c5f8da96c6c256c1bd25763f', [jbrownlee('sonar.csv')])],
-    reader: 'csv',
+    files: [uciFile('sonar.csv', 87_775, '3079c09b5d2789a0f96aff82c28e5164fafe2495c5f8da96c6c256c1bd25763f')],
     train: { file: 0, rows: 208, options: { header: false, classes: ['M', 'R'] } },
   },
   banknote: {
     id: 'banknote',
     title: 'forged and genuine banknotes by wavelet features',
-    task: 'classification',
+    ...uciClassification,
     origin: 'Lohweg, UCI Machine Learning Repository',
-    licence: 'CC BY 4.0 by the UCI listing',
     folders: ['uci-small', 'banknote'],
-    files: [
-      file('banknote_authentication.csv', 46_400, 'd0539aaed2139ba7a587b3e34fb345ce503ff7d5d33dbf9912d8e195ce425cb9', [
-        jbrownlee('banknote_authentication.csv'),
-      ]),
-    ],
-    reader: 'csv',
+    files: [uciFile('banknote_authentication.csv', 46_400, 'd0539aaed2139ba7a587b3e34fb345ce503ff7d5d33dbf9912d8e195ce425cb9')],
     train: { file: 0, rows: 1372, options: { header: false, classes: ['0', '1'] } },
   },
   yearprediction: {

@@ -12,7 +12,7 @@ import { mlp } from '../nn/models/mlp.ts'
 import { sampledGcn } from '../nn/models/sampled-gcn.ts'
 import { optim } from '../nn/optim.ts'
 import { schedule } from '../nn/schedule.ts'
-import { classesOf, type DeepWorkload, defaultSystems } from './workload.ts'
+import { classesOf, deepWorkloads } from './workload.ts'
 
 const waveformSgd = optim.sgd({ learningRate: 0.05, momentum: 0.9 })
 const graphAdam = optim.adam({ learningRate: 0.01, weightDecay: 5e-4 })
@@ -21,14 +21,12 @@ const ratingSgd = optim.sgd({ learningRate: 1.28, weightDecay: 3e-4 })
 
 const edgesOf = ({ edges }: Dataset): Int32Array => edges?.values ?? new Int32Array(0)
 
-export const tableWorkloads: readonly DeepWorkload[] = [
+export const tableWorkloads = deepWorkloads([
   {
-    kind: 'deep',
     id: 'mlp/waveform',
     title: 'a 21-64-3 perceptron on generated waveforms',
     data: 'waveform-21',
     dataOptions: { rows: 6000, testRows: 4000 },
-    defaultSystems,
     model: () => mlp([21, 64, 3]),
     recipe: { optimizer: waveformSgd, schedule: schedule.cosine(), globalBatchSize: 64 },
     epochs: 10,
@@ -36,11 +34,9 @@ export const tableWorkloads: readonly DeepWorkload[] = [
     source: 'Breiman et al. 1984',
   },
   {
-    kind: 'deep',
     id: 'gcn/cora',
     title: 'a graph convolutional network on a citation graph',
     data: 'cora',
-    dataOptions: {},
     defaultSystems: ['solo', 'solo'],
     model: (data) => gcn({ edges: edgesOf(data), nodes: 2708, features: 1433, classes: classesOf(data) }),
     recipe: { optimizer: graphAdam, schedule: schedule.constant(), globalBatchSize: 1 },
@@ -48,11 +44,9 @@ export const tableWorkloads: readonly DeepWorkload[] = [
     source: 'Kipf, Welling 2017',
   },
   {
-    kind: 'deep',
     id: 'graphsage/cora',
     title: 'GraphSAGE with mean aggregation on a citation graph',
     data: 'cora',
-    dataOptions: {},
     defaultSystems: ['solo', 'solo'],
     model: (data) => graphSage({ edges: edgesOf(data), nodes: 2708, features: 1433, classes: classesOf(data) }),
     recipe: { optimizer: graphAdam, schedule: schedule.constant(), globalBatchSize: 1 },
@@ -60,12 +54,9 @@ export const tableWorkloads: readonly DeepWorkload[] = [
     source: 'Hamilton, Ying, Leskovec 2017',
   },
   {
-    kind: 'deep',
     id: 'sampled-gcn/cora-drawn',
     title: 'a graph convolutional network on sampled neighbourhoods of a citation graph',
     data: 'cora-drawn',
-    dataOptions: {},
-    defaultSystems,
     model: (data) => {
       const [nodes, features] = data.table!.shape as [number, number]
       return freeze(sampledGcn({ nodes, features, classes: classesOf(data), fanOut: [10, 10] }), 'nodes.weight')
@@ -76,27 +67,21 @@ export const tableWorkloads: readonly DeepWorkload[] = [
     source: 'Hamilton, Ying, Leskovec 2017',
   },
   {
-    kind: 'deep',
     id: 'ctr-dnn/ctr',
     title: 'a click network on twenty embedded fields, generated clicks',
     data: 'ctr',
-    dataOptions: {},
-    defaultSystems,
     model: () => ctrNetwork(),
     recipe: { optimizer: clickAdagrad, schedule: schedule.constant(), globalBatchSize: 256, loss: 'binary-cross-entropy' },
     epochs: 2,
     source: 'Cheng et al. 2016',
   },
   {
-    kind: 'deep',
     id: 'mf-sgd/movielens',
     title: 'biased matrix factorisation of film ratings, as a network',
     data: 'movielens',
-    dataOptions: {},
-    defaultSystems,
     model: () => matrixFactorisation(),
     recipe: { optimizer: ratingSgd, schedule: schedule.constant(), globalBatchSize: 256, loss: 'mean-squared-error' },
     epochs: 20,
     source: 'Koren, Bell, Volinsky 2009',
   },
-]
+])

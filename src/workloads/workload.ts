@@ -81,6 +81,14 @@ export type AnyWorkload = Workload | OwnWorkload
 /** The default systems of most networks. */
 export const defaultSystems = ['solo', 'bsp'] as const
 
+/** A row in a table of workloads. It leaves out `kind`, and may leave out the fields in `Defaulted`. */
+export type WorkloadRow<W, Defaulted extends keyof W> = Omit<W, 'kind' | Defaulted> & Partial<Pick<W, Defaulted>>
+
+/** Completes a table of networks. By default, they load their dataset without options and use {@link defaultSystems}. */
+export function deepWorkloads(rows: readonly WorkloadRow<DeepWorkload, 'dataOptions' | 'defaultSystems'>[]): readonly DeepWorkload[] {
+  return rows.map(({ id, title, data, ...rest }) => ({ kind: 'deep', id, title, data, dataOptions: {}, defaultSystems, ...rest }))
+}
+
 /** The number of classes in a dataset. */
 export const classesOf = ({ classes = [] }: Dataset): number => classes.length
 
