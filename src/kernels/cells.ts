@@ -185,12 +185,7 @@ export class CellParser {
     this.#thread?.close()
   }
 
-  /** The number of distinct texts so far. Their ids start at 1. */
-  get numTexts(): number {
-    return this.#pass[field.numEntries]
-  }
-
-  /** The bytes of a text, without a copy. */
+  /** The bytes of a text, without a copy. The ids of texts start at 1. */
   text(number: number): Uint8Array {
     return new Uint8Array(this.#entries.buffer, this.#entries[number * 3], this.#entries[number * 3 + 1])
   }

@@ -12,3 +12,16 @@ export function softmax(scores: Float64Array, classes: number): Float64Array {
   }
   return scores
 }
+
+/** The logarithm of {@link softmax}, in place. It stays finite even if a probability underflows. @param scores - `[rows, classes]` */
+export function logSoftmax(scores: Float64Array, classes: number): Float64Array {
+  for (let first = 0; first < scores.length; first += classes) {
+    let most = Number.NEGATIVE_INFINITY
+    for (let c = first; c < first + classes; c++) most = Math.max(most, scores[c])
+    let sum = 0
+    for (let c = first; c < first + classes; c++) sum += Math.exp(scores[c] - most)
+    // Subtract the terms separately, because a large `most` would absorb log(sum) in their sum.
+    for (let c = first; c < first + classes; c++) scores[c] = scores[c] - most - Math.log(sum)
+  }
+  return scores
+}

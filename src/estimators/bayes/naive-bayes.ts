@@ -10,9 +10,8 @@ import {
   sparseScores,
   stateOfClassScores,
 } from '../../learners/bayes/class-scores.ts'
-import { logSoftmax } from '../../learners/log-softmax.ts'
 import { multiplyRows } from '../../learners/multiply-rows.ts'
-import { softmax } from '../../learners/softmax.ts'
+import { logSoftmax, softmax } from '../../learners/softmax.ts'
 import { ConfigError } from '../../errors.ts'
 import { Classifier } from '../classifier.ts'
 import { defineForm } from '../form.ts'

@@ -11,7 +11,7 @@
  */
 import { ProtocolError } from '../../errors.ts'
 import { type DType, dtypeOf } from '../../memory/dtype.ts'
-import { allReduceAlgorithms, blockRange, type CollectiveKind, type Operation, type ReduceOp } from '../communicator.ts'
+import { allReduceAlgorithms, blockRange, collectiveKinds, type Operation, type ReduceOp } from '../communicator.ts'
 
 /** Every operation except send and recv. */
 export type CollectiveOperation = Exclude<Operation, { kind: 'send' | 'recv' }>
@@ -19,19 +19,7 @@ export type CollectiveOperation = Exclude<Operation, { kind: 'send' | 'recv' }>
 /** Number of int32 words of a header. */
 export const headerWords = 7
 
-const kinds = [
-  'barrier',
-  'broadcast',
-  'reduce',
-  'allReduce',
-  'reduceScatter',
-  'allGather',
-  'gather',
-  'scatter',
-  'allToAll',
-  'agree',
-  'split',
-] as const satisfies readonly (CollectiveKind | 'agree' | 'split')[]
+const kinds = [...collectiveKinds, 'agree', 'split'] as const
 const dtypes = ['float32', 'float64', 'int32', 'uint8'] as const satisfies readonly DType[]
 const ops = ['sum', 'max', 'min'] as const satisfies readonly ReduceOp[]
 

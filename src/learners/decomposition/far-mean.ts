@@ -1,4 +1,5 @@
 import type { F64 } from '../../memory/dtype.ts'
+import { dot } from '../dot.ts'
 import { findDirections } from './components.ts'
 import type { Eigen, EigenMemory } from './symmetric-eigen.ts'
 
@@ -62,10 +63,4 @@ function times(matrix: Float64Array, x: Float64Array): F64 {
     }
   }
   return into
-}
-
-function dot(x: Float64Array, y: Float64Array): number {
-  let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
-  return sum
 }

@@ -11,6 +11,7 @@ import { type EigenKernels, eigenKernels } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { rng } from '../../rng.ts'
 import { upTo } from '../../up-to.ts'
+import { dot } from '../dot.ts'
 import { type Eigen, type EigenMemory, turn } from './symmetric-eigen.ts'
 import { eigenvalues, findVectors, unit } from './tridiagonal-eigen.ts'
 
@@ -115,10 +116,4 @@ function straighten(x: F64, apart: F64, before: F64, kernels: EigenKernels): num
     unit(x)
   }
   return length
-}
-
-function dot(x: F64, y: F64): number {
-  let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
-  return sum
 }

@@ -5,6 +5,7 @@ import { padded } from '../../kernels/products.ts'
 import { dtypeOf, type F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
 import type { PlacedRows } from '../../train/rows/batch-source.ts'
+import { dot } from '../dot.ts'
 import { setOrigin } from '../moments/origin.ts'
 import { multiplyRows } from '../multiply-rows.ts'
 import { workbench } from '../workbench.ts'
@@ -183,12 +184,6 @@ function resultsOf({ kernel, gamma, coef0, degree }: Kernel): (product: number) 
     const base = gamma * product + coef0
     return base * base * base
   }
-}
-
-function dot(x: Float64Array, y: Float64Array): number {
-  let sum = 0
-  for (let j = 0; j < x.length; j++) sum += x[j] * y[j]
-  return sum
 }
 
 /** |x − o|² for the normalised rows. */

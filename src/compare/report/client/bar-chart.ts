@@ -1,6 +1,6 @@
 import * as Plot from '@observablehq/plot'
 import type { CellView } from '../view.ts'
-import { draw, empty, quiet, tag, tipLook } from './draw.ts'
+import { draw, empty, quiet, rowLabels, tag, tipLook } from './draw.ts'
 import { shorten } from './look.ts'
 
 /** A section of a stacked bar. */
@@ -95,25 +95,7 @@ export function barChart(groups: readonly BarGroup[], width: number, options: Ba
       Plot.ruleX(marks, { x: 'x', y1: 'y1', y2: 'y2', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-marks' }),
       Plot.ruleX(rules, { x: 'x', y1: 'y1', y2: 'y2', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-rules' }),
       Plot.ruleY(whiskers, { x1: 'x1', x2: 'x2', y: 'y', stroke: 'var(--ink)', strokeWidth: 1.5, className: 'm-whiskers' }),
-      Plot.text(labels, {
-        y: 'y',
-        text: 'text',
-        frameAnchor: 'left',
-        dx: -marginLeft + 2,
-        textAnchor: 'start',
-        fill: 'var(--ink)',
-        className: 'm-labels',
-      }),
-      Plot.text(names, {
-        y: 'y',
-        text: 'text',
-        frameAnchor: 'left',
-        dx: -8,
-        textAnchor: 'end',
-        fill: 'var(--soft)',
-        fontSize: 11,
-        className: 'm-names',
-      }),
+      ...rowLabels(labels, names, marginLeft),
       Plot.text(ends, { x: 'x', y: 'y', text: 'text', dx: 6, textAnchor: 'start', fill: 'var(--soft)', fontSize: 11, className: 'm-ends' }),
       Plot.tip(pieces, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
     ],

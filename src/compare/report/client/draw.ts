@@ -62,3 +62,12 @@ export const quiet = { stroke: 'var(--line)', strokeOpacity: 1 } as const
 
 /** The style of tooltips. */
 export const tipLook = { lineHeight: 1.35, textPadding: 8, stroke: 'var(--faint)', fontSize: 12, lineWidth: 40 } as const
+
+/** The text at the left of a horizontal chart: a label above each configuration, and a name beside each of its rows. */
+export function rowLabels(labels: Plot.Data, names: Plot.Data, marginLeft: number): Plot.Markish[] {
+  const left = { y: 'y', text: 'text', frameAnchor: 'left' } as const
+  return [
+    Plot.text(labels, { ...left, dx: -marginLeft + 2, textAnchor: 'start', fill: 'var(--ink)', className: 'm-labels' }),
+    Plot.text(names, { ...left, dx: -8, textAnchor: 'end', fill: 'var(--soft)', fontSize: 11, className: 'm-names' }),
+  ]
+}

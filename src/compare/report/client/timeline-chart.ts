@@ -1,7 +1,7 @@
 import * as Plot from '@observablehq/plot'
 import { formatSeconds } from '../../verdict/format-quantity.ts'
 import type { CellView } from '../view.ts'
-import { draw, empty, keys, quiet, stack, tag, tipLook } from './draw.ts'
+import { draw, empty, keys, quiet, rowLabels, stack, tag, tipLook } from './draw.ts'
 import { shorten } from './look.ts'
 import type { PanelState } from './panel-state.ts'
 import { axisNumber, timeUnit } from './scale-unit.ts'
@@ -9,6 +9,7 @@ import { axisNumber, timeUnit } from './scale-unit.ts'
 const categories = ['compute', 'communicate', 'wait', 'other'] as const
 const header = 20
 const pitch = 18
+const marginLeft = 58
 
 /** A Gantt chart of a few steps, with one row per worker and the same scale for all configurations. */
 export function timelineChart(panel: PanelState, width: number): Element {
@@ -42,7 +43,7 @@ export function timelineChart(panel: PanelState, width: number): Element {
   const svg = draw({
     width,
     height: y + 36,
-    marginLeft: 58,
+    marginLeft,
     marginRight: 12,
     marginTop: 0,
     marginBottom: 36,
@@ -66,25 +67,7 @@ export function timelineChart(panel: PanelState, width: number): Element {
         clip: true,
         className: 'm-events',
       }),
-      Plot.text(labels, {
-        y: 'y',
-        text: 'text',
-        frameAnchor: 'left',
-        dx: -56,
-        textAnchor: 'start',
-        fill: 'var(--ink)',
-        className: 'm-labels',
-      }),
-      Plot.text(names, {
-        y: 'y',
-        text: 'text',
-        frameAnchor: 'left',
-        dx: -8,
-        textAnchor: 'end',
-        fill: 'var(--soft)',
-        fontSize: 11,
-        className: 'm-names',
-      }),
+      ...rowLabels(labels, names, marginLeft),
       Plot.tip(events, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
     ],
   })

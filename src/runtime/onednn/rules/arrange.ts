@@ -7,6 +7,7 @@ import { DnnError } from '../library.ts'
 import type { Descriptor } from '../operations.ts'
 import type { Resources } from '../resources.ts'
 import { inputsOf, isImage } from './rule.ts'
+import { firstIsImage } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
 /** A view, which is free unless the input must be converted to the plain layout. */
@@ -61,8 +62,6 @@ function ordersFor(record: Recorder, resources: Resources, shape: readonly numbe
 function inCurrentLayout(record: Recorder, value: string): Operand {
   return record.read(value, record.orderOf(value))
 }
-
-const firstIsImage = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => isImage(shape)
 
 /** Concatenates images along a dimension. */
 export const concat: DnnRule<'concat'> = {

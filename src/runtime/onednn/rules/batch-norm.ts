@@ -4,13 +4,11 @@ import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
 import type { Descriptor, NormFlags } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
-import { isImage } from './rule.ts'
+import { firstIsImage } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
 const withRunning: NormFlags = { globalStatistics: true, scale: true, shift: true }
 const bare: NormFlags = { globalStatistics: false, scale: false, shift: false }
-
-const firstIsImage = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => isImage(shape)
 
 /** Reads a vector with one value per channel. */
 function ofChannels(record: Recorder, resources: Resources, value: string): Operand {

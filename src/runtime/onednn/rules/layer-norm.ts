@@ -3,9 +3,8 @@ import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { Primitive, Resources } from '../resources.ts'
 import { rowsOf } from './rule.ts'
+import { hasRows } from './rule.ts'
 import type { DnnRule, EmitContext, RememberedNorm } from './rule.ts'
-
-const hasRows = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) >= 2
 
 function forward(resources: Resources, rows: readonly [number, number], epsilon: number): Primitive {
   return resources.primitive({ kind: 'layer-norm', data: resources.plain(rows), statistics: resources.plain([rows[0]]), epsilon })

@@ -84,3 +84,9 @@ export function rowsOf(shape: readonly number[]): readonly [number, number] {
 export function inputsOf(node: { readonly inputs: readonly string[] }): readonly [string, string, string] {
   return node.inputs as readonly [string, string, string]
 }
+
+/** For rules that need an image as their first input. */
+export const firstIsImage = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => isImage(shape)
+
+/** For rules that need a first input with two or more dimensions. */
+export const hasRows = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) >= 2

@@ -2,14 +2,13 @@
 import type { Resources } from '../resources.ts'
 import type { Primitive } from '../resources.ts'
 import { inputsOf, rowsOf } from './rule.ts'
+import { hasRows } from './rule.ts'
 import type { DnnRule } from './rule.ts'
 
 /** The softmax of rows `[rows, classes]`. */
 export function forward(resources: Resources, rows: readonly number[]): Primitive {
   return resources.primitive({ kind: 'softmax', data: resources.plain(rows), dim: 1 })
 }
-
-const hasRows = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) >= 2
 
 /** Input: scores `[…, classes]`. */
 export const softmax: DnnRule<'softmax'> = {
