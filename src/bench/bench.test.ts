@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import { interleave, relativeSpread } from './bench.ts'
 import { PythonPeer } from './python-peer.ts'
 
@@ -48,15 +48,7 @@ describe('interleave', () => {
 
 describe('PythonPeer', () => {
   const hasPython = spawnSync('python3', ['--version']).status === 0
-  let home: string
-
-  beforeAll(async () => {
-    home = await mkdtemp(join(tmpdir(), 'tutti-peer-'))
-  })
-
-  afterAll(async () => {
-    await rm(home, { recursive: true, force: true })
-  })
+  const home = tempFolder('peer')
 
   const write = async (name: string, text: string): Promise<string> => {
     await writeFile(join(home, name), text)

@@ -1,10 +1,10 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { cacheFolder, candidates, dataRoots } from './files/search-path.ts'
 import { load, loadEntry, whereIs } from './load.ts'
@@ -17,10 +17,9 @@ import { take } from './take.ts'
 import { slowExcept } from '../../tests/slow.ts'
 
 // The tests write to a temporary cache. The user's cache is added as a data folder, so that its datasets are still found.
-const ownCache = await mkdtemp(join(tmpdir(), 'tutti-cache-'))
+const ownCache = tempFolder('cache')
 process.env['TUTTI_DATA'] = [process.env['TUTTI_DATA'], cacheFolder()].filter(Boolean).join(delimiter)
 process.env['XDG_CACHE_HOME'] = ownCache
-afterAll(() => rm(ownCache, { recursive: true, force: true }))
 
 const fileIds = Object.keys(registryEntries) as (keyof typeof registryEntries)[]
 const found: Partial<Record<DatasetId, boolean>> = {}
@@ -175,13 +174,7 @@ describe('resolveSource', () => {
 })
 
 describe('search path', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-load-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('load')
   beforeEach(() => {
     vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'))
   })

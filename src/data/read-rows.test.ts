@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import { rng } from '../rng.ts'
 import type { Dataset } from './dataset.ts'
@@ -15,8 +15,7 @@ import { split } from './split.ts'
 import { standardise } from './standardise.ts'
 import { take } from './take.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-rows-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('rows')
 
 function emptyRows({ rows, features, target }: Dataset, numbers: RowNumbers): RowArrays {
   const empty = (values: NumericArray) => values.slice(0, (values.length / rows) * countOf(numbers)).fill(0)

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import { MemoryError } from '../errors.ts'
 import { rng } from '../rng.ts'
 import type { Dataset } from './dataset.ts'
@@ -14,8 +14,7 @@ import { sparseOf, withoutZeros } from './sparse.ts'
 import { split } from './split.ts'
 import { take } from './take.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-sparse-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('sparse')
 
 const width = 40
 const random = rng(5)

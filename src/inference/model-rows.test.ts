@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as ort from 'onnxruntime-node'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import { tutti } from '../../tests/cli/run-command.ts'
 import * as data from '../data/index.ts'
 import * as nn from '../nn/index.ts'
@@ -10,8 +10,7 @@ import { ColumnTransformer, OneHotEncoder, SimpleImputer, StandardScaler } from 
 import { tableOfRows } from './model-rows.ts'
 import { loadModel, TrainedModel } from './trained-model.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-model-rows-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('model-rows')
 
 type Row = Readonly<Record<string, string | number | null>>
 

@@ -1,14 +1,12 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import * as data from '../data/index.ts'
 import * as nn from '../nn/index.ts'
 import { ColumnTransformer, SimpleImputer } from '../preprocessing/index.ts'
 import { loadModel, TrainedModel } from './trained-model.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-model-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('model')
 
 const model = nn.model('sum', { x: [2] }, ({ x }) => nn.dense(x, 1, { name: 'd' }))
 const trained = new TrainedModel(model, { 'd.weight': Float32Array.of(1, 10), 'd.bias': Float32Array.of(0.5) })

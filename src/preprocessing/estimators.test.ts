@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import golden from '../../tests/golden/preparation.json' with { type: 'json' }
 import * as data from '../data/index.ts'
 import { sparseOf } from '../data/sparse.ts'
@@ -9,8 +9,7 @@ import { automaticPreparation, idColumns, type Taken } from './automatic.ts'
 import { ColumnTransformer, KBinsDiscretizer, MinMaxScaler, OneHotEncoder, SimpleImputer, StandardScaler } from './index.ts'
 import { tableOf } from './table.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-preparation-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('preparation')
 
 type Name = keyof typeof golden.table
 const rowsOf = (...names: Name[]) =>

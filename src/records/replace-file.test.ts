@@ -1,12 +1,12 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { hostname, tmpdir } from 'node:os'
+import { readdirSync, readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { afterAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../tests/temp-folder.ts'
 import { replaceFile, temporaryName } from './replace-file.ts'
 
-const dir = mkdtempSync(join(tmpdir(), 'tutti-replace-'))
-afterAll(() => rmSync(dir, { recursive: true, force: true }))
+const dir = tempFolder('replace')
 
 describe('replaceFile', () => {
   it('replaces the file and leaves no temporary file', () => {

@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { joinParts } from './join-parts.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-join-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const folder = tempFolder('join')
 const files = Array.from({ length: 9 }, (_, i) => join(folder, `part-${i}.csv`))
 for (const file of files) writeFileSync(file, '1,2\n')
 

@@ -1,20 +1,16 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { defaultComparison } from '../../../tests/compare/synthetic-comparison.ts'
 import { syntheticRecord } from '../../../tests/compare/synthetic-record.ts'
 import { type ResultsDocument, resultsVersion } from './results.ts'
 import { buildReport, writeReport } from './write-report.ts'
 
-let folder = ''
+const folder = tempFolder('report')
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tutti-report-'))
   await writeFile(join(folder, 'client.js'), 'document.title += "!"')
-})
-afterAll(async () => {
-  await rm(folder, { recursive: true, force: true })
 })
 const script = () => pathToFileURL(join(folder, 'client.js'))
 

@@ -1,8 +1,8 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
-import { afterAll, afterEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it, vi } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
 import { drawRows } from '../draw-rows.ts'
 import { fingerprintOf } from '../fingerprint.ts'
@@ -14,8 +14,7 @@ import { standardise } from '../standardise.ts'
 import { take } from '../take.ts'
 import { lazyOf } from './lazy-tensor.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('disk')
 afterEach(() => vi.unstubAllEnvs())
 
 const path = join(folder, 'table.csv')

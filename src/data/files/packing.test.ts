@@ -1,8 +1,8 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { readFile } from '../readers/read-file.ts'
 
 const text = 'a,b,y\n1,2,x\n3,4,z\n'
@@ -17,13 +17,7 @@ const files = {
 const twoFiles =
   'UEsDBBQAAAAAAAAAIVhecEb0EgAAABIAAAAFAAAAdC5jc3ZhLGIseQoxLDIseAozLDQsegpQSwMEFAAAAAAAAAAhWF5wRvQSAAAAEgAAAAUAAAB1LmNzdmEsYix5CjEsMix4CjMsNCx6ClBLAQIUAxQAAAAAAAAAIVhecEb0EgAAABIAAAAFAAAAAAAAAAAAAACAAQAAAAB0LmNzdlBLAQIUAxQAAAAAAAAAIVhecEb0EgAAABIAAAAFAAAAAAAAAAAAAACAATUAAAB1LmNzdlBLBQYAAAAAAgACAGYAAABqAAAAAAA='
 
-let folder = ''
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tutti-packing-'))
-})
-afterAll(async () => {
-  await rm(folder, { recursive: true, force: true })
-})
+const folder = tempFolder('packing')
 const put = async (name: string, content: string | Uint8Array): Promise<string> => {
   await writeFile(join(folder, name), typeof content === 'string' ? Buffer.from(content, 'base64') : content)
   return join(folder, name)

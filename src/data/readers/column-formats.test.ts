@@ -2,7 +2,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { testReader } from '../../../tests/contracts/reader-contract.ts'
 import type { Dataset } from '../dataset.ts'
 import { arrow } from './arrow.ts'
@@ -125,13 +126,7 @@ testReader({
 })
 
 describe('json', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-json-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('json')
   const read = async (document: unknown, options?: TableOptions): Promise<Dataset> => {
     await writeFile(join(folder, 'x.json'), JSON.stringify(document, undefined, 2))
     return json.read(join(folder, 'x.json'), options)

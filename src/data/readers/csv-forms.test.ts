@@ -1,8 +1,8 @@
 /** Tests with the CSV variants that people, spreadsheets and other programs write. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
 import { csv } from './csv.ts'
 import type { CsvOptions } from './csv-options.ts'
@@ -346,13 +346,7 @@ const refused: Record<string, [content: string | Buffer, message: RegExp]> = {
 }
 
 describe('csv', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-forms-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('forms')
   const read = async (content: string | Buffer, options?: CsvOptions): Promise<Dataset> => {
     await writeFile(join(folder, 'x.csv'), content)
     return csv.read(join(folder, 'x.csv'), options)

@@ -1,9 +1,9 @@
-import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { testReader } from '../../../tests/contracts/reader-contract.ts'
 import { csv, tsv } from './csv.ts'
 
@@ -42,13 +42,7 @@ for (const [reader, delimiter, name] of [
 }
 
 describe('csv', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-csv-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('csv')
   const put = async (text: string): Promise<string> => {
     await writeFile(join(folder, 'x.csv'), text)
     return join(folder, 'x.csv')

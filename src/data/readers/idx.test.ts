@@ -1,7 +1,7 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { testReader } from '../../../tests/contracts/reader-contract.ts'
 import { idx, readIdxArray } from './idx.ts'
 
@@ -52,13 +52,7 @@ testReader({
 })
 
 describe('readIdxArray', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-idx-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('idx')
   const put = async (name: string, content: Uint8Array): Promise<string> => {
     await writeFile(join(folder, name), content)
     return join(folder, name)

@@ -1,8 +1,8 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import sharp, { type Sharp } from 'sharp'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { resolveSource } from '../resolve-source.ts'
 import { readFile } from './read-file.ts'
 
@@ -12,9 +12,8 @@ const printed =
   'AFkRAEsRAP/EABUAAQEAAAAAAAAAAAAAAAAAAAoI/8QAFBABAAAAAAAAAAAAAAAAAAAAAP/aAA4EQwBNAFkASwAAPwB/A262CYH/2Q=='
 
 describe('images', () => {
-  let folder = ''
+  const folder = tempFolder('images')
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-images-'))
     await paint('pets/cat/a.png', 'red', 4, 2)
     await paint('pets/cat/b.jpg', 'blue', 4, 2)
     await paint('pets/dog/c.PNG', 'lime', 4, 2)
@@ -23,9 +22,6 @@ describe('images', () => {
     await paint('parts/train/cat/a.png', 'white', 3, 3)
     await paint('parts/train/dog/a.png', 'black', 3, 3)
     await paint('parts/test/dog/b.png', 'black', 9, 9)
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
   })
   const paint = async (name: string, background: string, width: number, height: number): Promise<void> => {
     await mkdir(dirname(join(folder, name)), { recursive: true })

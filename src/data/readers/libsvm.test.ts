@@ -1,7 +1,7 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { testReader } from '../../../tests/contracts/reader-contract.ts'
 import { copyRows } from '../copy-rows.ts'
 import { readAround } from '../read-rows.ts'
@@ -36,13 +36,7 @@ testReader({
 })
 
 describe('libsvm', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-libsvm-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('libsvm')
   const put = async (text: string): Promise<string> => {
     await writeFile(join(folder, 'x'), text)
     return join(folder, 'x')

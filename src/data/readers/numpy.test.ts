@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { sparseOf } from '../sparse.ts'
 import { readFile } from './read-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-numpy-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const folder = tempFolder('numpy')
 const put = (name: string, content: Uint8Array): string => {
   writeFileSync(join(folder, name), content)
   return join(folder, name)

@@ -1,9 +1,9 @@
 /** The same table as pyarrow writes it in several ways. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { TuttiError } from '../../errors.ts'
 import { rng } from '../../rng.ts'
 import { parquet } from './parquet.ts'
@@ -107,13 +107,7 @@ const columns = {
 }
 const rows = Array.from({ length: numRows }, (_, k) => Object.values(columns).map((value) => value(k)))
 
-let folder = ''
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tutti-parquet-'))
-})
-afterAll(async () => {
-  await rm(folder, { recursive: true, force: true })
-})
+const folder = tempFolder('parquet')
 
 it.each(files)('reads %s', async (name) => {
   const path = join(folder, 'x.parquet')

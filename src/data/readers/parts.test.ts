@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { blocks } from '../blocks.ts'
 import type { Dataset } from '../dataset.ts'
 import { copiedRows } from '../disk/blocks.ts'
@@ -14,8 +14,7 @@ import { isSparse, widthOf } from '../sparse.ts'
 import { estimateRows, sourceBytes } from './estimate-rows.ts'
 import { readCsv, readFile } from './read-file.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'tutti-parts-'))
-afterAll(() => rmSync(root, { recursive: true, force: true }))
+const root = tempFolder('parts')
 afterEach(() => vi.unstubAllEnvs())
 
 function folderOf(files: Readonly<Record<string, string | Uint8Array>>): string {

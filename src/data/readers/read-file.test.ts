@@ -1,21 +1,15 @@
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdtemp, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { resolveSource } from '../resolve-source.ts'
 import { readers } from './index.ts'
 import { readCsv, readFile, readIdx, readLibsvm } from './read-file.ts'
 
 describe('readFile', () => {
-  let folder = ''
-  beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'tutti-read-'))
-  })
-  afterAll(async () => {
-    await rm(folder, { recursive: true, force: true })
-  })
+  const folder = tempFolder('read')
   const put = async (name: string, content: string | Uint8Array): Promise<string> => {
     await writeFile(join(folder, name), content)
     return join(folder, name)

@@ -1,14 +1,13 @@
 /** Tests of column detection in all table formats. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dateDay, tableFromArrays, tableToIPC, timestamp } from '@uwdata/flechette'
-import { afterAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import type { Dataset } from '../dataset.ts'
 import { readFile, type ReadFileOptions } from './read-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-columns-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('columns')
 
 type Cell = string | number | boolean | null
 

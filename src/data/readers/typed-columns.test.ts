@@ -1,13 +1,12 @@
 /** Tests for formats with typed columns. Each value must equal the number or text that other formats give for it. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { binary, duration, int64, tableFromArrays, tableToIPC, timeMillisecond, timeNanosecond } from '@uwdata/flechette'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { readFile } from './read-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-typed-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const folder = tempFolder('typed')
 const put = (name: string, content: string | Uint8Array): string => {
   writeFileSync(join(folder, name), content)
   return join(folder, name)

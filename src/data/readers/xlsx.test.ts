@@ -1,12 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { readFile } from './read-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-xlsx-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const folder = tempFolder('xlsx')
 
 /** Builds a zip archive without checksums, which the reader ignores. */
 function zip(files: Readonly<Record<string, string>>): Buffer {

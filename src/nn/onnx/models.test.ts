@@ -1,11 +1,11 @@
 /** Exports every built-in model to ONNX, compares the outputs for several batch sizes, and runs the official ONNX checker. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import onnxProto from 'onnx-proto'
 import * as ort from 'onnxruntime-node'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { bindShape, elementCount, parameterPrefix } from '../../graph/graph.ts'
 import type { F32, I32 } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
@@ -46,10 +46,7 @@ const models: readonly (readonly [nn.Model, number?])[] = [
   [nn.actorCritic({ state: [3], actions: 2, body: { kind: 'mlp', hidden: [4], activation: 'tanh' } })],
 ]
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-onnx-'))
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true })
-})
+const folder = tempFolder('onnx')
 
 function initialised(model: nn.Model): Record<string, F32> {
   const values = Object.fromEntries(model.parameters.map((spec) => [spec.name, new Float32Array(nn.parameterLength(spec))]))

@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempFolder } from '../../../tests/temp-folder.ts'
 import { bindBatch } from '../../graph/bind.ts'
 import { GraphBuilder } from '../../graph/builder.ts'
 import type { Graph } from '../../graph/graph.ts'
@@ -11,8 +11,7 @@ import { choosePlan } from './choose-plan.ts'
 import { formulations, isDriverPlan } from './driver-plan.ts'
 import { planKey, readPlan, writePlan } from './plan-cache.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'tutti-plans-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const folder = tempFolder('plans')
 
 function convolution(name = 'x', channels = 3): Graph {
   const builder = new GraphBuilder()

@@ -1,12 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { tempFolder } from '../../../../tests/temp-folder.ts'
 import type { MeasuredClaim } from '../../../claims/claims.ts'
 import { ClaimsTable } from './claims-table.ts'
 
-const home = mkdtempSync(join(tmpdir(), 'tutti-claims-'))
-afterAll(() => rmSync(home, { recursive: true }))
+const home = tempFolder('claims')
 
 const found = (system: string, measured: string): MeasuredClaim => ({
   ...{
