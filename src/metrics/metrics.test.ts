@@ -71,7 +71,10 @@ describe('predictions and true values', () => {
       ],
       [() => metrics.accuracyScore([1, 2], [1]), 'accuracyScore: predictions has the wrong length — expected 2, one value per row, got 1'],
       [() => metrics.f1Score([0, 1, 2], [0, 1, 2]), "f1Score: there are 3 classes — expected two, or average: 'macro'"],
-      [() => metrics.f1Score(animals, animals, { posLabel: 'cow' }), 'f1Score: posLabel is not a class — expected one of cat, dog, got cow'],
+      [
+        () => metrics.f1Score(animals, animals, { posLabel: 'cow' }),
+        'f1Score: posLabel is not a class — expected one of cat, dog, got cow',
+      ],
       [
         () => metrics.rocAucScore([0, 1, 2], [0, 1, 1]),
         'rocAucScore: there are 3 scores for 3 rows of 3 classes — expected one for each class',

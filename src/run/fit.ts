@@ -13,7 +13,7 @@ import { findSystem } from '../systems/index.ts'
 import { checkStatisticProgram, programKey } from '../systems/statistic-role.ts'
 import { keepRows, noData } from '../train/rows/data-reference.ts'
 import type { JobRows, PartitionSpec, RoleJob } from '../train/job/job.ts'
-import { type Program, programHash } from '../train/program/program.ts'
+import { type Instruction, type Program, programHash } from '../train/program/program.ts'
 import { learningHash } from '../train/program/learning-hash.ts'
 import { roleNeeds, shapeOf } from '../train/roles/role-rank.ts'
 import { rolesHash } from '../train/roles/role-saver.ts'
@@ -27,6 +27,7 @@ import { jobRows } from './prepare/job-rows.ts'
 import { fitOptions } from './options/known-options.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
 import { learnerReference } from '../user-code/learner-reference.ts'
+import { checkProgram } from '../train/dry-run/check-program.ts'
 import { planMemory } from './launch/plan-memory.ts'
 import { type Described, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
@@ -162,7 +163,16 @@ function lengthOf({ body: [main] }: Program): number {
 function programOf(system: StatisticSystem, context: StatisticBuildContext, options: Readonly<Record<string, unknown>>): Program {
   const program = built(system, () => system.build(context, options as never))
   checkStatisticProgram(system.id, program)
+  const [setup = [], body = [], drain = []] = [program.setup, program.body, program.drain].map(withoutCalls)
+  checkProgram({ ...program, setup, body, drain }, context.worldSize, system.id)
   return program
+}
+
+/** Removes the calls of the learner, which the deadlock check cannot execute. */
+function withoutCalls(body: readonly Instruction[]): Instruction[] {
+  return body.flatMap((each): Instruction[] =>
+    'loop' in each ? [{ ...each, body: withoutCalls(each.body) }] : each.do === 'call' ? [] : [each],
+  )
 }
 
 /** Checks the rows and assigns them to the workers. */

@@ -10,8 +10,9 @@ import type { Learner, StatisticLearner } from './statistic-learner.ts'
 /** The key under which the driver adds the Program to the options. It is no identifier, so no option of a user has this name. */
 export const programKey = 'statistic program'
 
-/** The instructions that the role executes. */
-const instructions: readonly string[] = ['call', 'allReduce', 'agree', 'report', 'evaluate', 'checkpoint', 'barrier']
+/** The instructions that the role executes. `statisticProgram` does not use `exchanges`, but a hand-written Program may. */
+const exchanges: readonly string[] = ['broadcast', 'send', 'recv', 'join']
+const instructions = ['call', 'allReduce', 'agree', 'report', 'evaluate', 'checkpoint', 'barrier', ...exchanges]
 
 /** Worker code in which every worker runs the learner on its own rows. */
 export function statisticRole(learner: StatisticLearner): RoleCode {
@@ -73,6 +74,7 @@ function* learn(code: StatisticLearner, site: Site): Task<Outcome> {
         if (!(yield* site.sumStatistic(each.algorithm))) stops = isInterrupted = true
       } else if (each.do === 'report') yield* site.step(learner.score, state, 'later')
       else if (each.do === 'evaluate') site.evaluate(learner.score)
+      else if (exchanges.includes(each.do)) yield* site.exchangeStatistic(each)
     }
   }
 }

@@ -28,33 +28,52 @@ it('a run that has converged resumes with a smaller tol, and reaches the centres
   await expect(learn({ ...kMeans, systemOptions: { k: 4 }, resume: out })).rejects.toThrow(/centers is 7×\d+ in the checkpoint/)
 })
 
-it('a hand-written Program can sum and evaluate in every third step only', async () => {
-  const file = join(folder(), 'sometimes.mjs')
+/** A system whose statistic is `local`, and whose score adds up the statistics that `nextState` sees. Both arguments are source code. */
+function handWritten(exchanges: string, local: string) {
+  const file = join(folder(), 'hand-written.mjs')
   writeFileSync(
     file,
-    `import { defineStatisticSystem, every, repeat } from '${new URL('../../dist/systems/index.js', import.meta.url).href}'
+    `import { defineStatisticSystem, every, on, repeat } from '${new URL('../../dist/systems/index.js', import.meta.url).href}'
 const call = (method) => ({ do: 'call', method, stage: 'body' })
 const sum = { do: 'allReduce', buffer: 'statistic', algorithm: 'ring' }
-const step = [call('localStat'), every(3, sum), call('nextState'), { do: 'report' }, every(3, { do: 'evaluate', of: 'learner' })]
+const step = [call('localStat'), ${exchanges}, call('nextState'), { do: 'report' }, every(3, { do: 'evaluate', of: 'learner' })]
 export default defineStatisticSystem({
-  id: 'sometimes',
+  id: 'hand-written',
   module: import.meta.url,
   build: ({ maxSteps }) => ({ setup: [], body: [repeat(maxSteps, ...step)], drain: [], replicasDiffer: false, divisor: 'global' }),
   learner: {
     metric: { name: 'total', better: 'higher' },
     statisticLength: () => 1,
-    open: ({ statistic }) => ({
+    open: ({ statistic, range }) => ({
       score: 0,
       state: {},
-      localStat: () => statistic.fill(1),
+      localStat: () => statistic.fill(${local}),
       nextState() { this.score += statistic[0]; return false },
     }),
   },
 })`,
   )
-  const { metrics } = await learn({ ...kMeans, system: await loadSystem(file), maxSteps: 6 })
+  return loadSystem(file)
+}
+
+it('a hand-written Program can sum and evaluate in every third step only', async () => {
+  const { metrics } = await learn({ ...kMeans, system: await handWritten('every(3, sum)', '1'), maxSteps: 6 })
   expect(metrics.flatMap((row) => (row.kind === 'evaluation' ? [[row.step, row.metric]] : []))).toEqual([
     [3, 4],
     [6, 8],
   ])
+})
+
+const send = "on(1, { do: 'send', values: ['statistic'], to: 0 }, { do: 'join' })"
+const receive = "on(0, { do: 'recv', values: ['statistic'], from: 1 })"
+
+it.each(['virtual', 'threads'] as const)('a hand-written Program can send and broadcast the statistic on %s', async (fabric) => {
+  // Only rank 1 starts at row 300. Its value goes to rank 0, then back to both, and the sum doubles it.
+  const system = await handWritten(`${send}, ${receive}, { do: 'broadcast', buffer: 'statistic' }, sum`, 'range.start')
+  const { summary } = await learn({ ...kMeans, fabric, system, maxSteps: 3 })
+  expect(summary.finalMetric).toBe(3 * 600)
+})
+
+it('a hand-written Program that could hang is rejected', async () => {
+  await expect(learn({ ...kMeans, system: await handWritten(receive, '1'), maxSteps: 3 })).rejects.toThrow(/can hang/)
 })

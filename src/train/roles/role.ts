@@ -27,6 +27,7 @@ import type { Allocate } from '../../memory/allocate.ts'
 import type { PartitionSpec } from '../job/job.ts'
 import type { RoleRows, RowBlock, TakesPasses } from '../rows/row-plan.ts'
 import type { NamedTensor } from '../checkpoint/safetensors.ts'
+import type { BasicInstruction } from '../program/instructions/table.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -129,10 +130,9 @@ export interface Progress {
   readonly firstStep: number
   /**
    * Ends a step of all workers: reports the score of rank 0, and returns whether the run continues. All workers get the same result.
-   * @param state - What this worker needs to resume. It is saved if a checkpoint is due, if the run stops, and when the role ends; a
-   * function
-   * is called only then. Each worker gets its own state back (see {@link RoleCode.replicated}). If a role ends before `maxSteps`, a resumed
-   * run gives it no more steps.
+   * @param state - What this worker needs to resume. It is saved if a checkpoint is due, if the run stops, and when the role ends.
+   * A function is called only then. Each worker gets its own state back (see {@link RoleCode.replicated}). If a role ends before
+   * `maxSteps`, a resumed run gives it no more steps.
    * @param judged - Rank 0's loss and metric on validation or test rows, if there are any; `until.metric` uses them
    */
   step(score: number, state?: State | (() => State), judged?: Judged | 'later'): Task<boolean>
@@ -148,6 +148,8 @@ export interface Progress {
    * @returns false if the user asked for a stop
    */
   sumStatistic(algorithm: AllReduceAlgorithm): Task<boolean>
+  /** Executes an instruction that communicates, such as `broadcast` or `send`, on `statistic`. */
+  exchangeStatistic(instruction: BasicInstruction): Task
   /**
    * For asynchronous systems: reports a step without waiting for other workers. `step` counts all steps of the run so far.
    * @param judged - The loss and metric on validation or test rows, if there are any; `later` if this step is not evaluated

@@ -2,6 +2,10 @@ import { ProtocolError } from '../../errors.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'
 import type { F64, I32 } from '../../memory/dtype.ts'
 import type { RoleJob } from '../job/job.ts'
+import { Exchanges } from '../program/exchanges.ts'
+import type { AnyRank } from '../program/instructions/rule.ts'
+import { ruleOf } from '../program/instructions/table.ts'
+import type { Program } from '../program/program.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { RoleSaver, RunStatus } from './role-saver.ts'
 import type { Progress, RoleCode, State, Task } from './role.ts'
@@ -21,6 +25,8 @@ interface RankProgress extends Progress {
   end(): Task
   reached(): Reached
 }
+
+const noProgram: Program = { setup: [], body: [], drain: [], replicasDiffer: false, divisor: 'global' }
 
 /**
  * Implements the reports and checkpoints of a role, and decides when it ends.
@@ -54,6 +60,7 @@ export function siteProgress(
   const flags = summed.subarray(summed.length - 2)
   /** `flags` were summed since the last step. */
   let hasAgreed = false
+  let exchanging: AnyRank | undefined
   const momentOf = (step: number) => {
     // Without rows there are no epochs, and each step counts as one sample.
     const epoch = rows === 0 ? 0 : step * epochsPerStep
@@ -91,6 +98,11 @@ export function siteProgress(
       hasAgreed = stopAt === undefined
       interrupted ||= flags[0] !== 0
       return flags[0] === 0
+    },
+    *exchangeStatistic(instruction): Task {
+      exchanging ??= { exchanges: new Exchanges(noProgram, rank), array: () => summed, beforeSum() {}, isNews: () => true }
+      const work = ruleOf(instruction).perform(instruction, exchanging)
+      if (work !== undefined) yield* work as Task
     },
     *startClock(): Task {
       yield* clock.collective('start', () => rank.comm.start({ kind: 'barrier' }, { phase: 'start' }))
