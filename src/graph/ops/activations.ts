@@ -1,10 +1,11 @@
 /** Element-wise activations whose gradients are computed from their outputs, and dropout with its mask as an input. */
+import type { Value } from '../builder.ts'
 import type { TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor, ShapeContext, LayoutContext } from './rule.ts'
+import type { GradientContext, LowerContext, OpRule, ReferenceTensor, ShapeContext, LayoutContext } from './rule.ts'
 import { requireSameShape } from './require-shape.ts'
 
 /** Checks that all inputs are float32 with the same shape, and returns that type. */
@@ -26,23 +27,28 @@ export function alike({ inputTypes, layout, inputAs }: LowerContext<unknown>): r
   return inputTypes.map((_, i) => inputAs(i, layout))
 }
 
-function activation(
+/** An element-wise function that is one ONNX operator. */
+export function unary(
   opType: string,
-  gradientOp: 'reluGradient' | 'tanhGradient' | 'sigmoidGradient',
   compute: (x: number) => number,
+  gradient: (context: GradientContext<NoAttributes>, x: Value) => Value,
 ): OpRule<NoAttributes> {
   return {
     arity: [1, 1],
     infer: inferLike,
-    gradient: ({ add, output, upstream }) => [add(gradientOp, [output, upstream], {})],
+    gradient: (context) => [gradient(context, context.inputs[0])],
     ...elementwiseLayout,
     lower: (context) => context.emit(opType, alike(context)),
     evaluate: ({ inputs }) => inputs[0].data.map(compute),
   }
 }
 
-/** Inputs: the activation's value y and dL/dy; value: dL/dx. */
-function activationGradient(
+function fromOutput(gradientOp: 'reluGradient' | 'tanhGradient' | 'sigmoidGradient') {
+  return ({ add, output, upstream }: GradientContext<NoAttributes>): Value => add(gradientOp, [output, upstream], {})
+}
+
+/** Inputs: the value y of an activation (or its input) and dL/dy; value: dL/dx. */
+export function activationGradient(
   compute: (y: number, dy: number) => number,
   lower: (y: string, dy: string, context: LowerContext<NoAttributes>) => string,
 ): OpRule<NoAttributes> {
@@ -62,7 +68,7 @@ function activationGradient(
 }
 
 /** max(x, 0); the derivative at 0 is 0 */
-export const relu = activation('Relu', 'reluGradient', (x) => Math.max(x, 0))
+export const relu = unary('Relu', (x) => Math.max(x, 0), fromOutput('reluGradient'))
 
 /** dy where y > 0, else 0 */
 export const reluGradient = activationGradient(
@@ -74,7 +80,7 @@ export const reluGradient = activationGradient(
 )
 
 /** tanh x */
-export const tanh = activation('Tanh', 'tanhGradient', Math.tanh)
+export const tanh = unary('Tanh', Math.tanh, fromOutput('tanhGradient'))
 
 /** dy·(1 − y²) */
 export const tanhGradient = activationGradient(
@@ -86,7 +92,7 @@ export const tanhGradient = activationGradient(
 )
 
 /** 1 / (1 + e^−x) */
-export const sigmoid = activation('Sigmoid', 'sigmoidGradient', (x) => 1 / (1 + Math.exp(-x)))
+export const sigmoid = unary('Sigmoid', (x) => 1 / (1 + Math.exp(-x)), fromOutput('sigmoidGradient'))
 
 /** dy·y·(1 − y) */
 export const sigmoidGradient = activationGradient(

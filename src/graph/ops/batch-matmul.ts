@@ -5,17 +5,12 @@ import type { Dim, TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
+import { oriented } from './matmul.ts'
 import { float32 } from './rule.ts'
 import type { OpRule, ReferenceTensor } from './rule.ts'
 import { upTo } from '../../up-to.ts'
 
 type Attributes = OpAttributes['batchMatmul']
-
-/** Rows and columns of each matrix after the optional transposition. */
-function oriented({ shape }: TensorType, transpose: boolean): [Dim, Dim] {
-  const [rows, columns] = shape.slice(-2) as [Dim, Dim]
-  return transpose ? [columns, rows] : [rows, columns]
-}
 
 /** factor · A·B for every pair of matrices, `[…, m, k]·[…, k, n]`. The leading dimensions must be equal. */
 export const batchMatmul: OpRule<Attributes> = {
@@ -29,8 +24,8 @@ export const batchMatmul: OpRule<Attributes> = {
         `${layer}: the stacks of matrices do not fit — expected the same leading dimensions, got ${formatShape(a.shape)} and ${formatShape(b.shape)}`,
       )
     }
-    const [m, inner] = oriented(a, transposeA)
-    const [rows, n] = oriented(b, transposeB)
+    const [m, inner] = oriented(a.shape, transposeA)
+    const [rows, n] = oriented(b.shape, transposeB)
     if (inner !== rows) throw new ShapeError(`${layer}: the matrices do not fit — expected ${inner} rows on the right, got ${rows}`)
     return float32([...leading, m, n])
   },

@@ -2,6 +2,7 @@ import { elementCount } from '../graph.ts'
 import type { TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import type { LowerContext } from './rule.ts'
+import { emitReshape } from './rule.ts'
 
 /** The members of a lowering context that this file needs. */
 type Context = Pick<LowerContext<unknown>, 'emit' | 'emitMany' | 'constant' | 'shared'>
@@ -32,10 +33,6 @@ export function unbiased(shape: readonly number[]): number {
 
 const epsilonOf = (epsilon: number) => ({ epsilon: { float: epsilon } })
 
-function reshape({ emit, constant }: Context, name: string, shape: readonly number[]): string {
-  return emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
-}
-
 /** The sum over one dimension, which is removed. */
 function sumOver({ emit, constant }: Context, name: string, dim: number): string {
   return emit('ReduceSum', [name, constant([dim], [1], 'int64')], { keepdims: 0 })
@@ -43,9 +40,9 @@ function sumOver({ emit, constant }: Context, name: string, dim: number): string
 
 /** The sum of each channel. It sums over the pixels first, because they are contiguous. */
 function sumOfChannels(context: Context, name: string, { batch, channels, pixels }: Planes): string {
-  if (pixels === 1) return sumOver(context, reshape(context, name, [batch, channels]), 0)
-  const rows = sumOver(context, reshape(context, name, [batch * channels, pixels]), 1)
-  return sumOver(context, reshape(context, rows, [batch, channels]), 0)
+  if (pixels === 1) return sumOver(context, emitReshape(context, name, [batch, channels]), 0)
+  const rows = sumOver(context, emitReshape(context, name, [batch * channels, pixels]), 1)
+  return sumOver(context, emitReshape(context, rows, [batch, channels]), 0)
 }
 
 function filled({ constant }: Context, value: number, channels: number): string {
@@ -59,7 +56,7 @@ function affine(context: Context, x: string, scale: string, shift: string, { sha
     const unit = [filled(context, 0, channels), filled(context, 1, channels)]
     return context.emit('BatchNormalization', [x, scale, shift, ...unit], epsilonOf(0))
   }
-  const ofChannel = (name: string): string => reshape(context, name, [channels, ...shape.slice(2).map(() => 1)])
+  const ofChannel = (name: string): string => emitReshape(context, name, [channels, ...shape.slice(2).map(() => 1)])
   return context.emit('Add', [context.emit('Mul', [x, ofChannel(scale)]), ofChannel(shift)])
 }
 
@@ -115,13 +112,13 @@ function momentsOf(context: Context, x: string, type: TensorType): Moments {
   const { batch, channels, pixels } = planes
   const share = constant([1 / (batch * pixels)], [], 'float32')
   const mean = emit('Mul', [sumOfChannels(context, x, planes), share])
-  const centred = emit('Sub', [reshape(context, x, [batch, channels, pixels]), reshape(context, mean, [channels, 1])])
+  const centred = emit('Sub', [emitReshape(context, x, [batch, channels, pixels]), emitReshape(context, mean, [channels, 1])])
   return { mean, variance: emit('Mul', [sumOfChannels(context, emit('Mul', [centred, centred]), planes), share]) }
 }
 
 /** Stacks two per-channel vectors into `[2, channels]`. */
 function rows(context: Context, first: string, second: string, channels: number): string {
-  return context.emit('Concat', [reshape(context, first, [1, channels]), reshape(context, second, [1, channels])], { axis: 0 })
+  return context.emit('Concat', [emitReshape(context, first, [1, channels]), emitReshape(context, second, [1, channels])], { axis: 0 })
 }
 
 function row({ emit, constant, shared }: Context, name: string, number: number): string {
@@ -151,9 +148,9 @@ export function lowerReductions(context: LowerContext<OpAttributes['batchNormRed
   const [x, upstream, statistics] = inputs as [string, string, string]
   const { batch, channels, pixels } = planesOf(inputTypes[0])
   const [mean, variance] = [row(context, statistics, 0), row(context, statistics, 1)]
-  const byRow = (name: string): string => reshape(context, name, [batch, channels])
-  const flat = (name: string): string => reshape(context, name, [batch * channels, pixels])
-  const single = (name: string): string => reshape(context, name, [batch * channels, 1, pixels])
+  const byRow = (name: string): string => emitReshape(context, name, [batch, channels])
+  const flat = (name: string): string => emitReshape(context, name, [batch * channels, pixels])
+  const single = (name: string): string => emitReshape(context, name, [batch * channels, 1, pixels])
   const sums = pixels === 1 ? byRow(upstream) : byRow(sumOver(context, flat(upstream), 1))
   const products =
     pixels >= longRow

@@ -10,9 +10,9 @@ import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
 
 type Attributes = OpAttributes['matmul']
 
-/** Rows and columns after the optional transposition. */
-function oriented(shape: Shape, transpose: boolean): [Dim, Dim] {
-  const [rows, columns] = shape as [Dim, Dim]
+/** Rows and columns of the last two dimensions, after the optional transposition. */
+export function oriented(shape: Shape, transpose: boolean): [Dim, Dim] {
+  const [rows, columns] = shape.slice(-2) as [Dim, Dim]
   return transpose ? [columns, rows] : [rows, columns]
 }
 

@@ -142,3 +142,12 @@ export function float32(shape: Shape): TensorType {
 export function bindShapeAttribute<A extends { readonly shape: Shape }>(attrs: A, batchSize: number): A {
   return { ...attrs, shape: bindShape(attrs.shape, batchSize) }
 }
+
+/** Emits a `Reshape` to a constant shape. */
+export function emitReshape(
+  { emit, constant }: Pick<LowerContext<unknown>, 'emit' | 'constant'>,
+  name: string,
+  shape: readonly number[],
+): string {
+  return emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
+}

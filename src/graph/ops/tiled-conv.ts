@@ -16,6 +16,7 @@
 import type { TensorType } from '../graph.ts'
 import type { ConvAttributes } from './attributes.ts'
 import type { LowerContext } from './rule.ts'
+import { emitReshape } from './rule.ts'
 
 /** The geometry of a tiled convolution. Pairs are `[vertical, horizontal]`. */
 export interface TiledConv {
@@ -94,10 +95,10 @@ export function patches(context: LowerContext<unknown>, conv: TiledConv, input: 
   const source = conv.isAligned ? context.inputAs(input, tile) : paddedTiles(context, conv, input, batch)
   return shared(`patches ${source} ${JSON.stringify(conv)}`, () => {
     const pixels = tile ** 2 * channels
-    const tiles = reshape(context, source, [batch, grid[0] * grid[1], pixels])
+    const tiles = emitReshape(context, source, [batch, grid[0] * grid[1], pixels])
     const places = patchPlaces(conv)
     const gathered = emit('Gather', [tiles, constant(places, [places.length], 'int64')], { axis: 1 })
-    return reshape(context, gathered, [batch * results[0] * results[1], patch[0] * patch[1] * pixels])
+    return emitReshape(context, gathered, [batch * results[0] * results[1], patch[0] * patch[1] * pixels])
   })
 }
 
@@ -152,14 +153,14 @@ export function spreadFilter(context: Context, conv: TiledConv, filter: string):
     const taps = kernel[0] * kernel[1]
     const pixels = patch[0] * patch[1] * tile ** 2
     // [taps, c·o]: one block per tap, followed by a block of zeros.
-    const byTap = emit('Transpose', [reshape(context, filter, [filters, channels, taps])], { perm: [2, 1, 0] })
+    const byTap = emit('Transpose', [emitReshape(context, filter, [filters, channels, taps])], { perm: [2, 1, 0] })
     const zeros = constant(new Array<number>(channels * filters).fill(0), [1, channels * filters], 'float32')
-    const blocks = emit('Concat', [reshape(context, byTap, [taps, channels * filters]), zeros], { axis: 0 })
+    const blocks = emit('Concat', [emitReshape(context, byTap, [taps, channels * filters]), zeros], { axis: 0 })
     const numbers = patchTaps(conv).map((tap) => (tap < 0 ? taps : tap))
     const spread = emit('Gather', [blocks, constant(numbers, [numbers.length], 'int64')], { axis: 0 })
-    const rows = reshape(context, spread, [pixels, tile ** 2, channels, filters])
+    const rows = emitReshape(context, spread, [pixels, tile ** 2, channels, filters])
     const ordered = channels === 1 ? rows : emit('Transpose', [rows], { perm: [0, 2, 1, 3] })
-    return reshape(context, ordered, [pixels * channels, tile ** 2 * filters])
+    return emitReshape(context, ordered, [pixels * channels, tile ** 2 * filters])
   })
 }
 
@@ -168,9 +169,9 @@ export function gatherFilter(context: Context, conv: TiledConv, spread: string):
   const { emit, constant } = context
   const { tile, channels, filters, kernel, patch } = conv
   const pixels = patch[0] * patch[1] * tile ** 2
-  const rows = reshape(context, spread, [pixels, channels, tile ** 2, filters])
+  const rows = emitReshape(context, spread, [pixels, channels, tile ** 2, filters])
   const ordered = channels === 1 ? rows : emit('Transpose', [rows], { perm: [0, 2, 1, 3] })
-  const blocks = reshape(context, ordered, [pixels * tile ** 2, channels * filters])
+  const blocks = emitReshape(context, ordered, [pixels * tile ** 2, channels * filters])
   // Every tap occurs once for each offset in the result tile.
   const taps = patchTaps(conv)
   const places = Array.from({ length: kernel[0] * kernel[1] }, (_, tap) =>
@@ -178,8 +179,8 @@ export function gatherFilter(context: Context, conv: TiledConv, spread: string):
   ).flat()
   const gathered = emit('Gather', [blocks, constant(places, [kernel[0] * kernel[1], tile ** 2], 'int64')], { axis: 0 })
   const summed = emit('ReduceSum', [gathered, constant([1], [1], 'int64')], { keepdims: 0 })
-  const byTap = reshape(context, summed, [kernel[0] * kernel[1], channels, filters])
-  return reshape(context, emit('Transpose', [byTap], { perm: [2, 1, 0] }), [filters, channels, ...kernel])
+  const byTap = emitReshape(context, summed, [kernel[0] * kernel[1], channels, filters])
+  return emitReshape(context, emit('Transpose', [byTap], { perm: [2, 1, 0] }), [filters, channels, ...kernel])
 }
 
 /** The adjoint of {@link patches}: adds dP into the tiles of the grid, `[batch · grid tiles, tile²·c]`. */
@@ -192,10 +193,6 @@ export function addPatches(context: Context, conv: TiledConv, gradient: string, 
   const places = patchPlaces(conv)
   const numbers = Array.from({ length: batch }, (_, n) => places.map((place) => n * tiles + place)).flat()
   const zeros = emit('Expand', [constant([0], [1], 'float32'), constant([batch * tiles, pixels], [2], 'int64')])
-  const blocks = reshape(context, gradient, [batch * count, pixels])
+  const blocks = emitReshape(context, gradient, [batch * count, pixels])
   return emit('ScatterND', [zeros, constant(numbers, [numbers.length, 1], 'int64'), blocks], { reduction: 'add' })
-}
-
-function reshape({ emit, constant }: Pick<Context, 'emit' | 'constant'>, name: string, shape: readonly number[]): string {
-  return emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
 }

@@ -1,25 +1,9 @@
 /** Element-wise functions of one value. */
 import { ConfigError } from '../../errors.ts'
-import type { Value } from '../builder.ts'
-import { elementwiseLayout, alike, inferLike } from './activations.ts'
+import { elementwiseLayout, activationGradient, alike, inferLike, unary } from './activations.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { erf as errorFunction } from './erf.ts'
-import type { GradientContext, OpRule, ReferenceTensor } from './rule.ts'
-
-function unary(
-  opType: string,
-  compute: (x: number) => number,
-  gradient: (context: GradientContext<NoAttributes>, x: Value) => Value,
-): OpRule<NoAttributes> {
-  return {
-    arity: [1, 1],
-    infer: inferLike,
-    gradient: (context) => [gradient(context, context.inputs[0])],
-    ...elementwiseLayout,
-    lower: (context) => context.emit(opType, alike(context)),
-    evaluate: ({ inputs }) => inputs[0].data.map(compute),
-  }
-}
+import type { OpRule, ReferenceTensor } from './rule.ts'
 
 /** e^x */
 export const exp = unary('Exp', Math.exp, ({ add, output, upstream }) => add('mul', [upstream, output], {}))
@@ -49,19 +33,10 @@ export const erf = unary('Erf', errorFunction, ({ add, upstream }, x) => {
 export const abs = unary('Abs', Math.abs, ({ add, upstream }, x) => add('absGradient', [x, upstream], {}))
 
 /** Inputs: x and dL/dy of {@link abs}; value: dy·sign x. */
-export const absGradient: OpRule<NoAttributes> = {
-  arity: [2, 2],
-  infer: inferLike,
-  ...elementwiseLayout,
-  lower(context) {
-    const [x, dy] = alike(context) as [string, string]
-    return context.emit('Mul', [dy, context.emit('Sign', [x])])
-  },
-  evaluate({ inputs }) {
-    const [x, dy] = inputs as [ReferenceTensor, ReferenceTensor]
-    return x.data.map((value, i) => Math.sign(value) * dy.data[i])
-  },
-}
+export const absGradient = activationGradient(
+  (x, dy) => Math.sign(x) * dy,
+  (x, dy, { emit }) => emit('Mul', [dy, emit('Sign', [x])]),
+)
 
 /** x² */
 export const square: OpRule<NoAttributes> = {

@@ -49,7 +49,6 @@ export class Network {
   readonly builder = new GraphBuilder()
   readonly parameters: ParameterSpec[] = []
   readonly values: Record<string, F32> = {}
-  readonly opset: number
   /** The batch size of the file, if the first dimension of its inputs is fixed. */
   readonly batchSize: number | undefined
   readonly #operands = new Map<string, Operand>()
@@ -68,7 +67,6 @@ export class Network {
   readonly done = new Set<FileNode>()
 
   constructor(graph: FileGraph, nodes: readonly FileNode[], results: readonly string[]) {
-    this.opset = graph.opset
     this.batchSize = graph.inputs.map(({ shape }) => shape[0]).find((extent) => typeof extent === 'number')
     this.#results = new Set(results)
     for (const [name, tensor] of graph.initializers) this.#operands.set(name, asWeight(name, tensor))

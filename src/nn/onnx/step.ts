@@ -44,10 +44,6 @@ export class Step {
     return this.#layer
   }
 
-  get opset(): number {
-    return this.network.opset
-  }
-
   has(input: number): boolean {
     return this.inputs[input] !== undefined
   }
@@ -110,6 +106,11 @@ export class Step {
   /** Permutes dimensions. Adds no node for the identity permutation. */
   transpose(value: Value, permutation: readonly number[]): Value {
     return permutation.every((dim, d) => dim === d) ? value : this.add('transpose', [value], { permutation })
+  }
+
+  /** Slices `start` to `end` − 1 along a dimension. Adds no node if that is the full range. */
+  slice(value: Value, dim: number, start: number, end: number): Value {
+    return start === 0 && end === value.shape[dim] ? value : this.add('slice', [value], { dim, start, end })
   }
 
   filled(value: number, shape: Shape): Value {

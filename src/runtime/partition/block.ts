@@ -46,11 +46,6 @@ export class Block {
     shared = undefined
   }
 
-  /** Size in bytes. */
-  get bytes(): number {
-    return this.#plan.bytes
-  }
-
   /** Identifies the current allocation. It changes when a larger block starts to share the memory, which moves all slots. */
   get place(): object {
     return this.#place

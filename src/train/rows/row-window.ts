@@ -11,7 +11,7 @@ import { readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import type { PlacedRows } from './batch-source.ts'
-import { readAhead } from './read-ahead.ts'
+import { koffi } from '../../memory/koffi.ts'
 
 /** The scratch files with the rows of a process. Plain data. */
 export interface RowFiles {
@@ -117,4 +117,16 @@ export function* partsOf({ window }: Pick<PlacedRows, 'window'>, { start, end }:
  */
 export function placeOf({ window }: Pick<PlacedRows, 'window'>, start: number, end = start + 1, limit = end): number {
   return window ? window.show(start, end, limit) : start
+}
+
+/** `POSIX_FADV_WILLNEED` */
+const willNeed = 3
+
+let advise: ((fd: number, position: number, bytes: number, advice: number) => number) | undefined
+
+/** Asks Linux to read a part of a file into its cache in the background. Does nothing on other systems. */
+function readAhead(fd: number, position: number, bytes: number): void {
+  if (process.platform !== 'linux' || bytes === 0) return
+  advise ??= koffi.load(null).func('int posix_fadvise(int fd, int64_t position, int64_t bytes, int advice)')
+  advise(fd, position, bytes, willNeed)
 }

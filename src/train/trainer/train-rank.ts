@@ -9,7 +9,6 @@ import { parameterLength } from '../../nn/parameter.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { TrainBuffers } from '../buffers/buffers.ts'
 import { countBytes } from '../../memory/allocate.ts'
-import { openTables } from './open-tables.ts'
 import { execute, wait } from '../program/executor.ts'
 import { batchParts } from '../program/frames.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
@@ -29,6 +28,7 @@ import { StepClock } from '../program/step-clock.ts'
 import { PassiveStore, type PassiveStoreMemory, type StoreClient } from '../parameter-server/store.ts'
 import { serveStore } from '../parameter-server/store-server.ts'
 import { Trainer } from './trainer.ts'
+import { DiskTable } from '../disk/disk-table.ts'
 
 /** The result of `prepare` that the ranks of its process get. */
 export interface DataInfo {
@@ -220,4 +220,22 @@ function rateAt(job: TrainJob, worldSize: number): (update: number) => number {
 function overlapAlgorithm(job: TrainJob) {
   for (const instruction of walk(job.program.body)) if (instruction.do === 'allReduce' && instruction.overlap) return instruction.algorithm
   return 'native'
+}
+
+/** Opens the tables that a rank keeps on disk. @param job - Has the layout of this rank's flat arrays */
+function openTables({ program, layout, optimizer }: TrainJob, shard: ParameterShard, buffers: TrainBuffers): void {
+  const { parameters, slots, best, blocks } = buffers
+  for (const range of layout.ranges) {
+    const spec = program.splits?.[range.name]?.disk
+    if (spec === undefined) continue
+    const table = new DiskTable({
+      spec,
+      range,
+      rows: shard.rowsOf(range.name),
+      arrays: [parameters, ...slots, ...(best ? [best] : [])],
+      cache: blocks[range.name] as F32,
+      weightDecay: optimizer.kind === 'sgd' && range.decay ? optimizer.weightDecay : 0,
+    })
+    shard.tables.set(range.name, table)
+  }
 }

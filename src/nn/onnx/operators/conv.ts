@@ -42,13 +42,9 @@ export const convTranspose: Reader = (step) => {
   const whole = step.add('convInputGradient', [filter, x], { stride, padding, dilation, groups, size })
   const cut = isEven
     ? whole
-    : before.reduce((value, start, d) => sliced(step, value, d + 2, start, (size[d] as number) - (after[d] as number)), whole)
+    : before.reduce((value, start, d) => step.slice(value, d + 2, start, (size[d] as number) - (after[d] as number)), whole)
   if (!step.has(2)) return fromImage(step, cut, { isLine })
   const channels = cut.shape[1] as number
   const bias = step.reshape(step.parameter(2, 'bias'), [channels, ...size.map(() => 1)])
   return fromImage(step, step.add('add', [cut, bias], {}), { isLine })
-}
-
-function sliced(step: Step, value: Value, dim: number, start: number, end: number): Value {
-  return start === 0 && end === value.shape[dim] ? value : step.add('slice', [value], { dim, start, end })
 }

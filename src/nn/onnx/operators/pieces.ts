@@ -6,11 +6,6 @@ import type { Operand } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 
-/** Slices `start` to `end` − 1 along a dimension. Returns `value` itself if that is the full range. */
-function piece(step: Step, value: Value, dim: number, start: number, end: number): Value {
-  return start === 0 && end === value.shape[dim] ? value : step.add('slice', [value], { dim, start, end })
-}
-
 export const concat: Reader = (step) => {
   const given = step.inputs.map((_, i) => step.value(i))
   const dim = axisOf(step.attributes.int('axis', 0), given[0]?.shape.length ?? 0)
@@ -51,7 +46,7 @@ function strided(step: Step, value: Value, dim: number, start: number, end: numb
   const [first, last] = rangeOf(start, end, extent, stride)
   const count = Math.ceil((last - first) / stride)
   if (count < 1) throw step.fault('gives an empty slice', 'at least one element', `${start} to ${end} of ${extent}`)
-  if (stride === 1) return piece(step, value, dim, first, last)
+  if (stride === 1) return step.slice(value, dim, first, last)
   return picked(
     step,
     value,
@@ -72,7 +67,7 @@ function picked(step: Step, value: Value, dim: number, places: readonly number[]
     else runs.push([place, place + 1])
   }
   if (runs.length > mostPieces) throw step.fault('needs too many slices', `at most ${mostPieces}`, runs.length)
-  const parts = runs.map(([start, end]) => piece(step, value, dim, start, end))
+  const parts = runs.map(([start, end]) => step.slice(value, dim, start, end))
   return parts.length === 1 ? (parts[0] as Value) : step.add('concat', parts, { dim })
 }
 
@@ -85,7 +80,7 @@ export const split: Reader = (step) => {
   return splitSizes(extent, step.node.outputs.length, step.has(1) ? step.numbers(1) : undefined).map((length) => {
     const start = end
     end += length
-    return piece(step, x, dim, start, end)
+    return step.slice(x, dim, start, end)
   })
 }
 
@@ -104,7 +99,7 @@ export const pad: Reader = (step) => {
   ]
   const cut = x.shape.reduce<Value>((value, extent, d) => {
     const [front, back] = [Math.max(0, -(before[d] as number)), Math.max(0, -(after[d] as number))]
-    return front + back === 0 ? value : piece(step, value, d, front, Number(extent) - back)
+    return front + back === 0 ? value : step.slice(value, d, front, Number(extent) - back)
   }, x)
   const [front, back] = [before, after].map((side) => side.map((zeros) => Math.max(0, zeros))) as [number[], number[]]
   return [...front, ...back].every((zeros) => zeros === 0) ? cut : step.add('pad', [cut], { before: front, after: back })
