@@ -52,7 +52,10 @@ it.each([
   [['plan', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
   [['plan', ...small, '--network', 'lam'], /lan/],
   [['plan', ...small, '--planner', 'hyper'], /'--planner <name>': expected hypar/],
-  [['plan', ...small.slice(0, -1), '3', '--planner', 'hypar'], /^tutti: hypar: halves its workers .* expected 2, 4, 8, …, got 3/],
+  [
+    ['plan', ...small.slice(0, -1), '3', '--planner', 'hypar'],
+    /^tutti: hypar: the number of workers is not a power of two — expected 2, 4, 8, …, got 3/,
+  ],
   [['plan', ...small, '--planner', 'hypar', '--all', '--fabric', 'mpi'], /compares no systems .* without --all and --fabric$/],
   [['run', '--system', 'auto', '--workload', 'kmeans/mnist'], /^tutti: plan: kmeans\/mnist is not a network/],
 ])('rejects %j with code 2 and one line', async (args, line) => {

@@ -157,7 +157,7 @@ describe('tutti run', () => {
     [['--resume', '/tmp/no-such-run'], 'no such folder'],
     [['--config', 'no-such.json'], 'no such file'],
     [['--epochs', '1'], /^tutti: --epochs, --steps: these flags exclude each other/],
-    [['--until', 'accuracy=90'], /until: accuracy never gets there — expected a value from 0 to 1, got 90 \(90 % is 0.9\)/],
+    [['--until', 'accuracy=90'], /until: accuracy can never reach this value — expected a value from 0 to 1, got 90 \(90 % is 0.9\)/],
   ])('rejects %j with code 2 and one line', async (args, line) => {
     const usual = ['--workload', 'mlp/waveform', '--workers', '2', '--steps', '5', '--out', join(home, 'run')]
     const { exitCode, stdout, stderr } = await tutti('run', ...usual, ...args)
@@ -312,7 +312,7 @@ describe('tutti compare', () => {
 
   it('rejects cases that cannot be compared', async () => {
     for (const [args, line] of [
-      [['--fabrics', 'mpi'], '--fabrics needs --workloads'],
+      [['--fabrics', 'mpi'], '--fabrics does not apply to the preset — expected --workloads'],
       [['--workloads', 'ols/linear-small', '--momentum', '0.5'], 'ols/linear-small is not a network'],
       [['--workloads', 'mlp/waveform', '--systems', 'bsp,nothing-like-it'], 'nothing-like-it'],
     ] as const) {

@@ -132,7 +132,7 @@ describe('a signal', () => {
     const { error, pids } = await watch({ cases: [regression, endless, network], out }, stop, controller.signal)
     expect(error).toMatchObject({
       name: 'AbortError',
-      message: expect.stringMatching(/^compare: stopped after 1 of 3 runs \(.* begun anew\)$/),
+      message: expect.stringMatching(/^compare: stopped after 1 of 3 runs \(start it again; a comparison cannot be resumed\)$/),
     })
     const soFar = comparisonSoFar(error)!
     expect(soFar.records.map(({ summary }) => summary.status)).toEqual(['done'])
@@ -164,7 +164,7 @@ describe('a process that dies', () => {
     const name = 'mlp-waveform-bsp-threads-2-600-s1'
     expect(dead!.summary).toMatchObject({ status: 'failed', error: { code: 'PEER_LOST', details: { ranks: [0, 1] } } })
     expect(dead!.summary.error!.message).toMatch(
-      new RegExp(`^${name}: its process ${pids.get(1)} is gone — expected a record, got SIGKILL`),
+      new RegExp(`^${name}: its process ${pids.get(1)} ended unexpectedly — expected a record, got SIGKILL`),
     )
     expect(dead!.summary.steps).toBeGreaterThan(0)
     expect(dead!.config).toMatchObject({ system: 'bsp', workload: 'mlp/waveform', paradigm: 'parallel', workers: 2, rows: 600 })

@@ -134,7 +134,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     expect(await solo.getAttribute('aria-pressed')).toBe('false')
     await page.getByText('hide all').first().click()
     expect(await lines.count()).toBe(0)
-    expect(await page.locator('#case-0 [data-chart="metric-time"]').innerText()).toContain('All runs are switched off.')
+    expect(await page.locator('#case-0 [data-chart="metric-time"]').innerText()).toContain('All runs are hidden.')
     await page.getByText('show all').first().click()
     expect(await lines.count()).toBe(before)
     await page.locator('[data-theme-toggle]').click()

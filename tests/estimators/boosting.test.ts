@@ -100,7 +100,7 @@ describe('subsampled and held-out rows', () => {
     await expect(model.fit([[1]], [1])).rejects.toThrow(
       /no rows are left to learn from — expected fewer held-out rows, got a fraction of 0.9/,
     )
-    expect(() => new GradientBoostingRegressor({ validationFraction: 0.95 })).toThrow('expected a share from 0 to 0.9, got 0.95')
+    expect(() => new GradientBoostingRegressor({ validationFraction: 0.95 })).toThrow('expected a fraction from 0 to 0.9, got 0.95')
   })
 })
 
@@ -207,6 +207,6 @@ describe('regression losses', () => {
       ),
     ).rejects.toThrow('expected amounts above 0, got 0')
     const bound = new HistGradientBoostingRegressor({ loss: 'quantile', monotonicCst: [1, 0] })
-    await expect(bound.fit(x, y)).rejects.toThrow('monotonicCst does not go with quantile')
+    await expect(bound.fit(x, y)).rejects.toThrow('monotonicCst does not support the loss quantile')
   })
 })

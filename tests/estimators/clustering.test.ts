@@ -48,7 +48,7 @@ it('clustering scores equal those of scikit-learn', () => {
   )
   expect(Math.abs(metrics.silhouetteScore(x, classes, { sampleSize: 100 }) - 0.3186)).toBeLessThan(0.1)
   expect(() => metrics.silhouetteScore(x, classes.fill(1))).toThrow(
-    'silhouetteScore: the clusters cannot be compared — expected 2 to 149 of 150 rows, got 1',
+    'silhouetteScore: wrong number of clusters — expected 2 to 149 for 150 rows, got 1',
   )
 })
 

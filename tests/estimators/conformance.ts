@@ -172,14 +172,17 @@ export function conform(family: string, cases: Readonly<Record<string, Case>>): 
       it('rejects invalid input with one line', async () => {
         const refusals: [() => Promise<unknown>, RegExp][] = [
           [() => learn({ worker: 2 } as object), /did you mean workers/],
-          [() => make().fit({ values: new Float32Array(600), rows: 7 }, y as number[]), /600 elements are no 7 rows/],
+          [
+            () => make().fit({ values: new Float32Array(600), rows: 7 }, y as number[]),
+            /wrong number of values — expected a multiple of 7 rows, got 600/,
+          ],
           [() => learn({ signal: AbortSignal.abort() }), /aborted/],
         ]
         if (refuses !== undefined)
           refusals.push([() => learn({ system: refuses }), new RegExp(`${name}: ${refuses} learns .* — expected a system that learns`)])
         if (y !== undefined) {
-          refusals.push([() => make().fit(x), /expected them as y/])
-          refusals.push([() => make().fit(x, y.slice(1) as number[]), /y has 149 entries — expected 150/])
+          refusals.push([() => make().fit(x), /the target is missing — expected .+ as y/])
+          refusals.push([() => make().fit(x, y.slice(1) as number[]), /y has the wrong length — expected 150, one value per row, got 149/])
         }
         for (const [refused, message] of refusals) {
           const error = await refused().then(

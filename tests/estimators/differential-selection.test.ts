@@ -39,7 +39,7 @@ describe.each(Object.entries(makers))('%s', (name, Maker) => {
 
   it('splits rows as scikit-learn does', () => {
     for (const cut of cuts)
-      if (typeof cut.expected === 'string') expect(() => split(cut)).toThrow(/ make no \d folds — expected a smaller nSplits$/)
+      if (typeof cut.expected === 'string') expect(() => split(cut)).toThrow(/ are too few for \d folds — expected a smaller nSplits$/)
       else expect(split(cut)).toEqual(cut.expected)
   })
 

@@ -46,13 +46,13 @@ describe.each([
     expect(ratings[0]).toBe(Math.max(...all))
     expect([...ratings]).toEqual([...all].sort((a, b) => b - a).slice(0, 5))
     expect([...best].every((item) => !rated.has(item))).toBe(true)
-    expect(() => model.recommend(users)).toThrow(`${name}: no user ${users} was learned from — expected one from 0 to ${users - 1}`)
+    expect(() => model.recommend(users)).toThrow(`${name}: unknown user ${users} — expected a number from 0 to ${users - 1}`)
   })
 
   it('rejects invalid input with one line', async () => {
     await expect(make().fit([[1, 2, 3]], [1], on)).rejects.toThrow(/expected rows of a user and an item with one rating, got 3 columns/)
     await expect(make().fit([[1, -2]], [1], on)).rejects.toThrow(/invalid user or item number — expected integers .* got -2 in row 0/)
-    await expect(make().fit(x, undefined, on)).rejects.toThrow(/expected them as y/)
+    await expect(make().fit(x, undefined, on)).rejects.toThrow(/the target is missing — expected .+ as y/)
     await expect(make().fit(x, y, { ...on, signal: AbortSignal.abort() })).rejects.toThrow(/aborted/)
   })
 })

@@ -69,8 +69,8 @@ describe('neighbours as ONNX', () => {
   })
 
   it.each<[KNeighborsOptions, string]>([
-    [{ p: 1 }, 'KNeighborsRegressor: distances by p 1 cannot be written as ONNX'],
-    [{ metric: 'chebyshev' }, 'KNeighborsRegressor: distances by chebyshev cannot be written as ONNX'],
+    [{ p: 1 }, 'KNeighborsRegressor: the distance with p 1 cannot be written as ONNX'],
+    [{ metric: 'chebyshev' }, 'KNeighborsRegressor: the distance chebyshev cannot be written as ONNX'],
   ])('explains why it cannot export %o', async (options, message) => {
     const model = await new KNeighborsRegressor(options).fit(x, values)
     expect(() => model.toOnnx()).toThrow(message)
@@ -116,7 +116,7 @@ describe('neighbours of difficult rows', () => {
     const large = await new KNeighborsRegressor({ nNeighbors: 1 }).fit([[1], [1e39], [-2e38]], [5, 6, 7])
     expect(Array.from(await large.predict(asked))).toEqual([5, 6, 7])
     for (const model of [small, large])
-      await expect(model.predict([[1], [1e300]])).rejects.toThrow('expected distances that float64 can hold, got larger ones for row 1')
+      await expect(model.predict([[1], [1e300]])).rejects.toThrow('expected distances that fit into float64, got larger ones for row 1')
     const directions = await new KNeighborsRegressor({ nNeighbors: 1, metric: 'cosine' }).fit(
       [
         [1, 0],

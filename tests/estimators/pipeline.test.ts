@@ -96,7 +96,7 @@ describe('a pipeline', () => {
     const before = model.predict(table)
     const others = table.map(({ age }) => ({ age: age * 3 }))
     await expect(model.fit(others, wages, { signal: AbortSignal.abort() })).rejects.toThrow(/aborted/)
-    await expect(model.fit(others, wages.slice(1))).rejects.toThrow('y has 59 entries — expected 60')
+    await expect(model.fit(others, wages.slice(1))).rejects.toThrow('y has the wrong length — expected 60, one value per row, got 59')
     expect(model.predict(table)).toEqual(before)
   })
 
@@ -116,7 +116,7 @@ describe('a pipeline', () => {
     expect(() => model.predictProba([[1]])).toThrow('Pipeline: LinearRegression has no predictProba')
     model.estimator_.save(join(folder, 'line.safetensors'))
     expect(() => model.load(join(folder, 'line.safetensors'))).toThrow(
-      'holds no pipeline — expected one (loadEstimator reads other estimators)',
+      'contains no pipeline — expected a saved Pipeline (read other estimators with loadEstimator)',
     )
     expect(() => model.load(join(folder, 'none'))).toThrow('load: cannot read')
   })

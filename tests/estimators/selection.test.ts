@@ -58,9 +58,9 @@ describe('folds', () => {
   })
 
   it('with invalid options are rejected with one line', () => {
-    expect(() => new KFold({ nSplits: 1 })).toThrow('KFold: nSplits — expected at least 2, got 1')
-    expect(() => new KFold({ nSplits: 50 }).split(rows)).toThrow('KFold: 37 rows make no 50 folds — expected a smaller nSplits')
-    expect(() => new GroupKFold().split(rows)).toThrow('GroupKFold: groups — expected what belongs together')
+    expect(() => new KFold({ nSplits: 1 })).toThrow('KFold: nSplits is too small — expected at least 2, got 1')
+    expect(() => new KFold({ nSplits: 50 }).split(rows)).toThrow('KFold: 37 rows are too few for 50 folds — expected a smaller nSplits')
+    expect(() => new GroupKFold().split(rows)).toThrow('GroupKFold: invalid groups — expected 37 values, one per row')
     expect(() => new KFold({ splits: 3 } as object)).toThrow('did you mean nSplits?')
   })
 })
@@ -143,21 +143,21 @@ describe('cross-validation', () => {
     const stopped = crossValScore(model, x, values, { signal: stop.signal, onFold: () => stop.abort(new Error('enough')) })
     await expect(stopped).rejects.toThrow('enough')
     await expect(crossValScore(model, x, values, { scoring: 'r3' as never })).rejects.toThrow(
-      'scoring: there is no r3 — expected one of accuracy',
+      "scoring: unknown metric 'r3' — expected one of accuracy",
     )
     await expect(crossValScore(model, x, values, { scoring: 'rocAuc' })).rejects.toThrow(
-      'scoring: LinearRegression answers with values — expected one of r2, negMeanSquaredError, negRootMeanSquaredError, negMeanAbsoluteError, got rocAuc',
+      'scoring: LinearRegression predicts values — expected one of r2, negMeanSquaredError, negRootMeanSquaredError, negMeanAbsoluteError, got rocAuc',
     )
     const classifier = new Pipeline([new StandardScaler(), new LinearSVC()])
     await expect(crossValScore(classifier, x, classes, { scoring: ['accuracy', 'r2'] })).rejects.toThrow(
-      'scoring: LinearSVC answers with classes — expected one of accuracy, balancedAccuracy',
+      'scoring: LinearSVC predicts classes — expected one of accuracy, balancedAccuracy',
     )
     await expect(crossValScore(classifier, x, classes, { scoring: 'negLogLoss' })).rejects.toThrow(
-      'scoring: LinearSVC has no predictProba — expected a scoring of its answers',
+      'scoring: LinearSVC has no predictProba — expected a metric that uses only its predictions',
     )
     await expect(crossValScore(new IsolationForest(), x)).rejects.toThrow(
-      'scoring: IsolationForest has no score of its own — expected scoring',
+      'scoring: IsolationForest has no method score — expected the option scoring',
     )
-    await expect(crossValScore(new GradientBoostingClassifier(), x)).rejects.toThrow('expected them as y, one a row')
+    await expect(crossValScore(new GradientBoostingClassifier(), x)).rejects.toThrow('expected classes as y, one per row')
   })
 })

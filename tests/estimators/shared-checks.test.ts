@@ -88,7 +88,7 @@ it('a loaded estimator finds the columns of plain rows by their names', async ()
   expect((await loadEstimator(path).predict([{ children: 1, age: 52 }]))[0]).toBeCloseTo(103, 4)
   ;(await new LinearRegression().fit(people, y)).save(path)
   await expect((async () => loadEstimator(path).predict([{ age: 52 }]))()).rejects.toThrow(
-    'LinearRegression: the columns of fit had no names — expected rows as lists of numbers, got objects',
+    'LinearRegression: the training columns had no names — expected rows as lists of numbers, got objects',
   )
 })
 
@@ -98,7 +98,9 @@ it('each model loader names the right loader for a file of another kind', async 
   const model = await new KMeans({ k: 2 }).fit([[0], [1], [10], [11]])
   for (const path of [own, onnx]) model.save(path)
   for (const from of [folder, own])
-    expect(() => loadModel(from)).toThrow(`model: ${own} holds an estimator — expected a network (loadEstimator('${own}') reads it)`)
-  expect(() => loadModel(onnx)).toThrow(`model: ${onnx} holds an estimator — expected a network (OnnxModel.read('${onnx}') reads it)`)
+    expect(() => loadModel(from)).toThrow(`model: ${own} contains an estimator — expected a network (read it with loadEstimator('${own}'))`)
+  expect(() => loadModel(onnx)).toThrow(
+    `model: ${onnx} contains an estimator — expected a network (read it with OnnxModel.read('${onnx}'))`,
+  )
   expect(loadEstimator(folder).predict([[0], [11]])).toEqual(model.predict([[0], [11]]))
 })

@@ -163,7 +163,7 @@ describe.concurrent('a new project with the tarball installed', () => {
     await writeFile(join(project, 'app.mjs'), program)
     const common: BuildOptions = { absWorkingDir: project, entryPoints: ['app.mjs'], bundle: true, platform: 'node', format: 'esm' }
     await build({ ...common, outfile: 'all/in/one.mjs', logLevel: 'silent' })
-    expect((await node('all/in/one.mjs')).stderr).toContain('leave tutti out of it: esbuild --external:tutti')
+    expect((await node('all/in/one.mjs')).stderr).toContain('mark tutti as external, such as with esbuild --external:tutti')
     await build({ ...common, outfile: 'apart.mjs', external: ['tutti'] })
     expect(await node('apart.mjs')).toMatchObject({ status: 0, stderr: '' })
   })

@@ -108,7 +108,7 @@ it('embeddings look up ids of every type', async () => {
   const expected = await answers(data.fromArrays({ features: Int32Array.from(stored), shape, target }))
   expectClose(await answers(data.fromArrays({ features: stored, shape, target })), expected, 'plain numbers')
   const half = data.fromArrays({ features: [0.5, ...stored.slice(1)], shape, target })
-  await expect(answers(half)).rejects.toThrow(/expected whole numbers from 0 to 12 .*, got 0.5 in row 0, column 0/)
+  await expect(answers(half)).rejects.toThrow(/expected integers from 0 to 12 .*, got 0.5 in row 0, column 0/)
 })
 
 it('LinearRegression finds the slope of timestamps', async () => {

@@ -39,7 +39,7 @@ describe('invalid data', () => {
   const withGap = () => data.fromArrays({ name: 'gap', features: features.with(3 * 17 + 1, Number.NaN), shape: [rows, 3], target })
 
   it('the error for NaN names the row and column', async () => {
-    const expected = /gap cannot be learned from — expected finite numbers, got NaN in row 17, column 1/
+    const expected = /cannot train on gap — expected finite numbers, got NaN in row 17, column 1/
     await expect(new KMeans({ k: 2 }).fit(withGap())).rejects.toThrow(expected)
     await expect(new LinearRegression().fit(withGap())).rejects.toThrow(expected)
     await expect(fitSystem({ system: 'lin-ols', data: withGap() })).rejects.toThrow(expected)

@@ -142,7 +142,12 @@ describe('a model that a system cannot split is rejected with one line', () => {
       { systemOptions: { modelRanks: 2 } },
       /^yadan: groups have the same size — expected a multiple of 2 modelRanks, got 3 workers$/,
     ],
-    ['owt', 2, { model: languageModel, data: text, globalBatchSize: 24 }, /^layers: .* reads a rank's own rows and those of all ranks/],
+    [
+      'owt',
+      2,
+      { model: languageModel, data: text, globalBatchSize: 24 },
+      /^layers: .* reads both a worker's own rows and the rows of all workers/,
+    ],
     ['tp', 3, {}, /^layers: mlp-21-16-3 has no two layers in a row that ranks can share — .* a multiple of 3 units$/],
   ]
   it.each(cases)('%s ×%i %#', async (system, workers, spec, expected) => {
