@@ -202,7 +202,10 @@ describe('tutti fit', () => {
     [['--estimator', 'ada-boost', '--data', join(folder, 'nothing.csv')], /nothing.csv/],
     [['--estimator', 'ada-boost', '--data', 'iris', '--dates', 'day'], /fit: --dates applies only to your own files/],
     ...(hasAdult ? [targetOfAdult] : []),
-    [['--estimator', 'ridge', '--data', 'led-24', '--task', 'values'], /--task values is for .*: the task of led-24 is classes/],
+    [
+      ['--estimator', 'ridge', '--data', 'led-24', '--task', 'values'],
+      /--task values applies only to your own files, and the task of led-24 is classes/,
+    ],
     [['--estimator', 'ridge', '--data', 'led-24'], /ridge does not learn classes.* k-neighbors$/],
   ])('rejects %s with one line', async (given, message) => {
     const { exitCode, stderr } = await tutti('fit', ...given, '--out', join(folder, 'never'))

@@ -258,15 +258,20 @@ export const lloyd = defineStatisticSystem({ id: 'again', fabrics: ['threads'], 
 })
 
 describe('an invalid case', () => {
-  it.each<[string, Partial<CompareCase>, CompareSpec['train'], string]>([
-    ['a batch', {}, { globalBatchSize: 100_000 }, 'globalBatchSize 100000 is larger'],
-    ['more threads than there may be', { workers: 200 }, { globalBatchSize: 400 }, 'too many threads'],
-    ['a fault on no rank', { faults: [{ rank: 7, kind: 'crash', afterOperations: 1 }] }, {}, 'rank 7'],
-    ['a Program', { system: defineSystem({ id: 'wrong', build: () => ({ body: [] }) as never }) }, {}, 'wrong: build returned'],
+  it.each<[string, Partial<CompareCase>, CompareSpec['train'], string | RegExp]>([
+    [
+      'a batch that is too large',
+      {},
+      { globalBatchSize: 100_000 },
+      /globalBatchSize is larger than the dataset — expected at most \d+, got 100000/,
+    ],
+    ['too many threads', { workers: 200 }, { globalBatchSize: 400 }, 'too many threads'],
+    ['a fault for a rank that does not exist', { faults: [{ rank: 7, kind: 'crash', afterOperations: 1 }] }, {}, 'rank 7'],
+    ['an invalid Program', { system: defineSystem({ id: 'wrong', build: () => ({ body: [] }) as never }) }, {}, 'wrong: build returned'],
     ['a network for a classical system', { system: 'km-lloyd' }, {}, 'km-lloyd is a classical system'],
   ])('is found before the first run starts: %s', async (_, wrong, train, line) => {
     const { error, seen } = await watch({ cases: [regression, { ...network, ...wrong }], ...(train ? { train } : {}) })
-    expect(error!.message).toContain(line)
+    expect(error!.message).toMatch(line)
     expect(seen).toEqual([])
   })
 })

@@ -282,8 +282,8 @@ describe.skipIf(!mpi)('a driver that is killed', () => {
   it.each([
     ['mpi', { fabric: 'mpi', workers: 3, job: busy }],
     ['hybrid', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: busy }],
-    ['mpi, ranks that hang inside MPI', { fabric: 'mpi', workers: 3, job: { steps: 1e9, endless: 1 } }],
-    ['hybrid, ranks that hang inside MPI', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: { steps: 1e9, endless: 3 } }],
+    ['mpi, workers that hang inside MPI', { fabric: 'mpi', workers: 3, job: { steps: 1e9, endless: 1 } }],
+    ['hybrid, workers that hang inside MPI', { fabric: 'hybrid', workers: 4, threadsPerProcess: 2, job: { steps: 1e9, endless: 3 } }],
   ])('leaves no process behind: %s', { ...slowExcept(0), timeout: 60_000 }, async (_, options) => {
     const script = fileURLToPath(new URL('./killed-driver.mjs', import.meta.url))
     const args = [script, dist, module.href, JSON.stringify(options)]

@@ -18,10 +18,10 @@ import { conform } from './conformance.ts'
 import { slow } from '../slow.ts'
 
 const alike = {
-  subsample: 'drawn rows are others',
+  subsample: 'scikit-learn samples other rows',
   l2Regularization: 'scikit-learn has none here',
-  maxBins: 'these rows have fewer different values',
-  nIterNoChange: 'other rows are held out there',
+  maxBins: 'the test data has fewer distinct values than there are bins',
+  nIterNoChange: 'scikit-learn holds out other rows',
   validationFraction: 'as above',
 }
 
@@ -29,8 +29,8 @@ const alike = {
 const everyLeaf = { maxIter: 20, minSamplesLeaf: 1 }
 
 const hist = {
-  maxBins: 'these rows have fewer different values',
-  earlyStopping: 'other rows are held out there',
+  maxBins: 'the test data has fewer distinct values than there are bins',
+  earlyStopping: 'scikit-learn holds out other rows',
   nIterNoChange: 'as above',
   tol: 'as above',
   validationFraction: 'as above',
@@ -44,7 +44,7 @@ conform('boosting', {
     refuses: 'rf-dist',
     // Gradients are rounded to integers, scaled so that their sums fit into 31 bits.
     apart: { weights: 0.02, golden: 1e-3 },
-    alike: { ...hist, categoricalFeatures: 'held to the answers of the regressor: here few rows count by their hessian' },
+    alike: { ...hist, categoricalFeatures: 'tested for the regressor; here the Hessians give weight to only a few rows' },
   },
   HistGradientBoostingRegressor: {
     make: (options) => new HistGradientBoostingRegressor(options) as never,
@@ -66,7 +66,7 @@ conform('boosting', {
     target: 'values',
     alike: {
       ...alike,
-      loss: 'held to the answers of scikit-learn in the differential tests',
+      loss: 'compared with scikit-learn in the differential tests',
       alpha: 'as above',
     },
   },

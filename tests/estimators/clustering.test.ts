@@ -16,7 +16,7 @@ conform('clustering', {
     options: { k: 3, init },
     target: null,
     refuses: 'lin-ols',
-    alike: { tol: 'only ends earlier', numInit: 'starts from given centres are one' },
+    alike: { tol: 'only stops earlier', numInit: 'all starts from given centres are identical' },
   },
   MiniBatchKMeans: {
     make: (options) => new MiniBatchKMeans(options) as never,
@@ -25,7 +25,7 @@ conform('clustering', {
     refuses: 'lin-ols',
     // scikit-learn samples other rows, and so does another row order.
     apart: { order: 0.1, golden: 0.1 },
-    alike: { maxIter: 'ends earlier', batchSize: 'draws other rows', maxNoImprovement: 'as maxIter' },
+    alike: { maxIter: 'stops earlier', batchSize: 'samples other rows', maxNoImprovement: 'as maxIter' },
   },
   FuzzyCMeans: {
     make: (options) => new FuzzyCMeans(options) as never,

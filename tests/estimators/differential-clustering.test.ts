@@ -22,9 +22,9 @@ function looserClusters({ ours, theirs, table: { rows, x, weights } }: Compared)
 differ('clustering', {
   KMeans: { options: { nInit: 10 }, worse: looserClusters },
   MiniBatchKMeans: { runs: 8, tolerance: 0.1, except: { 2012: 'every row is a centre' } },
-  'KMeans start': { except: { 3002: 'the mean of a constant column is rounded by more than the other columns spread' } },
+  'KMeans start': { except: { 3002: 'the rounding error in the mean of a constant column exceeds the spread of the other columns' } },
   FuzzyCMeans: {},
   'KMeans inertia': {},
   'KMeans centres': {},
-  'FuzzyCMeans centres': { except: { 7009: 'a row that is far off pulls all centres alike, and rounding decides which of them follows' } },
+  'FuzzyCMeans centres': { except: { 7009: 'an outlier attracts all centres equally, so rounding decides which centre moves to it' } },
 })

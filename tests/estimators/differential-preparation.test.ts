@@ -5,7 +5,7 @@ const words = ['the', 'cat', 'Cat', 'sat', 'on', 'a', 'mat', 'Größe', 'x_1', '
 /** Cell 0 becomes a missing value. */
 const ofWords = { rowOf: (cells: readonly number[]) => cells.map((cell) => (cell > 0 ? words[cell]! : null)) }
 
-const constant = 'scikit-learn takes a column with a range of 1e-30 for constant'
+const constant = 'scikit-learn treats a column with a range of 1e-30 as constant'
 
 differ('preparation', {
   StandardScaler: {},

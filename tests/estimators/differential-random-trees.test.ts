@@ -7,6 +7,6 @@ differ('random-trees', {
   RandomForestRegressor: {},
   DecisionTreeClassifier: { runs: 12 },
   DecisionTreeRegressor: { runs: 12 },
-  AdaBoostRegressor: { except: { 7009: 'columns split the rows equally well, and scikit-learn takes any of them' } },
-  IsolationForest: { except: { 8006: 'the rows are alike, and their scores are 0 up to rounding' } },
+  AdaBoostRegressor: { except: { 7009: 'columns split the rows equally well, and scikit-learn chooses one at random' } },
+  IsolationForest: { except: { 8006: 'the rows are equal, and their scores are 0 up to rounding' } },
 })

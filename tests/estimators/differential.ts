@@ -117,11 +117,11 @@ async function compare(name: string, of: Omit<Family, 'cases'>, each: Case, comp
   } catch (error) {
     const { message, isUsage } = error as Error & { readonly isUsage?: boolean }
     if (each.refused && isUsage && !message.includes('\n')) return undefined
-    return `${each.refused ? 'refused without a clear line' : 'refused'}: ${message}`
+    return `${each.refused ? 'failed without a one-line usage error' : 'refused'}: ${message}`
   }
-  if (each.refused) return `answered, expected a refusal: ${each.refused}`
+  if (each.refused) return `returned a result, expected an error: ${each.refused}`
   const theirs = each.answers!.map((value) => (value === 'inf' ? Infinity : value === '-inf' ? -Infinity : Number(value)))
-  if (ours.length !== theirs.length) return `${ours.length} answers, expected ${theirs.length}`
+  if (ours.length !== theirs.length) return `${ours.length} values, expected ${theirs.length}`
   if (comparison.worse) {
     const worse = comparison.worse({ ours, theirs, table, options: each.options })
     return worse > 0 ? `worse by ${worse}` : undefined
@@ -132,7 +132,7 @@ async function compare(name: string, of: Omit<Family, 'cases'>, each: Case, comp
   const errors = each.deviations?.map((deviation) => 5 * deviation * Math.sqrt(1 / runs + 1 / of.runs!))
   const isSame = (value: number, i: number): boolean => Math.abs(value - ours[i]!) <= (exact ? 0 : allowed) + (errors?.[i] ?? 0)
   const at = theirs.findIndex((value, i) => !Object.is(value, ours[i]) && !isSame(value, i))
-  return at < 0 ? undefined : `answer ${at} is ${ours[at]}, expected ${theirs[at]}${errors ? ` ± ${errors[at]}` : ''}`
+  return at < 0 ? undefined : `value ${at} is ${ours[at]}, expected ${theirs[at]}${errors ? ` ± ${errors[at]}` : ''}`
 }
 
 /** Fits a new model, and returns its predictions for the rows of a table. */

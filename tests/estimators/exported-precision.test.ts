@@ -55,12 +55,12 @@ describe('an exported estimator', () => {
 
   it.each([
     ['decimals', Float64Array.from(seconds, (i) => 20 + i / 10), 'float32'],
-    ['large money', Float64Array.from(seconds, (i) => 123_456_789.12 + i * 1e6), 'float64'],
-    ['seconds that JavaScript gives', Float64Array.from(seconds, (i) => 1_700_000_000.25 + i), 'float64'],
+    ['large amounts of money', Float64Array.from(seconds, (i) => 123_456_789.12 + i * 1e6), 'float64'],
+    ['timestamps in seconds', Float64Array.from(seconds, (i) => 1_700_000_000.25 + i), 'float64'],
     ['small differences between large numbers', Float64Array.from(seconds, (i) => 1 + i * 1e-8), 'float64'],
-    ['more than float32 holds', Float64Array.from(seconds, (i) => i * 1e40), 'float64'],
+    ['values beyond the range of float32', Float64Array.from(seconds, (i) => i * 1e40), 'float64'],
     ['a constant', new Float64Array(300).fill(0.1), 'float32'],
-    ['the same as whole numbers', Int32Array.from(seconds, (i) => 1.7e9 + i), 'float64'],
+    ['timestamps as integers', Int32Array.from(seconds, (i) => 1.7e9 + i), 'float64'],
   ] as const)('chooses the right input type for %s', async (_, column, kind) => {
     const model = await new GaussianNB().fit({ values: column, rows: 300 }, classes)
     expect(model.exportsAs).toBe(kind)

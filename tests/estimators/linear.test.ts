@@ -13,8 +13,8 @@ import {
 } from '../../dist/estimators/index.js'
 import { conform } from './conformance.ts'
 
-const whenItStops = { tol: 'only ends earlier', maxIter: 'as above' }
-const whenRowsCount = { tol: 'only ends earlier', nIterNoChange: 'as above', shuffle: 'scikit-learn draws other orders' }
+const whenItStops = { tol: 'only stops earlier', maxIter: 'as above' }
+const whenRowsCount = { tol: 'only stops earlier', nIterNoChange: 'as above', shuffle: 'scikit-learn shuffles the rows differently' }
 
 conform('linear', {
   LinearRegression: { make: (options) => new LinearRegression(options) as never, target: 'values', refuses: 'km-lloyd' },

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { SVC, SVR } from '../../dist/estimators/index.js'
 import { conform } from './conformance.ts'
 
-const whenItStops = { tol: 'only ends earlier', maxIter: 'as above' }
+const whenItStops = { tol: 'only stops earlier', maxIter: 'as above' }
 const exact = { tol: 1e-7 }
 // Not `scale`, because that uses the unweighted variance of the rows, as in scikit-learn.
 const options = { gamma: 0.3 }

@@ -27,9 +27,9 @@ const forest = (make: Case['make'], target: 'classes' | 'values', golden: number
   refuses: 'gbt-hist',
   apart: { order: target === 'classes' ? 0.1 : 1.5, weights: target === 'classes' ? 0.1 : 1.5, golden },
   alike: {
-    ...Object.fromEntries(ofTrees.map((option) => [option, 'held to the answers of one tree above'])),
+    ...Object.fromEntries(ofTrees.map((option) => [option, 'compared with the predictions of a single tree above'])),
     nEstimators: 'more trees have the same mean',
-    oobScore: 'changes no answer',
+    oobScore: 'changes no prediction',
   },
 })
 
@@ -38,13 +38,13 @@ conform('trees', {
     make: (options) => new DecisionTreeClassifier(options) as never,
     target: 'classes',
     refuses: 'gbt-hist',
-    alike: { maxFeatures: 'drawn columns are others', splitter: 'drawn thresholds are others' },
+    alike: { maxFeatures: 'scikit-learn samples other columns', splitter: 'scikit-learn samples other thresholds' },
   },
   DecisionTreeRegressor: {
     make: (options) => new DecisionTreeRegressor(options) as never,
     target: 'values',
     refuses: 'gbt-hist',
-    alike: { maxFeatures: 'drawn columns are others', splitter: 'drawn thresholds are others' },
+    alike: { maxFeatures: 'scikit-learn samples other columns', splitter: 'scikit-learn samples other thresholds' },
   },
   RandomForestClassifier: forest((options) => new RandomForestClassifier(options) as never, 'classes', 0.15),
   RandomForestRegressor: forest((options) => new RandomForestRegressor(options) as never, 'values', 0.7),
@@ -56,6 +56,6 @@ conform('trees', {
     method: 'decisionFunction',
     refuses: 'km-lloyd',
     apart: { order: 0.1, weights: 0.1, golden: 0.03 },
-    alike: { nEstimators: 'more trees have the same mean', maxFeatures: 'drawn columns are others' },
+    alike: { nEstimators: 'more trees have the same mean', maxFeatures: 'scikit-learn samples other columns' },
   },
 })

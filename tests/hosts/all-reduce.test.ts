@@ -65,9 +65,9 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
   })
 
   it.each([
-    ['one process a host, as many ranks as slots', { workers: 4 }, [0, 0, 1, 1]],
-    ['fewer ranks than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],
-    ['two processes a host', { workers: 4, threadsPerProcess: 1 }, [0, 0, 1, 1]],
+    ['one process per host, as many workers as slots', { workers: 4 }, [0, 0, 1, 1]],
+    ['fewer workers than slots, still on both hosts', { workers: 2, threadsPerProcess: 1 }, [0, 1]],
+    ['two processes per host', { workers: 4, threadsPerProcess: 1 }, [0, 0, 1, 1]],
   ])('hybrid: %s', { ...slow, timeout: 120_000 }, async (_, options, hostOf) => {
     const { error, results, traffic } = await launch({
       fabric: 'hybrid',

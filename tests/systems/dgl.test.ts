@@ -50,6 +50,6 @@ it.each(['virtual', 'threads'] as const)('with a buffer, no worker waits for a s
   expect(messages(1)).toBeGreaterThan(0)
   expect(buffered.ranks.map(({ steps }) => steps)).toEqual(Array(3).fill(buffered.summary.steps))
   if (fabric === 'threads') return
-  expect(messages(1), 'the slow one makes fewer steps, and writes less').toBeLessThan(messages(0))
+  expect(messages(1), 'the slow worker takes fewer steps and writes less').toBeLessThan(messages(0))
   expect(buffered.summary.trainSeconds).toBeLessThan((await run(slow)).summary.trainSeconds / 2)
 })

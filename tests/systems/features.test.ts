@@ -1,4 +1,4 @@
-/** A system either trains correctly with a feature, or refuses it with a one-line error before the start. */
+/** A system either trains correctly with a feature, or rejects it with a one-line error before the run starts. */
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { TrainRun } from '../../dist/index.js'
@@ -36,7 +36,7 @@ it.each(spreadSystems.flatMap(({ id }) => Object.keys(features).map((feature) =>
   },
 )
 
-it('features.json lists exactly the refused features', () => {
+it('features.json lists exactly the rejected features', () => {
   const refused = spreadSystems.map(({ id }) => [id, Object.keys(features).filter((feature) => !taken.has(`${id} ${feature}`))])
   expect(JSON.parse(readFileSync(refusedFile, 'utf8'))).toEqual(Object.fromEntries(refused))
 })

@@ -41,7 +41,7 @@ it('leaves out unsuitable systems, each with a one-line reason', slow, async () 
   ])
   // The reason omits advice that applies only to a run.
   const parts = await plan(spec(8, { microBatches: 2, network: slowLinks, systems: ['gpipe', 'bsp'] }))
-  expect(parts.leftOut).toEqual([{ system: 'gpipe', reason: expect.stringMatching(/microBatches 1 — got 2$/) }])
+  expect(parts.leftOut).toEqual([{ system: 'gpipe', reason: expect.stringMatching(/expected microBatches 1, got 2$/) }])
 })
 
 it('rejects a spec that no system can train, and a single worker', async () => {

@@ -63,12 +63,17 @@ it('a stopped search resumes with its earlier decisions', async () => {
 
 it.each([
   ['a task that always fails', { broken: 4 }, 3, /pool: task 4, 4, failed 2 times — it is broken/],
-  ['a task that waits for none', { waits: true }, 3, /pool: the next task waits for others — expected a running task, got none/],
-  ['nobody to run tasks', {}, 1, /pool: no worker runs the tasks — .*use --workers 2/],
+  [
+    'a task that waits while no other task runs',
+    { waits: true },
+    3,
+    /pool: the next task waits for others — expected a running task, got none/,
+  ],
+  ['a pool without workers for its tasks', {}, 1, /pool: no worker runs the tasks — .*use --workers 2/],
 ])('reports %s with one line', async (_, systemOptions, workers, message) => {
   const { spec } = start()
   const error: Error = await run({ ...spec, workers, fabric: 'virtual', systemOptions }).then(
-    () => new Error('it ended well'),
+    () => new Error('the run should have failed'),
     (caught: Error) => caught,
   )
   expect(error.message).toMatch(message)

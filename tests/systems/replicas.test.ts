@@ -153,7 +153,7 @@ it.each([
   ['natc', 'natc'],
   ['bidir', 'bidir'],
   ['pwr', 'pwr'],
-  ['a system of one’s own with a codec that remembers', topK],
+  ['a custom system with a stateful codec', topK],
 ])('%s resumes after an interruption with the same bits', slowExcept(0), async (_, system) => {
   const out = mkdtempSync(join(tmpdir(), 'tutti-replicas-'))
   // Enough steps that the stop comes before the end, even on a busy machine.

@@ -111,7 +111,7 @@ describe('stop and resume', () => {
     } as const
     const whole = await run(reader)
     const out = await interrupted(reader)
-    expect(readRun(out).summary.steps % 64, 'not where an epoch begins').toBeGreaterThan(0)
+    expect(readRun(out).summary.steps % 64, 'the run should stop in the middle of an epoch').toBeGreaterThan(0)
     const resumed = await run({ ...reader, out, resume: out })
     expect(sameBits(resumed, whole)).toBe(true)
   })

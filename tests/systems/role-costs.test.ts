@@ -1,4 +1,4 @@
-/** What roles cost on the clocks of `virtual`. */
+/** The simulated time that systems with roles take on the `virtual` fabric. */
 import { expect, it } from 'vitest'
 import { runWhole } from '../../dist/workloads/run.js'
 import { fit as learn, systems } from '../../dist/index.js'
@@ -6,7 +6,7 @@ import slow, { relay } from './slow-system.ts'
 
 const [steps, ms] = [4, 20]
 
-it('a step takes as long as its slowest rank computes, if the role states no cost', async () => {
+it('a step takes as long as its slowest worker, if the role declares no cost', async () => {
   const { summary, ranks } = await learn({ system: slow, systemOptions: { ms }, fabric: 'virtual', workers: 3, maxSteps: steps })
   expect(summary.trainSeconds).toBeGreaterThanOrEqual((steps * ms) / 1000)
   for (const rank of ranks)
@@ -16,7 +16,7 @@ it('a step takes as long as its slowest rank computes, if the role states no cos
 it.each([
   [1, 0.06],
   [10, 0.24],
-])('computing between messages adds up along their chain, with rank 1 slowed down %i times', async (factor, seconds) => {
+])('compute times add up along a chain of messages, with rank 1 slowed down by a factor of %i', async (factor, seconds) => {
   const faults = [{ rank: 1, kind: 'slow', factor, afterOperations: 0 }] as const
   const { summary, metrics, ranks } = await learn({ system: relay, fabric: 'virtual', workers: 3, ...(factor > 1 && { faults }) })
   expect(summary.trainSeconds).toBeGreaterThanOrEqual(seconds)
@@ -24,7 +24,7 @@ it.each([
   for (const rank of ranks) expect(rank.computeSeconds).toBeGreaterThanOrEqual(0.02)
 })
 
-it('the measured time does not change who is first', async () => {
+it('measured times do not change the order of the workers', async () => {
   const orderAfter = async (ms: number): Promise<unknown> =>
     (await learn({ system: slow, systemOptions: { ms }, fabric: 'virtual', workers: 3, maxSteps: steps })).state['order']
   expect(await orderAfter(ms)).toEqual(await orderAfter(0))
@@ -34,7 +34,7 @@ it.each([
   ['km-lsp2p', 'kmeans/blobs-small'],
   ['fl-fedavg', 'mlp/waveform'],
   ['rl-impala', systems['rl-impala']!.workloads[0]!],
-])('%s: stated costs are the same in every run', async (system, workload) => {
+])('%s: declared costs give the same times in every run', async (system, workload) => {
   const run = () =>
     runWhole(workload, { system, fabric: 'virtual', workers: 3, ...(!system.startsWith('rl-') && { rows: 600 }), until: { steps: 3 } })
   const [first, second] = [await run(), await run()]

@@ -1,4 +1,4 @@
-/** Whose rows are whose, and what they count, changes who computes, not what is learned. */
+/** Row weights, array types and partitions: equivalent inputs give the same model on any number of workers. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { slow, slowExcept } from '../slow.ts'
 const blobs = await data.load('blobs', { rows: 300, testRows: 0, dims: 3, classes: 4, noise: 0.4 })
 const line = await data.load('linear', { rows: 300, testRows: 0, dims: 4 })
 
-/** Small whole weights, some of them 0, and the rows repeated as often in their places. */
+/** Small integer weights, some of them 0, and a dataset in which each row is repeated as often as its weight. */
 function repeated(rows: typeof blobs, seed: number) {
   const weights = Float32Array.from({ length: rows.rows }, (_, i) => (i * (7 + seed) + seed) % 4)
   const numbers = Int32Array.from([...weights].flatMap((weight, row) => Array.from({ length: weight }, () => row)))
@@ -24,7 +24,7 @@ function expectClose(got: readonly number[], expected: readonly number[], tolera
   for (const [i, value] of expected.entries()) expect(Math.abs((got[i] as number) - value)).toBeLessThan(tolerance * (1 + Math.abs(value)))
 }
 
-describe.each([1, 2, 3])('weights on %i ranks count as if rows were repeated', (workers) => {
+describe.each([1, 2, 3])('row weights on %i workers equal repeated rows', (workers) => {
   const spread = { fabric: 'virtual', workers } as const
 
   it('km-lloyd', async () => {
@@ -50,7 +50,7 @@ describe.each([1, 2, 3])('weights on %i ranks count as if rows were repeated', (
   })
 })
 
-describe('numbers are the same rows in any kind of array', () => {
+describe('the type of the feature array does not change the result', () => {
   const numbers = Uint8Array.from({ length: 120 }, (_, i) => ((i * 7) % 11) + 30 * (i % 4 < 2 ? 1 : 0))
   const target = Int32Array.from({ length: 60 }, (_, i) => i % 2)
   const rowsIn = (features: Uint8Array | Float32Array | Float64Array | Int32Array) =>
@@ -74,10 +74,10 @@ describe('numbers are the same rows in any kind of array', () => {
   })
 })
 
-describe('k-means takes rows of text as they are', async () => {
+describe('k-means gives the same result for sparse and dense rows', async () => {
   const [rows, width] = [120, 60]
   const file = join(mkdtempSync(join(tmpdir(), 'tutti-rows-')), 'text.libsvm')
-  // Three topics with words of their own, some of them shared by all.
+  // Three topics, each with its own words.
   const line = (i: number) =>
     `${i % 3} ${[0, 1, 2]
       .map((j) => `${1 + 20 * (i % 3) + ((i * 7 + 5 * j) % 19)}:${1 + ((i + j) % 4)}`)
@@ -108,7 +108,7 @@ describe('k-means takes rows of text as they are', async () => {
   )
 })
 
-describe('rows are dealt out as in train', () => {
+describe('partitions in fit and train', () => {
   const init = { k: 4, init: blobs.features.values.slice(0, 12) as Float32Array }
   const partitions: readonly FitSpec['partition'][] = [
     { kind: 'shared' },
@@ -119,7 +119,7 @@ describe('rows are dealt out as in train', () => {
   ]
 
   it.each(['virtual', ...(hasMpi() ? (['mpi'] as const) : [])] as const)(
-    'k-means on %s finds the same for all of them',
+    'k-means on %s finds the same centres with every partition',
     slowExcept(0),
     async (fabric) => {
       const alone = await new KMeans(init).fit(blobs)
@@ -132,7 +132,7 @@ describe('rows are dealt out as in train', () => {
     },
   )
 
-  it.runIf(hasMpi())('a network learns the same bits where each process has only its own rows', slow, async () => {
+  it.runIf(hasMpi())('a network learns identical parameters if each process holds only its own rows', slow, async () => {
     const scored = await data.load('blobs', { rows: 100, testRows: 50, dims: 3, classes: 4 })
     const how = {
       model: nn.mlp([3, 4, 4]),
@@ -147,7 +147,7 @@ describe('rows are dealt out as in train', () => {
     expect(apart.final).toEqual(here.final)
   })
 
-  it('what cannot be is refused in one line', async () => {
+  it('fit rejects invalid partitions, weights and data', async () => {
     const refused = (spec: Partial<FitSpec>) => expect(learn({ system: 'km-lloyd', data: blobs, ...spec } as FitSpec)).rejects
     await refused({ partition: { kind: 'byLabel' }, data: line, workers: 2 }).toThrow(/linear has no classes/)
     await refused({ partition: { kind: 'random' } as never }).toThrow(/fit: partition cannot be used — expected one of/)
