@@ -99,7 +99,9 @@ it('wrong limits are rejected with one line', async () => {
   await expect(forest.fit(onDisk.dense, { memory: '1MB' })).rejects.toThrow(
     /expected at most 977 KiB .* \(raise the option memory to \d+MB/,
   )
-  await expect(new KNeighborsClassifier().fit(onDisk.dense, { memory: '1MB' })).rejects.toThrow(/does not fit .* raise the option memory/)
+  await expect(new KNeighborsClassifier().fit(onDisk.dense, { memory: '1MB' })).rejects.toThrow(
+    /not enough memory for KNeighborsClassifier .* raise the option memory/,
+  )
   await expect(forest.fit(onDisk.dense, { passes: true })).rejects.toThrow(/^passes: rf-dist .* cannot train in passes/)
 })
 
