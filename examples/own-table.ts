@@ -2,7 +2,7 @@
 import { data, loadModel, nn, optim, train } from 'tutti'
 
 const customers = await data.readCsv('examples/customers.csv', { label: 'stays' })
-const [known] = data.split(customers, { test: 0.25, stratify: true, seed: 1 }) // the other rows are in known.test
+const [known] = data.split(customers, { test: 0.25, stratify: true, seed: 1 }) // known has the training rows, known.test the test rows
 
 const run = await train({
   data: known,

@@ -3,7 +3,7 @@ import { cheapestPath } from './cheapest-path.ts'
 import type { NetworkLayer } from './network.ts'
 import { cutsOf, type Planner, ringBytes } from './plan.ts'
 
-/** A group gets half of the rows (data parallelism, dp) or half of the inputs (model parallelism, mp). */
+/** Each of two groups of workers gets half of the batch (`rows`, the paper's dp) or half of the input features (`inputs`, mp). */
 type Half = 'rows' | 'inputs'
 
 const sides = ['rows', 'inputs'] as const
@@ -24,7 +24,9 @@ interface Part {
  * HyPar arranges the workers in a binary tree. At each level, two groups split every layer by rows or by inputs, so that they communicate
  * as little as possible. This search is linear in the number of layers. Each group then splits its half in the same way.
  *
- *   within a layer    rows: ∂W       inputs: partial sums of F
+ * Each group receives these tensors, where a → b means that one layer is split by a and the next by b (rows → rows is free):
+ *
+ *   within a layer    rows: ∂W       inputs: partial sums of the output
  *   rows → inputs     ¼F + ¼E        each group lacks a quarter of each tensor
  *   inputs → either   ½E             both groups have the complete sums, but half of the error
  *

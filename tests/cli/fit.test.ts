@@ -188,7 +188,7 @@ describe('tutti fit', () => {
 
   it('prints workers and memory once, and then announces the refit on all rows', async () => {
     const { stderr } = await runCommand(['fit', '--estimator', 'gaussian-nb', '--data', people, '--out', join(folder, 'told')])
-    expect(stderr.match(/^(1 rank|fitting).*/gm)).toEqual([expect.stringContaining('needed of'), 'fitting again on all 300 rows'])
+    expect(stderr.match(/^(1 worker|fitting).*/gm)).toEqual([expect.stringContaining('needed of'), 'fitting again on all 300 rows'])
   })
 
   const targetOfAdult: [string[], RegExp] = [

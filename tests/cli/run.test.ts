@@ -53,7 +53,7 @@ describe('tutti run', () => {
 
   it('prints the expected resources before the run, and the results after it', async () => {
     const { stdout, stderr } = await runCommand(['run', ...small, '--out', join(home, 'run')])
-    expect(stderr).toMatch(/^1 rank, 1 thread · .* needed of .* free · 0 B sent per rank and step · \d+ steps/m)
+    expect(stderr).toMatch(/^1 worker, 1 thread · .* needed of .* free · 0 B sent per worker and step · \d+ steps/m)
     expect(stderr).toMatch(/^epoch 2: accuracy [\d.]+ %/m)
     expect(stdout).toMatch(/^accuracy +[\d.]+ %/m)
   })

@@ -50,7 +50,7 @@ export const clustering: Readonly<Record<string, readonly Claim[]>> = {
         const small = await agreementWithCentral(bench, 25)
         return {
           baseline: 'km-lloyd from the same start',
-          measured: `100 workers label ${(100 * off).toFixed(2)} % of the rows differently; bytes per worker and step ${(bytes / small.bytes).toFixed(2)} × those of 25 workers`,
+          measured: `100 workers label ${(100 * off).toFixed(2)} % of the rows differently from km-lloyd; bytes per worker and step ${(bytes / small.bytes).toFixed(2)} × those of 25 workers`,
           expected: 'at most 4 %; at most 1.3 ×',
           holds: off <= 0.04 && bytes <= 1.3 * small.bytes,
         }

@@ -32,13 +32,13 @@ export function formatCount(count: number): string {
   return Math.abs(count) < 1e9 ? `${formatNumber(count / 1e6)} M` : `${formatNumber(count / 1e9)} G`
 }
 
-/** Three significant digits without an exponent where it can be read: `0.0124`, `98.8`, `1,520`. */
+/** Three significant digits below 1,000, and integers above: `0.0124`, `98.8`, `1,520`. Very small and large numbers get an exponent. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value) || value === 0) return String(value)
   const size = Math.abs(value)
   if (size < 1e-4 || size >= 1e9) return value.toExponential(2)
   if (size >= 1000) return Math.round(value).toLocaleString('en-US')
-  // 999.6 has three significant digits as 1000, never as 1.00e+3.
+  // `toPrecision` turns 999.6 into 1.00e+3, which must be printed as 1000.
   const text = value.toPrecision(3)
   return text.includes('e') ? String(Number(text)) : text
 }
@@ -53,7 +53,7 @@ export function formatMetric(name: string, value: number): string {
   return /accuracy/i.test(name) ? formatPercent(value) : formatNumber(value)
 }
 
-/** A ratio around 1: two decimals, below 0.1 two significant digits. */
+/** Formats a ratio with two decimals, or with two significant digits if it is below 0.1. */
 export function formatRatio(ratio: number): string {
   return ratio !== 0 && Math.abs(ratio) < 0.1 ? String(Number(ratio.toPrecision(2))) : ratio.toFixed(2)
 }

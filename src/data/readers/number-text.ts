@@ -40,7 +40,7 @@ export function amountOf(text: string, point: DecimalPoint): number {
 }
 
 /**
- * Detects the decimal separator of the numbers in these texts. If the result is a guess, `example` is an ambiguous number.
+ * Detects the decimal separator of the numbers in these texts. If no number decides it, `example` is an ambiguous one, such as `1,234`.
  * @param isCommaUsual - Whether a comma is the more likely separator for this file
  */
 export function findPoint(

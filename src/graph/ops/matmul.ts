@@ -40,12 +40,12 @@ export const matmul: OpRule<Attributes> = {
   infer(inputs, { transposeA, transposeB }, { layer }) {
     requireFloat(inputs, layer)
     const [a, b, bias] = inputs as [TensorType, TensorType, TensorType?]
-    requireRank(2, a.shape, layer, 'a matrix; flatten the rest')
+    requireRank(2, a.shape, layer, 'a matrix; add nn.flatten before this layer')
     requireRank(2, b.shape, layer, 'a matrix')
     const [m, inner] = oriented(a.shape, transposeA)
     const [rows, n] = oriented(b.shape, transposeB)
     if (inner !== rows) {
-      throw new ShapeError(`${layer}: the matrices do not fit — expected ${inner} rows on the right, got ${rows}`, {
+      throw new ShapeError(`${layer}: the inner dimensions differ — expected ${inner} rows in the second matrix, got ${rows}`, {
         expected: inner,
         got: rows,
       })
@@ -68,7 +68,7 @@ export const matmul: OpRule<Attributes> = {
   layout: ({ attrs, type, wanted }) => (isWideDense(attrs, type) ? 'transposed' : wanted === 'transposed' ? wanted : undefined),
   lower(context) {
     const { emit, attrs, layout, inputLayouts, inputs, inputTypes, constant } = context
-    // Operands are not converted. For a transposed layout, the transpose flag is inverted instead.
+    // An operand that is stored transposed is not copied. Its transpose flag is inverted instead.
     const operand = (input: number, transpose: boolean): { name: string; transpose: boolean } => {
       const isStoredTransposed = inputLayouts[input] === 'transposed'
       return { name: context.inputAs(input, inputLayouts[input]), transpose: transpose !== isStoredTransposed }

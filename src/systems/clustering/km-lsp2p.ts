@@ -15,9 +15,9 @@ const messages = defineMessages({
 /**
  * Use this system for k-means in a peer-to-peer network that has no global synchronisation.
  *
- *   V(1) ← centres of rank 0, passed on from neighbour to neighbour
+ *   V(l) are the centres in iteration l;  V(1) ← centres of rank 0, passed on from neighbour to neighbour
  *   repeat:  W(l), C(l) ← means and counts of the local rows at V(l);  store them for iteration l
- *            request W_a(l), C_a(l) from every neighbour a: it replies once it has reached l, or with its last values
+ *            request W_a(l), C_a(l) from every neighbour a: it replies once it has reached l, or has stopped
  *            V(l+1) ← Σ_a C_a·W_a / Σ_a C_a  over the neighbours and the worker itself
  *   until |V(l+1) − V(l)| < γ; then keep replying to requests
  */

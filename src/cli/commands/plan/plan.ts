@@ -112,12 +112,12 @@ function formatPlan(
   const hidden = Math.max(0, ways.length - shownWays) + Math.max(0, others.length - shownWays) + leftOut.length
   const isSlower = ways[0] !== undefined && ways[0].speedup < 1
   return [
-    wrapText(`${workload} on ${place}; speed is against one worker, memory that of the fullest`),
+    wrapText(`${workload} on ${place}; speed is relative to one worker, memory is that of the largest worker`),
     ...table(
-      'Learns what one worker learns:',
+      'Systems that train the same model as one worker:',
       [...ways.slice(0, most), alone].sort((a, b) => a.secondsPerStep - b.secondsPerStep),
     ),
-    ...table('On another path to a score, so that a step may be worth less:', others.slice(0, most)),
+    ...table('Systems that train a different model, and may need more steps:', others.slice(0, most)),
     ...(all && leftOut.length > 0 ? ['', 'Left out:', ...leftOut.map(({ system, reason }) => `  ${system}: ${reason}`)] : []),
     ...(isSlower ? ['', wrapText('One worker is faster than any of them: this network takes longer to exchange than to compute.')] : []),
     ...(command === undefined ? [] : ['', isSlower ? `tutti run --system solo --workload ${workload}` : command]),

@@ -84,7 +84,7 @@ describe('RunDisplay', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'bsp ×64', metricName: 'accuracy', cores: 2 })
     display.onEvent({ type: 'preflight', preflight: { ...preflight, ranks: 64, expectedSeconds: 90 } })
-    expect(lines.at(-1)).toBe('64 ranks take turns on 2 cores: not faster than --workers 2, about 90.0 s or more')
+    expect(lines.at(-1)).toBe('64 workers take turns on 2 cores: not faster than --workers 2, about 90.0 s or more')
   })
 
   it('marks virtual time as simulated', () => {
@@ -95,7 +95,7 @@ describe('RunDisplay', () => {
 describe('formatRun', () => {
   it('prints the simulated time of the virtual fabric on its own line', () => {
     const text = formatRun(summarizeRun(syntheticRecord({ paradigm: 'virtual' })), undefined)
-    expect(text).toMatch(/^simulated +[\d.]+ s for 1,404 steps, [\d,]+ rows\/s: the clock of virtual, no measurement$/m)
+    expect(text).toMatch(/^simulated +[\d.]+ s for 1,404 steps, [\d,]+ rows\/s on the clocks of virtual$/m)
     expect(text).not.toMatch(/^throughput/m)
     expect(formatRun(summarizeRun(syntheticRecord()), undefined)).toMatch(/^throughput/m)
   })

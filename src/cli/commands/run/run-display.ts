@@ -142,7 +142,7 @@ export function preflightLine(
   goesOn = false,
 ): string {
   const parts = [
-    `${ranks} ${ranks === 1 ? 'rank' : 'ranks'}, ${threads} ${threads === 1 ? 'thread' : 'threads'}`,
+    `${ranks} ${ranks === 1 ? 'worker' : 'workers'}, ${threads} ${threads === 1 ? 'thread' : 'threads'}`,
     // An agent has no dataset, so its memory is not estimated.
     ...(memoryBytes === 0
       ? []
@@ -150,7 +150,7 @@ export function preflightLine(
           `${formatBytes(memoryBytes)} needed of ${formatBytes(Math.min(freeBytes, limitBytes))} ${limitBytes < freeBytes ? 'allowed' : 'free'}`,
         ]),
     // The traffic of a system with roles is not known in advance.
-    ...(bytesPerStep === 0 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per rank and step`]),
+    ...(bytesPerStep === 0 && ranks > 1 ? [] : [`${formatBytes(bytesPerStep)} sent per worker and step`]),
     ...(steps >= anySteps ? [] : [`${steps.toLocaleString('en-US')} ${goesOn ? 'more ' : ''}${steps === 1 ? 'step' : 'steps'}`]),
     // Shorter runs consist mostly of start-up time, which cannot be predicted.
     ...(expectedSeconds < 1 ? [] : [`about ${formatSeconds(expectedSeconds)}`]),
@@ -161,7 +161,7 @@ export function preflightLine(
 /** The warning for more workers than cores. */
 export function crowdedLine({ ranks, expectedSeconds }: Preflight, cores: number): string {
   const time = (expectedSeconds ?? 0) < 1 ? '' : `, about ${formatSeconds(expectedSeconds ?? 0)} or more`
-  return `${ranks} ranks take turns on ${cores} ${cores === 1 ? 'core' : 'cores'}: not faster than --workers ${cores}${time}`
+  return `${ranks} workers take turns on ${cores} ${cores === 1 ? 'core' : 'cores'}: not faster than --workers ${cores}${time}`
 }
 
 function stepText(

@@ -24,17 +24,17 @@ export function formatRun(
   const waiting = row.workers === 1 ? '' : `, waiting ${(row.waitShare * 100).toFixed(0)} % of the time`
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
-    ['spread', `${row.workers} ${row.workers === 1 ? 'rank' : 'ranks'} on ${row.fabric} (${row.paradigm})`],
+    ['workers', `${row.workers} on ${row.fabric} (${row.paradigm})`],
     [metricName, score],
     ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
     // On `virtual`, the time of a step is assumed, not measured.
     ...(simulated
       ? [
-          ['simulated', `${training}, ${rate}: the clock of ${row.fabric}, no measurement`] as const,
-          ['time', `${formatSeconds(row.totalSeconds)} in all here`] as const,
+          ['simulated', `${training}, ${rate} on the clocks of ${row.fabric}`] as const,
+          ['time', `${formatSeconds(row.totalSeconds)} in total on this machine`] as const,
         ]
-      : [['time', `${training} (train clock), ${formatSeconds(row.totalSeconds)} in all`] as const, ['throughput', rate] as const]),
-    ['sent', row.workers === 1 ? 'nothing' : `${formatBytes(Math.round(row.bytesPerWorkerStep))} per rank and step`],
+      : [['time', `${training}, ${formatSeconds(row.totalSeconds)} in total`] as const, ['throughput', rate] as const]),
+    ['sent', row.workers === 1 ? 'nothing' : `${formatBytes(Math.round(row.bytesPerWorkerStep))} per worker and step`],
     ['CPU', `${formatSeconds(row.cpuSeconds)}${waiting}${waiting !== '' && simulated ? ' (simulated)' : ''}`],
     ['memory', `${formatBytes(row.peakBytesPerHost)} at most on one host`],
     ['record', dir],

@@ -1,4 +1,4 @@
-/** Imports upsampling. */
+/** Converts the ONNX operators Resize and Upsample. */
 import type { Value } from '../../../graph/builder.ts'
 import type { Dim } from '../../../graph/graph.ts'
 import { elementCount, formatShape } from '../../../graph/graph.ts'
@@ -46,7 +46,11 @@ function requireCopies(step: Step, sizes: readonly number[], factors: readonly n
     return Array.from({ length: size * factor }, (_, at) => nearest(at)).every((pixel, at) => pixel === Math.floor(at / factor))
   })
   if (place !== undefined && round !== undefined && isCopied) return
-  throw step.fault('repeats some pixels more often than others', 'each the same number of times', `${way} with ${rounding}`)
+  throw step.fault(
+    'has unsupported modes',
+    'modes that repeat all pixels equally, such as asymmetric with floor',
+    `${way} with ${rounding}`,
+  )
 }
 
 function factorsOf(step: Step, x: Value): number[] {
@@ -54,7 +58,7 @@ function factorsOf(step: Step, x: Value): number[] {
   if (step.has(2) && elementCount(step.shape(2).map(Number)) > 0) return step.numbers(2)
   const wanted = step.elements(3)
   const spatial = step.attributes.ints('axes')
-  if (spatial !== undefined) throw step.fault('resizes only some axes', 'sizes for all axes', `[${spatial.join(', ')}]`)
+  if (spatial !== undefined) throw step.fault('uses the unsupported attribute axes', 'sizes for all axes', `[${spatial.join(', ')}]`)
   return wanted.map((extent, d) => {
     const from = x.shape[d] as Dim
     if (extent === from) return 1
