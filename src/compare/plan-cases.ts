@@ -10,8 +10,7 @@ import { findSystem } from '../systems/index.ts'
 import type { CompareCase, CompareSpec } from './spec.ts'
 import { planWorkload, workloadData, type WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
-import { ownTraining } from '../workloads/workload.ts'
-import type { Workload } from '../workloads/workload.ts'
+import { ownTraining, type Workload } from '../workloads/workload.ts'
 
 /** A checked case, which can either run or is skipped for a reason. */
 export interface PlannedCase {

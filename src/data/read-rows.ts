@@ -10,8 +10,7 @@
  * @packageDocumentation
  */
 import type { Dataset, DatasetSource } from './dataset.ts'
-import type { GenerateOptions } from './generators/generate.ts'
-import { generateRows } from './generators/generate.ts'
+import { type GenerateOptions, generateRows } from './generators/generate.ts'
 import { type GeneratorId, generators } from './generators/index.ts'
 import { fileSourceOf } from './load.ts'
 import type { ReadContext } from './read-context.ts'

@@ -1,5 +1,4 @@
-import { bindShape } from './graph.ts'
-import type { Graph, Node } from './graph.ts'
+import { bindShape, type Graph, type Node } from './graph.ts'
 import { ruleOf } from './ops/table.ts'
 
 /**

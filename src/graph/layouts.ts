@@ -14,8 +14,7 @@
  * persist across layers. Layouts are chosen before lowering. The choice depends on the shapes, but not on the batch size.
  * @packageDocumentation
  */
-import type { Graph, Node, TensorType } from './graph.ts'
-import { valueTypes } from './graph.ts'
+import { type Graph, type Node, type TensorType, valueTypes } from './graph.ts'
 import { ruleOf } from './ops/table.ts'
 
 /** The side length of the tiles, or `'transposed'` for a matrix. */

@@ -1,5 +1,4 @@
-import { parameterPrefix } from './graph.ts'
-import type { Graph, Node } from './graph.ts'
+import { type Graph, type Node, parameterPrefix } from './graph.ts'
 
 /** Removes the nodes that no output needs, and the parameters that no node reads. Other inputs stay. */
 export function prune(graph: Graph): Graph {

@@ -1,5 +1,4 @@
-import type { DType } from './dtype.ts'
-import { bytesPerElement } from './dtype.ts'
+import { bytesPerElement, type DType } from './dtype.ts'
 
 /** Refers to an array in a segment. Threads post handles instead of views, because posting a view would copy the whole segment. */
 export interface Handle {

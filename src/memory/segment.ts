@@ -10,10 +10,8 @@
  */
 import { MemoryError, ShapeError } from '../errors.ts'
 import { aliasOf } from './alias.ts'
-import type { ArrayOf, DType, NumericArray } from './dtype.ts'
-import { arrayConstructor, bytesPerElement, dtypeOf } from './dtype.ts'
-import type { Handle } from './handle.ts'
-import { alignmentBytes, allocationBytes } from './handle.ts'
+import { arrayConstructor, type ArrayOf, bytesPerElement, type DType, dtypeOf, type NumericArray } from './dtype.ts'
+import { alignmentBytes, allocationBytes, type Handle } from './handle.ts'
 import { restMemory, takeMemory } from './resting-memory.ts'
 
 export type { Handle } from './handle.ts'

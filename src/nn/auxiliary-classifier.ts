@@ -1,10 +1,8 @@
 import { GraphBuilder } from '../graph/builder.ts'
-import { elementsPerSample, perSample, sameShape, timesBatch } from '../graph/graph.ts'
-import type { Dim, Graph, Node, Shape } from '../graph/graph.ts'
+import { type Dim, elementsPerSample, type Graph, type Node, perSample, sameShape, type Shape, timesBatch } from '../graph/graph.ts'
 import { avgPool, dense, flatten, relu } from './layers/index.ts'
 import type { ParameterSpec } from './parameter.ts'
-import { Trace } from './trace.ts'
-import type { Tensor } from './trace.ts'
+import { type Tensor, Trace } from './trace.ts'
 
 /** Options of {@link withAuxiliaryClassifier}. */
 export interface AuxiliaryClassifierOptions {

@@ -3,10 +3,8 @@
  * @packageDocumentation
  */
 import type { GraphBuilder, Value } from '../graph/builder.ts'
-import { elementsPerSample, gradientPrefix, parameterPrefix } from '../graph/graph.ts'
-import type { Graph, Node, NodeOf } from '../graph/graph.ts'
-import type { LossInputs } from './losses.ts'
-import { positionRows } from './losses.ts'
+import { elementsPerSample, gradientPrefix, type Graph, type Node, type NodeOf, parameterPrefix } from '../graph/graph.ts'
+import { type LossInputs, positionRows } from './losses.ts'
 import type { Model } from './model.ts'
 
 /** The fields of a model that this file needs. */

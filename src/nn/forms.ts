@@ -2,8 +2,7 @@
  * Derives the training form and the inference form from the forward graph of a model.
  * @packageDocumentation
  */
-import { elementsPerSample, isBatchDim, maskPrefix } from '../graph/graph.ts'
-import type { Dim, Graph, Node, Shape } from '../graph/graph.ts'
+import { type Dim, elementsPerSample, type Graph, isBatchDim, maskPrefix, type Node, type Shape } from '../graph/graph.ts'
 import { withBatchStatistics } from './batch-norm-form.ts'
 import type { Model } from './model.ts'
 

@@ -1,8 +1,7 @@
 import { ConfigError } from '../errors.ts'
 import { parameterPrefix } from '../graph/graph.ts'
 import { type Kind, requireKind } from '../option-checks.ts'
-import { Model } from './model.ts'
-import type { InputShapes } from './model.ts'
+import { type InputShapes, Model } from './model.ts'
 
 /**
  * Returns a copy of the model in which training does not change the matching parameters. A batch norm with frozen running statistics uses

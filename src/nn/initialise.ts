@@ -1,7 +1,6 @@
 import { ConfigError, ShapeError } from '../errors.ts'
 import { u, z } from '../rng.ts'
-import { fans, parameterLength } from './parameter.ts'
-import type { ParameterSpec } from './parameter.ts'
+import { fans, parameterLength, type ParameterSpec } from './parameter.ts'
 
 /** The random number stream for initial parameters. */
 export const initialisationStream = 10

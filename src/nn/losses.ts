@@ -5,8 +5,7 @@
  */
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { GraphBuilder, Value } from '../graph/builder.ts'
-import { elementsPerSample, formatShape, isBatchDim, perSample } from '../graph/graph.ts'
-import type { Shape, TensorType } from '../graph/graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, perSample, type Shape, type TensorType } from '../graph/graph.ts'
 
 /**
  * The available losses.

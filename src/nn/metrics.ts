@@ -5,8 +5,7 @@
  */
 import { ConfigError } from '../errors.ts'
 import type { GraphBuilder, Value } from '../graph/builder.ts'
-import { positionRows } from './losses.ts'
-import type { LossInputs, LossName } from './losses.ts'
+import { type LossInputs, type LossName, positionRows } from './losses.ts'
 
 interface Metric {
   readonly better: 'higher' | 'lower'

@@ -1,14 +1,12 @@
 import { ConfigError, DTypeError, ShapeError } from '../errors.ts'
 import { GraphBuilder } from '../graph/builder.ts'
-import { checkGraph, formatShape, isBatchDim } from '../graph/graph.ts'
-import type { Graph } from '../graph/graph.ts'
+import { checkGraph, formatShape, type Graph, isBatchDim } from '../graph/graph.ts'
 import { didYouMean } from '../nearest-name.ts'
 import { type Kind, kinds, requireKind, requireOptions, shown } from '../option-checks.ts'
 import type { ParameterSpec } from './parameter.ts'
 import { drawModel } from './picture.ts'
 import { flopsPerSample, parameterCounts, summarise } from './summary.ts'
-import { isTensor, shownTensor, Trace } from './trace.ts'
-import type { CarriedSpec, Tensor } from './trace.ts'
+import { type CarriedSpec, isTensor, shownTensor, type Tensor, Trace } from './trace.ts'
 
 /** The shape of one sample of an input. Add a dtype if it is not float32: `{ shape: [35], dtype: 'int32' }` for tokens. */
 export type InputSpec = readonly number[] | { readonly shape: readonly number[]; readonly dtype: 'float32' | 'int32' }

@@ -3,8 +3,7 @@ import { ConfigError } from '../errors.ts'
 import { initialise } from './initialise.ts'
 import { optim } from './optim.ts'
 import { slotNames, slotsOf } from './optimizer-spec.ts'
-import { init } from './parameter.ts'
-import type { ParameterSpec } from './parameter.ts'
+import { init, type ParameterSpec } from './parameter.ts'
 import { learningRateAt, schedule } from './schedule.ts'
 
 describe('optim', () => {

@@ -1,7 +1,6 @@
 import { formatShape } from '../graph/graph.ts'
 import type { Model } from './model.ts'
-import { layerRows } from './summary.ts'
-import type { LayerRow } from './summary.ts'
+import { type LayerRow, layerRows } from './summary.ts'
 
 /** Sizes in pixels. `skip` is how far a skip connection bends out to the right. */
 const box = { width: 190, height: 40, gapX: 40, gapY: 28, margin: 16, skip: 48 }

@@ -1,6 +1,5 @@
 import { DataError } from '../errors.ts'
-import { elementsPerSample, isBatchDim, parameterPrefix, perSample } from '../graph/graph.ts'
-import type { Graph, Node, Shape } from '../graph/graph.ts'
+import { elementsPerSample, type Graph, isBatchDim, type Node, parameterPrefix, perSample, type Shape } from '../graph/graph.ts'
 import { upTo } from '../up-to.ts'
 
 /** The valid ids for one element of a row: 0 to `rows` − 1 of an embedding table. */

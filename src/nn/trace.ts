@@ -1,6 +1,5 @@
 import { ConfigError, ShapeError } from '../errors.ts'
-import { GraphBuilder } from '../graph/builder.ts'
-import type { Value } from '../graph/builder.ts'
+import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { carriedPrefix, carryPrefix, formatShape, parameterPrefix, sameShape } from '../graph/graph.ts'
 import { shown } from '../option-checks.ts'
 import type { ParameterSpec } from './parameter.ts'

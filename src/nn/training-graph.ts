@@ -3,17 +3,13 @@
  * inference.
  * @packageDocumentation
  */
-import { GraphBuilder } from '../graph/builder.ts'
-import type { Value } from '../graph/builder.ts'
+import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { grad } from '../graph/grad.ts'
-import { gradientPrefix, outputNamed, parameterPrefix } from '../graph/graph.ts'
-import type { Graph, GraphOutput } from '../graph/graph.ts'
+import { gradientPrefix, type Graph, type GraphOutput, outputNamed, parameterPrefix } from '../graph/graph.ts'
 import { addStatisticSteps } from './batch-norm-form.ts'
 import { inferenceForm, trainingForm } from './forms.ts'
-import { addLoss, targetType } from './losses.ts'
-import type { LossName } from './losses.ts'
-import { defaultMetric, metricOf } from './metrics.ts'
-import type { MetricName } from './metrics.ts'
+import { addLoss, type LossName, targetType } from './losses.ts'
+import { defaultMetric, type MetricName, metricOf } from './metrics.ts'
 import type { Model } from './model.ts'
 
 /**

@@ -1,7 +1,6 @@
 import { ConfigError } from '../errors.ts'
 import { kinds, oneOf } from '../option-checks.ts'
-import { atOnce, requireNumbers, type Rule } from './rule.ts'
-import { elementKinds } from './rule.ts'
+import { atOnce, elementKinds, requireNumbers, type Rule } from './rule.ts'
 import type { Column } from './table.ts'
 import { Transformer } from './transformer.ts'
 

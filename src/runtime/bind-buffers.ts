@@ -1,8 +1,6 @@
 import { ConfigError, DTypeError, ShapeError } from '../errors.ts'
-import { arrayConstructor } from '../memory/dtype.ts'
-import type { NumericArray } from '../memory/dtype.ts'
-import { elementCount } from '../graph/graph.ts'
-import type { Graph, TensorType } from '../graph/graph.ts'
+import { arrayConstructor, type NumericArray } from '../memory/dtype.ts'
+import { elementCount, type Graph, type TensorType } from '../graph/graph.ts'
 import type { Buffers, TensorInfo } from './executable.ts'
 
 /** Describes the inputs or outputs of a graph with a bound batch size. */

@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { BackendError, ConfigError, DTypeError, ShapeError } from '../errors.ts'
 import { GraphBuilder } from '../graph/builder.ts'
 import type { Graph } from '../graph/graph.ts'
-import { compile, driverNames } from './compile.ts'
-import type { DriverName } from './compile.ts'
+import { compile, type DriverName, driverNames } from './compile.ts'
 import { hasLibrary } from './onednn/library.ts'
 
 /** y = relu(x·w), total = Σ y, hits = how many rows have their largest y at the target. */

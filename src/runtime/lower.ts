@@ -1,10 +1,8 @@
 import { ConfigError } from '../errors.ts'
-import type { Graph, Shape, TensorType } from '../graph/graph.ts'
-import { isBatchDim, perSample, valueTypes } from '../graph/graph.ts'
+import { type Graph, isBatchDim, perSample, type Shape, type TensorType, valueTypes } from '../graph/graph.ts'
 import type { LowerContext, OnnxAttributes } from '../graph/ops/rule.ts'
 import { ruleOf } from '../graph/ops/table.ts'
-import { planLayouts, storedShape } from '../graph/layouts.ts'
-import type { Layout, Layouts } from '../graph/layouts.ts'
+import { type Layout, type Layouts, planLayouts, storedShape } from '../graph/layouts.ts'
 import { OnnxBuilder } from './onnx.ts'
 
 /** Options of {@link lowerGraph}. */

@@ -2,8 +2,7 @@
  * Writes ONNX models: a thin layer over the protobuf classes of `onnx-proto`.
  * @packageDocumentation
  */
-import { isBatchDim } from '../graph/graph.ts'
-import type { Shape } from '../graph/graph.ts'
+import { isBatchDim, type Shape } from '../graph/graph.ts'
 import type { OnnxAttributes } from '../graph/ops/rule.ts'
 import { ConfigError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'

@@ -9,8 +9,7 @@ import { bufferFor, interfaceOf } from './bind-buffers.ts'
 import type { DriverOptions } from './compile.ts'
 import type { Bound, Buffers, Executable, TensorInfo } from './executable.ts'
 import { lowerGraph } from './lower.ts'
-import { OrtSession } from './ort.ts'
-import type { OrtTensor } from './ort.ts'
+import { OrtSession, type OrtTensor } from './ort.ts'
 import { takeTurn } from './turn.ts'
 
 /** Compiles a bound graph to a session. @throws {BackendError} BACKEND if ONNX Runtime rejects it */

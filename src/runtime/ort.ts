@@ -7,9 +7,8 @@ import { BackendError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'
 import { onceAProcess } from '../memory/once-a-process.ts'
 import { OnnxBuilder } from './onnx.ts'
-import { allocators, check, fatalOnly, ortLibrary } from './ort-library.ts'
+import { allocators, check, type Entry, fatalOnly, ortLibrary, type OrtLibrary, type Pointer } from './ort-library.ts'
 import { created } from './created.ts'
-import type { Entry, OrtLibrary, Pointer } from './ort-library.ts'
 
 /** The ONNX element type of each dtype. */
 const elementTypes = { float32: 1, uint8: 2, int32: 6, bool: 9, float64: 11 } as const satisfies Record<DType, number>

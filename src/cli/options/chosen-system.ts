@@ -1,6 +1,5 @@
 import type { PlanOptions } from '../../run/plan/plan.ts'
-import type { DeepWorkload } from '../../workloads/workload.ts'
-import type { AnyWorkload } from '../../workloads/workload.ts'
+import type { AnyWorkload, DeepWorkload } from '../../workloads/workload.ts'
 import type { WorkloadOptions } from '../../workloads/run.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../errors.ts'

@@ -1,7 +1,6 @@
 import type { MachineInfo, RunRecord } from '../../records/record.ts'
 import type { RunRow } from '../../records/summary.ts'
-import type { Case, Cell, ComparedParadigm } from '../verdict/case.ts'
-import { comparedParadigms, paradigms } from '../verdict/case.ts'
+import { type Case, type Cell, type ComparedParadigm, comparedParadigms, paradigms } from '../verdict/case.ts'
 import { type Skipped, whyMissing } from '../verdict/missing.ts'
 import { amongWays, type Chosen } from '../verdict/contest.ts'
 import type { JudgedCase, JudgedContest } from '../verdict/judge.ts'

@@ -5,8 +5,7 @@ import { Batches } from '../batches.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { load, whereIs } from '../load.ts'
 import { partition } from '../partition.ts'
-import type { CorpusId } from './index.ts'
-import { corpora } from './index.ts'
+import { corpora, type CorpusId } from './index.ts'
 
 interface Golden {
   readonly ptb: { readonly words: number; readonly rows: number; readonly features: number; readonly targets: number }

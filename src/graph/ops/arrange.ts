@@ -1,13 +1,11 @@
 /** Operators that move or sum elements: reshape, transpose, reduceSum, broadcastTo. */
 import { ShapeError } from '../../errors.ts'
-import { elementsPerSample, formatShape, isBatchDim } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, type Shape, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireSameShape } from './require-shape.ts'
-import { bindShapeAttribute, float32 } from './rule.ts'
-import type { LowerContext, OpRule } from './rule.ts'
+import { bindShapeAttribute, float32, type LowerContext, type OpRule } from './rule.ts'
 
 /** A shape as an int64 initialiser. In an exported model, the batch dimension is −1. */
 function shapeConstant(constant: LowerContext<unknown>['constant'], shape: Shape): string {

@@ -1,11 +1,9 @@
 /** Average pooling and its gradient. */
-import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule } from './rule.ts'
+import { float32, type LowerContext, type OpRule } from './rule.ts'
 import { imageSize, unreached } from './window.ts'
 
 /** Mean of every window; padding counts as zeros. */

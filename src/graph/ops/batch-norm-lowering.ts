@@ -1,8 +1,6 @@
-import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
-import type { LowerContext } from './rule.ts'
-import { emitReshape } from './rule.ts'
+import { emitReshape, type LowerContext } from './rule.ts'
 
 /** The members of a lowering context that this file needs. */
 type Context = Pick<LowerContext<unknown>, 'emit' | 'emitMany' | 'constant' | 'shared'>

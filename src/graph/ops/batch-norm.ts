@@ -6,8 +6,7 @@
  */
 import { ShapeError } from '../../errors.ts'
 import type { Value } from '../builder.ts'
-import { elementCount, formatShape } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
+import { elementCount, formatShape, type Shape, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import {
   lowerBatchNorm,
@@ -20,8 +19,7 @@ import {
 } from './batch-norm-lowering.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireSameShape } from './require-shape.ts'
-import { bindShapeAttribute, float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { bindShapeAttribute, float32, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /** @throws {ShapeError} SHAPE unless the first input has a channel dimension and all others are `[channels]` */
 function requireChannels(inputs: readonly TensorType[], layer: string): number {

@@ -4,8 +4,7 @@ import type { NoAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { logistic } from './recurrent.ts'
 import { requireRank, requireSameShape } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 
 function requireInputs(inputs: readonly TensorType[], layer: string): TensorType {
   const [logits, target, weight, divisor] = inputs as [TensorType, TensorType, TensorType, TensorType]

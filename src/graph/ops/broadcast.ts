@@ -1,6 +1,5 @@
 import { ShapeError } from '../../errors.ts'
-import { formatShape, sameShape } from '../graph.ts'
-import type { Dim, Shape } from '../graph.ts'
+import { type Dim, formatShape, sameShape, type Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { GradientContext } from './rule.ts'
 

@@ -1,8 +1,7 @@
 /** Counts correct predictions, predictions and targets per class, for intersection over union. */
 import type { OpAttributes } from './attributes.ts'
 import { requireLossInputs } from './classification.ts'
-import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 import { upTo } from '../../up-to.ts'
 
 /**

@@ -4,13 +4,11 @@
  */
 import { DTypeError, ShapeError } from '../../errors.ts'
 import type { Value } from '../builder.ts'
-import { formatShape } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { formatShape, type TensorType } from '../graph.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank, requireSameShape } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { GradientContext, LowerContext, OpRule, ReferenceTensor, ShapeContext } from './rule.ts'
+import { float32, type GradientContext, type LowerContext, type OpRule, type ReferenceTensor, type ShapeContext } from './rule.ts'
 
 function inferRows(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
   requireFloat(inputs, layer)

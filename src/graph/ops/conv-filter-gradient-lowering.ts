@@ -1,5 +1,4 @@
-import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { convOfFilterGradient } from './conv-lowering.ts'
 import type { LowerContext } from './rule.ts'

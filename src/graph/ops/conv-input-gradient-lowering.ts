@@ -1,10 +1,8 @@
-import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { convOfInputGradient, onnxConv } from './conv-lowering.ts'
 import type { LowerContext } from './rule.ts'
-import { addPatches, spreadFilter } from './tiled-conv.ts'
-import type { TiledConv } from './tiled-conv.ts'
+import { addPatches, spreadFilter, type TiledConv } from './tiled-conv.ts'
 import { unreached } from './window.ts'
 
 type Context = LowerContext<OpAttributes['convInputGradient']>

@@ -1,8 +1,7 @@
 import type { TensorType } from '../graph.ts'
 import type { ConvAttributes, OpAttributes } from './attributes.ts'
 import type { LowerContext, LayoutContext } from './rule.ts'
-import { chooseTile, patches, spreadFilter } from './tiled-conv.ts'
-import type { TiledConv } from './tiled-conv.ts'
+import { chooseTile, patches, spreadFilter, type TiledConv } from './tiled-conv.ts'
 import { onnxPads } from './window.ts'
 
 /** The window attributes of ONNX's Conv and ConvTranspose. */

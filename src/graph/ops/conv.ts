@@ -4,14 +4,12 @@
  * their gradients consist of the other two.
  */
 import { ShapeError } from '../../errors.ts'
-import { elementCount, formatShape } from '../graph.ts'
+import { type Dim, elementCount, formatShape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
-import type { Dim, TensorType } from '../graph.ts'
 import type { ConvAttributes, OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { GradientContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type GradientContext, type OpRule, type ReferenceTensor } from './rule.ts'
 import { imageSize, requireImage, windowPositions, windowTaps } from './window.ts'
 import { convWants, filterGradientWants, inputGradientWants, lowerConv, tileConv, tileInputGradient } from './conv-lowering.ts'
 import { lowerFilterGradient } from './conv-filter-gradient-lowering.ts'

@@ -3,8 +3,7 @@ import { DTypeError } from '../../errors.ts'
 import type { TensorType } from '../graph.ts'
 import type { NoAttributes, OpAttributes } from './attributes.ts'
 import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broadcast.ts'
-import { bindShapeAttribute, float32 } from './rule.ts'
-import type { EvaluateContext, GradientContext, LowerContext, OpRule } from './rule.ts'
+import { bindShapeAttribute, type EvaluateContext, float32, type GradientContext, type LowerContext, type OpRule } from './rule.ts'
 
 /** All inputs must be float32. @throws {DTypeError} DTYPE */
 export function requireFloat(inputs: readonly TensorType[], layer: string): void {

@@ -1,13 +1,11 @@
 /** Embedding lookup, and its gradient. */
 import { DTypeError, ShapeError } from '../../errors.ts'
-import { elementCount, formatShape, sameShape } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, formatShape, sameShape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 
 function requireIndices({ dtype }: TensorType, layer: string): void {
   if (dtype !== 'int32') throw new DTypeError(`${layer}: the row indices have the wrong dtype — expected int32, got ${dtype}`)

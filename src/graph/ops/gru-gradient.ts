@@ -5,11 +5,9 @@
  *   dn = dh·(1−z)(1−n²),  dz = dh·(h_{t−1}−n)·z(1−z),  dr = dn·q·r(1−r),  dq = dn·r,  dh_{t−1} = dh·z + [dr dz dq]·R
  */
 import type { NoAttributes } from './attributes.ts'
-import { gruReference, gruStepsKey } from './gru.ts'
-import type { GruStep } from './gru.ts'
+import { gruReference, type GruStep, gruStepsKey } from './gru.ts'
 import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /**
  * Inputs: projected, recurrent, bias, the value of `gru`, state (optional). Value `[4, steps, batch, hidden]`: r, z and n after their

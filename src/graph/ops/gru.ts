@@ -13,8 +13,7 @@ import type { NoAttributes } from './attributes.ts'
 import { recurrentProduct } from './lstm.ts'
 import { dot, logistic, requireRecurrent, Rows } from './recurrent.ts'
 import { requireSameShape } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /** The ONNX names of the results of one forward step, all `[batch, hidden]`. */
 export interface GruStep {

@@ -3,14 +3,12 @@
  * @see Ba, Kiros, Hinton, Layer normalization, arXiv 1607.06450, 2016
  */
 import { ShapeError } from '../../errors.ts'
-import { formatShape } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { formatShape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireSameShape } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 type Attributes = OpAttributes['layerNorm']
 

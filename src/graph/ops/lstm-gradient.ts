@@ -6,11 +6,9 @@
  */
 import { elementCount } from '../graph.ts'
 import type { NoAttributes } from './attributes.ts'
-import { gatesOf, lstmReference, stepsKey } from './lstm.ts'
-import type { LstmStep } from './lstm.ts'
+import { gatesOf, lstmReference, type LstmStep, stepsKey } from './lstm.ts'
 import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /**
  * Inputs: projected, recurrent, the value of `lstm`, state (optional). Value `[4, steps, batch, hidden]`: the gates i, f, g and o after

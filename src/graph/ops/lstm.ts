@@ -6,14 +6,12 @@
  * @see Hochreiter, Schmidhuber, Long short-term memory, Neural Computation 9(8), 1997
  * @see Gers, Schmidhuber, Cummins, Learning to forget, Neural Computation 12(10), 2000 (the gate f)
  */
-import { perSample } from '../graph.ts'
-import type { Shape } from '../graph.ts'
+import { perSample, type Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { NoAttributes } from './attributes.ts'
 import { dot, logistic, requireRecurrent, Rows } from './recurrent.ts'
 import { requireSameShape } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { GradientContext, LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type GradientContext, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /** The ONNX names of the results of one forward step, all `[batch, hidden]`. */
 export interface LstmStep {

@@ -1,12 +1,10 @@
 /** Matrix product with optional transposes and a bias. It computes a dense layer and both of its gradients. */
 import { ShapeError } from '../../errors.ts'
-import type { Dim, Shape, TensorType } from '../graph.ts'
-import { formatShape, perSample } from '../graph.ts'
+import { type Dim, formatShape, perSample, type Shape, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireRank } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 type Attributes = OpAttributes['matmul']
 

@@ -2,8 +2,7 @@
 import { elementCount } from '../graph.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type LowerContext, type OpRule, type ReferenceTensor } from './rule.ts'
 
 /** The largest pixel of every window, or the first in a tie. Padding is ignored. */
 export const maxPool: OpRule<OpAttributes['maxPool']> = {

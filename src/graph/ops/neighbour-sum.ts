@@ -4,8 +4,7 @@ import { formatShape } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank } from './require-shape.ts'
-import { float32 } from './rule.ts'
-import type { LowerContext, OpRule } from './rule.ts'
+import { float32, type LowerContext, type OpRule } from './rule.ts'
 
 type Pairs = OpAttributes['neighbourSum']
 

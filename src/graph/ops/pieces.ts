@@ -1,12 +1,10 @@
 /** The operators concat, slice and pad. */
 import { ShapeError } from '../../errors.ts'
-import { formatShape, isBatchDim, sameShape } from '../graph.ts'
-import type { Dim, Shape, TensorType } from '../graph.ts'
+import { type Dim, formatShape, isBatchDim, sameShape, type Shape, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { broadcastStrides, forEachElement } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
-import { float32 } from './rule.ts'
-import type { OpRule } from './rule.ts'
+import { float32, type OpRule } from './rule.ts'
 
 /** The size of dimension `dim`. @throws {ShapeError} SHAPE if it does not exist or is the batch */
 function fixedExtent(shape: Shape, dim: number, layer: string): number {

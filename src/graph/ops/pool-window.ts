@@ -1,10 +1,8 @@
 /** Helpers for average pooling and max pooling. */
-import { elementCount } from '../graph.ts'
-import type { TensorType } from '../graph.ts'
+import { elementCount, type TensorType } from '../graph.ts'
 import type { Extents, PoolAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
-import { float32 } from './rule.ts'
-import type { ShapeContext } from './rule.ts'
+import { float32, type ShapeContext } from './rule.ts'
 import { imageSize, onnxPads, requireImage, windowPositions, windowTaps } from './window.ts'
 
 /** `[batch, c, …]` → `[batch, c, positions…]`; two or three spatial dimensions. */

@@ -4,8 +4,7 @@
  * unrolled into a few ONNX nodes per step.
  */
 import { ShapeError } from '../../errors.ts'
-import { formatShape } from '../graph.ts'
-import type { Dim, TensorType } from '../graph.ts'
+import { type Dim, formatShape, type TensorType } from '../graph.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireNumber, requireRank, requireSameShape } from './require-shape.ts'
 import type { LowerContext } from './rule.ts'

@@ -1,13 +1,11 @@
 /** Mean and maximum over dimensions. */
 import { ShapeError } from '../../errors.ts'
-import { formatShape, isBatchDim, perSample } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
+import { formatShape, isBatchDim, perSample, type Shape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { broadcastStrides, forEachElement } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
-import { float32 } from './rule.ts'
-import type { GradientContext, OpRule, ReferenceTensor, ShapeContext } from './rule.ts'
+import { float32, type GradientContext, type OpRule, type ReferenceTensor, type ShapeContext } from './rule.ts'
 
 type Attributes = OpAttributes['reduceMean']
 

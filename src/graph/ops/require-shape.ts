@@ -1,6 +1,5 @@
 import { ShapeError } from '../../errors.ts'
-import { formatShape, sameShape } from '../graph.ts'
-import type { Shape } from '../graph.ts'
+import { formatShape, sameShape, type Shape } from '../graph.ts'
 
 /** @throws {ShapeError} SHAPE naming the layer when the shapes differ */
 export function requireSameShape(expected: Shape, got: Shape, layer: string): void {

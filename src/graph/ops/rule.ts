@@ -3,8 +3,7 @@
  * @packageDocumentation
  */
 import type { DType } from '../../memory/dtype.ts'
-import { bindShape } from '../graph.ts'
-import type { Shape, TensorType } from '../graph.ts'
+import { bindShape, type Shape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, OpName } from './attributes.ts'

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { NumericArray } from '../../memory/dtype.ts'
-import { arrayConstructor } from '../../memory/dtype.ts'
+import { arrayConstructor, type NumericArray } from '../../memory/dtype.ts'
 import * as nn from '../../nn/index.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'

@@ -15,8 +15,7 @@
  */
 import type { TensorType } from '../graph.ts'
 import type { ConvAttributes } from './attributes.ts'
-import type { LowerContext } from './rule.ts'
-import { emitReshape } from './rule.ts'
+import { emitReshape, type LowerContext } from './rule.ts'
 
 /** The geometry of a tiled convolution. Pairs are `[vertical, horizontal]`. */
 export interface TiledConv {

@@ -3,8 +3,7 @@ import { elementCount } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { forEachWindowPixel } from './pool-window.ts'
 import { requireFloat } from './elementwise.ts'
-import { float32 } from './rule.ts'
-import type { OpRule } from './rule.ts'
+import { float32, type OpRule } from './rule.ts'
 import { imageSize, requireImage } from './window.ts'
 
 /** `[batch, c, h, w]` → `[batch, c, factor·h, factor·w]`, or with three spatial dimensions. */

@@ -1,6 +1,5 @@
 import { ConfigError } from '../../errors.ts'
-import { gradientPrefix, outputNamed } from '../graph.ts'
-import type { Graph } from '../graph.ts'
+import { gradientPrefix, type Graph, outputNamed } from '../graph.ts'
 import { companions } from './companions.ts'
 import { splitGraph } from './segments.ts'
 

@@ -1,10 +1,8 @@
 import { ConfigError } from '../../errors.ts'
 import { didYouMean } from '../../nearest-name.ts'
-import { edgePrefix, elementsPerSample, gradientPrefix, outputNamed, parameterPrefix, valueTypes } from '../graph.ts'
-import type { Graph, Node } from '../graph.ts'
+import { edgePrefix, elementsPerSample, gradientPrefix, type Graph, type Node, outputNamed, parameterPrefix, valueTypes } from '../graph.ts'
 import { companions } from './companions.ts'
-import { splitGraph } from './segments.ts'
-import type { Edge } from './segments.ts'
+import { type Edge, splitGraph } from './segments.ts'
 import { ancestorsOf } from '../prune.ts'
 
 /** Whether a segment is the forward or the backward pass of its stage. */

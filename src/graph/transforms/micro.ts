@@ -1,7 +1,6 @@
 import { ConfigError } from '../../errors.ts'
 import { GraphBuilder } from '../builder.ts'
-import { gradientPrefix } from '../graph.ts'
-import type { Graph } from '../graph.ts'
+import { gradientPrefix, type Graph } from '../graph.ts'
 
 /** Prefix of the inputs that hold the sums of earlier micro-batches: `summed:loss`, `summed:gradient:c1.weight`. */
 export const summedPrefix = 'summed:'

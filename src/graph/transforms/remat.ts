@@ -1,6 +1,5 @@
 import { GraphBuilder } from '../builder.ts'
-import { edgePrefix } from '../graph.ts'
-import type { Graph, Node } from '../graph.ts'
+import { edgePrefix, type Graph, type Node } from '../graph.ts'
 import type { Cut, Segment } from './cut.ts'
 import { ancestorsOf } from '../prune.ts'
 

@@ -1,6 +1,5 @@
 import { ConfigError } from '../../errors.ts'
-import { edgePrefix, valueTypes } from '../graph.ts'
-import type { Graph, GraphOutput, Node, TensorType } from '../graph.ts'
+import { edgePrefix, type Graph, type GraphOutput, type Node, type TensorType, valueTypes } from '../graph.ts'
 import { planLayouts } from '../layouts.ts'
 
 /** A value that one segment passes to later ones. It is an output of that segment and an input of the others, both called `name`. */

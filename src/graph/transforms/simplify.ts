@@ -1,5 +1,4 @@
-import { elementCount, isBatchDim } from '../graph.ts'
-import type { Graph, Node } from '../graph.ts'
+import { elementCount, type Graph, isBatchDim, type Node } from '../graph.ts'
 import { ruleOf } from '../ops/table.ts'
 import { ancestorsOf } from '../prune.ts'
 

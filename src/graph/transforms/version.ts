@@ -1,5 +1,4 @@
-import { parameterPrefix } from '../graph.ts'
-import type { Graph, Node } from '../graph.ts'
+import { type Graph, type Node, parameterPrefix } from '../graph.ts'
 
 /** The input that holds one version of a parameter: `param:c1.weight@stashed`. */
 export function versionedName(parameter: string, version: string): string {

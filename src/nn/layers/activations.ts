@@ -1,7 +1,6 @@
 import type { Tensor } from '../trace.ts'
 import { kinds, requireKind } from '../../option-checks.ts'
-import { nameLayer } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer } from './options.ts'
 
 /** max(x, 0) */
 export function relu(x: Tensor, options: LayerOptions = {}): Tensor {

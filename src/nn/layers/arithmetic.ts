@@ -1,7 +1,6 @@
 import type { Tensor } from '../trace.ts'
 import { kinds, requireKind } from '../../option-checks.ts'
-import { nameLayer, requireIntegers } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer, requireIntegers } from './options.ts'
 
 /** Sum of two tensors, with broadcasting. */
 export function add(a: Tensor, b: Tensor, options: LayerOptions = {}): Tensor {

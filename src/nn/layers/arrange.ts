@@ -1,11 +1,8 @@
 import { ConfigError, ShapeError } from '../../errors.ts'
-import { elementsPerSample, formatShape, perSample, timesBatch } from '../../graph/graph.ts'
-import type { Dim, Shape } from '../../graph/graph.ts'
+import { type Dim, elementsPerSample, formatShape, perSample, type Shape, timesBatch } from '../../graph/graph.ts'
 import { shown } from '../../option-checks.ts'
-import { requireTensor } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer, requireIntegers } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { requireTensor, type Tensor } from '../trace.ts'
+import { type LayerOptions, nameLayer, requireIntegers } from './options.ts'
 
 /** Flattens each sample: `[batch, …]` → `[batch, product]`. */
 export function flatten(x: Tensor, options: LayerOptions = {}): Tensor {

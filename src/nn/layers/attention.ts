@@ -1,11 +1,9 @@
 import { ConfigError, ShapeError } from '../../errors.ts'
-import { formatShape } from '../../graph/graph.ts'
-import type { Dim } from '../../graph/graph.ts'
+import { type Dim, formatShape } from '../../graph/graph.ts'
 import { kinds } from '../../option-checks.ts'
 import type { Tensor } from '../trace.ts'
 import { dense } from './dense.ts'
-import { nameLayer, weightedOptions, requirePositive } from './options.ts'
-import type { LayerOptions, WeightedLayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer, requirePositive, type WeightedLayerOptions, weightedOptions } from './options.ts'
 
 /** Masks that hide keys from queries. */
 export interface AttentionMasks {

@@ -1,12 +1,9 @@
 import { ConfigError, ShapeError } from '../../errors.ts'
 import { formatShape } from '../../graph/graph.ts'
 import { kinds } from '../../option-checks.ts'
-import { init } from '../parameter.ts'
-import type { ParameterSpec } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { init, type ParameterSpec } from '../parameter.ts'
+import { type Tensor, traceOf } from '../trace.ts'
+import { type LayerOptions, nameLayer } from './options.ts'
 
 /** Options of {@link batchNorm}. */
 export interface BatchNormOptions extends LayerOptions {

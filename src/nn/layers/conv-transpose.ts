@@ -1,11 +1,9 @@
 import { ConfigError } from '../../errors.ts'
 import { requireNumber } from '../../graph/ops/require-shape.ts'
 import { init as initializers } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
+import { type Tensor, traceOf } from '../trace.ts'
 import { channelsOf } from './conv.ts'
-import { nameLayer, weightedOptions, extents, requirePositive } from './options.ts'
-import type { Size, WeightedLayerOptions } from './options.ts'
+import { extents, nameLayer, requirePositive, type Size, type WeightedLayerOptions, weightedOptions } from './options.ts'
 
 /** Options of {@link convTranspose2d}. */
 export interface ConvTranspose2dOptions extends WeightedLayerOptions {

@@ -1,10 +1,8 @@
 import { ShapeError } from '../../errors.ts'
 import { formatShape } from '../../graph/graph.ts'
 import { init as initializers } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer, weightedOptions, extents, requirePositive } from './options.ts'
-import type { Size, Size3, WeightedLayerOptions } from './options.ts'
+import { type Tensor, traceOf } from '../trace.ts'
+import { extents, nameLayer, requirePositive, type Size, type Size3, type WeightedLayerOptions, weightedOptions } from './options.ts'
 
 /** Options of {@link conv2d}. For {@link conv3d}, sizes have three numbers instead of two. */
 export interface Conv2dOptions<S = Size> extends WeightedLayerOptions {

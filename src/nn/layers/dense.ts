@@ -1,12 +1,9 @@
 import { ShapeError } from '../../errors.ts'
 import { formatShape, perSample, timesBatch } from '../../graph/graph.ts'
 import { kinds } from '../../option-checks.ts'
-import { init as initializers } from '../parameter.ts'
-import type { Initializer } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer, weightedOptions, requirePositive } from './options.ts'
-import type { WeightedLayerOptions } from './options.ts'
+import { init as initializers, type Initializer } from '../parameter.ts'
+import { type Tensor, traceOf } from '../trace.ts'
+import { nameLayer, requirePositive, type WeightedLayerOptions, weightedOptions } from './options.ts'
 
 /** Options of {@link dense}. */
 export interface DenseOptions extends WeightedLayerOptions {

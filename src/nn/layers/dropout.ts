@@ -1,8 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import type { Tensor } from '../trace.ts'
 import { kinds, shown } from '../../option-checks.ts'
-import { nameLayer } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer } from './options.ts'
 
 /**
  * In training, sets each element to 0 with probability `rate` and scales the others by 1/(1 − rate); in evaluation, does nothing.

@@ -1,10 +1,7 @@
 import { kinds } from '../../option-checks.ts'
-import { init as initializers } from '../parameter.ts'
-import type { Initializer } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer, requirePositive } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { init as initializers, type Initializer } from '../parameter.ts'
+import { type Tensor, traceOf } from '../trace.ts'
+import { type LayerOptions, nameLayer, requirePositive } from './options.ts'
 
 /** Options of {@link embedding} and {@link positions}. */
 export interface EmbeddingOptions extends LayerOptions {

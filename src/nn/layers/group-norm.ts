@@ -1,12 +1,9 @@
 import { ShapeError } from '../../errors.ts'
-import { elementCount, formatShape } from '../../graph/graph.ts'
-import type { Dim } from '../../graph/graph.ts'
+import { type Dim, elementCount, formatShape } from '../../graph/graph.ts'
 import { kinds } from '../../option-checks.ts'
 import { init } from '../parameter.ts'
-import { requireTensor, traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer, requirePositive } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { requireTensor, type Tensor, traceOf } from '../trace.ts'
+import { type LayerOptions, nameLayer, requirePositive } from './options.ts'
 
 /** Options of {@link groupNorm} and {@link instanceNorm}. */
 export interface GroupNormOptions extends LayerOptions {

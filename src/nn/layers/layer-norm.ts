@@ -1,9 +1,7 @@
 import { kinds } from '../../option-checks.ts'
 import { init as initializers } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
-import { nameLayer } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type Tensor, traceOf } from '../trace.ts'
+import { type LayerOptions, nameLayer } from './options.ts'
 
 /** Options of {@link layerNorm}. */
 export interface LayerNormOptions extends LayerOptions {

@@ -2,8 +2,7 @@ import { ShapeError } from '../../errors.ts'
 import { formatShape } from '../../graph/graph.ts'
 import { type Kind, oneOf, requireKind } from '../../option-checks.ts'
 import type { Tensor } from '../trace.ts'
-import { nameLayer } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer } from './options.ts'
 
 /**
  * The undirected edges of a graph as a flat list of node pairs, with each edge listed once. You can pass the `edges` of a dataset:

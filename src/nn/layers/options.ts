@@ -1,8 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions, shown } from '../../option-checks.ts'
 import type { Initializer } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
+import { type Tensor, traceOf } from '../trace.ts'
 
 /** One number for both dimensions, or `[height, width]`. */
 export type Size = number | readonly [number, number]

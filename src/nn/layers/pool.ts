@@ -1,8 +1,7 @@
 import { ConfigError, ShapeError } from '../../errors.ts'
 import { formatShape } from '../../graph/graph.ts'
 import type { Tensor } from '../trace.ts'
-import { nameLayer, extents } from './options.ts'
-import type { LayerOptions, Size, Size3 } from './options.ts'
+import { extents, type LayerOptions, nameLayer, type Size, type Size3 } from './options.ts'
 
 /** Options of {@link avgPool} and {@link maxPool}. */
 export interface PoolOptions extends LayerOptions {

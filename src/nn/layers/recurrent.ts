@@ -1,14 +1,10 @@
 import { ConfigError, ShapeError } from '../../errors.ts'
-import { formatShape, perSample, timesBatch } from '../../graph/graph.ts'
-import type { Dim } from '../../graph/graph.ts'
+import { type Dim, formatShape, perSample, timesBatch } from '../../graph/graph.ts'
 import { kinds } from '../../option-checks.ts'
-import { init as initializers } from '../parameter.ts'
-import type { Initializer } from '../parameter.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
+import { init as initializers, type Initializer } from '../parameter.ts'
+import { type Tensor, traceOf } from '../trace.ts'
 import { dropout as dropoutLayer } from './dropout.ts'
-import { nameLayer, requirePositive } from './options.ts'
-import type { LayerOptions } from './options.ts'
+import { type LayerOptions, nameLayer, requirePositive } from './options.ts'
 
 /** Options of {@link lstm} and {@link gru}. */
 export interface RecurrentOptions extends LayerOptions {

@@ -1,10 +1,8 @@
 import { ConfigError } from '../../errors.ts'
-import { init as initializers } from '../parameter.ts'
-import type { Initializer } from '../parameter.ts'
+import { init as initializers, type Initializer } from '../parameter.ts'
 import { kinds, requireKind, requireOptions } from '../../option-checks.ts'
 import { requireIntegers } from './options.ts'
-import { requireTensor, traceOf } from '../trace.ts'
-import type { Declared, Tensor, Trace } from '../trace.ts'
+import { type Declared, requireTensor, type Tensor, type Trace, traceOf } from '../trace.ts'
 
 /** Options of {@link parameter}. */
 export interface ParameterOptions {

@@ -1,14 +1,12 @@
 import type { Tensor } from '../trace.ts'
 import { gelu, relu } from './activations.ts'
 import { add } from './arithmetic.ts'
-import { multiHeadAttention } from './attention.ts'
-import type { AttentionMasks } from './attention.ts'
+import { type AttentionMasks, multiHeadAttention } from './attention.ts'
 import { dense } from './dense.ts'
 import { dropout as dropoutLayer } from './dropout.ts'
 import { layerNorm } from './layer-norm.ts'
 import { type KnownOptions, kinds, oneOf, required } from '../../option-checks.ts'
-import { nameLayer, weightedOptions } from './options.ts'
-import type { WeightedLayerOptions } from './options.ts'
+import { nameLayer, type WeightedLayerOptions, weightedOptions } from './options.ts'
 
 /** Options of {@link transformerBlock}. */
 export interface TransformerBlockOptions extends WeightedLayerOptions, AttentionMasks {

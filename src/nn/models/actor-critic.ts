@@ -1,7 +1,6 @@
 import { kinds, requireOptions, required } from '../../option-checks.ts'
 import { concat, dense } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import type { StateInputs } from './dqn.ts'
 import { type StateBody, stateFeatures } from './state-body.ts'
 

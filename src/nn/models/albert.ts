@@ -1,7 +1,6 @@
 import { kinds, requireOptions, required } from '../../option-checks.ts'
 import { add, dense, embedding, isPadding, layerNorm, positions, share, slice, tanh, transformerBlock } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 import type { TokenInputs } from './token-inputs.ts'

@@ -1,7 +1,6 @@
 import { kinds, requireOptions } from '../../option-checks.ts'
 import { conv3d, dense, flatten, maxPool, relu } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 
 /** Options of {@link cnn3d}. */
 export interface Cnn3dOptions {

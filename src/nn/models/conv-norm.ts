@@ -1,5 +1,4 @@
-import { batchNorm, conv2d, conv3d, relu, relu6 } from '../layers/index.ts'
-import type { Conv2dOptions, Conv3dOptions, Size, Size3 } from '../layers/index.ts'
+import { batchNorm, conv2d, type Conv2dOptions, conv3d, type Conv3dOptions, relu, relu6, type Size, type Size3 } from '../layers/index.ts'
 import type { Tensor } from '../trace.ts'
 
 /** Options of {@link convNorm}. */

@@ -1,7 +1,6 @@
 import { kinds, requireOptions } from '../../option-checks.ts'
 import { add, dense, embedding, flatten, relu, reshape } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 

@@ -1,7 +1,6 @@
 import { kinds, requireOptions, required } from '../../option-checks.ts'
 import { add, dense, mean, relu, reshape, sub } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { type StateBody, stateFeatures } from './state-body.ts'
 
 /** Options of {@link dqn}. */

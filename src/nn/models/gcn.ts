@@ -1,8 +1,7 @@
 import { kinds, requireOptions, required } from '../../option-checks.ts'
 import { dense, dropout, parameter, relu, rows } from '../layers/index.ts'
 import { type Edges, edgeList, neighbours } from '../layers/neighbours.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError } from '../../errors.ts'
-import { arrayConstructor } from '../../memory/dtype.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import { arrayConstructor, type NumericArray } from '../../memory/dtype.ts'
 import { u } from '../../rng.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'

@@ -1,7 +1,6 @@
 import { ConfigError } from '../../errors.ts'
 import { kinds, oneOf, requireOptions } from '../../option-checks.ts'
-import { avgPool, concat, dense, dropout, globalAvgPool, maxPool } from '../layers/index.ts'
-import type { Size } from '../layers/index.ts'
+import { avgPool, concat, dense, dropout, globalAvgPool, maxPool, type Size } from '../layers/index.ts'
 import { model } from '../model.ts'
 import type { Tensor } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'

@@ -1,8 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { shown } from '../../option-checks.ts'
 import { dense, relu } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 
 /**
  * A multilayer perceptron: dense layers `d1`, `d2`, … with ReLU between them, and He initialisation.

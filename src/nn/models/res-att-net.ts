@@ -1,8 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { kinds, requireOptions } from '../../option-checks.ts'
 import { add, batchNorm, conv3d, dense, globalAvgPool, maxPool, mul, relu, sigmoid, upsample } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import type { Tensor } from '../trace.ts'
 import { convNorm3d } from './conv-norm.ts'
 

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { arrayConstructor } from '../../memory/dtype.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import { arrayConstructor, type NumericArray } from '../../memory/dtype.ts'
 import { compile } from '../../runtime/compile.ts'
 import * as nn from '../index.ts'
 

@@ -2,11 +2,9 @@ import { ConfigError } from '../../errors.ts'
 import { kinds, oneOf, requireOptions } from '../../option-checks.ts'
 import { add, avgPool, dense, globalAvgPool, relu } from '../layers/index.ts'
 import { model } from '../model.ts'
-import { traceOf } from '../trace.ts'
-import type { Tensor } from '../trace.ts'
+import { type Tensor, traceOf } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'
-import { basicBlock } from './resnet.ts'
-import type { ImageModel } from './resnet.ts'
+import { basicBlock, type ImageModel } from './resnet.ts'
 
 /** Options of {@link resnetCifar}. */
 export interface ResnetCifarOptions {

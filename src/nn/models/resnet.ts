@@ -1,8 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { kinds, requireOptions } from '../../option-checks.ts'
 import { add, dense, globalAvgPool, maxPool, relu } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import type { Tensor } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'
 

@@ -1,7 +1,6 @@
 import { type Kind, kinds, requireOptions, required } from '../../option-checks.ts'
 import { dense, dropout, embedding, flatten, mean, relu, reshape } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { NodeOptions } from './gcn.ts'
 

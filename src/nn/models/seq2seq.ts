@@ -1,7 +1,6 @@
 import { type KnownOptions, kinds, requireOptions, required } from '../../option-checks.ts'
 import { attend, concat, dense, embedding, gru, isPadding, rows, slice, tanh } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { TokenInputs } from './token-inputs.ts'
 

@@ -1,7 +1,6 @@
 import { type KnownOptions, kinds, oneOf, requireOptions, required } from '../../option-checks.ts'
 import { dense, embedding, isPadding, layerNorm, positions, rows, slice, transformerBlock } from '../layers/index.ts'
-import { model } from '../model.ts'
-import type { Model } from '../model.ts'
+import { model, type Model } from '../model.ts'
 import { init } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 import type { TransformerBlockOptions } from '../layers/index.ts'

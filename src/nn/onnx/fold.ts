@@ -4,10 +4,8 @@
  */
 import { elementCount } from '../../graph/graph.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../../graph/ops/broadcast.ts'
-import { combine, compare } from './extents.ts'
-import type { Arithmetic, Comparison } from './extents.ts'
-import { known } from './operand.ts'
-import type { Element, Static } from './operand.ts'
+import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'
+import { type Element, known, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
 

@@ -1,6 +1,5 @@
 import type { Value } from '../../graph/builder.ts'
-import type { BatchDim } from '../../graph/graph.ts'
-import { elementCount } from '../../graph/graph.ts'
+import { type BatchDim, elementCount } from '../../graph/graph.ts'
 
 /** One element of a static tensor: a number, or a multiple of the batch size. */
 export type Element = number | BatchDim

@@ -1,12 +1,10 @@
 import { DataError } from '../../errors.ts'
 import type { Value } from '../../graph/builder.ts'
-import { formatShape, isBatchDim, sameShape } from '../../graph/graph.ts'
-import type { Shape } from '../../graph/graph.ts'
+import { formatShape, isBatchDim, sameShape, type Shape } from '../../graph/graph.ts'
 import type { OpAttributes, OpName } from '../../graph/ops/attributes.ts'
 import { Attributes, nodeText } from './attributes.ts'
 import type { Form, Network, Role } from './network.ts'
-import { computed } from './operand.ts'
-import type { Element, Operand } from './operand.ts'
+import { computed, type Element, type Operand } from './operand.ts'
 import type { FileNode } from './proto.ts'
 
 /** The result of a {@link Reader}: one value, or one per output. */

@@ -3,10 +3,8 @@ import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { elementsPerSample, outputNamed } from '../../graph/graph.ts'
-import { targetType } from '../../nn/losses.ts'
-import type { LossName } from '../../nn/losses.ts'
-import { inputType } from '../../nn/model.ts'
-import type { InputSpec, Model } from '../../nn/model.ts'
+import { type LossName, targetType } from '../../nn/losses.ts'
+import { type InputSpec, inputType, type Model } from '../../nn/model.ts'
 import { requireTokens, tokenRanges } from '../../nn/token-range.ts'
 
 /** The datasets that have been scanned, with the limits that they were checked against. */

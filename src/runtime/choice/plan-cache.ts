@@ -8,8 +8,7 @@ import { join } from 'node:path'
 import { cacheFolder } from '../../data/files/search-path.ts'
 import type { Graph } from '../../graph/graph.ts'
 import { installedVersions } from '../../records/versions.ts'
-import { isDriverPlan } from './driver-plan.ts'
-import type { DriverPlan } from './driver-plan.ts'
+import { type DriverPlan, isDriverPlan } from './driver-plan.ts'
 import { type Measured, readMeasured, writeMeasured } from './measured.ts'
 
 const plans: Measured<DriverPlan> = { format: 'tutti-driver-plans', version: 3, field: 'plans', isValue: isDriverPlan }

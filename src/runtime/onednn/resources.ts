@@ -1,10 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { created } from '../created.ts'
 import { plainStrides } from './dims.ts'
-import { requireLibrary } from './library.ts'
-import type { Library } from './library.ts'
-import { queries } from './operations.ts'
-import type { Activation, Descriptor, Operation, Pointer } from './operations.ts'
+import { type Library, requireLibrary } from './library.ts'
+import { type Activation, type Descriptor, type Operation, type Pointer, queries } from './operations.ts'
 
 /** A primitive (a compiled oneDNN operation) and its descriptor. */
 export interface Primitive {

@@ -1,9 +1,7 @@
-import type { Graph, Node } from '../../graph/graph.ts'
-import { valueTypes } from '../../graph/graph.ts'
+import { type Graph, type Node, valueTypes } from '../../graph/graph.ts'
 import { dnnRuleOf, isAnchor } from '../onednn/rules/table.ts'
 import type { Fusions } from '../onednn/rules/rule.ts'
-import { productKey } from '../choice/driver-plan.ts'
-import type { Products } from '../choice/driver-plan.ts'
+import { productKey, type Products } from '../choice/driver-plan.ts'
 import { fuse } from './fuse.ts'
 
 /** The backend that runs a node. */

@@ -1,17 +1,13 @@
 import { koffi } from '../../memory/koffi.ts'
-import { elementCount } from '../../graph/graph.ts'
-import type { TensorType } from '../../graph/graph.ts'
+import { elementCount, type TensorType } from '../../graph/graph.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
-import { arrayConstructor } from '../../memory/dtype.ts'
-import type { NumericArray } from '../../memory/dtype.ts'
+import { arrayConstructor, type NumericArray } from '../../memory/dtype.ts'
 import { DnnError } from '../onednn/library.ts'
-import { args } from '../onednn/operations.ts'
-import type { ArgumentName, Pointer } from '../onednn/operations.ts'
+import { args, type ArgumentName, type Pointer } from '../onednn/operations.ts'
 import type { Resources } from '../onednn/resources.ts'
 import type { OrtSession, OrtTensor } from '../ort.ts'
 import type { Block } from './block.ts'
-import { wholeOf } from './step.ts'
-import type { LoopStep, Operand, PrimitiveStep, SessionStep, Slot, Step } from './step.ts'
+import { type LoopStep, type Operand, type PrimitiveStep, type SessionStep, type Slot, type Step, wholeOf } from './step.ts'
 
 /** The resources and memory that steps are bound to. */
 export interface Binding {

@@ -1,8 +1,6 @@
 import { koffi } from '../../memory/koffi.ts'
-import { arrayConstructor } from '../../memory/dtype.ts'
-import type { DType, NumericArray } from '../../memory/dtype.ts'
-import { planMemory } from './memory-plan.ts'
-import type { MemoryPlan } from './memory-plan.ts'
+import { arrayConstructor, type DType, type NumericArray } from '../../memory/dtype.ts'
+import { type MemoryPlan, planMemory } from './memory-plan.ts'
 import type { Slot, Step } from './step.ts'
 
 const alignment = 64

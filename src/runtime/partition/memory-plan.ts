@@ -1,5 +1,4 @@
-import { slotsOf } from './step.ts'
-import type { Slot, Step } from './step.ts'
+import { type Slot, slotsOf, type Step } from './step.ts'
 
 /** The offsets of the slots in a block. */
 export interface MemoryPlan {

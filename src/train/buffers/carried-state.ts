@@ -1,5 +1,4 @@
-import { bindShape, carriedPrefix, carryPrefix, elementCount } from '../../graph/graph.ts'
-import type { Graph } from '../../graph/graph.ts'
+import { bindShape, carriedPrefix, carryPrefix, elementCount, type Graph } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import type { Allocate } from '../../memory/allocate.ts'

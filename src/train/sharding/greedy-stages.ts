@@ -1,6 +1,5 @@
 import { ConfigError } from '../../errors.ts'
-import { outputNamed, parameterPrefix } from '../../graph/graph.ts'
-import type { Graph } from '../../graph/graph.ts'
+import { type Graph, outputNamed, parameterPrefix } from '../../graph/graph.ts'
 import { prune } from '../../graph/prune.ts'
 import { balance } from '../../graph/transforms/balance.ts'
 import { cut } from '../../graph/transforms/cut.ts'

@@ -1,5 +1,4 @@
-import { use } from './case.ts'
-import type { Case } from './case.ts'
+import { type Case, use } from './case.ts'
 
 /** Cases for products, element-wise operators, reshaping and classification. */
 export const coreCases: readonly Case[] = [

@@ -1,5 +1,4 @@
-import { use } from './case.ts'
-import type { Case } from './case.ts'
+import { type Case, use } from './case.ts'
 
 const nodes = ['batch', 5, 3] as const
 

@@ -1,6 +1,5 @@
 import type { Shape } from '../../graph.ts'
-import { use } from './case.ts'
-import type { Case } from './case.ts'
+import { type Case, use } from './case.ts'
 
 const epsilon = 0.01
 const shapes: readonly Shape[] = [

@@ -1,5 +1,4 @@
-import { use } from './case.ts'
-import type { Case } from './case.ts'
+import { type Case, use } from './case.ts'
 
 const row = ['batch', 8] as const
 const two = [row, row]

@@ -1,6 +1,5 @@
 import type { Shape } from '../../graph.ts'
-import { use } from './case.ts'
-import type { Case } from './case.ts'
+import { type Case, use } from './case.ts'
 
 const plain = { dilation: [1, 1], groups: 1 } as const
 const unit = { ...plain, stride: [1, 1], padding: [0, 0] } as const

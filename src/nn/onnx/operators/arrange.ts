@@ -4,8 +4,7 @@ import { elementCount, elementsPerSample, formatShape, isBatchDim, perSample, sa
 import type { Dim, Shape } from '../../../graph/graph.ts'
 import { broadcastShapes } from '../../../graph/ops/broadcast.ts'
 import { axisOf, squeezed, unsqueezed } from '../fold.ts'
-import { knownList, known } from '../operand.ts'
-import type { Element } from '../operand.ts'
+import { type Element, known, knownList } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 

@@ -1,7 +1,6 @@
 /** Imports matrix products. */
 import type { Value } from '../../../graph/builder.ts'
-import { elementCount, formatShape, isBatchDim, perSample, sameShape, timesBatch } from '../../../graph/graph.ts'
-import type { Dim, Shape } from '../../../graph/graph.ts'
+import { type Dim, elementCount, formatShape, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../../../graph/graph.ts'
 import { broadcastShapes } from '../../../graph/ops/broadcast.ts'
 import { isAutomatic, layerOfParameter, usableName } from '../names.ts'
 import type { Static } from '../operand.ts'

@@ -1,7 +1,6 @@
 /** Imports normalisation layers. */
 import type { Value } from '../../../graph/builder.ts'
-import { elementCount, formatShape } from '../../../graph/graph.ts'
-import type { Dim } from '../../../graph/graph.ts'
+import { type Dim, elementCount, formatShape } from '../../../graph/graph.ts'
 import { axisOf } from '../fold.ts'
 import { isFoldable } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'

@@ -1,8 +1,7 @@
 /** Imports pooling. */
 import type { Value } from '../../../graph/builder.ts'
 import type { Reader, Step } from '../step.ts'
-import { asImage, fromImage, windowOf } from './window.ts'
-import type { Window } from './window.ts'
+import { asImage, fromImage, type Window, windowOf } from './window.ts'
 
 /** A window with the extra padding `behind` the image that `ceil_mode` needs for the last, incomplete positions. */
 interface Rounded extends Window {

@@ -1,7 +1,6 @@
 /** Converts the ONNX operators Resize and Upsample. */
 import type { Value } from '../../../graph/builder.ts'
-import type { Dim } from '../../../graph/graph.ts'
-import { elementCount, formatShape } from '../../../graph/graph.ts'
+import { type Dim, elementCount, formatShape } from '../../../graph/graph.ts'
 import type { Reader, Step } from '../step.ts'
 import { asImage, fromImage } from './window.ts'
 

@@ -6,9 +6,7 @@ import { plainStrides } from '../dims.ts'
 import { DnnError } from '../library.ts'
 import type { Descriptor } from '../operations.ts'
 import type { Resources } from '../resources.ts'
-import { inputsOf, isImage } from './rule.ts'
-import { firstIsImage } from './rule.ts'
-import type { DnnRule } from './rule.ts'
+import { type DnnRule, firstIsImage, inputsOf, isImage } from './rule.ts'
 
 /** A view, which is free unless the input must be converted to the plain layout. */
 export const reshape: DnnRule<'reshape'> = {

@@ -1,11 +1,9 @@
 /** Batch normalisation, with the statistics of the batch or with running ones, and its gradient. */
-import { withScaleAndShift } from '../operations.ts'
+import { type Descriptor, type NormFlags, withScaleAndShift } from '../operations.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand, Slot } from '../../partition/step.ts'
-import type { Descriptor, NormFlags } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
-import { firstIsImage } from './rule.ts'
-import type { DnnRule } from './rule.ts'
+import { type DnnRule, firstIsImage } from './rule.ts'
 
 const withRunning: NormFlags = { globalStatistics: true, scale: true, shift: true }
 const bare: NormFlags = { globalStatistics: false, scale: false, shift: false }

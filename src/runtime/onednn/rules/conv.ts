@@ -2,8 +2,7 @@
 import type { ConvAttributes } from '../../../graph/ops/attributes.ts'
 import type { Activation, Window } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
-import { inputsOf, isImage } from './rule.ts'
-import type { DnnRule } from './rule.ts'
+import { type DnnRule, inputsOf, isImage } from './rule.ts'
 
 /** The shapes of a convolution in oneDNN's format. */
 interface Shapes {

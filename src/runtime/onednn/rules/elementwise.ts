@@ -3,8 +3,7 @@ import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
-import { inputsOf, isImage } from './rule.ts'
-import type { DnnRule, EmitContext } from './rule.ts'
+import { type DnnRule, type EmitContext, inputsOf, isImage } from './rule.ts'
 
 const hasElements = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) > 0
 

@@ -2,9 +2,7 @@
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { Primitive, Resources } from '../resources.ts'
-import { rowsOf } from './rule.ts'
-import { hasRows } from './rule.ts'
-import type { DnnRule, EmitContext, RememberedNorm } from './rule.ts'
+import { type DnnRule, type EmitContext, hasRows, type RememberedNorm, rowsOf } from './rule.ts'
 
 function forward(resources: Resources, rows: readonly [number, number], epsilon: number): Primitive {
   return resources.primitive({ kind: 'layer-norm', data: resources.plain(rows), statistics: resources.plain([rows[0]]), epsilon })

@@ -3,8 +3,7 @@ import type { PoolAttributes } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Descriptor } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
-import { inputsOf, isImage } from './rule.ts'
-import type { DnnRule, EmitContext, RememberedPool } from './rule.ts'
+import { type DnnRule, type EmitContext, inputsOf, isImage, type RememberedPool } from './rule.ts'
 
 type Method = 'maximum' | 'mean'
 

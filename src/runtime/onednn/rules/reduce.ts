@@ -1,6 +1,5 @@
 /** Sums over leading dimensions, as in the gradients of biases. */
-import { inputsOf } from './rule.ts'
-import type { DnnRule } from './rule.ts'
+import { type DnnRule, inputsOf } from './rule.ts'
 
 const product = (extents: readonly number[]): number => extents.reduce((total, extent) => total * extent, 1)
 

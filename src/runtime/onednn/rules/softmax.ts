@@ -1,9 +1,6 @@
 /** Softmax over the last dim, and its gradient. */
-import type { Resources } from '../resources.ts'
-import type { Primitive } from '../resources.ts'
-import { inputsOf, rowsOf } from './rule.ts'
-import { hasRows } from './rule.ts'
-import type { DnnRule } from './rule.ts'
+import type { Primitive, Resources } from '../resources.ts'
+import { type DnnRule, hasRows, inputsOf, rowsOf } from './rule.ts'
 
 /** The softmax of rows `[rows, classes]`. */
 export function forward(resources: Resources, rows: readonly number[]): Primitive {
