@@ -68,7 +68,7 @@ function commentOf(text, name) {
 /** The comment at the head of a file, as one line. */
 function headOf(text) {
   const comment = /^\/\*\*([\s\S]*?)\*\/\n(?:import|\n)/.exec(text)
-  return comment === null ? '' : plain(comment[1]).replace(/ ?@packageDocumentation/, '')
+  return comment === null ? '' : plain(comment[1])
 }
 
 function plain(comment) {

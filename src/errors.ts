@@ -2,7 +2,6 @@
  * All errors that a caller can act on. docs/errors.md has one section per code. Messages have the form
  * `area: what failed — expected …, got … (how to fix)`.
  * Errors are sent between threads and processes as plain data (`toJSON`), and rebuilt as the same class (`errorFromJSON`).
- * @packageDocumentation
  */
 
 /** The kind of an error. The codes are stable across minor versions. */

@@ -1,7 +1,6 @@
 /**
  * tutti: parallel and distributed machine learning. You define a model or an estimator once. A system determines how its training is
  * distributed, and a fabric determines where the workers run.
- * @packageDocumentation
  */
 export * as data from './data/index.ts'
 export * as nn from './nn/index.ts'

@@ -1,7 +1,6 @@
 /**
  * The exported `train`, `fit` and `runWorkload`. An interrupted run resolves, so that a script can use its model. These wrappers warn that
  * the model is unfinished.
- * @packageDocumentation
  */
 import { AbortError } from './errors.ts'
 import type { RunRecord } from './records/record.ts'

@@ -4,7 +4,6 @@
  * state.
  *
  * word(s, k, i, j) is word j mod 4 of the block with key (s, k) and counter (i mod 2³², i ≫ 32, j ≫ 2, 0); u = (word + ½)/2³².
- * @packageDocumentation
  */
 
 const two32 = 2 ** 32

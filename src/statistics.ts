@@ -2,7 +2,6 @@
  * Statistics for a few repeated runs. A ratio counts as a difference if its 95 % bootstrap interval lies outside `equalBand`, the normal
  * variation between two groups of identical runs. It is a tie if the interval lies inside [0.9, 1.11], and otherwise it is unclear. A
  * single run has no spread, so only a large difference counts.
- * @packageDocumentation
  */
 import { median, ofSorted, quantile } from './quantile.ts'
 

@@ -1,7 +1,4 @@
-/**
- * For tests of Programs: builds the Program of a system for three workers and a suitable network.
- * @packageDocumentation
- */
+/** For tests of Programs: builds the Program of a system for three workers and a suitable network. */
 import { cnn3d } from '../src/nn/models/cnn3d.ts'
 import { sampledGcn } from '../src/nn/models/sampled-gcn.ts'
 import { seq2seq } from '../src/nn/models/seq2seq.ts'

@@ -1,7 +1,6 @@
 /**
  * Applies the marks of tests/slow.ts. scripts/test.mjs sets `TUTTI_TESTS` to `quick` (skip the slow tests) or `slow` (skip the others).
  * Without that variable, all tests run.
- * @packageDocumentation
  */
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from 'vitest'
 import { slowFiles } from './slow.ts'

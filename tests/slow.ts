@@ -1,7 +1,6 @@
 /**
  * Marks the tests that `npm test` leaves for `npm run test:all`. A test without a mark runs in both.
  * `npm test -- PATH` and `npx vitest run PATH` ignore the marks. tests/slow-runner.ts applies them.
- * @packageDocumentation
  */
 import type { TestOptions } from 'vitest'
 

@@ -1,7 +1,4 @@
-/**
- * For tests of planners: networks that are small enough for an exhaustive search.
- * @packageDocumentation
- */
+/** For tests of planners: networks that are small enough for an exhaustive search. */
 import fc from 'fast-check'
 import type { NetworkLayer } from '../src/planners/network.ts'
 

@@ -1,7 +1,4 @@
-/**
- * The models of the benchmark, in the sizes of `peers/models.py`.
- * @packageDocumentation
- */
+/** The models of the benchmark, in the sizes of `peers/models.py`. */
 import type { LossName } from '../../src/nn/losses.ts'
 import type { Model } from '../../src/nn/model.ts'
 import { cnn3d } from '../../src/nn/models/cnn3d.ts'

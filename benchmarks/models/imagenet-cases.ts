@@ -1,6 +1,5 @@
 /**
  * The full-size models of the benchmark, in the sizes of `peers/models.py`: images of 224 × 224 (WRN: 32 × 32), small batches, few rounds.
- * @packageDocumentation
  */
 import type { Model } from '../../src/nn/model.ts'
 import { alexnet } from '../../src/nn/models/alexnet.ts'

@@ -1,7 +1,6 @@
 /**
  * A training step of every model against PyTorch and tfjs, with oneDNN and without, on one thread and on two, and the memory that it needs.
  * See README.md.
- * @packageDocumentation
  */
 import type { BenchContext, BenchRow } from '../../src/bench/bench.ts'
 import { interleave, mean, timePerIteration } from '../../src/bench/bench.ts'

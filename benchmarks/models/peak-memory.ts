@@ -1,7 +1,4 @@
-/**
- * Resident memory of this process at its highest, as Linux counts it.
- * @packageDocumentation
- */
+/** Resident memory of this process at its highest, as Linux counts it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 
 /** The peak resident memory in bytes, or undefined if the operating system does not report it. */

@@ -1,7 +1,4 @@
-/**
- * Starts the baselines: PyTorch, and TensorFlow.js with its Wasm backend, which is installed into its own folder on first use.
- * @packageDocumentation
- */
+/** Starts the baselines: PyTorch, and TensorFlow.js with its Wasm backend, which is installed into its own folder on first use. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'

@@ -5,7 +5,6 @@
  *   round 0   ours  peer
  *   round 1   peer  ours        the order alternates, so neither side always gets warm caches
  *   round 2   ours  peer        ratio = median over rounds of (peer / ours)
- * @packageDocumentation
  */
 import { quantile } from '../statistics.ts'
 

@@ -7,7 +7,6 @@
  * A response may have more fields for the benchmark, such as inertia or accuracy. Its `versions`, an object of strings, appears in the
  * report header. Output before the first `run` and lines that are not JSON objects are ignored. The script exits when its standard input
  * closes.
- * @packageDocumentation
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'

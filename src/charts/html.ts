@@ -1,7 +1,6 @@
 /**
  * HTML templates. Every interpolated value is escaped, unless another template produced it, so text from a record can never become markup.
  * JSON from a record cannot imitate {@link Markup}, because that is a class.
- * @packageDocumentation
  */
 
 /** Markup that is safe to insert without escaping. Only templates create it. */

@@ -1,7 +1,6 @@
 /**
  * A claim is a statement of a paper, with code that checks it. `tutti claims` runs this code and prints the result. Only measurements on
  * this machine decide the outcome. The figures of the paper appear in `text`, and are never an input.
- * @packageDocumentation
  */
 import type { FabricName, FaultSpec, LinkShape } from '../fabric/launch.ts'
 import type { RunRecord } from '../records/record.ts'

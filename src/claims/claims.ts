@@ -1,7 +1,6 @@
 /**
  * Checks the claims of systems on this machine. A claim can run workloads on real workers, with a simulated network, or simulate a Program
  * on more workers than the machine has. The bench records what each claim used, so a claim cannot misreport it.
- * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
 import { ConfigError, type ErrorCode, TuttiError } from '../errors.ts'

@@ -1,7 +1,4 @@
-/**
- * The most common kind of claim: several workers learn the same as one worker, or as another system.
- * @packageDocumentation
- */
+/** The most common kind of claim: several workers learn the same as one worker, or as another system. */
 import { type Claim, largestDifference, learnedDistance, type Trial } from './claim.ts'
 
 interface Comparison {

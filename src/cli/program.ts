@@ -1,7 +1,6 @@
 /**
  * The whole command line as one function: arguments in, exit code out. Commands import what they need when they run, so that `--help`
  * and `--version` load nothing native.
- * @packageDocumentation
  */
 import { Command } from 'commander'
 import { addBench } from './commands/bench.ts'

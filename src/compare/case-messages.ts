@@ -3,8 +3,6 @@
  *
  *   start ─▶ child ── event … event ── ended | failed | broke ─▶ parent
  *   stop ──▶
- *
- * @packageDocumentation
  */
 import type { ErrorJSON } from '../errors.ts'
 import type { DataReference } from '../train/job/job.ts'

@@ -1,7 +1,6 @@
 /**
  * The entry point of the child process that runs one case of a comparison. A separate process measures the peak memory of that case alone,
  * and a crash affects only that case. The run stops cleanly on a `stop` message, or if the parent ends.
- * @packageDocumentation
  */
 import { rmSync } from 'node:fs'
 import { errorToJSON } from '../errors.ts'

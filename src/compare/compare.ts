@@ -1,7 +1,6 @@
 /**
  * `compare` runs every combination of workloads, systems, fabrics, workers and repeats. It returns one record per run, and writes the
  * report.
- * @packageDocumentation
  */
 import { existsSync, readdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'

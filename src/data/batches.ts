@@ -10,7 +10,6 @@
  *   own rows       each worker has its own rows and epoch order; a global batch is the union of the workers' batches
  *
  * The epoch order is random, unless the dataset defines a `RowOrder`.
- * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
 import { blockRange } from './block-range.ts'

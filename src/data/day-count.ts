@@ -1,7 +1,6 @@
 /**
  * Dates, times of day and durations are stored as days, regardless of the file format. A date counts from 1970-01-01 UTC, 08:00 is 1/3, and
  * 36 hours are 1.5.
- * @packageDocumentation
  */
 
 const dayMicros = 86_400_000_000

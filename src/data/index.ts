@@ -5,7 +5,6 @@
  * const mnist = await data.load('mnist')
  * const [fitSet, testSet] = data.split(await data.readCsv('adult.csv', { label: 'income' }), { test: 0.2, stratify: true, seed: 1 })
  * ```
- * @packageDocumentation
  */
 export type { Assumption } from './assumption.ts'
 export type { Dataset, DatasetSource, FeatureDType, RowOrder, TargetDType, Tensor } from './dataset.ts'

@@ -7,7 +7,6 @@
  *     idx, cifar, npy  reads the records from the first to the last wanted row
  *     csv, libsvm      makes one pass and keeps the range from the first to the last wanted row
  *     everything else  reads all rows
- * @packageDocumentation
  */
 import type { Dataset, DatasetSource } from './dataset.ts'
 import { type GenerateOptions, generateRows } from './generators/generate.ts'

@@ -7,7 +7,6 @@
  *
  * A sparse dataset has `features` like any other. Reading `features.values` makes a dense copy, so code that supports sparse rows uses
  * {@link sparseOf} instead.
- * @packageDocumentation
  */
 import { MemoryError } from '../errors.ts'
 import { arrayConstructor, bytesPerElement, type NumericArray, type F32, type F64 } from '../memory/dtype.ts'

@@ -1,7 +1,6 @@
 /**
  * ONNX has no operator that throws. So the metadata of a file names the input tensors of its estimators, and `OnnxModel` checks them after
  * a run. These tensors come after the preprocessing, which may fill missing values.
- * @packageDocumentation
  */
 import { faultText, listed } from '../data/fault-text.ts'
 import { DataError } from '../errors.ts'

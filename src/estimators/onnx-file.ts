@@ -1,7 +1,4 @@
-/**
- * Reads ONNX files without decoding their trees. A decoded tree takes about 2 kB per node, so a large forest would exhaust the memory.
- * @packageDocumentation
- */
+/** Reads ONNX files without decoding their trees. A decoded tree takes about 2 kB per node, so a large forest would exhaust the memory. */
 import { type messages, onnx } from '../runtime/onnx-proto.ts'
 
 export type OnnxMessage = InstanceType<typeof onnx.ModelProto>

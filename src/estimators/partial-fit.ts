@@ -1,7 +1,4 @@
-/**
- * Checks the blocks of `partialFit`, and gives them the columns and class numbers of the earlier blocks.
- * @packageDocumentation
- */
+/** Checks the blocks of `partialFit`, and gives them the columns and class numbers of the earlier blocks. */
 import type { FitRun } from '../run/fit.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { copiedRows } from '../data/disk/blocks.ts'

@@ -1,7 +1,4 @@
-/**
- * The estimators by id, for `tutti fit --estimator ID` and for loading saved files. To register a new estimator, add one row.
- * @packageDocumentation
- */
+/** The estimators by id, for `tutti fit --estimator ID` and for loading saved files. To register a new estimator, add one row. */
 import { CheckpointError } from '../errors.ts'
 import { decodeSafetensors } from '../train/checkpoint/safetensors.ts'
 import { GaussianNB } from './bayes/gaussian-nb.ts'

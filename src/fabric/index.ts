@@ -1,7 +1,6 @@
 /**
  * Communication between workers. `launch` runs a rank module on every rank of a fabric (`virtual`, `threads`, `mpi`, `hybrid`).
  * A {@link Communicator} provides send, receive and collectives.
- * @packageDocumentation
  */
 export type {
   AllReduceAlgorithm,

@@ -4,7 +4,6 @@
  *
  * Values are named by strings. An input's value has the name of the input (`image`, `param:c1.weight`), and a node's value has the id of
  * the node (`#12`). Every node has exactly one value. Nodes are in topological order.
- * @packageDocumentation
  */
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'

@@ -1,7 +1,4 @@
-/**
- * Builds, differentiates and cuts operator graphs.
- * @packageDocumentation
- */
+/** Builds, differentiates and cuts operator graphs. */
 export { bindBatch } from './bind.ts'
 export { GraphBuilder, type Value } from './builder.ts'
 export { backwardOrder, bucket } from './transforms/bucket.ts'

@@ -12,7 +12,6 @@
  *
  * Element-wise operators and their gradients work in any layout, and pooling becomes a product with a constant matrix, so a layout can
  * persist across layers. Layouts are chosen before lowering. The choice depends on the shapes, but not on the batch size.
- * @packageDocumentation
  */
 import { type Graph, type Node, type TensorType, valueTypes } from './graph.ts'
 import { ruleOf } from './ops/table.ts'

@@ -1,7 +1,4 @@
-/**
- * Converts new rows to the form of a model's training rows. Columns, categories and classes are matched by name.
- * @packageDocumentation
- */
+/** Converts new rows to the form of a model's training rows. Columns, categories and classes are matched by name. */
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { faultText, listed } from '../data/fault-text.ts'
 import { fromArrays } from '../data/from-arrays.ts'

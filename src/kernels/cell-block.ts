@@ -1,7 +1,4 @@
-/**
- * Converts the cells of a table to rows of features. This is the typed wrapper of assembly/rows-of-cells.ts.
- * @packageDocumentation
- */
+/** Converts the cells of a table to rows of features. This is the typed wrapper of assembly/rows-of-cells.ts. */
 import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'

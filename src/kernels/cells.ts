@@ -1,7 +1,4 @@
-/**
- * Parses delimited text into cells. This is the typed wrapper of assembly/cells.ts, with its own segment.
- * @packageDocumentation
- */
+/** Parses delimited text into cells. This is the typed wrapper of assembly/cells.ts, with its own segment. */
 import { Segment } from '../memory/segment.ts'
 import { CellBlock } from './cell-block.ts'
 import { KernelThread } from './kernel-thread.ts'

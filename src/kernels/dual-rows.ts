@@ -1,7 +1,4 @@
-/**
- * Dual coordinate descent for linear SVMs. This is the typed wrapper of assembly/dual-rows.ts.
- * @packageDocumentation
- */
+/** Dual coordinate descent for linear SVMs. This is the typed wrapper of assembly/dual-rows.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import type { DesignRows } from './linear.ts'

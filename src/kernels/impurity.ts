@@ -1,7 +1,4 @@
-/**
- * Kernels for impurity-based trees. This is the typed wrapper of assembly/grow-tree.ts, codes.ts and draw.ts.
- * @packageDocumentation
- */
+/** Kernels for impurity-based trees. This is the typed wrapper of assembly/grow-tree.ts, codes.ts and draw.ts. */
 import type { F32, F64, I32, U8 } from '../memory/dtype.ts'
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'

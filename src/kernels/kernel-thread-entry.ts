@@ -1,7 +1,4 @@
-/**
- * The entry point of a `KernelThread`. It imports as little as possible, so that it starts quickly.
- * @packageDocumentation
- */
+/** The entry point of a `KernelThread`. It imports as little as possible, so that it starts quickly. */
 import { workerData } from 'node:worker_threads'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 

@@ -5,7 +5,6 @@
  *
  * Rounding: element-wise kernels and updates round every operation to float32, so that both versions give the same bits. Sums, dot
  * products, `lloyd` and `gram` accumulate in float64, in an order that differs between the versions.
- * @packageDocumentation
  */
 import type { NumericArray, ReduceOp } from '../memory/dtype.ts'
 

@@ -1,7 +1,4 @@
-/**
- * Kernels for linear models. This is the typed wrapper of assembly/linear.ts and assembly/slopes.ts.
- * @packageDocumentation
- */
+/** Kernels for linear models. This is the typed wrapper of assembly/linear.ts and assembly/slopes.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import { exportsFor } from './load.ts'

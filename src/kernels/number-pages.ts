@@ -1,7 +1,4 @@
-/**
- * Decodes numeric pages of a Parquet file into cells. This is the typed wrapper of assembly/number-pages.ts and assembly/snappy.ts.
- * @packageDocumentation
- */
+/** Decodes numeric pages of a Parquet file into cells. This is the typed wrapper of assembly/number-pages.ts and assembly/snappy.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'
 

@@ -1,7 +1,6 @@
 /**
  * The kernels as plain loops. They are the reference for the SIMD kernels, and work on arrays outside a segment.
  * Element-wise results are rounded to float32 after every operation, like SIMD lanes, so that both give the same bits.
- * @packageDocumentation
  */
 import type { ReduceOp } from '../memory/dtype.ts'
 import { philoxBlock } from '../rng.ts'

@@ -1,7 +1,4 @@
-/**
- * Covariances, and products of rows with a thin matrix, in float64. They are fast if many values are 0 (assembly/products.ts).
- * @packageDocumentation
- */
+/** Covariances, and products of rows with a thin matrix, in float64. They are fast if many values are 0 (assembly/products.ts). */
 import { ShapeError } from '../errors.ts'
 import { Segment } from '../memory/segment.ts'
 import { exportsFor } from './load.ts'

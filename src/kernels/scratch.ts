@@ -1,7 +1,6 @@
 /**
  * The sizes of the kernels' scratch memory. The caller owns it, because several threads share a segment. Each thread allocates its scratch
  * once, and passes it to every call.
- * @packageDocumentation
  */
 import { alignedBytes } from '../memory/handle.ts'
 

@@ -1,7 +1,4 @@
-/**
- * Stochastic gradient descent for linear models. This is the typed wrapper of assembly/sgd-rows.ts.
- * @packageDocumentation
- */
+/** Stochastic gradient descent for linear models. This is the typed wrapper of assembly/sgd-rows.ts. */
 import type { Segment } from '../memory/segment.ts'
 import { requireRoom } from './checks.ts'
 import type { DesignRows } from './linear.ts'

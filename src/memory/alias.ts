@@ -1,7 +1,6 @@
 /**
  * Creates a plain `ArrayBuffer` over the bytes of a shared Wasm memory.
  * ONNX Runtime and other native libraries reject a SharedArrayBuffer. The alias uses the same pages, so they can work without a copy.
- * @packageDocumentation
  */
 import { koffi } from './koffi.ts'
 

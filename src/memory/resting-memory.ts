@@ -2,7 +2,6 @@
  * Keeps the memory of a finished run for the next run, because used pages are ten times as fast to access as new ones.
  * Memory that is not reused is returned to the operating system explicitly. The garbage collector does not know its size, and may keep it
  * for minutes.
- * @packageDocumentation
  */
 import { koffi } from './koffi.ts'
 import { giveBackOnDemand } from './machine.ts'

@@ -1,7 +1,6 @@
 /**
  * Closes the native resources of a worker when its run ends or fails, because the thread is reused for the next run.
  * Threads that are not workers have no run, and must close their resources themselves.
- * @packageDocumentation
  */
 
 interface Closeable {

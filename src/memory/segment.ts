@@ -6,7 +6,6 @@
  *
  * Layout: `[0, 64 KiB)` is reserved for null, the kernels' constants and the allocation counter. Arrays follow by bump allocation in steps
  * of 64 bytes. The last 64 bytes stay free. Single arrays are never freed, so give arrays with the same lifetime their own segment.
- * @packageDocumentation
  */
 import { MemoryError, ShapeError } from '../errors.ts'
 import { aliasOf } from './alias.ts'

@@ -1,7 +1,4 @@
-/**
- * Finds the packages that the build copies to dist/vendor (scripts/vendor.mjs).
- * @packageDocumentation
- */
+/** Finds the packages that the build copies to dist/vendor (scripts/vendor.mjs). */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Metrics for the agreement of two clusterings of the same rows. The names of the clusters do not matter.
- * @packageDocumentation
- */
+/** Metrics for the agreement of two clusterings of the same rows. The names of the clusters do not matter. */
 import { sumOf } from './classification.ts'
 import { type Label, type Truth, truthValues } from './labels.ts'
 import { requireComparable } from './weights.ts'

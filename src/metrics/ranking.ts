@@ -5,8 +5,6 @@
  *     truth             ×    ·    ×    ·
  *     hits              1    1    2    2
  *     falsePositives    0    1    1    2
- *
- * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
 import { sumOf } from './classification.ts'

@@ -4,8 +4,6 @@
  *     KFold            0 0 0 1 1 1 2 2 2      consecutive rows
  *     StratifiedKFold  0 1 2 0 1 2 0 1 2      the same class proportions in each fold
  *     GroupKFold       a a b b b c c d d      each group in only one fold
- *
- * @packageDocumentation
  */
 import { drawnOrder } from '../data/order.ts'
 import { ConfigError } from '../errors.ts'

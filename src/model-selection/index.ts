@@ -1,7 +1,4 @@
-/**
- * Measures how well estimators predict rows that they were not fitted on.
- * @packageDocumentation
- */
+/** Measures how well estimators predict rows that they were not fitted on. */
 export { type CrossValidateOptions, type CrossValidation, crossValidate, crossValScore } from './cross-validate.ts'
 export { type Fold, type FoldMaker, type FoldOptions, GroupKFold, KFold, StratifiedKFold } from './folds.ts'
 export type { FoldScore } from './score-folds.ts'

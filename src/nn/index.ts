@@ -1,7 +1,4 @@
-/**
- * Networks: layers, models, losses, optimisers, schedules.
- * @packageDocumentation
- */
+/** Networks: layers, models, losses, optimisers, schedules. */
 export { initialisationStream, initialise } from './initialise.ts'
 export * from './layers/index.ts'
 export { type InputShapes, model, Model, modelFromJSON, type ModelJSON } from './model.ts'

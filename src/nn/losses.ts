@@ -1,7 +1,6 @@
 /**
  * Every loss is a partial sum, Σᵢ weightᵢ·ℓᵢ / divisor over the rows of a batch. All workers and micro-batches use the same divisor, so
  * their losses add up to the mean over the global batch, even if their sizes differ.
- * @packageDocumentation
  */
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { GraphBuilder, Value } from '../graph/builder.ts'

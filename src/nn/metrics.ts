@@ -1,7 +1,6 @@
 /**
  * Metrics for evaluation and early stopping. Each is computed from sums over the rows, so workers can evaluate different rows and add their
  * sums.
- * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
 import type { GraphBuilder, Value } from '../graph/builder.ts'

@@ -10,7 +10,6 @@
  *   GRU `<layer>.<k>.candidateBias`                 the last third of `<layer>.bias_hh_l<k>`
  *
  * Imported recurrent layers have no number (`<layer>.weight`, `<layer>.recurrent`, …), so they use k = 0. The gate order is the same.
- * @packageDocumentation
  */
 import type { Model } from './model.ts'
 import type { ParameterSpec } from './parameter.ts'

@@ -1,7 +1,6 @@
 /**
  * Derives three graphs from the forward graph of a model: training (loss and gradients), evaluation (loss and the sums for a metric) and
  * inference.
- * @packageDocumentation
  */
 import { GraphBuilder, type Value } from '../graph/builder.ts'
 import { grad } from '../graph/grad.ts'

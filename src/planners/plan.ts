@@ -1,7 +1,4 @@
-/**
- * The inputs and results of planners, as plain data.
- * @packageDocumentation
- */
+/** The inputs and results of planners, as plain data. */
 import type { MachineType } from './machine-types.ts'
 import type { NetworkLayer } from './network.ts'
 

@@ -3,8 +3,6 @@
  *
  *     age, hours   →  impute  →  scale            →  age, hours
  *     job          →  one-hot                     →  job_clerk, job_cook, job_nan
- *
- * @packageDocumentation
  */
 import type { Dataset } from '../data/dataset.ts'
 import { cutRange, denseRows, type LazyRows } from '../data/disk/lazy-tensor.ts'

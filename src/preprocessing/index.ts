@@ -1,7 +1,4 @@
-/**
- * Transformers, which preprocess rows for a model.
- * @packageDocumentation
- */
+/** Transformers, which preprocess rows for a model. */
 export { type ColumnSelection, type ColumnSteps, ColumnTransformer, type ColumnTransformerOptions } from './column-transformer.ts'
 export { KBinsDiscretizer, type KBinsDiscretizerOptions } from './k-bins-discretizer.ts'
 export { MinMaxScaler, type MinMaxScalerOptions } from './min-max-scaler.ts'

@@ -5,7 +5,6 @@
  *     job  string  →  category code       ┤→ steps of the part → x [batch, features]
  *
  * An unknown category gets the code −1. A missing value is NaN, or in a text column one of the texts that mark missing values in files.
- * @packageDocumentation
  */
 import { spellingsOf } from '../data/spellings.ts'
 import type { OnnxBuilder } from '../runtime/onnx.ts'

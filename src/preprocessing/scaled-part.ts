@@ -1,6 +1,5 @@
 /**
  * The fast path for large tables. If the steps only fill and scale float32 columns, a kernel processes whole rows, with the same results.
- * @packageDocumentation
  */
 import { cutRange } from '../data/disk/lazy-tensor.ts'
 import { mostScaled, ScaledColumns, type Scaling } from '../kernels/scale-columns.ts'

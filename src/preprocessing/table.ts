@@ -1,7 +1,4 @@
-/**
- * A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables.
- * @packageDocumentation
- */
+/** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../data/date-text.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'

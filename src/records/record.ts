@@ -1,7 +1,6 @@
 /**
  * The record of a run is its folder `runs/<id>/`, with config.json, metrics.jsonl, traffic.json, ranks.json, trace.json, model.onnx and
  * checkpoint/. Reports, claims and calibration read only records. All times are in seconds, and all sizes in bytes.
- * @packageDocumentation
  */
 import type { ErrorJSON } from '../errors.ts'
 import type { LinkTraffic } from '../fabric/communicator.ts'

@@ -1,7 +1,6 @@
 /**
  * Reads and writes `runs/<id>/`. Metrics are appended during the run, so a killed driver loses at most the last line. The other files are
  * written at the end.
- * @packageDocumentation
  */
 import { accessSync, appendFileSync, constants, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'

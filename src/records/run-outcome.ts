@@ -1,7 +1,4 @@
-/**
- * Reads from a record whether the run lost a worker, and which score it was meant to reach.
- * @packageDocumentation
- */
+/** Reads from a record whether the run lost a worker, and which score it was meant to reach. */
 import type { ErrorCode } from '../errors.ts'
 import type { RunConfig, RunRecord } from './record.ts'
 

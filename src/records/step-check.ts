@@ -10,7 +10,6 @@
  * `waiting` is the time that even the slowest worker waited, such as for latency. `outside` is the time between instructions, which counts
  * as neither work nor waiting. In asynchronous systems, workers have no common step. A single worker does not communicate, so its time in
  * collectives counts as `outside`.
- * @packageDocumentation
  */
 import type { RunRecord } from './record.ts'
 import { mean } from '../statistics.ts'

@@ -1,7 +1,4 @@
-/**
- * Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes.
- * @packageDocumentation
- */
+/** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
 import type { ErrorJSON } from '../errors.ts'
 import type { FabricName } from '../fabric/launch.ts'
 import type { MetricRow, RunConfig, RunRecord } from './record.ts'

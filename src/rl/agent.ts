@@ -1,7 +1,4 @@
-/**
- * The options that all reinforcement learning systems share, and the cost of their computations on `virtual`.
- * @packageDocumentation
- */
+/** The options that all reinforcement learning systems share, and the cost of their computations on `virtual`. */
 import { ConfigError } from '../errors.ts'
 import { type Model, type ModelJSON, modelFromJSON } from '../nn/model.ts'
 import type { Bound } from '../runtime/executable.ts'

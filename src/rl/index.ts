@@ -1,7 +1,4 @@
-/**
- * The parts of reinforcement learning systems: `import { rl } from 'tutti/systems'`.
- * @packageDocumentation
- */
+/** The parts of reinforcement learning systems: `import { rl } from 'tutti/systems'`. */
 export { ActorCritic } from './actor-critic.ts'
 export { generalisedAdvantages } from './advantages.ts'
 export { environmentOf, modelOf, timed } from './agent.ts'

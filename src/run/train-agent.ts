@@ -1,7 +1,4 @@
-/**
- * Reinforcement learning: `train` with an environment instead of a dataset.
- * @packageDocumentation
- */
+/** Reinforcement learning: `train` with an environment instead of a dataset. */
 import { ConfigError } from '../errors.ts'
 import { Model } from '../nn/model.ts'
 import { actorCritic } from '../nn/models/actor-critic.ts'

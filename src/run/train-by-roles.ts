@@ -1,7 +1,6 @@
 /**
  * `train` for systems with roles, such as federated learning. The model, the data and the metric are checked as in any training, but the
  * system decides how it runs. Roles find these settings in their option `learning`, and return the parameters by name.
- * @packageDocumentation
  */
 import { ConfigError } from '../errors.ts'
 import { outputNamed } from '../graph/graph.ts'

@@ -1,7 +1,4 @@
-/**
- * The result of `train`, and how its models are assembled from the parameters that the workers return.
- * @packageDocumentation
- */
+/** The result of `train`, and how its models are assembled from the parameters that the workers return. */
 import { TrainedModel } from '../inference/trained-model.ts'
 import type { F32 } from '../memory/dtype.ts'
 import { isBetter } from '../nn/metrics.ts'

@@ -1,6 +1,5 @@
 /**
  * Attributes with a value for each node of a forest. The classes of `onnx-proto` create several objects for each value, which takes too much memory for millions of them.
- * @packageDocumentation
  */
 import { onnx } from './onnx-proto.ts'
 

@@ -1,7 +1,6 @@
 /**
  * The protobuf classes of ONNX. They are loaded with `require`, because for an `import` Node would scan the package's 330 kB for export
  * names in every new thread.
- * @packageDocumentation
  */
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'

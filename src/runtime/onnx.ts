@@ -1,7 +1,4 @@
-/**
- * Writes ONNX models: a thin layer over the protobuf classes of `onnx-proto`.
- * @packageDocumentation
- */
+/** Writes ONNX models: a thin layer over the protobuf classes of `onnx-proto`. */
 import { isBatchDim, type Shape } from '../graph/graph.ts'
 import type { OnnxAttributes } from '../graph/ops/rule.ts'
 import { ConfigError } from '../errors.ts'

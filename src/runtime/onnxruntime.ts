@@ -1,7 +1,6 @@
 /**
  * Runs graphs on ONNX Runtime's CPU provider, with one session per executable. `bind` wraps the caller's arrays in tensors once, so a run
  * reads and writes them in place and allocates nothing.
- * @packageDocumentation
  */
 import type { Graph } from '../graph/graph.ts'
 import { storedShape } from '../graph/layouts.ts'

@@ -4,7 +4,6 @@
  * the event loop. Here, tensors wrap the caller's memory once, and a run is a single call; see `ort.ts`.
  *
  * The interface is a table of functions that only ever grows, so the positions are valid for all later versions.
- * @packageDocumentation
  * @see ONNX Runtime C API, onnxruntime_c_api.h, struct OrtApi
  */
 import { join } from 'node:path'

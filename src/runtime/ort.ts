@@ -1,7 +1,4 @@
-/**
- * ONNX Runtime sessions that work on the caller's memory; see `ort-library.ts`.
- * @packageDocumentation
- */
+/** ONNX Runtime sessions that work on the caller's memory; see `ort-library.ts`. */
 import { koffi } from '../memory/koffi.ts'
 import { BackendError } from '../errors.ts'
 import type { DType } from '../memory/dtype.ts'

@@ -1,7 +1,6 @@
 /**
  * A simple, slow float64 interpreter that the tests use as their reference. Inputs and outputs keep their dtype, and all intermediate
  * values are float64.
- * @packageDocumentation
  */
 import { BackendError } from '../errors.ts'
 import type { Graph } from '../graph/graph.ts'

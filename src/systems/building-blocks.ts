@@ -2,7 +2,6 @@
  * What `tutti/systems` exports for writing a system. Everything that the systems of this package import is public, here or in another
  * entry. The exceptions are `learners/` and `kernels/`: they are the arithmetic of one family of models, and users reach them through
  * the estimators. tests/systems/public-parts.test.ts checks this rule.
- * @packageDocumentation
  */
 
 // Programs

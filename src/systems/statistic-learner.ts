@@ -1,7 +1,6 @@
 /**
  * The learner of a statistic system. In each step, `localStat` fills a float64 array from the worker's rows, an all-reduce sums it, and
  * `nextState` updates the model from the sum.
- * @packageDocumentation
  */
 import type { Kernels } from '../kernels/kernels.ts'
 import type { F64 } from '../memory/dtype.ts'

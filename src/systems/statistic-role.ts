@@ -1,7 +1,4 @@
-/**
- * The adapter behind `defineStatisticSystem`. It turns a learner and its Program into a system with one role.
- * @packageDocumentation
- */
+/** The adapter behind `defineStatisticSystem`. It turns a learner and its Program into a system with one role. */
 import { CheckpointError, ConfigError } from '../errors.ts'
 import { type Instruction, instructionsOf, type Program } from '../train/program/program.ts'
 import type { Outcome, RoleCode, Site, State, Task } from '../train/roles/role.ts'

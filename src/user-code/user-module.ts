@@ -4,7 +4,6 @@
  *
  * The bundle is stored in the nearest `node_modules` above the user's file, so it finds the same packages as that file. The exception is
  * `tutti`, which always means the running package, so that its classes and tables exist only once.
- * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'

@@ -1,7 +1,4 @@
-/**
- * Workloads for classical systems.
- * @packageDocumentation
- */
+/** Workloads for classical systems. */
 import type { StatisticWorkload, WorkloadRow } from './workload.ts'
 
 // The settings that the workloads of one method share.

@@ -1,7 +1,4 @@
-/**
- * Workloads for reinforcement learning.
- * @packageDocumentation
- */
+/** Workloads for reinforcement learning. */
 import type { AgentWorkload } from './workload.ts'
 
 export const agentWorkloads: readonly AgentWorkload[] = [

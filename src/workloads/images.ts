@@ -1,7 +1,4 @@
-/**
- * Networks for images and volumes.
- * @packageDocumentation
- */
+/** Networks for images and volumes. */
 import { alexnetNarrow } from '../nn/models/alexnet.ts'
 import { cnn3d } from '../nn/models/cnn3d.ts'
 import { inceptionNarrow } from '../nn/models/inception.ts'

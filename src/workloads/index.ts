@@ -1,7 +1,4 @@
-/**
- * All workloads.
- * @packageDocumentation
- */
+/** All workloads. */
 import { ConfigError } from '../errors.ts'
 import { didYouMean } from '../nearest-name.ts'
 import { classicalWorkloads } from './classical.ts'

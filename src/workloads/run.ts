@@ -1,7 +1,4 @@
-/**
- * Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`.
- * @packageDocumentation
- */
+/** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
 import type { Dataset } from '../data/dataset.ts'
 import { fromArrays } from '../data/from-arrays.ts'
 import { linearCoefficients } from '../data/generators/linear.ts'

@@ -1,7 +1,4 @@
-/**
- * Networks for tables, graphs, clicks and ratings.
- * @packageDocumentation
- */
+/** Networks for tables, graphs, clicks and ratings. */
 import type { Dataset } from '../data/dataset.ts'
 import { freeze } from '../nn/freeze.ts'
 import { ctrNetwork } from '../nn/models/ctr-network.ts'

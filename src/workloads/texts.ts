@@ -1,7 +1,4 @@
-/**
- * Networks for texts.
- * @packageDocumentation
- */
+/** Networks for texts. */
 import type { Dataset } from '../data/dataset.ts'
 import { albert } from '../nn/models/albert.ts'
 import { gruLm, lstmLm } from '../nn/models/recurrent-lm.ts'

@@ -1,7 +1,4 @@
-/**
- * A workload is a model, a dataset and hyperparameters under one id.
- * @packageDocumentation
- */
+/** A workload is a model, a dataset and hyperparameters under one id. */
 import type { Dataset } from '../data/dataset.ts'
 import type { LoadArguments } from '../data/load.ts'
 import type { DatasetId } from '../data/registry.ts'

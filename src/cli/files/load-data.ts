@@ -1,7 +1,4 @@
-/**
- * Loads data for the commands, with a progress bar and an early check of the memory.
- * @packageDocumentation
- */
+/** Loads data for the commands, with a progress bar and an early check of the memory. */
 import { basename } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
 import { sourceName } from '../../data/files/part-files.ts'

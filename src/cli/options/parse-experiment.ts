@@ -1,7 +1,4 @@
-/**
- * Parsers for flags with their own notation: networks, faults, schedules, partitions and hosts.
- * @packageDocumentation
- */
+/** Parsers for flags with their own notation: networks, faults, schedules, partitions and hosts. */
 import { ConfigError } from '../../errors.ts'
 import type { FaultSpec, LinkShape } from '../../fabric/launch.ts'
 import { parseHosts as checkHosts } from '../../fabric/mpi/host-list.ts'

@@ -1,7 +1,6 @@
 /**
  * The flags of `tutti run`, `plan` and `compare`. Most take their help and parser from the declaration of the library option (see
  * `flags-of.ts`). Configuration files are read with the same rows, so a key and its flag always mean the same.
- * @packageDocumentation
  */
 import { type Command, Option } from 'commander'
 import type { CompareSpec } from '../../compare/spec.ts'

@@ -5,7 +5,6 @@
  *   1    the run failed (a lost worker, a native error, an internal error)
  *   2    wrong usage or bad input; the line explains how to fix it
  *   130  interrupted; `tutti run --resume` resumes a run
- * @packageDocumentation
  */
 import { CommanderError } from 'commander'
 import { AbortError, MemoryError, TuttiError } from '../../errors.ts'

@@ -1,7 +1,4 @@
-/**
- * Numbers for people: three significant digits and a unit. `--json` never uses these.
- * @packageDocumentation
- */
+/** Numbers for people: three significant digits and a unit. `--json` never uses these. */
 
 export { formatBytes } from '../../memory/machine.ts'
 

@@ -1,7 +1,6 @@
 /**
  * Parsers for the values of flags. Each throws a {@link ConfigError} with `expected …, got …`. commander calls them through
  * {@link argument}; configuration files and `--set` call them directly.
- * @packageDocumentation
  */
 import { InvalidArgumentError } from 'commander'
 import { ConfigError, TuttiError } from '../../errors.ts'

@@ -1,7 +1,4 @@
-/**
- * The data that the page's script draws. It is already aggregated, so the script computes only positions.
- * @packageDocumentation
- */
+/** The data that the page's script draws. It is already aggregated, so the script computes only positions. */
 import type { RunRecord } from '../../records/record.ts'
 import type { Paradigm, RunRow } from '../../records/summary.ts'
 import type { Case, Cell } from '../verdict/case.ts'

@@ -1,7 +1,6 @@
 /**
  * The verdict on the final score. It is a tie within half a percentage point (for metrics that are fractions), within 1 % (for others), or
  * within the range of the repeats. Relative errors below 1e-5 all count as exact, because float32 cannot resolve them.
- * @packageDocumentation
  */
 import type { Case } from './case.ts'
 import type { Contest } from './contest.ts'

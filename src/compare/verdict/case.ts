@@ -1,7 +1,6 @@
 /**
  * Groups runs for comparison. A *case* is one workload at one size, and a *cell* is the repeats of one configuration in a case. Time,
  * quality and memory are compared only within a case. A *mode* (`paradigm` in the code) is solo, parallel, distributed, hybrid or virtual.
- * @packageDocumentation
  */
 import type { Paradigm, RunRow } from '../../records/summary.ts'
 import { cellLabels } from './cell-label.ts'

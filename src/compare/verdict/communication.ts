@@ -2,7 +2,6 @@
  * The verdict on communication compares two quantities: the total bytes that leave a process, and the fraction of time spent sending and
  * waiting. Bytes are exact counts. Times are compared as for cost, so a small difference between single runs does not count. A winner is
  * better in both, or better in one while the other is undecided. If each contender is better in one, it is a trade-off.
- * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
 import type { Case } from './case.ts'

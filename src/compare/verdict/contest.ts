@@ -2,7 +2,6 @@
  * Chooses what is compared in a case. If several modes were measured, each is represented by its fastest configuration of the system that
  * ran in the most modes. This compares the modes and not the systems. Systems are compared within one mode, each by its fastest
  * configuration. If a case ran in only one mode, that is its main contest. Solo takes part in both kinds of contest.
- * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
 import { type Case, type Cell, comparedParadigms, fastest, paradigms } from './case.ts'

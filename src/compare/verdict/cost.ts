@@ -2,7 +2,6 @@
  * The verdict on cost compares the time on the train clock to reach the same result, and also reports the total time. If all contenders end
  * with the same score, it compares whole runs. Otherwise, or if the runs have a target, it compares the time until the target is first
  * reached, interpolated between evaluations.
- * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
 import { accuracyBand } from './accuracy.ts'

@@ -1,7 +1,6 @@
 /**
  * The verdict on runs that lost a worker. A run continued (level 3), can be resumed from a checkpoint with one command (2), or ended with
  * an error that gives the reason (1). The worst outcome of each contender counts.
- * @packageDocumentation
  */
 import type { RankLoss } from '../../records/run-outcome.ts'
 import type { RunRow } from '../../records/summary.ts'

@@ -1,7 +1,6 @@
 /**
  * Formats numbers with three significant digits and suitable units, for verdicts, tables and tooltips. A no-break space joins each number
  * to its unit.
- * @packageDocumentation
  */
 
 const nbsp = '\u00a0'

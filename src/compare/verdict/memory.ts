@@ -1,7 +1,4 @@
-/**
- * The verdict on the peak resident memory of all processes on the busiest host. Differences above 5 % count.
- * @packageDocumentation
- */
+/** The verdict on the peak resident memory of all processes on the busiest host. Differences above 5 % count. */
 import type { Case } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, joinWords } from './format-quantity.ts'

@@ -1,7 +1,6 @@
 /**
  * Summarises each dimension over all cases in one line. It mentions the effect of the dataset size only if the same workload ran at several
  * sizes, and at least two cases on each side of the threshold agree.
- * @packageDocumentation
  */
 import type { Case } from './case.ts'
 import { inOrder, isWay } from './contest.ts'

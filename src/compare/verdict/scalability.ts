@@ -1,7 +1,6 @@
 /**
  * The verdict on scalability uses the efficiency E(p) = samples/s with p workers ÷ (p × samples/s with one). The largest p with E ≥ 0.5
  * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
- * @packageDocumentation
  */
 import { type Case, type Cell, samples } from './case.ts'
 import type { Contest } from './contest.ts'

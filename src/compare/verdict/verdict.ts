@@ -1,7 +1,6 @@
 /**
  * Defines verdicts, and the rule that ranks contenders by a measured quantity. The best median leads. A contender that cannot be separated
  * from the leader makes the result a tie or unclear.
- * @packageDocumentation
  */
 import type { RunRow } from '../../records/summary.ts'
 import { type Cell, samples } from './case.ts'

@@ -1,7 +1,6 @@
 /**
  * Reads tensors in blocks of consecutive rows, whether they are lazy or in memory. A block is in memory, and the next
  * block may overwrite it.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { Dataset, Tensor } from '../dataset.ts'

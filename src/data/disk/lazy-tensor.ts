@@ -5,7 +5,6 @@
  *
  * A lazy tensor has `values` like any other. The first access loads all rows, and the tensor is an ordinary one from then on. So code
  * that must work on large data uses `blocks.ts` and `shape` instead.
- * @packageDocumentation
  */
 import { MemoryError } from '../../errors.ts'
 import { arrayConstructor, bytesPerElement, type DType, type NumericArray } from '../../memory/dtype.ts'

@@ -1,7 +1,6 @@
 /**
  * Temporary files for rows that are not kept in memory. A scratch file is unlinked as soon as it is open, so the system frees it
  * when the process ends, even after `kill -9`.
- * @packageDocumentation
  */
 import { closeSync, openSync, readlinkSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,6 @@
 /**
  * Converts a sheet of an Excel workbook to CSV text, which the CSV reader then parses.
  * @see ECMA-376, Office Open XML File Formats, part 1, chapter 18
- * @packageDocumentation
  */
 import { textOfDays } from '../day-count.ts'
 

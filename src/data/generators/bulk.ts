@@ -2,7 +2,6 @@
  * Generates many counter-based random numbers of one row at once: u(seed, stream, row, j) and z(seed, stream, row, j) for j = 0, 1, …. The
  * values equal those of `u` and `z` in rng.ts. This code is faster, because it uses all four words of each Philox block and computes four
  * blocks at once. A number depends only on its four indices, so any worker can generate rows in any order.
- * @packageDocumentation
  */
 import { BackendError } from '../../errors.ts'
 import type { Kernels } from '../../kernels/kernels.ts'

@@ -1,7 +1,4 @@
-/**
- * Reads the beginnings of the files that form one CSV table, to detect the layout and the first row of each file.
- * @packageDocumentation
- */
+/** Reads the beginnings of the files that form one CSV table, to detect the layout and the first row of each file. */
 import { CellParser } from '../../kernels/cells.ts'
 import { listed } from '../fault-text.ts'
 import type { ByteStream } from '../files/byte-stream.ts'

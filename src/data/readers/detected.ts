@@ -1,6 +1,5 @@
 /**
  * The facts that readers detect in files, as plain data. A dataset's source carries them, so that workers read their files in the same way.
- * @packageDocumentation
  */
 import type { CellSyntax } from '../../kernels/cells.ts'
 import type { Assumption } from '../assumption.ts'

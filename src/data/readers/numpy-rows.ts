@@ -1,7 +1,4 @@
-/**
- * Makes datasets of NumPy arrays whose elements are all features.
- * @packageDocumentation
- */
+/** Makes datasets of NumPy arrays whose elements are all features. */
 import { basename } from 'node:path'
 import { bytesPerElement } from '../../memory/dtype.ts'
 import type { Dataset } from '../dataset.ts'

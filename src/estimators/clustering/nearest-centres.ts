@@ -1,7 +1,4 @@
-/**
- * Assigns the rows of a dataset to centres `[k, d]`, block by block. Lazy rows stay on the disk, and sparse rows stay sparse.
- * @packageDocumentation
- */
+/** Assigns the rows of a dataset to centres `[k, d]`, block by block. Lazy rows stay on the disk, and sparse rows stay sparse. */
 import type { Dataset } from '../../data/dataset.ts'
 import { sparseBlocks, tensorBlocks } from '../../data/disk/blocks.ts'
 import { cutRange } from '../../data/disk/lazy-tensor.ts'

@@ -1,7 +1,4 @@
-/**
- * The steps of `MiniBatchKMeans.partialFit`, computed in the calling thread.
- * @packageDocumentation
- */
+/** The steps of `MiniBatchKMeans.partialFit`, computed in the calling thread. */
 import type { Dataset } from '../../data/dataset.ts'
 import { copiedRows, sparseBlocks, tensorBlocks } from '../../data/disk/blocks.ts'
 import { cutRange, lazyOf } from '../../data/disk/lazy-tensor.ts'

@@ -1,7 +1,4 @@
-/**
- * The base classes of linear models. They compute w·x + b once per row, or once per row and class if there are more than two classes.
- * @packageDocumentation
- */
+/** The base classes of linear models. They compute w·x + b once per row, or once per row and class if there are more than two classes. */
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { lazyOf } from '../../data/disk/lazy-tensor.ts'

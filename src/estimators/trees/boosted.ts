@@ -1,7 +1,4 @@
-/**
- * The base classes of estimators that predict with a sum of trees.
- * @packageDocumentation
- */
+/** The base classes of estimators that predict with a sum of trees. */
 import type { FitRun } from '../../run/fit.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { classShares } from '../../learners/class-shares.ts'

@@ -1,7 +1,4 @@
-/**
- * The base classes of estimators that predict with the mean of their trees.
- * @packageDocumentation
- */
+/** The base classes of estimators that predict with the mean of their trees. */
 import { NotFittedError } from '../../errors.ts'
 import { type Forest, forestFrom, forestMeans, GrowingForest, sharesOfSum } from '../../learners/trees/forest.ts'
 import { Classifier } from '../classifier.ts'

@@ -4,7 +4,6 @@
  *   p = 5    round 0: r → r+1    round 1: r → r+2    round 2: r → r+4        ⌈log₂ p⌉ rounds of empty messages
  *
  * @see Hensgen, Finkel & Manber, "Two algorithms for barrier synchronization", Int. J. Parallel Program. 17 (1988)
- * @packageDocumentation
  */
 import type { Steps } from '../core/progress.ts'
 import { exchange, type Link } from './link.ts'

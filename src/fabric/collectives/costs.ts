@@ -14,8 +14,6 @@
  *   gather, scatter linear                1                    own block (scatter: the root all others')
  *   allToAll        pairwise              p−1                  n(p−1)/p
  *   barrier         dissemination         ⌈log₂ p⌉             0
- *
- * @packageDocumentation
  */
 import type { BlockLengths } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'

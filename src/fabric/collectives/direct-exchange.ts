@@ -4,8 +4,6 @@
  *   gather (root 0)   1→0  2→0  3→0              p−1 receives at the root, one block sent by every other rank
  *   scatter (root 0)  0→1  0→2  0→3              the other way round
  *   all-to-all        step k: r → r+k, r ← r−k   p−1 rounds of n/p bytes each: no two ranks send to the same one at a time
- *
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import { blockRange } from '../communicator.ts'

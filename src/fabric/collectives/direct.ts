@@ -9,7 +9,6 @@
  *   rank 2     .......   .......   ███████
  *
  * Each rank writes only its own slice or its own array, so all ranks can work at the same time.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import { blockRange, type ReduceOp } from '../communicator.ts'

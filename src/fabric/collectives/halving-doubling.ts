@@ -13,7 +13,6 @@
  * p = 2^q: 2q rounds, 2n(p−1)/p bytes sent per rank; otherwise 2 more rounds, and n bytes more on the extra ranks and on their partners.
  * Each element is reduced by one rank and then only copied, so all ranks hold the same bits.
  * @see Thakur, Rabenseifner & Gropp, "Optimization of collective communication operations in MPICH", Int. J. High Perform. Comput. Appl. 19 (2005)
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'

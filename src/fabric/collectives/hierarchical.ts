@@ -11,7 +11,6 @@
  *
  * Equal hosts: 2(g−1) + 2(q−1) rounds; sent per rank 2n(g−1)/g inside and 2(n/g)(q−1)/q between the hosts.
  * Every element is reduced along one fixed path and then only copied, so all ranks hold the same bits.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import { blockRange, type ReduceOp } from '../communicator.ts'

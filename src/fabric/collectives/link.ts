@@ -3,7 +3,6 @@
  * A schedule implements a collective as a generator that yields the requests it waits for. So it runs on every fabric, including `virtual`.
  *
  * Arrays longer than `pieceBytes` are sent as several messages, in order. Sender and receiver split them in the same way.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'

@@ -13,7 +13,6 @@
  * All-reduce: 2(p−1) rounds, 2n(p−1)/p bytes sent per rank. Each half alone: p−1 rounds, n(p−1)/p bytes.
  * Every chunk is summed along one fixed path and then only copied, so all ranks hold the same bits.
  * @see Patarasuk & Yuan, "Bandwidth optimal all-reduce algorithms for clusters of workstations", J. Parallel Distrib. Comput. 69 (2009)
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { BlockLengths, ReduceOp } from '../communicator.ts'

@@ -9,7 +9,6 @@
  *
  * Reduce and broadcast: ⌈log₂ p⌉ rounds; a rank sends n bytes once (reduce), the root of a broadcast up to n⌈log₂ p⌉.
  * All-reduce = reduce to rank 0, then broadcast. One rank computes the sum, so all ranks hold the same bits.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'

@@ -6,8 +6,6 @@
  *   broadcast   root's process: root → all   root's process → others  other processes: first → all
  *   reduce      reduce to the first          reduce to root's process root's process: first → all (others' data is unspecified)
  *   allReduce   reduce to the first          allReduce                first → all
- *
- * @packageDocumentation
  */
 import { type PlannedTraffic, plannedTraffic } from '../collectives/costs.ts'
 import type { CollectiveOperation } from '../core/header.ts'

@@ -1,7 +1,6 @@
 /**
  * The entry point of all fabric threads: rank threads, service threads and the single thread of `virtual`.
  * Between runs, the thread waits for messages from its control thread. During a run, it blocks whenever its rank waits.
- * @packageDocumentation
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'

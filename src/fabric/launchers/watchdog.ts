@@ -6,8 +6,6 @@
  *   0      waiting   512          61 s      allReduce #512        ┐ timeout: blame 2, which computes (or hangs)
  *   1      waiting   512          61 s      allReduce #512        │
  *   2      running   511           0        "forward step 511"    ┘
- *
- * @packageDocumentation
  */
 import type { ErrorJSON } from '../../errors.ts'
 import type { Stall } from '../launch.ts'

@@ -5,8 +5,6 @@
  *         ◀── the other hosts ────────────
  *         ── which of them it reaches ───▶
  *         ◀── end of the input ───────────  ends what mpirun has left on this host
- *
- * @packageDocumentation
  */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'

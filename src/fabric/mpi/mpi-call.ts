@@ -1,7 +1,4 @@
-/**
- * Translates an operation into an MPI call. The non-blocking form of each call takes the same arguments plus a request.
- * @packageDocumentation
- */
+/** Translates an operation into an MPI call. The non-blocking form of each call takes the same arguments plus a request. */
 import { type DType, dtypeOf, type NumericArray } from '../../memory/dtype.ts'
 import { copy } from '../core/fold.ts'
 import type { CollectiveOperation } from '../core/header.ts'

@@ -1,7 +1,6 @@
 /**
  * The duties of the first rank thread of an MPI process. It initialises and finalises MPI, broadcasts the job, and creates the
  * communicators for all threads of its process.
- * @packageDocumentation
  */
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'

@@ -6,7 +6,6 @@
  *   SIGTERM from mpirun, after another rank has died   the driver's `fail` message arrives first
  *   SIGTERM without that message                       report the own ranks as lost, then continue as for `fail`
  *   `fail` from the driver                             report errors, `onPeerLost`, _exit (MPI can no longer be finalised)
- * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'

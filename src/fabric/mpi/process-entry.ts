@@ -1,7 +1,6 @@
 /**
  * The entry point of every process that mpirun starts: `node process-entry.js --module <file URL>`. The first process reads the job from
  * standard input and broadcasts it. The rank module is taken from the command line only.
- * @packageDocumentation
  */
 import type { Buffer } from 'node:buffer'
 import { deserialize } from 'node:v8'

@@ -7,7 +7,6 @@
  *   process k   waiting ───────────────▶ joins ──────▶ rank k runs ─▶ waiting ─────────── leaves
  *
  * Rank modules are loaded only from the package itself and from the folders that the user has allowed.
- * @packageDocumentation
  */
 import { randomBytes } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'

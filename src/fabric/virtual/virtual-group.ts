@@ -1,6 +1,5 @@
 /**
  * The state that the ranks of a group share on `virtual`: messages in flight, pending collectives, and the times at which ports are free.
- * @packageDocumentation
  */
 import type { NumericArray } from '../../memory/dtype.ts'
 import type { CollectiveOperation } from '../core/header.ts'

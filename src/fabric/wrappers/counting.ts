@@ -4,7 +4,6 @@
  *
  * Waiting is timed for every operation of at least 64 KiB. Of smaller ones, every 16th is timed and counts 16 times, because reading the
  * clock twice is a large part of a small collective.
- * @packageDocumentation
  */
 import type { LinkTraffic, PhaseTraffic, TrafficCounters } from '../communicator.ts'
 

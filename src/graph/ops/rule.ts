@@ -1,7 +1,4 @@
-/**
- * The interface of an operator: shape inference, gradient, lowering to ONNX, and a float64 reference. `table.ts` lists all operators.
- * @packageDocumentation
- */
+/** The interface of an operator: shape inference, gradient, lowering to ONNX, and a float64 reference. `table.ts` lists all operators. */
 import type { DType } from '../../memory/dtype.ts'
 import { bindShape, type Shape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'

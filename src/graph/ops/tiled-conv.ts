@@ -11,7 +11,6 @@
  *
  * Zeros cost arithmetic, (m·t)²/k² times as many products for each result pixel, but the products are wide, and far fewer pixels are
  * copied: (m·t)²/t² for each result instead of k².
- * @packageDocumentation
  */
 import type { TensorType } from '../graph.ts'
 import type { ConvAttributes } from './attributes.ts'

@@ -9,7 +9,6 @@
  * For a layer that needs more than a halo, such as a dense layer, the slabs are gathered and every worker computes the whole layer.
  * @see Oyama et al., The case for strong scaling in deep learning: training large 3D CNNs with hybrid parallelism, IEEE TPDS 2021, section
  * 3
- * @packageDocumentation
  */
 import { GraphBuilder, type Value } from '../builder.ts'
 import { edgePrefix, type Graph, maskPrefix, type Node, type Shape, type TensorType, valueTypes } from '../graph.ts'

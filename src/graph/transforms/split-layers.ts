@@ -6,7 +6,6 @@
  *   x ─ W₁ by outputs ─▸ a shard of the units ─ relu, heads, pooling, batch norm ─▸ W₂ by inputs ─ Σ over the workers ─▸ full value
  *
  * @see Shoeybi et al., Megatron-LM: training multi-billion parameter language models using model parallelism, 2019, section 3
- * @packageDocumentation
  */
 import {
   elementsPerSample,

@@ -1,7 +1,4 @@
-/**
- * Adds a block of rows to a naive Bayes model, in the calling thread.
- * @packageDocumentation
- */
+/** Adds a block of rows to a naive Bayes model, in the calling thread. */
 import type { Dataset } from '../../data/dataset.ts'
 import { denseValues, tensorBlocks, valueReader } from '../../data/disk/blocks.ts'
 import { sparseOf, widthOf } from '../../data/sparse.ts'

@@ -1,7 +1,6 @@
 /**
  * Random batches of rows that are on the disk. Reading single rows is slow, so the batches of many steps are drawn in advance and collected
  * in one sweep over the file. They are the same batches as in memory.
- * @packageDocumentation
  */
 import { sortByKey } from '../../data/order.ts'
 import { joined, type RowRange } from '../../data/row-numbers.ts'

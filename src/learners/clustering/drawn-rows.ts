@@ -1,7 +1,4 @@
-/**
- * Samples rows from all workers in proportion to their weights. The sample does not depend on the number of workers.
- * @packageDocumentation
- */
+/** Samples rows from all workers in proportion to their weights. The sample does not depend on the number of workers. */
 import type { F64, I32 } from '../../memory/dtype.ts'
 import { rng, u } from '../../rng.ts'
 import type { Site, Task } from '../../train/roles/role.ts'

@@ -1,7 +1,4 @@
-/**
- * One step of mini-batch k-means: assign some rows to their nearest centres, and move the centres towards them.
- * @packageDocumentation
- */
+/** One step of mini-batch k-means: assign some rows to their nearest centres, and move the centres towards them. */
 import { countOf, numberAt, type RowNumbers } from '../../data/row-numbers.ts'
 import { kernelsFor } from '../../kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'

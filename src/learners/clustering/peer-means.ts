@@ -1,7 +1,6 @@
 /**
  * The common parts of the peer-to-peer k-means systems: memory, options, and Lloyd's step with a worker's own centres.
  * The systems differ in which workers' sums they combine.
- * @packageDocumentation
  */
 import type { RowSurvey } from '../../kernels/kernels.ts'
 import { lloydScratchBytes, surveyBytes } from '../../kernels/scratch.ts'

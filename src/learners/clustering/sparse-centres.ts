@@ -1,7 +1,4 @@
-/**
- * Distances between sparse rows and dense centres, in time proportional to the entries: |x − m|² = |x|² − 2·x·m + |m|².
- * @packageDocumentation
- */
+/** Distances between sparse rows and dense centres, in time proportional to the entries: |x − m|² = |x|² − 2·x·m + |m|². */
 import type { RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 

@@ -5,7 +5,6 @@
  *   β_{j+1}·q_{j+1} = A·q_j − α_j·q_j − β_j·q_{j−1}      each q is orthogonalised against all earlier ones
  *
  * @see Parlett, The Symmetric Eigenvalue Problem, 1980, chapter 13
- * @packageDocumentation
  */
 import { type EigenKernels, eigenKernels } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'

@@ -1,7 +1,6 @@
 /**
  * Finds the largest singular vectors by subspace iteration. Workers multiply their rows with a thin matrix, and never form the full scatter
  * matrix. Centring needs no copy of the rows, because Σ x·((x − m)·Q) is already the centred product.
- * @packageDocumentation
  */
 import { padded, powerBytes, productKernels } from '../../kernels/products.ts'
 import type { F64, U8 } from '../../memory/dtype.ts'

@@ -1,7 +1,6 @@
 /**
  * The eigenvalues and largest eigenvectors of a symmetric matrix, by Householder reduction to tridiagonal form. All loops run along rows.
  * @see Wilkinson, Reinsch, Handbook for Automatic Computation, 1971: tred2
- * @packageDocumentation
  */
 import { type EigenKernels, eigenKernels, type Reflection } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'

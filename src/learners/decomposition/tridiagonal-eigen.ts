@@ -1,7 +1,6 @@
 /**
  * Eigenvalues of a tridiagonal matrix by the implicit QL method, and their vectors by inverse iteration.
  * @see Wilkinson, Reinsch, Handbook for Automatic Computation, 1971: imtql1, tristurm
- * @packageDocumentation
  */
 import type { EigenKernels } from '../../kernels/eigen.ts'
 import type { F64 } from '../../memory/dtype.ts'

@@ -1,6 +1,5 @@
 /**
  * The weight, mean and sum of squared deviations of every column, per class or for all rows. Like `scatter.ts`, it needs one all-reduce.
- * @packageDocumentation
  */
 import { type Moments, productKernels } from '../../kernels/products.ts'
 import type { F64 } from '../../memory/dtype.ts'

@@ -2,7 +2,6 @@
  * Computes scatter matrices with the matrix product of ONNX Runtime, which uses the widest vector instructions. Each block is multiplied in
  * float32, and blocks are summed in float64. The result is exact for bytes; for float32, it has about eight digits relative to the largest
  * columns.
- * @packageDocumentation
  */
 import { blockSizes, columnKernels, type ColumnMemory, mostBlockRows } from '../../kernels/columns.ts'
 import { padded } from '../../kernels/products.ts'

@@ -1,7 +1,6 @@
 /**
  * The scatter matrix Σ w·(x − m)(x − m)ᵀ over the rows of all workers, with one all-reduce (Chan, Golub, LeVeque 1979). Each worker uses
  * its own origin, so that timestamps keep their precision. The scatter between the workers' means is added afterwards.
- * @packageDocumentation
  */
 import { copySparse } from '../../data/sparse.ts'
 import type { ColumnMemory } from '../../kernels/columns.ts'

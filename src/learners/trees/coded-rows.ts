@@ -1,7 +1,6 @@
 /**
  * Encodes rows for impurity-based trees. Each value becomes its index among the sorted values of its column, and targets become integers,
  * whose sums are exact. The workers of a process each encode some columns, and share the result.
- * @packageDocumentation
  */
 import { type Codes, type Growth, type GrowthKernels, mostCodes } from '../../kernels/impurity.ts'
 import { DataError } from '../../errors.ts'

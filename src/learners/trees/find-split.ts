@@ -1,7 +1,6 @@
 /**
  * Finds the best split of a leaf among a worker's columns. A kernel searches numeric features. Categorical features and monotonic
  * constraints use a plain search.
- * @packageDocumentation
  */
 import { missingBin, numBins, type Pair, type SplitLimits, type TreeKernels } from '../../kernels/trees.ts'
 import { type BinEnds, between } from './bins.ts'

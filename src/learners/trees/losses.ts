@@ -1,7 +1,6 @@
 /**
  * The losses of gradient boosting: log loss for classes, squared error for values, or one of row-losses.ts. Gradients are scaled to
  * integers, as finely as 31-bit sums allow. The scale depends only on the rows, not on the number of workers.
- * @packageDocumentation
  */
 import type { Pair, Scored, TreeKernels, Units } from '../../kernels/trees.ts'
 import { DataError } from '../../errors.ts'

@@ -2,7 +2,6 @@
  * Bundles features into shared columns of bins. One-hot features are nearly always 0, and no row has two of them, so forty cost as much as
  * one. The trees do not change.
  * @see Ke et al., LightGBM, NIPS 2017: exclusive feature bundling
- * @packageDocumentation
  */
 import { missingBin, numBins, type Places } from '../../kernels/trees.ts'
 import type { Values } from './value-kind.ts'

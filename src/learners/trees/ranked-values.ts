@@ -1,7 +1,4 @@
-/**
- * Quantiles of values that are distributed over the workers. They do not depend on the number of workers.
- * @packageDocumentation
- */
+/** Quantiles of values that are distributed over the workers. They do not depend on the number of workers. */
 import { ofUnsorted } from '../../quantile.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import type { ValueKind, Values } from './value-kind.ts'

@@ -2,7 +2,6 @@
  * Losses that are computed row by row without a kernel: Poisson, gamma, exponential (AdaBoost), quantile and Huber.
  * For the last two, trees are fitted to bounded gradients, and each leaf then steps to a quantile of its rows' residuals.
  * @see Friedman, Greedy function approximation: a gradient boosting machine, Annals of Statistics 29, 2001
- * @packageDocumentation
  */
 import { DataError } from '../../errors.ts'
 import type { F64 } from '../../memory/dtype.ts'

@@ -1,7 +1,4 @@
-/**
- * Layers are functions from tensors to tensors. They add nodes and parameters to the model that is being built.
- * @packageDocumentation
- */
+/** Layers are functions from tensors to tensors. They add nodes and parameters to the model that is being built. */
 export { gelu, leakyRelu, relu, relu6, sigmoid, silu, softmax, tanh } from './activations.ts'
 export { add, max, mean, mul, scale, sub } from './arithmetic.ts'
 export { concat, flatten, reshape, rows, slice, transpose } from './arrange.ts'

@@ -1,7 +1,4 @@
-/**
- * Arithmetic on dimension sizes that may be multiples of the unknown batch size. ONNX files use it to compute shapes.
- * @packageDocumentation
- */
+/** Arithmetic on dimension sizes that may be multiples of the unknown batch size. ONNX files use it to compute shapes. */
 import { DataError } from '../../errors.ts'
 import { isBatchDim, perSample, timesBatch } from '../../graph/graph.ts'
 import type { Element } from './operand.ts'

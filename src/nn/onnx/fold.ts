@@ -1,7 +1,4 @@
-/**
- * Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors.
- * @packageDocumentation
- */
+/** Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors. */
 import { elementCount } from '../../graph/graph.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../../graph/ops/broadcast.ts'
 import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'

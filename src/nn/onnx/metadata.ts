@@ -1,7 +1,4 @@
-/**
- * The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training.
- * @packageDocumentation
- */
+/** The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training. */
 import type { ColumnInfo } from '../../preprocessing/table.ts'
 import type { TransformerJSON } from '../../preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../runtime/onnx.ts'

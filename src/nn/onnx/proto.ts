@@ -1,7 +1,4 @@
-/**
- * Converts the protobuf messages of an ONNX file to the plain data that the importer needs.
- * @packageDocumentation
- */
+/** Converts the protobuf messages of an ONNX file to the plain data that the importer needs. */
 import { DataError } from '../../errors.ts'
 import { type messages, onnx } from '../../runtime/onnx-proto.ts'
 import { readTensor } from './tensor.ts'

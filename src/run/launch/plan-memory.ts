@@ -1,7 +1,4 @@
-/**
- * Predicts the memory of a run before any worker starts. If the rows do not fit, the run trains in passes or is rejected.
- * @packageDocumentation
- */
+/** Predicts the memory of a run before any worker starts. If the rows do not fit, the run trains in passes or is rejected. */
 import { requireScratch } from '../../data/disk/scratch-file.ts'
 import { faultText } from '../../data/fault-text.ts'
 import { ConfigError, MemoryError } from '../../errors.ts'

@@ -1,7 +1,6 @@
 /**
  * The entry point of the workers, for networks and for systems with roles. The fabric loads this file by its URL. A job is plain data, so
  * the code of a role comes from a file of this package, or from a user's file whose hash is in the job.
- * @packageDocumentation
  */
 import { fileURLToPath } from 'node:url'
 import { ConfigError } from '../../errors.ts'

@@ -1,7 +1,6 @@
 /**
  * Declares the options of training. `npm run docs` generates their checks (`option-table.ts`), their help and their manual page from this file.
  * The first sentence of a comment is the help of the flag, `@default` is the default, and a type such as {@link Count} is the check.
- * @packageDocumentation
  */
 import type { Dataset } from '../../data/dataset.ts'
 import type { FabricName, FaultSpec, LinkShape } from '../../fabric/launch.ts'

@@ -1,7 +1,6 @@
 /**
  * Measures the costs that the simulator needs. Each operation of the given Programs is timed once, with one thread per worker but at most
  * one per core. The timings are cached on the disk.
- * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'

@@ -1,7 +1,4 @@
-/**
- * Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine.
- * @packageDocumentation
- */
+/** Predicts the fastest system without training. Simulates the Program of every system, with costs that were measured on this machine. */
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, TuttiError } from '../../errors.ts'
 import type { LinkShape } from '../../fabric/launch.ts'

@@ -1,7 +1,6 @@
 /**
  * Worker code that times the operations of training. Each runs once on all workers together, and once on rank 0 while the others wait. The
  * difference shows the cost of sharing caches, memory and power.
- * @packageDocumentation
  */
 import type { Communicator, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankModule, RankTask } from '../../fabric/launch.ts'

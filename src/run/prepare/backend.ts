@@ -1,7 +1,4 @@
-/**
- * Chooses the backend that executes the model, and its number of threads.
- * @packageDocumentation
- */
+/** Chooses the backend that executes the model, and its number of threads. */
 import { availableParallelism } from 'node:os'
 import { ConfigError } from '../../errors.ts'
 import { sparseRows } from '../../graph/transforms/sparse-rows.ts'

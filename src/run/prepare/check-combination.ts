@@ -1,7 +1,4 @@
-/**
- * Rejects options that are valid one by one, but would give wrong results together.
- * @packageDocumentation
- */
+/** Rejects options that are valid one by one, but would give wrong results together. */
 import { ConfigError } from '../../errors.ts'
 import { carryPrefix } from '../../graph/graph.ts'
 import { leastNormalisedValues, usesBatchStatistics } from '../../nn/batch-norm-form.ts'

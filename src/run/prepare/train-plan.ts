@@ -1,7 +1,4 @@
-/**
- * Turns the options of `train` into the job that the workers receive. Start reading at {@link planTraining}.
- * @packageDocumentation
- */
+/** Turns the options of `train` into the job that the workers receive. Start reading at {@link planTraining}. */
 import { batchesPerEpoch } from '../../data/batches.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { requireFinite } from '../../data/require-finite.ts'

@@ -1,7 +1,4 @@
-/**
- * Caches measurements of this machine by key, in files in the user's cache folder.
- * @packageDocumentation
- */
+/** Caches measurements of this machine by key, in files in the user's cache folder. */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { replaceFile } from '../../records/replace-file.ts'

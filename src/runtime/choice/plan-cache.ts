@@ -1,7 +1,4 @@
-/**
- * Caches backend choices in the user's cache folder, for each combination of graph, processor, library versions and number of threads.
- * @packageDocumentation
- */
+/** Caches backend choices in the user's cache folder, for each combination of graph, processor, library versions and number of threads. */
 import { createHash } from 'node:crypto'
 import { cpus } from 'node:os'
 import { join } from 'node:path'

@@ -3,7 +3,6 @@
  * memory layouts that its kernels prefer. It is optional: without it, everything runs on ONNX Runtime.
  *
  * Versions 2 and 3 create descriptors differently. `v2.ts` and `v3.ts` implement {@link Binding} for them.
- * @packageDocumentation
  * @see oneAPI Deep Neural Network Library, C API, dnnl.h
  */
 import { koffi } from '../../memory/koffi.ts'

@@ -1,7 +1,4 @@
-/**
- * The oneDNN operations that tutti uses, as plain records. `v2.ts` and `v3.ts` translate them to calls of the C interface.
- * @packageDocumentation
- */
+/** The oneDNN operations that tutti uses, as plain records. `v2.ts` and `v3.ts` translate them to calls of the C interface. */
 
 /** Address of a native object. */
 export type Pointer = bigint

@@ -1,7 +1,6 @@
 /**
  * The compiled subgraphs of one rank. Each is compiled once per batch size and bound once per frame, so a step passes no new buffers to the
  * backend.
- * @packageDocumentation
  */
 import type { RankTask } from '../../fabric/launch.ts'
 import { gradientPrefix, parameterPrefix } from '../../graph/graph.ts'

@@ -2,7 +2,6 @@
  * The files of a checkpoint: `step-<n>[.rank-<r>].safetensors`, and `latest.json`, which lists them. `latest.json` is renamed into place
  * last, so the previous checkpoint stays valid if the process is killed while it writes. Replicated state is written once. State that
  * differs between ranks, such as local replicas or shards of a parameter server, is written once per rank.
- * @packageDocumentation
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

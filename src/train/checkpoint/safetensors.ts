@@ -1,7 +1,6 @@
 /**
  * The safetensors format: the header length as a little-endian u64, a JSON header `{name: {dtype, shape, data_offsets}}`, and the raw
  * bytes. All major frameworks can read it, and reading it never executes code.
- * @packageDocumentation
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { CheckpointError } from '../../errors.ts'

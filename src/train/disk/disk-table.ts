@@ -7,7 +7,6 @@
  *   flat arrays   │ rows of this step │ other parameters │
  *
  * The optimiser must not change rows that have no gradient, except by weight decay. A row catches up on that when it is loaded again.
- * @packageDocumentation
  */
 import { tmpdir } from 'node:os'
 import type { F32, I32 } from '../../memory/dtype.ts'

@@ -1,7 +1,4 @@
-/**
- * The stand-in for a fabric in `check-program.ts`. It transfers no data, and only records which ranks have arrived at each operation.
- * @packageDocumentation
- */
+/** The stand-in for a fabric in `check-program.ts`. It transfers no data, and only records which ranks have arrived at each operation. */
 import type { Communicator, Operation, Request } from '../../fabric/communicator.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 

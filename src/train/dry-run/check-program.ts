@@ -2,7 +2,6 @@
  * Checks before the start whether a Program can deadlock. The real executor runs it on ranks that compute nothing. Long loops are cut to a
  * few passes, and ranks that decide alone to stop do so in different passes. Then all ranks must call the same collectives in the same
  * order, every message must be received, every pull must get its pushes, and every overlapped all-reduce must be joined.
- * @packageDocumentation
  */
 import { ProtocolError } from '../../errors.ts'
 import type { Request } from '../../fabric/communicator.ts'

@@ -1,7 +1,6 @@
 /**
  * Predicts the time and the traffic of a Program without computing anything. The real executor and communication run on the clocks of
  * `virtual`, on ranks that only know the cost of each subgraph. Lengths are checked and bytes are counted as in a real run.
- * @packageDocumentation
  */
 import type { TrafficCounters } from '../../fabric/communicator.ts'
 import { GroupCommunicator } from '../../fabric/core/group-communicator.ts'

@@ -2,7 +2,6 @@
  * Sums of compressed gradients. Most codes cannot be added directly, so the ranks gather each other's codes and add the decoded values in
  * rank order. This gives the same bits on every rank. Alternatively, rank 0 computes the sum and sends it back compressed. Low-rank factors
  * are summed by all-reduce.
- * @packageDocumentation
  */
 import type { AllReduceAlgorithm, Communicator, Operation } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'

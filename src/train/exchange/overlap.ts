@@ -4,7 +4,6 @@
  *   rank      post(b):  ring[posted mod 64] = b;  posted += 1;  wake the other thread
  *   service   takes ring[done mod 64], all-reduces that bucket, done += 1, wakes the other thread
  *   rank      join():   waits until done = posted
- * @packageDocumentation
  */
 import { availableParallelism } from 'node:os'
 import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'

@@ -1,7 +1,4 @@
-/**
- * The jobs that the driver sends to the workers. They are plain data: graphs, Programs, options and references to datasets.
- * @packageDocumentation
- */
+/** The jobs that the driver sends to the workers. They are plain data: graphs, Programs, options and references to datasets. */
 import type { DatasetSource } from '../../data/dataset.ts'
 import type { Recipe } from '../../data/disk/recipe.ts'
 import type { ModelJSON } from '../../nn/model.ts'

@@ -1,7 +1,6 @@
 /**
  * Fixed costs on the clocks of `virtual`, for work that is neither measured nor counted in floating-point operations. They are typical
  * times for one core.
- * @packageDocumentation
  */
 
 /** The overhead of each run of a graph, in seconds: the batch, the call and the update. */

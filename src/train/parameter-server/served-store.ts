@@ -1,7 +1,6 @@
 /**
  * The worker's side of a parameter server between processes. Rank s holds shard s of the flat parameters, and its service thread replies
  * while the rank computes (store-server.ts). store-messages.ts describes the messages.
- * @packageDocumentation
  */
 import { blockRange, type Communicator, type Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'

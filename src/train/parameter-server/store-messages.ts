@@ -6,7 +6,6 @@
  *   server → worker   reply   [lead, clock, …16 words | tail | parameters of the shard]
  *
  * The first 16 words are integers, and the others are floats.
- * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
 import type { F32, I32 } from '../../memory/dtype.ts'

@@ -3,7 +3,6 @@
  * OSDI 2014). It consists of the flat parameters in contiguous shards, an update rule, and an admission rule that decides when a pull may
  * complete. Ranks that share memory use `PassiveStore`, in which the pushing rank takes the lock and runs the update itself. Other ranks
  * talk to service threads (served-store.ts).
- * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask, Transfer } from '../../fabric/launch.ts'

@@ -10,7 +10,6 @@
  * @see Liu, Nocedal, On the limited memory BFGS method for large scale optimization, Mathematical Programming 45, 1989
  * @see Lewis, Overton, Nonsmooth optimization via quasi-Newton methods, Mathematical Programming 141, 2013 (the bisection of the line
  * search)
- * @packageDocumentation
  */
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { F32, F64 } from '../../memory/dtype.ts'

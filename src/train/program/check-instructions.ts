@@ -1,7 +1,6 @@
 /**
  * Validates the result of a `build` before the run starts. It finds parts that were not spread, and unknown instructions, fields and
  * buffers. Each error gives its position in the Program, such as `body[0].body[3]`.
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import { nearestName } from '../../nearest-name.ts'

@@ -1,7 +1,6 @@
 /**
  * The communication state of one rank: its groups, its tags and its pending requests. Instructions refer to arrays only by name, so the
  * same code (instructions/exchanges.ts) runs in training and in dry runs.
- * @packageDocumentation
  */
 import { ProtocolError } from '../../errors.ts'
 import type { Communicator, Post, Request } from '../../fabric/communicator.ts'

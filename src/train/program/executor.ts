@@ -2,7 +2,6 @@
  * Runs a Program on one rank. The executor handles loops and timing, and the rules in instructions/ define the instructions. The rank may
  * train (`Trainer`), check for deadlocks (`IdleRank`) or simulate costs (`SimulatedRank`). Nothing here blocks: every wait is yielded. So
  * the same executor runs on threads, which block, and on `virtual`, which interleaves its ranks.
- * @packageDocumentation
  */
 import type { Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'

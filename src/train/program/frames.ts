@@ -1,6 +1,5 @@
 /**
  * A frame holds the buffers of one batch in flight. A rank has as many frames as its Program looks back, and `batch` reuses the oldest one.
- * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
 import {

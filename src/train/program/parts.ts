@@ -1,7 +1,4 @@
-/**
- * The building blocks of systems for networks. Each part is a list of instructions, and the `build` of a system puts parts in order.
- * @packageDocumentation
- */
+/** The building blocks of systems for networks. Each part is a list of instructions, and the `build` of a system puts parts in order. */
 import { ConfigError } from '../../errors.ts'
 import type { AllReduceAlgorithm } from '../../fabric/communicator.ts'
 import type { Graph } from '../../graph/graph.ts'

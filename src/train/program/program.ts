@@ -12,7 +12,6 @@
  *
  * A *frame* holds the buffers of one batch or micro-batch in flight: its rows and its intermediate values. `batch` begins the next frame,
  * and `ago: 2` refers to the frame two batches before the current one.
- * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
 import type { Graph } from '../../graph/graph.ts'

@@ -1,7 +1,6 @@
 /**
  * Expands short forms before the ranks start. For example, `gradients` becomes one `run` per bucket and micro-batch. So ranks never
  * transform graphs, and only run subgraphs by name.
- * @packageDocumentation
  */
 import type { Graph } from '../../graph/graph.ts'
 import { bucket } from '../../graph/transforms/bucket.ts'

@@ -5,7 +5,6 @@
  *   uses     7 2 9 2        the rows that a batch reads
  *   wanted   2 | 7 9        the distinct rows, split by owner
  *   place    1 0 2 0        the index of each use in `wanted`
- * @packageDocumentation
  */
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'

@@ -1,6 +1,5 @@
 /**
  * Consensus among workers that communicate only with their neighbours. All workers take the same steps, so they finish in the same round.
- * @packageDocumentation
  */
 import type { F64 } from '../../memory/dtype.ts'
 import type { Neighbours } from '../program/overlay.ts'

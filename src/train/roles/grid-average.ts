@@ -6,7 +6,6 @@
  *
  * After d rounds, every worker has the global mean. A lost worker affects only one line per round. If p does not fill the grid, rank 0
  * still gets the global mean, because it represents the first M^k workers before axis k, and each of its partners represents as many.
- * @packageDocumentation
  */
 import { blockRange } from '../../data/block-range.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'

@@ -1,7 +1,4 @@
-/**
- * Trains a network on one worker, without communication. Federated clients and the trials of a search use it.
- * @packageDocumentation
- */
+/** Trains a network on one worker, without communication. Federated clients and the trials of a search use it. */
 import { ConfigError } from '../../errors.ts'
 import { elementsPerSample, type Graph, outputNamed } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'

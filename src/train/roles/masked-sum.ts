@@ -8,7 +8,6 @@
  *
  * Nothing is signed, so the protocol protects against a curious server, not against one that forges keys or reports false dropouts.
  * @see Bonawitz et al., Practical secure aggregation for privacy-preserving machine learning, ACM CCS 2017
- * @packageDocumentation
  */
 import * as crypto from 'node:crypto'
 import { ConfigError, PeerLostError } from '../../errors.ts'

@@ -1,6 +1,5 @@
 /**
  * A model inside a role: flat parameters, compiled graphs and an optimiser. It uses the engine of `train`, without its batches and steps.
- * @packageDocumentation
  */
 import { gradientPrefix, type Graph, parameterPrefix } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'

@@ -4,7 +4,6 @@
  *
  * The decisions of rank 0 depend only on the messages that it receives, so it writes them to the journal. A resumed run replays the
  * journal first. It therefore takes the same decisions, and does not compute finished tasks again.
- * @packageDocumentation
  */
 import { deserialize, serialize } from 'node:v8'
 import { RankFailedError } from '../../errors.ts'

@@ -7,7 +7,6 @@
  *
  * When no portion is left, unfinished ones are assigned a second time. Only the first worker to finish keeps its result, so each portion
  * counts once. If a worker is lost, the others compute the portions that it had not sent yet.
- * @packageDocumentation
  */
 import { RankFailedError } from '../../errors.ts'
 import type { F32, F64 } from '../../memory/dtype.ts'

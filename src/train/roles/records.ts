@@ -3,7 +3,6 @@
  *
  * The bytes are the fields in their declared order, without names or padding. Text, arrays and lists start with their length in 4 bytes,
  * except in the last field of a record that is not in a list. So a record of one array takes exactly the bytes of that array.
- * @packageDocumentation
  */
 import { CheckpointError, ConfigError, ProtocolError } from '../../errors.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'

@@ -1,7 +1,4 @@
-/**
- * Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result.
- * @packageDocumentation
- */
+/** Runs a system of roles on a fabric: loads the rows, creates a {@link Site} for each rank, runs its role, and returns the result. */
 import { blockRange } from '../../data/block-range.ts'
 import { ConfigError } from '../../errors.ts'
 import type { Prepared, ProcessInfo, RankEnvironment, RankTask } from '../../fabric/launch.ts'

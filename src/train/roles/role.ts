@@ -14,7 +14,6 @@
  *     }
  *     return { state: model }
  *   }
- * @packageDocumentation
  */
 import type { FeatureDType } from '../../data/dataset.ts'
 import type { AllReduceAlgorithm, Letter, Tags } from '../../fabric/communicator.ts'

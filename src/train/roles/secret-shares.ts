@@ -1,7 +1,4 @@
-/**
- * Secret sharing. The random numbers come from the operating system, because anyone who knows a seed could recover the secrets.
- * @packageDocumentation
- */
+/** Secret sharing. The random numbers come from the operating system, because anyone who knows a seed could recover the secrets. */
 import { randomBytes, randomFillSync } from 'node:crypto'
 import { ConfigError } from '../../errors.ts'
 import type { Site, Task } from './role.ts'

@@ -3,7 +3,6 @@
  * the token and passes it to a random worker. After its last visit, a token returns to rank 0.
  *
  *     for (let token; (token = yield* tokens.take()); ) { learn(token); yield* tokens.pass(token) }
- * @packageDocumentation
  */
 import type { F32 } from '../../memory/dtype.ts'
 import type { Rng } from '../../rng.ts'

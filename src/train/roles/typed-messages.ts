@@ -5,8 +5,6 @@
  *     const { send, receive } = messages.on(site)
  *     yield* send(1, 'model', { round, weights })
  *     const message = yield* receive(['model', 'end'])    // message.kind tells which one arrived
- *
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'

@@ -5,7 +5,6 @@
  * 1. the scratch file of the driver, on the same host;
  * 2. the file or generator that the driver has read;
  * 3. the driver, which sends only the rows that the process asks for.
- * @packageDocumentation
  */
 import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { copiedRows, copyTensor, sparseBlockRows } from '../../data/disk/blocks.ts'

@@ -1,7 +1,4 @@
-/**
- * Loads the rows that the ranks of a process need: into its data segment, or into scratch files for training in passes.
- * @packageDocumentation
- */
+/** Loads the rows that the ranks of a process need: into its data segment, or into scratch files for training in passes. */
 import { setImmediate } from 'node:timers/promises'
 import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { copyTensor, sparseBlocks } from '../../data/disk/blocks.ts'

@@ -1,7 +1,4 @@
-/**
- * The layout of a job's rows in the data segment of a process. The driver uses the same layout to predict the memory of a run.
- * @packageDocumentation
- */
+/** The layout of a job's rows in the data segment of a process. The driver uses the same layout to predict the memory of a run. */
 import { countOf, type RowRange } from '../../data/row-numbers.ts'
 import type { SparseRows } from '../../data/sparse.ts'
 import type { NumericArray } from '../../memory/dtype.ts'

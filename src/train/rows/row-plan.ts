@@ -5,7 +5,6 @@
  *     rows of the dataset    0 1 2 3 4 5 6          without a partition, each rank gets a block of consecutive rows
  *     order                  1 4 6 │ 0 3 │ 2 5      with a partition, the blocks refer to this order
  *     blocks                 [0, 3) [3, 5) [5, 7)
- * @packageDocumentation
  */
 import type { Dataset, DatasetSource, FeatureDType, RowOrder, TargetDType } from '../../data/dataset.ts'
 import { sparseBlocks } from '../../data/disk/blocks.ts'

@@ -4,8 +4,6 @@
  *
  *     const rows = visibleRows(data)
  *     for (const { start, end } of partsOf(data, range)) kernel(rows.features, rows.targets, rows.weight, start, end)
- *
- * @packageDocumentation
  */
 import { readScratch, type ScratchRef } from '../../data/disk/scratch-file.ts'
 import type { RowRange } from '../../data/row-numbers.ts'

@@ -8,7 +8,6 @@
  *
  * The order depends only on the seed and the epoch, so a run can resume at any position.
  * @see Xu et al., In-database machine learning with CorgiPile, SIGMOD 2022
- * @packageDocumentation
  */
 import { drawnOrder } from '../../data/order.ts'
 import type { RowRange } from '../../data/row-numbers.ts'

@@ -2,7 +2,6 @@
  * The parameters that each rank holds of a sharded model: those that its subgraphs read, whole or in part. Every rank has its own layout
  * for them. Evaluations and checkpoints need the whole model, so they assemble a few parameters at a time: every rank writes its parts into
  * a zeroed buffer, and an all-reduce sums it. The driver assembles the final model.
- * @packageDocumentation
  */
 import type { Communicator } from '../../fabric/communicator.ts'
 import type { RankTask } from '../../fabric/launch.ts'

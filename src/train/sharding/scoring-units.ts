@@ -3,7 +3,6 @@
  * a time are assembled in one shared buffer. A unit then runs on as many batches as its outputs have room for.
  *
  *   unit u:   w ← all parts;   forward of batch 0, 1, …        then unit u + 1, in the same w
- * @packageDocumentation
  */
 import { bindShape, edgePrefix, elementCount, type Graph, parameterPrefix } from '../../graph/graph.ts'
 import { dealNodes } from '../../graph/transforms/cut.ts'

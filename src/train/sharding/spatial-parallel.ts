@@ -1,7 +1,6 @@
 /**
  * Spatial parallelism: each rank holds a slab of every image. The step is cut into subgraphs, between which neighbours exchange the borders
  * of their slabs.
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import { GraphBuilder } from '../../graph/builder.ts'

@@ -1,7 +1,6 @@
 /**
  * Cuts a model into pipeline stages, and gives the instructions of one stage for one batch. The system decides the schedule and which rank
  * runs which stage.
- * @packageDocumentation
  */
 import { blockRange } from '../../fabric/communicator.ts'
 import { ConfigError } from '../../errors.ts'

@@ -1,7 +1,6 @@
 /**
  * Tensor parallelism: the layers of a model are split over ranks. The step is cut into subgraphs, between which the ranks sum or gather
  * their results.
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import type { AllReduceAlgorithm } from '../../fabric/communicator.ts'

@@ -1,7 +1,6 @@
 /**
  * The memory layout of one rank. The same functions count the bytes before the start, allocate on the rank, and find the arrays again in
  * its service thread.
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import { type InputSpec, inputType } from '../../nn/model.ts'

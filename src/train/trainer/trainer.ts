@@ -1,7 +1,6 @@
 /**
  * One rank that trains a network. It gives the instructions their arrays, frames and parameter server, and handles reports, evaluations and
  * checkpoints. The loss is Σ wᵢ·ℓᵢ / divisor, so the sum of the ranks' gradients is the gradient of the global batch.
- * @packageDocumentation
  */
 import { ConfigError } from '../../errors.ts'
 import { sliceOf } from '../../fabric/collectives/blocks.ts'

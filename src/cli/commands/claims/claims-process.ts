@@ -1,7 +1,6 @@
 /**
  * A process that measures the claims of one system: `node claims-process.js SYSTEM`. Planning and simulating block a thread for seconds,
  * and a blocked thread cannot handle Ctrl-C. So the command runs them here, and itself only waits and prints.
- * @packageDocumentation
  */
 import { measureClaims } from '../../../claims/claims.ts'
 import { errorToJSON } from '../../../errors.ts'

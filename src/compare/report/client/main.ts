@@ -1,7 +1,6 @@
 /**
  * Draws the charts of the report from the data in the page. A chart depends only on its case and its width. Toggling runs or resizing the
  * window redraws it, while the theme changes only CSS.
- * @packageDocumentation
  */
 import type { ReportView } from '../view.ts'
 import { metricChart } from './metric-chart.ts'

@@ -1,7 +1,4 @@
-/**
- * Test cases for the operators. Every operator needs at least one.
- * @packageDocumentation
- */
+/** Test cases for the operators. Every operator needs at least one. */
 import type { Case } from './case.ts'
 import { coreCases } from './core.ts'
 import { graphCases } from './graph.ts'

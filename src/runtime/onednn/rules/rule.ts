@@ -1,7 +1,4 @@
-/**
- * The interface of the rules that run graph operators on oneDNN. `table.ts` lists all rules.
- * @packageDocumentation
- */
+/** The interface of the rules that run graph operators on oneDNN. `table.ts` lists all rules. */
 import type { Node, NodeOf } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Products } from '../../choice/driver-plan.ts'

@@ -1,7 +1,6 @@
 /**
  * The valid values of instruction fields. A field that refers to an array, a subgraph or a grouping is checked against the names that the
  * Program declares.
- * @packageDocumentation
  */
 
 /** The names that a Program declares. */

@@ -1,7 +1,6 @@
 /**
  * A rule defines one kind of instruction: its fields, how its time is booked, and what it does in training, in the deadlock check and in a
  * simulation. The interfaces here list what rules need from each kind of rank. `table.ts` lists all rules.
- * @packageDocumentation
  */
 import type { AllReduceAlgorithm, Request } from '../../../fabric/communicator.ts'
 import type { RankTask } from '../../../fabric/launch.ts'
