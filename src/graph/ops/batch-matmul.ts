@@ -26,7 +26,8 @@ export const batchMatmul: OpRule<Attributes> = {
     }
     const [m, inner] = oriented(a.shape, transposeA)
     const [rows, n] = oriented(b.shape, transposeB)
-    if (inner !== rows) throw new ShapeError(`${layer}: the matrices do not fit — expected ${inner} rows on the right, got ${rows}`)
+    if (inner !== rows)
+      throw new ShapeError(`${layer}: the inner dimensions differ — expected ${inner} rows in the second matrix, got ${rows}`)
     return float32([...leading, m, n])
   },
   gradient({ add, inputs, upstream, attrs: { transposeA, transposeB, factor }, needs }) {

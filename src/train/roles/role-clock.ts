@@ -46,6 +46,7 @@ export class RoleClock extends StepClock {
   #slowdown = 1
   #collectives = 0
   #statesCosts = false
+  #isReplaying = false
   #since = 0
   /** Training time before the run was resumed, in seconds. */
   #before = 0
@@ -160,8 +161,13 @@ export class RoleClock extends StepClock {
     super.endStep(step)
   }
 
-  /** Sets the training time to that of a resumed run, but never back. */
-  putForward(seconds: number): void {
+  /** Moves the training time forward to that of a journal note; undefined ends the replay. The replay itself is not measured. */
+  replay(seconds: number | undefined): void {
+    this.#measure()
+    this.#isReplaying = seconds !== undefined
+    if (seconds === undefined) return
+    this.#measured = this.#charged.seconds
+    this.#computed = 0
     this.#before += Math.max(0, seconds - this.trainSeconds)
   }
 
@@ -173,7 +179,7 @@ export class RoleClock extends StepClock {
   #measure(): number {
     if (!this.#shared?.isOn) return 0
     const now = performance.now()
-    const seconds = (this.#slowdown * (now - this.#turnAt)) / 1000
+    const seconds = this.#isReplaying ? 0 : (this.#slowdown * (now - this.#turnAt)) / 1000
     this.#turnAt = now
     this.#computed += seconds
     this.#measured += seconds

@@ -138,9 +138,8 @@ export class RoleSaver {
   readonly journal: Journal = {
     next: () => {
       const note = this.#notes?.next()
-      if (note === undefined) return undefined
-      this.#clock.putForward(note.seconds)
-      return note.bytes
+      this.#clock.replay(note?.seconds)
+      return note?.bytes
     },
     append: (bytes) => {
       // A journal needs a checkpoint, even an empty one.
