@@ -23,7 +23,7 @@ it('names columns whose numbers were rounded', async () => {
   )
   warnOfCodes(await readCsv(stamps, { label: 'none' }), true)
   expect(warn).toHaveBeenCalledExactlyOnceWith(
-    expect.stringMatching(/day\) has times that float32 rounds.*at\) has whole numbers that float32 rounds/),
+    expect.stringMatching(/day\) has times that float32 rounds.*at\) has integers that float32 rounds/),
     'TuttiWarning',
   )
   warnOfCodes(await readCsv(stamps, { label: 'none', dtype: 'float64' }), true)

@@ -36,5 +36,5 @@ test('boosting few rows uses one worker, or all if a fabric is given', async () 
   const [own, named] = [await learn({}), await learn({ fabric: 'threads' })]
   expect([own.run_.config.workers, named.run_.config.workers]).toEqual([1, 3])
   expect(own.predict(x)).toEqual(named.predict(x))
-  await expect(learn({ workers: 2.5 })).rejects.toThrow('workers cannot be used — expected a positive integer')
+  await expect(learn({ workers: 2.5 })).rejects.toThrow('workers: expected an integer ≥ 1, got 2.5')
 })

@@ -66,7 +66,9 @@ describe('the file of predict --output', () => {
 
   it.runIf(existsSync('/dev/full'))('is named in one line when the disk is full', async () => {
     const { exitCode, stderr } = await tutti('predict', model, rows, '-o', '/dev/full')
-    expect(stderr).toBe('tutti: out: cannot write /dev/full — expected room on the disk, got ENOSPC (make room, or choose another place)\n')
+    expect(stderr).toBe(
+      'tutti: out: cannot write /dev/full — expected room on the disk, got ENOSPC (free some space, or choose another path)\n',
+    )
     expect(exitCode).toBe(1)
   })
 })
