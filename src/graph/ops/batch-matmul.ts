@@ -1,13 +1,11 @@
 /** Batched matrix products, as used in attention. */
 import { ShapeError } from '../../errors.ts'
-import { formatShape, perSample, sameShape } from '../graph.ts'
-import type { Dim, TensorType } from '../graph.ts'
+import { type Dim, formatShape, perSample, sameShape, type TensorType } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { OpAttributes } from './attributes.ts'
 import { requireFloat } from './elementwise.ts'
 import { oriented } from './matmul.ts'
-import { float32 } from './rule.ts'
-import type { OpRule, ReferenceTensor } from './rule.ts'
+import { float32, type OpRule, type ReferenceTensor } from './rule.ts'
 import { upTo } from '../../up-to.ts'
 
 type Attributes = OpAttributes['batchMatmul']

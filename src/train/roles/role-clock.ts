@@ -5,7 +5,6 @@
  * measured time on: a worker cannot continue before the workers it waits for have finished computing. The measured time appears in the
  * record, but it never decides the order of messages, so results do not depend on it. Once any worker states a cost with `site.advance`,
  * only stated costs count, and the times are the same in every run.
- * @packageDocumentation
  */
 import type { Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment } from '../../fabric/launch.ts'

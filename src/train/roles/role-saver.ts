@@ -1,7 +1,6 @@
 /**
  * Checkpoints of roles. They have the usual format: `latest.json`, and the tensors of each rank or one file for all. Rank 0 also keeps a
  * journal of notes since the checkpoint. The checkpoint and its journal together are the saved state.
- * @packageDocumentation
  */
 import { createHash } from 'node:crypto'
 import { CheckpointError } from '../../errors.ts'
