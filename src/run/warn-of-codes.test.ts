@@ -31,8 +31,11 @@ it('names columns whose numbers were rounded', async () => {
 })
 
 it.each([
-  [false, /^fit: people\.csv is learned as it is: column 0 \(id\) is different .*; words count by their numbers in job: OneHotEncoder/],
-  [true, /^fit: people\.csv is learned as it is: column 0 \(id\) is different in every row, like an id: .*'id'\]$/],
+  [
+    false,
+    /^fit: people\.csv is used without preprocessing: column 0 \(id\) is different .*; categories are treated as numbers in job: OneHotEncoder/,
+  ],
+  [true, /^fit: people\.csv is used without preprocessing: column 0 \(id\) is different in every row, like an id: .*'id'\]$/],
 ])('names ids, and words where their codes are taken for quantities, once (splits columns: %s)', async (splitsColumns, text) => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
   const data = wholeRows(await readCsv(path))

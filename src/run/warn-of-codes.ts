@@ -19,7 +19,7 @@ export function warnOfCodes(data: Dataset, splitsColumns: boolean): void {
     ...assumed.filter(({ kind }) => kind === 'id' || kind === 'precision').map(({ text }) => text),
     ...(words.length === 0 || splitsColumns
       ? []
-      : [`words count by their numbers in ${listed(words)}: OneHotEncoder makes columns of them`]),
+      : [`categories are treated as numbers in ${listed(words)}: OneHotEncoder encodes them as columns`]),
   ]
-  if (notes.length > 0) process.emitWarning(`fit: ${name} is learned as it is: ${notes.join('; ')}`, 'TuttiWarning')
+  if (notes.length > 0) process.emitWarning(`fit: ${name} is used without preprocessing: ${notes.join('; ')}`, 'TuttiWarning')
 }

@@ -27,7 +27,7 @@ afterAll(async () => {
 describe('a user’s table', () => {
   it('data show lists the columns, their contents, missing values and assumptions', async () => {
     const { stdout } = await runCommand(['data', 'show', people])
-    expect(stdout).toMatch(/^people\.csv: 200 rows, 3 columns beside the target$/m)
+    expect(stdout).toMatch(/^people\.csv: 200 rows, 3 columns and a target$/m)
     expect(stdout).toMatch(/^id +id +– +5000 … 5199, mean 5099\.5$/m)
     expect(stdout).toMatch(/^job +words +40 +clerk 20 %, cook 20 %, pilot 20 %, smith 20 %$/m)
     expect(stdout).toMatch(/^age +numbers +19 +18 … 67/m)

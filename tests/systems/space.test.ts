@@ -104,7 +104,7 @@ it('there may be more workers than rows in a batch', async () => {
 
 it('a model that cannot be split is rejected with one line', async () => {
   const oyama = { system: 'oyama', fabric: 'virtual' } as const
-  await expect(run({ ...oyama, workers: 2 })).rejects.toThrow(/no convolution that 2 ranks can share in space — expected images/)
+  await expect(run({ ...oyama, workers: 2 })).rejects.toThrow(/no convolution that 2 workers can share in space — expected images/)
   await expect(run({ ...onVolumes, ...oyama, workers: 3 })).rejects.toThrow(/expected images with a multiple of 3 rows/)
   const two = { ranksPerSample: 2 }
   await expect(run({ ...onVolumes, ...oyama, workers: 3, systemOptions: two })).rejects.toThrow(/expected a multiple of 2 ranksPerSample/)

@@ -148,7 +148,7 @@ describe('a model that a system cannot split is rejected with one line', () => {
       { model: languageModel, data: text, globalBatchSize: 24 },
       /^layers: .* reads both a worker's own rows and the rows of all workers/,
     ],
-    ['tp', 3, {}, /^layers: mlp-21-16-3 has no two layers in a row that ranks can share — .* a multiple of 3 units$/],
+    ['tp', 3, {}, /^layers: mlp-21-16-3 has no two layers in a row that workers can share — .* a multiple of 3 units$/],
   ]
   it.each(cases)('%s ×%i %#', async (system, workers, spec, expected) => {
     await expect(run({ ...virtual, system, workers, ...spec })).rejects.toThrow(expected)

@@ -94,7 +94,7 @@ async function showFile(path: string, flags: ShowFlags, { output }: CommandConte
   const notes = [...assumptions(dataset), ...(ids === undefined ? [] : [ids])]
   output.result({ ...facts, columns, assumed: notes }, () =>
     [
-      `${dataset.name}: ${formatCount(rows)} rows, ${formatCount(widthOf(dataset))} columns${dataset.target ? ' beside the target' : ''}`,
+      `${dataset.name}: ${formatCount(rows)} rows, ${formatCount(widthOf(dataset))} columns${dataset.target ? ' and a target' : ''}`,
       formatColumns(columns, dataset),
       ...notes,
     ].join('\n'),

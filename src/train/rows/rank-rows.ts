@@ -56,7 +56,7 @@ export async function placeRows<Sets extends object>(
 ): Promise<Prepared & { readonly info: PlacedInfo<Sets> }> {
   const { stagingBytes, sharedBytes, bytesPerRank } = needs
   const { sets, segmentBytes, usedBytes, diskBytes } = layOutProcess(needs)
-  const what = `${process.ranksOnHost} ranks of ${needs.what}`
+  const what = `${process.ranksOnHost} workers with ${needs.what}`
   // The other processes of this host may have loaded their rows already, so they count only while they are small.
   requireMemory(Math.max(usedBytes, Math.min(usedBytes, 2 ** 28) * (process.ranksOnHost / process.ranks.length)), what)
   if (diskBytes > 0) requireScratch(diskBytes, what)

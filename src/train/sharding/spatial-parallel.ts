@@ -27,7 +27,7 @@ export function splitImages({ model, loss = 'cross-entropy', worldSize, reproduc
   const slabs = extent > 0 && extent % ranks === 0 ? onSlabs(graph, image.name, ranks) : undefined
   if (!slabs?.convolutions)
     throw new ConfigError(
-      `slabs: ${name} has no convolution that ${ranks} ranks can share in space — expected images with a multiple of ${ranks} rows (planes, in 3-D), and padding that keeps this size or divides it by the stride`,
+      `slabs: ${name} has no convolution that ${ranks} workers can share in space — expected images with a multiple of ${ranks} rows (planes, in 3-D), and padding that keeps this size or divides it by the stride`,
     )
   const training = trainingGraph({ name, graph: slabs.graph, parameters }, loss)
   const { graphs, exchanges } = atExchanges(withSlabStatistics(sharedLoss(training, ranks), slabs.parts, ranks))

@@ -68,7 +68,7 @@ function requireRowsFirst({ segments, edges }: Cut, model: string): void {
   const values = segments.flatMap(({ graph }) => graph.outputs).filter(({ name }) => passed.has(name))
   if (values.every(({ shape }) => isBatchDim(shape[0]))) return
   throw new ConfigError(
-    `stages: ranks cannot share the first stage of ${model}, which hands on more than rows — expected a network without recurrent layers and shared parameters there (replicas: 1)`,
+    `stages: workers cannot share the first stage of ${model}, because it passes on more than activations — expected a network without recurrent layers and shared parameters there (replicas: 1)`,
   )
 }
 

@@ -54,10 +54,10 @@ export function splitLayers(
   if (plan.layers.size === 0) {
     if (byColumns)
       throw new ConfigError(
-        `layers: ${whole.name} has no table that ranks can share — expected an embedding whose columns are a multiple of ${ranks} (pad it with zeros), followed by a dense layer (find another system with: tutti plan)`,
+        `layers: ${whole.name} has no table that workers can share — expected an embedding whose columns are a multiple of ${ranks} (pad it with zeros), followed by a dense layer (find another system with: tutti plan)`,
       )
     throw new ConfigError(
-      `layers: ${whole.name} has no two ${byRows ? 'dense ' : ''}layers in a row that ranks can share — expected ${byRows ? 'such' : 'dense layers or convolutions'}, the first with a multiple of ${ranks} units`,
+      `layers: ${whole.name} has no two ${byRows ? 'dense ' : ''}layers in a row that workers can share — expected ${byRows ? 'such' : 'dense layers or convolutions'}, the first with a multiple of ${ranks} units`,
     )
   }
   const part = partOf(whole, plan, ranks, { byRows, sums: byColumns ? 'scatterRows' : 'sumOfRanks' })

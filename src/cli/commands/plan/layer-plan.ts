@@ -27,7 +27,7 @@ export function formatLayers(plan: PlannedLayers, workload: string, command: str
   const delay = latencyMs > 0 ? ` after ${formatSeconds(latencyMs / 1000)}` : ''
   return [
     wrapText(
-      `${workload} by ${planner}: ${text(cost)} ${per}, against ${text(rowsOnlyCost)} where ${workers} workers share rows alone; ${speedup.toFixed(2)} times as fast as that`,
+      `${workload} by ${planner}: ${text(cost)} ${per}, against ${text(rowsOnlyCost)} for data parallelism on ${workers} workers; ${speedup.toFixed(2)} times as fast as that`,
     ),
     wrapText(
       `Assumes one core per worker, with ${formatCount(operationsPerS)} operations per second, and links with ${formatBytes(bandwidthBytesPerS)} per second${delay}.`,

@@ -96,7 +96,7 @@ const columns: readonly Column<Way>[] = [
   { title: 'speed', value: ({ speedup }) => `${speedup.toFixed(2)}×`, align: 'right' },
   { title: 'busy', value: ({ busy }) => formatPercent(busy).replace(/\.\d+/, ''), align: 'right' },
   { title: 'memory', value: ({ memoryBytes }) => formatBytes(memoryBytes), align: 'right' },
-  { title: 'sent a step', value: ({ bytesPerStep }) => formatBytes(bytesPerStep), align: 'right' },
+  { title: 'sent per step', value: ({ bytesPerStep }) => formatBytes(bytesPerStep), align: 'right' },
 ]
 
 function formatPlan(
