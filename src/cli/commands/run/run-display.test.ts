@@ -57,7 +57,7 @@ describe('RunDisplay', () => {
     const { lines, output } = collect()
     using display = new RunDisplay(output, { title: 'k-means ×1', metricName: 'score' })
     for (let start = 0; start < 3; start++) display.onEvent({ type: 'preflight', preflight })
-    expect(lines.filter((line) => line.startsWith('1 rank'))).toHaveLength(1)
+    expect(lines.filter((line) => line.startsWith('1 worker'))).toHaveLength(1)
   })
 
   it('shows the training time, not the wall-clock time', () => {
