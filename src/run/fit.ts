@@ -8,7 +8,7 @@ import type { NumericArray } from '../memory/dtype.ts'
 import type { RunRecord } from '../records/record.ts'
 import { packageVersion } from '../records/versions.ts'
 import type { AnySystem, ClassicalSystem, StatisticBuildContext, StatisticSystem } from '../systems/define.ts'
-import { resolveOptions } from '../systems/define.ts'
+import { codeOf, resolveOptions } from '../systems/define.ts'
 import { findSystem } from '../systems/index.ts'
 import { checkStatisticProgram, programKey } from '../systems/statistic-role.ts'
 import { keepRows, noData } from '../train/rows/data-reference.ts'
@@ -96,7 +96,7 @@ export async function planFit(spec: FitSpec, options: RunOptions = {}): Promise<
   const learnerOptions = { ...systemOptions, ...spec.extra }
   const program = 'build' in system ? programOf(system, context, systemOptions) : undefined
   const steps = program === undefined ? maxSteps : Math.min(maxSteps, lengthOf(program))
-  const { code } = system
+  const code = codeOf(system)
   const planned: RoleJob = {
     kind: 'roles',
     version: packageVersion(),
@@ -179,7 +179,8 @@ function withoutCalls(body: readonly Instruction[]): Instruction[] {
 function rowsOf(spec: FitSpec, system: ClassicalSystem, spread: Spread): JobRows {
   const { workers } = spread
   const { data, sampleWeight } = spec
-  const { id, code } = system
+  const { id } = system
+  const code = codeOf(system)
   const { rows: needs = 'own', takesWeights, takesSparse = false } = code
   const partition = spec.partition ?? code.partition
   if (partition !== undefined) checkPartition('fit', partition)
@@ -223,7 +224,7 @@ export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitR
   const { job, described } = await planFit(spec, options)
   const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
   // Systems that accept missing values use trees, and trees can split on category codes.
-  if (spec.data) warnOfCodes(spec.data, system.kind !== 'deep' && (system.code.takesMissing || system.code.takesCodes) === true)
+  if (spec.data) warnOfCodes(spec.data, system.kind !== 'deep' && (codeOf(system).takesMissing || codeOf(system).takesCodes) === true)
   const { record, results } = await runJob(job, described, spec, options)
   const { rows } = job
   const names = Object.keys(results[0]?.ofRows ?? {})

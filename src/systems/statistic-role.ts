@@ -1,15 +1,21 @@
 /** The adapter behind `defineStatisticSystem`. It turns a learner and its Program into a system with one role. */
 import { CheckpointError, ConfigError } from '../errors.ts'
 import { type Instruction, instructionsOf, type Program } from '../train/program/program.ts'
-import type { Outcome, RoleCode, Site, State, Task } from '../train/roles/role.ts'
+import type { Outcome, RoleCode, RoleShape, Site, State, Task } from '../train/roles/role.ts'
 import type { Learner, StatisticLearner } from './statistic-learner.ts'
 
 /** The key under which the driver adds the Program to the options. It is no identifier, so no option of a user has this name. */
 export const programKey = 'statistic program'
 
-/** The instructions that the role executes. `statisticProgram` does not use `exchanges`, but a hand-written Program may. */
-const exchanges: readonly string[] = ['broadcast', 'send', 'recv', 'join']
-const instructions = ['call', 'allReduce', 'agree', 'report', 'evaluate', 'checkpoint', 'barrier', ...exchanges]
+/** The instructions that the role executes. `exchanges` run as they do for networks. */
+const exchanges: readonly string[] = ['barrier', 'broadcast', 'send', 'recv', 'join']
+const instructions = ['call', 'allReduce', 'agree', 'report', 'evaluate', 'checkpoint', ...exchanges]
+
+/** A learner sees only its own options. */
+function withoutProgram<T extends RoleShape>(context: T): T {
+  const { [programKey]: _, ...options } = context.options
+  return { ...context, options }
+}
 
 /** Worker code in which every worker runs the learner on its own rows. */
 export function statisticRole(learner: StatisticLearner): RoleCode {
@@ -23,8 +29,8 @@ export function statisticRole(learner: StatisticLearner): RoleCode {
     replicated: true,
     resumesAfterEnd: true,
     outboxBytes: 0,
-    statisticLength: (shape) => learner.statisticLength(shape),
-    layOut: (shape, allocate) => learner.layOut?.(shape, allocate),
+    statisticLength: (shape) => learner.statisticLength(withoutProgram(shape)),
+    layOut: (shape, allocate) => learner.layOut?.(withoutProgram(shape), allocate),
     roles: { site: (site) => learn(learner, site) },
   }
 }
@@ -43,7 +49,7 @@ export function checkStatisticProgram(id: string, program: unknown): asserts pro
 
 function* learn(code: StatisticLearner, site: Site): Task<Outcome> {
   const program = site.options[programKey] as Program
-  const learner = openWarm(code, site)
+  const learner = openWarm(code, withoutProgram(site))
   if (site.resumed) restore(learner, site.resumed)
   const state = () => learner.state
   let stops = false
@@ -54,7 +60,7 @@ function* learn(code: StatisticLearner, site: Site): Task<Outcome> {
   yield* run(program.drain, 0)
   return { state: learner.state, ...(learner.ofRows && { ofRows: learner.ofRows }) }
 
-  /** `site.step` also saves the checkpoints, so `agree`, `checkpoint` and `barrier` have nothing left to do. */
+  /** `site.step` also saves the checkpoints, so `agree` and `checkpoint` have nothing left to do. */
   function* run(body: readonly Instruction[], pass: number): Task {
     for (const each of body) {
       if ('loop' in each) {

@@ -107,7 +107,7 @@ describe('tutti fit', () => {
     expect((await runCommand([...fit, 'gaussian-nb'])).exitCode).toBe(0)
     const old = readFileSync(model)
     const endless = startCommand([...fit, 'gradient-boosting', '--set', 'n-estimators=10000000'])
-    await endless.says('1 rank')
+    await endless.says('1 worker')
     endless.child.kill('SIGINT')
     expect(await endless.ended).toBe(130)
     expect(readFileSync(model).equals(old)).toBe(true)

@@ -88,7 +88,7 @@ describe('tutti run', () => {
     async (fabric) => {
       const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
       const command = startCommand(args)
-      await command.says('2 ranks')
+      await command.says('2 workers')
       command.child.kill('SIGINT')
       expect(await command.ended).toBe(130)
       expectOneLine(command.stderr(), 'tutti: interrupted before the first step, so nothing was learned')
@@ -99,7 +99,7 @@ describe('tutti run', () => {
   it('reuses the folder of a run that was killed before its first step', slow, async () => {
     const out = join(home, 'run')
     const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
-    await command.says('2 ranks')
+    await command.says('2 workers')
     command.child.kill('SIGKILL')
     await command.ended
     expect((await runCommand(['run', ...small, '--out', out])).exitCode).toBe(0)

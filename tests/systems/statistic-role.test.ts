@@ -77,3 +77,17 @@ it.each(['virtual', 'threads'] as const)('a hand-written Program can send and br
 it('a hand-written Program that could hang is rejected', async () => {
   await expect(learn({ ...kMeans, system: await handWritten(receive, '1'), maxSteps: 3 })).rejects.toThrow(/can hang/)
 })
+
+it('a copy of a system with another learner runs that learner, which sees only its own options', async () => {
+  const file = join(folder(), 'copy.mjs')
+  writeFileSync(
+    file,
+    `import { systems } from '${new URL('../../dist/systems/index.js', import.meta.url).href}'
+const open = ({ options }) => ({ score: 7 + Object.keys(options).length, state: {}, localStat() {}, nextState: () => true })
+const learner = { metric: { name: 'count', better: 'higher' }, statisticLength: () => 1, open }
+export default { ...systems['lin-ols'], id: 'copy', module: import.meta.url, options: {}, learner }`,
+  )
+  const { summary, traffic } = await learn({ ...kMeans, system: await loadSystem(file) })
+  expect(summary.finalMetric).toBe(7)
+  expect(traffic.phases).toHaveProperty('barrier')
+})

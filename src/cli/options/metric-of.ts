@@ -1,5 +1,5 @@
 import { type AnyWorkload, metricOfWorkload } from '../../workloads/workload.ts'
-import type { AnySystem } from '../../systems/define.ts'
+import { type AnySystem, codeOf } from '../../systems/define.ts'
 
 /** The name of the metric that the evaluations of a run will report. */
 export function metricOf(workload: AnyWorkload, system: AnySystem): string {
@@ -9,5 +9,5 @@ export function metricOf(workload: AnyWorkload, system: AnySystem): string {
 
 /** The name of the value that each step reports: the loss for networks, otherwise the system's own score. */
 export function scoreOfStep(system: AnySystem): string {
-  return system.kind === 'deep' ? 'loss' : system.code.metric.name
+  return system.kind === 'deep' ? 'loss' : codeOf(system).metric.name
 }

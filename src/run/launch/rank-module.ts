@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url'
 import { ConfigError } from '../../errors.ts'
 import type { RankModule, RankTask } from '../../fabric/launch.ts'
-import { type AnySystem, isSystem } from '../../systems/define.ts'
+import { type AnySystem, codeOf, isSystem } from '../../systems/define.ts'
 import type { CodeReference, Job, RoleJob, TrainJob } from '../../train/job/job.ts'
 import type { RoleCode } from '../../train/roles/role.ts'
 import { prepareRoles, runRoles } from '../../train/roles/role-rank.ts'
@@ -37,7 +37,7 @@ async function findRoles(name: CodeReference): Promise<RoleCode> {
     throw new ConfigError(
       `fit: ${fileURLToPath(file)} — expected a system with worker code as its export ${'id' in name ? name.id : name.export}, got ${typeof system}`,
     )
-  return system.code
+  return codeOf(system)
 }
 
 /** Resolves a file of this package. @throws {ConfigError} if it is outside `systems/` */
