@@ -1,7 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { nearestName } from '../../nearest-name.ts'
 import type { Assumption } from '../assumption.ts'
-import { faultText } from '../fault-text.ts'
+import { faultText, shownText } from '../fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../date-text.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
@@ -287,5 +287,5 @@ export function columnIndex(area: string, column: string | number, width: number
   const expected = names ? `one of ${names.slice(0, 20).join(', ')}` : 'a number, because the file has no header'
   const nearest = nearestName(column, names ?? [])
   const mend = nearest ? `did you mean '${nearest}'?` : 'columns are counted from 0'
-  throw new ConfigError(faultText(`${area}: unknown column '${column}'`, expected, `'${column}'`, mend))
+  throw new ConfigError(shownText(`${area}: unknown column '${column}' — expected ${expected} (${mend})`))
 }

@@ -13,7 +13,7 @@ describe('formatComparison', () => {
   const line = (start: RegExp): string => text.split('\n').find((one) => start.test(one)) ?? ''
 
   it('shows training time and total time, and marks simulated figures', () => {
-    expect(line(/^workload/)).toMatch(/train clock\s+in all\s+rows\/s/)
+    expect(line(/^workload/)).toMatch(/train clock\s+total\s+rows\/s/)
     expect(line(/^lenet-5\/mnist .* solo /)).toMatch(/accuracy 98\.\d\d % +26\.\d s +2\d\.\d s/)
     expect(line(/ virtual ×4/)).toMatch(/ ~[\d.]+ s .* ~[\d,]+ /)
     expect(text).toContain('~ simulated')

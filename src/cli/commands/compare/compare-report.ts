@@ -37,7 +37,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
     { title: 'rows', value: (row) => (row.rows === 0 ? undefined : formatCount(row.rows)), align: 'right' },
     { title: 'system', value: (row) => row.cell.system },
     {
-      title: 'spread',
+      title: 'mode',
       value: (row) => spreadOf(row.cell),
     },
     { title: 'result', value: resultOf, rest: (row) => row.loss },
@@ -46,7 +46,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
       value: (row) => simulated(row, row.cell.trainSeconds && formatSeconds(row.cell.trainSeconds.median)),
       align: 'right',
     },
-    { title: 'in all', value: (row) => row.cell.totalSeconds && formatSeconds(row.cell.totalSeconds.median), align: 'right' },
+    { title: 'total', value: (row) => row.cell.totalSeconds && formatSeconds(row.cell.totalSeconds.median), align: 'right' },
     {
       title: 'rows/s',
       value: (row) => simulated(row, row.cell.samplesPerSecond && formatNumber(row.cell.samplesPerSecond.median)),
@@ -54,7 +54,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
     },
     { title: 'speed-up', value: (row) => row.cell.speedup?.toFixed(2), align: 'right' },
     {
-      title: 'all send/step',
+      title: 'total sent/step',
       value: (row) => (row.cell.workers === 1 ? undefined : row.cell.bytesPerStep && formatBytes(Math.round(row.cell.bytesPerStep.median))),
       align: 'right',
     },

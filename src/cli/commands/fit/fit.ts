@@ -184,7 +184,7 @@ async function run({ flags, fitted }: FitState<FitFlags>, { output, interrupts, 
   await stop.close()
   if (stop.signal.aborted)
     throw new AbortError(`interrupted before the model was scored; ${file.path} is the model, fitted on ${formatCount(rows.rows)} rows`)
-  const head = `${estimator.constructor.name} learned ${formatCount(rows.rows)} rows of ${data.name} in ${formatSeconds(seconds)}`
+  const head = `Scores of ${estimator.constructor.name}, fitted on ${formatCount(rows.rows)} rows of ${data.name} in ${formatSeconds(seconds)}`
   const { draw, importanceText, judge } = await import('./judge-fit.ts')
   const found = await judge(model, test ?? rows, task)
   const importances =

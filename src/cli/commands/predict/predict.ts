@@ -39,7 +39,7 @@ export const addPredict: AddCommand = (program, context) => {
         'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
         'A model that was trained on a table finds its columns by name, and accepts raw values.',
     )
-    .argument('<model>', 'a run folder, such as runs/2026-01-31-lenet-5, or an .onnx file')
+    .argument('<model>', 'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a .safetensors file of tutti fit')
     .argument('<files...>', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
     .option('-o, --output <file>', 'write the predictions to this file, as CSV with a header')
     .option(

@@ -18,7 +18,8 @@ export function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: Fa
   if (!(error instanceof TuttiError) || record === undefined) return error
   const { code, message, details } = error
   const isLost = ofLostWorkers.has(code)
-  const notes = [message]
+  // The command below replaces the library's advice.
+  const notes = [message.replace(' (resume from the last checkpoint)', '')]
   if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
   if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
     notes.push(`resume with: tutti run --resume ${dir}`)
