@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { data } from '../../dist/index.js'
 import { systems } from '../../dist/systems/index.js'
+import { slow } from '../slow.ts'
 import { type Block, blocksOf, pages } from './pages.ts'
 import { giveNames } from './reader.ts'
 import { enterSandbox } from './sandbox.ts'
@@ -53,13 +54,16 @@ const listed = [
 const missing = (await Promise.all(listed.map(async (id) => ({ id, ...(await data.whereIs(id)) })))).filter(({ found }) => !found)
 
 describe('code of the manual', () => {
-  it.each(examples)('$name runs', async (block) => {
+  const runs = async (block: (typeof examples)[number]): Promise<void> => {
     // Without its files a listed dataset would be downloaded: no test depends on the internet.
     if (missing.some(({ id }) => block.code.includes(`data.load('${id}'`))) return
     const file = join(folder, `${block.name.replaceAll(/[/:]/g, '-')}.ts`)
     writeFileSync(file, `${moduleOf(block)}\nexport {}\n`)
     await import(file)
-  })
+  }
+  const isHowTo = ({ name }: { readonly name: string }): boolean => name.startsWith('docs/how-to/')
+  it.each(examples.filter((block) => !isHowTo(block)))('$name runs', runs)
+  it.each(examples.filter(isHowTo))('$name runs', slow, runs)
 })
 
 describe('the call on the page of each system', () => {
