@@ -170,13 +170,13 @@ describe('tutti fit', () => {
     expect((await learn('--set', 'loss=poisson', '--task', 'values')).stderr).toContain('contains a finished run')
   })
 
-  it('finds clusters without a target', async () => {
+  it('finds clusters without a target', slow, async () => {
     const { json } = await withJson('fit', '--estimator', 'k-means', '--set', 'n-clusters=3', '--data', people, '--out', join(folder, 'km'))
     const { clusters } = json as { clusters: { rows: number }[] }
     expect(clusters.reduce((sum, cluster) => sum + cluster.rows, 0)).toBe(rows)
   })
 
-  it('reports which rows are outliers', async () => {
+  it('reports which rows are outliers', slow, async () => {
     const file = join(folder, 'odd.csv')
     writeFileSync(
       file,

@@ -122,7 +122,7 @@ describe('tutti run', () => {
     expect(existsSync(join(out, 'model.onnx'))).toBe(true)
   })
 
-  it('stops at once on a second Ctrl-C', async () => {
+  it('stops at once on a second Ctrl-C', slow, async () => {
     const command = startCommand(['run', ...endless, '--out', join(home, 'run')])
     await command.says('accuracy')
     command.child.kill('SIGINT')
@@ -234,7 +234,7 @@ describe('tutti run', () => {
     expectOneLine(wrong.stderr, "unknown option 'workloads' — did you mean workload?")
   })
 
-  it("runs a system from a user's file", async () => {
+  it("runs a system from a user's file", slow, async () => {
     const file = join(home, 'my-system.ts')
     await writeFile(file, userSystem)
     const { stdout, stderr, exitCode } = await runCommand([

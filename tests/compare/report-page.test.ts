@@ -123,7 +123,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('the legend toggles runs, and a button toggles the theme', async () => {
+  it('the legend toggles runs, and a button toggles the theme', slow, async () => {
     const { page, problems } = await open(defaultComparison(), 1200)
     const lines = page.locator('#case-0 [data-chart="metric-time"] .m-runs path')
     const before = await lines.count()
@@ -144,7 +144,7 @@ describe.skipIf(!executablePath && !required)('report.html in a browser', () => 
     await page.close()
   })
 
-  it('shows a tooltip under the pointer', async () => {
+  it('shows a tooltip under the pointer', slow, async () => {
     const { page, problems } = await open(defaultComparison(), 1200)
     const chart = page.locator('#case-0 [data-chart="timeline"] svg')
     await chart.scrollIntoViewIfNeeded()

@@ -30,7 +30,7 @@ it('the ranks of a shared first stage send their rows, and the next stage concat
 it('rejects a shared first stage whose outputs cannot be split by rows', () => {
   expect(() => shared(lstmLm({ vocabulary: 20, width: 8, steps: 4 }), 3)).toThrow(/cannot share the first stage .* more than activations/)
   const same = albert({ vocabulary: 20, steps: 8, embedding: 8, width: 16, layers: 3, heads: 2, segments: 0, classes: 3 })
-  expect(() => shared(same, 2)).toThrow(/more than rows/)
+  expect(() => shared(same, 2)).toThrow(/more than activations/)
 })
 
 it('stages on the same rank send nothing, and a rank receives each value once', () => {
