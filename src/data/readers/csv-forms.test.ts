@@ -1,3 +1,4 @@
+// This file is long because most of it is one table, with a row for each form of CSV file.
 /** Tests with the CSV variants that people, spreadsheets and other programs write. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
