@@ -1,5 +1,6 @@
 import { ConfigError, ShapeError } from '../errors.ts'
-import { u, z } from '../rng.ts'
+import { z } from '../rng.ts'
+import { drawNormals, drawUniforms } from './draw-weights.ts'
 import { fans, parameterLength, type ParameterSpec } from './parameter.ts'
 
 /** The random number stream for initial parameters. */
@@ -27,13 +28,8 @@ export function initialiseOne(spec: ParameterSpec, row: number, seed: number, va
   if (values.length !== length) {
     throw new ShapeError(`initialise: the array for ${spec.name} has the wrong length — expected ${length}, got ${values.length}`)
   }
-  const draw = sampler(spec, seed, row)
-  for (let j = 0; j < length; j++) values[j] = draw(j)
-}
-
-function sampler(spec: ParameterSpec, seed: number, row: number): (j: number) => number {
-  const uniform = (limit: number) => (j: number) => limit * (2 * u(seed, initialisationStream, row, j) - 1)
-  const normal = (std: number) => (j: number) => std * z(seed, initialisationStream, row, j)
+  const uniform = (limit: number) => drawUniforms(seed, initialisationStream, row, limit, values)
+  const normal = (std: number) => drawNormals(seed, initialisationStream, row, std, values)
   const { init } = spec
   switch (init.kind) {
     case 'glorot-uniform': {
@@ -49,11 +45,12 @@ function sampler(spec: ParameterSpec, seed: number, row: number): (j: number) =>
     case 'normal':
       return normal(init.std)
     case 'orthogonal': {
-      const matrix = orthogonal(spec.shape[0] as number, fans(spec).fanIn, normal(1))
-      return (j) => init.gain * matrix(j)
+      const matrix = orthogonal(spec.shape[0] as number, fans(spec).fanIn, (j) => z(seed, initialisationStream, row, j))
+      for (let j = 0; j < length; j++) values[j] = init.gain * matrix(j)
+      return
     }
     case 'constant':
-      return () => init.value
+      values.fill(init.value)
   }
 }
 

@@ -44,6 +44,22 @@ export function fillNormals(seed: number, stream: number, row: number, count: nu
   }
 }
 
+/** Calls `use` with consecutive parts of word(seed, stream, row, j) for j < count. Each part is overwritten by the next. */
+export function forEachWords(
+  seed: number,
+  stream: number,
+  row: number,
+  count: number,
+  use: (words: Uint32Array, start: number) => void,
+): void {
+  scratch ??= makeScratch()
+  for (let start = 0; start < count; start += chunkWords) {
+    const length = Math.min(chunkWords, count - start)
+    fillWords(scratch, seed, stream, row, start, length)
+    use(scratch.words.subarray(0, length), start)
+  }
+}
+
 interface Scratch {
   readonly kernels: Kernels
   readonly words: Uint32Array
