@@ -32,6 +32,7 @@ const scriptFiles = [
   fileURLToPath(import.meta.url),
   at('scripts/project.mjs'),
   at('scripts/bundle.mjs'),
+  at('scripts/cached-chunks.mjs'),
   at('scripts/bundle-commonjs.mjs'),
   at('package.json'),
 ]

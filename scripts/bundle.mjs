@@ -4,10 +4,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative } from 'node:path'
 import { transform } from 'esbuild'
 import { rolldown } from 'rolldown'
+import { cacheLargeChunks } from './cached-chunks.mjs'
 import { at, filesBelow, root } from './project.mjs'
 
 /** Modules that only tests and scripts load, beside those that the package names by itself. */
 const inner = [
+  'code-cache.js',
   'cli/program.js',
   'run/prepare/train-plan.js',
   'workloads/run.js',
@@ -126,16 +128,17 @@ export async function bundle(dist) {
       minifyInternalExports: false,
       codeSplitting: { includeDependenciesRecursively: false, groups },
     })
-    return output.map(({ fileName, code }) => {
+    const written = output.map(({ fileName, code }) => {
       const path = join(dist, fileName)
-      const written = code.replace(/\bhereIs_([0-9a-f]+)\b/g, (_, hex) => {
+      const located = code.replace(/\bhereIs_([0-9a-f]+)\b/g, (_, hex) => {
         const address = relative(dirname(path), join(dist, Buffer.from(hex, 'hex').toString()))
         return `new URL(${JSON.stringify(address.startsWith('.') ? address : `./${address}`)}, import.meta.url).href`
       })
       mkdirSync(dirname(path), { recursive: true })
-      writeFileSync(path, written)
+      writeFileSync(path, located)
       return path
     })
+    return [...written, ...(await cacheLargeChunks(dist, written))]
   } catch (error) {
     process.stderr.write(`${error.message}\n`)
     return undefined

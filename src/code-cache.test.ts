@@ -1,0 +1,46 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { tempFolder } from '../tests/temp-folder.ts'
+import { loadScript, writeCodeCache } from './code-cache.ts'
+
+const folder = tempFolder('code-cache')
+let numScripts = 0
+
+function cachedScript(code: string) {
+  const file = join(folder, `${numScripts++}.js`)
+  writeFileSync(file, code)
+  const load = () => {
+    const script = loadScript(pathToFileURL(file))
+    return { value: script.runInThisContext() as unknown, usedCache: script.cachedDataRejected === false }
+  }
+  return { file, cache: writeCodeCache(file), load }
+}
+
+describe('loadScript', () => {
+  it('uses the cache', () => {
+    expect(cachedScript('1 + 2').load()).toEqual({ value: 3, usedCache: true })
+  })
+
+  it('ignores the cache of other code with the same length', () => {
+    const { file, load } = cachedScript('2 + 3')
+    writeFileSync(file, '2 * 3')
+    expect(load()).toEqual({ value: 6, usedCache: false })
+  })
+
+  it('ignores a cache that is damaged, empty or missing', () => {
+    const { cache, load } = cachedScript('3 + 4')
+    const damaged = readFileSync(cache).map((byte, index, { length }) => (index === length - 9 ? ~byte : byte))
+    for (const spoil of [() => writeFileSync(cache, damaged), () => writeFileSync(cache, ''), () => rmSync(cache)]) {
+      spoil()
+      expect(load()).toEqual({ value: 7, usedCache: false })
+    }
+  })
+
+  it('explains a missing script as the result of a bundler', () => {
+    const { file, load } = cachedScript('4 + 5')
+    rmSync(file)
+    expect(load).toThrow(/mark tutti as external/)
+  })
+})

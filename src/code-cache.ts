@@ -1,0 +1,59 @@
+/**
+ * Runs a script with the bytecode that the build has saved next to it, because parsing took most of the time to load the package. Node 20
+ * can do this only for scripts, so scripts/cached-chunks.mjs turns the large modules of dist/ into functions.
+ *
+ * Only the build writes caches. A cache that is missing, damaged, or made for other code or another Node is ignored.
+ */
+import { Buffer } from 'node:buffer'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Script } from 'node:vm'
+import zlib from 'node:zlib'
+import { bundledFault } from './bundled.ts'
+
+/** A cache starts with the checksum of the source and the bytecode. V8 itself compares only their lengths. */
+const checksumBytes = 4
+
+/** Compiles a script, with its cache if that is valid. `cachedDataRejected` is false if the cache was used. */
+export function loadScript(url: URL): Script {
+  const file = fileURLToPath(url)
+  if (!existsSync(file)) throw bundledFault(file)
+  const source = readFileSync(file)
+  const cachedData = bytecodeOf(file, source)
+  return new Script(source.toString(), { filename: nameOf(file), ...(cachedData && { cachedData }) })
+}
+
+/** Saves the bytecode of a script for this version of Node. @returns the path of the cache */
+export function writeCodeCache(file: string): string {
+  const source = readFileSync(file)
+  const bytecode = new Script(source.toString(), { filename: nameOf(file) }).createCachedData()
+  const head = Buffer.alloc(checksumBytes)
+  head.writeUInt32LE(checksumOf(source, bytecode) ?? 0)
+  writeFileSync(cacheOf(file), Buffer.concat([head, bytecode]))
+  return cacheOf(file)
+}
+
+function bytecodeOf(file: string, source: Buffer): Buffer | undefined {
+  try {
+    const cache = readFileSync(cacheOf(file))
+    const bytecode = cache.subarray(checksumBytes)
+    return cache.readUInt32LE() === checksumOf(source, bytecode) ? bytecode : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** The name in stack traces. It is part of the cache, so it must not depend on the folder of the build. */
+function nameOf(file: string): string {
+  return `tutti/${basename(file)}`
+}
+
+function cacheOf(file: string): string {
+  return `${file}.${process.version}-${process.platform}-${process.arch}.cache`
+}
+
+/** Undefined in Node 21 to 22.1, which lack `crc32`. */
+function checksumOf(source: Buffer, bytecode: Buffer): number | undefined {
+  return zlib.crc32?.(bytecode, zlib.crc32(source))
+}
