@@ -5,6 +5,7 @@ const ownVariables = [
   'GOMP_SPINCOUNT',
   'OMPI_MCA_btl_tcp_if_exclude',
   'OMPI_MCA_btl_vader_single_copy_mechanism',
+  'OMPI_MCA_mtl',
   'OMP_WAIT_POLICY',
   'ORT_DISABLE_TELEMETRY',
   'UCX_MEM_EVENTS',
