@@ -39,6 +39,15 @@ describe('planTraining', () => {
     )
   })
 
+  it('warms up by default only if a step is short', () => {
+    const wide = nn.model('wide', { x: [2] }, ({ x }) => nn.dense(nn.dense(nn.dense(x, 4096), 4096), 1))
+    const data = fromArrays({ features: new Float32Array(1024), shape: [512, 2], target: new Float32Array(512) })
+    const passes = (changes: Partial<TrainSpec>) => planTraining(spec([0, 1], { model: wide, data, ...changes })).job.warmUpSteps
+    expect(passes({ globalBatchSize: 64 })).toBe(2)
+    expect(passes({ globalBatchSize: 512 })).toBe(0)
+    expect(passes({ globalBatchSize: 512, warmUpSteps: 3 })).toBe(3)
+  })
+
   it('divides the cores of a host among its workers', () => {
     const threads = (workers: number, hosts?: string[]) => {
       const spread = { system: 'bsp', workers, fabric: 'mpi', ...(hosts === undefined ? {} : { hosts }) } as const

@@ -41,6 +41,9 @@ import { type PreparedSpec, preprocess } from './preprocess.ts'
 /** The assumed speed of a worker on `virtual`, in floating-point operations per second. It only drives the simulated clock. */
 const virtualFlopsPerSecond = 2e10
 
+/** A worker's step with more operations needs no warm-up, because the extra costs of the first one are small beside it. */
+const longStepFlops = 2.5e10
+
 /** Everything that is decided before the workers start. */
 export interface TrainPlan {
   readonly job: TrainJob
@@ -101,7 +104,8 @@ function resolveTraining(spec: PreparedSpec): Training {
   const model = spec.model instanceof TrainedModel ? spec.model.model : spec.model
   const { loss, metric } = objectiveOf(spec, model)
   const recipe = recipeOf(system, spec, options, spread.workers)
-  const settings = withDefaults<TrainSettings>(trainSettings, spec)
+  const isLong = (3 * model.flopsPerSample * recipe.globalBatchSize) / spread.workers > longStepFlops
+  const settings = { ...withDefaults<TrainSettings>(trainSettings, spec), ...(isLong && { warmUpSteps: spec.warmUpSteps ?? 0 }) }
   return { spec, system, options, spread, model, loss, metric, recipe, settings, seed: spec.seed ?? 1 }
 }
 

@@ -69,7 +69,7 @@ export interface TrainSettings {
   readonly microBatches?: Count
   /** Also save the parameters with the best score. @default false */
   readonly keepBest?: boolean
-  /** Number of trial passes before the time is measured. Their results are discarded. @default 2 */
+  /** Number of trial passes before the time is measured. Their results are discarded. Steps of over 25 GFLOP per worker have none by default. @default 2 */
   readonly warmUpSteps?: WholeNumber
 }
 
