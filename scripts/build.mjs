@@ -1,21 +1,17 @@
 #!/usr/bin/env node
 // Builds dist/, doing only what changed: AssemblyScript kernels to Wasm, TypeScript (scripts/bundle.mjs) and its types,
 // the report's client script (scripts/build-report.mjs), and everything else that lies beside the sources.
-import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, rmdirSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleCommonJs } from './bundle-commonjs.mjs'
 import { bundle } from './bundle.mjs'
 import { installOnnxruntime } from './onnxruntime.mjs'
-import { at, commandOf, filesBelow, fingerprint, isFresh, root, writeStamp } from './project.mjs'
+import { at, commandOf, filesBelow, fingerprint, isFresh, root, run, writeStamp } from './project.mjs'
 import { buildVendor, vendorFolder } from './vendor.mjs'
 
 // All output goes to standard error, because `tutti … --json` may build first and needs standard output for its result.
-const succeeds = (args) =>
-  new Promise((resolve) => {
-    spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 2, 2] }).on('close', (status) => resolve(status === 0))
-  })
+const succeeds = async (args) => (await run(process.execPath, args, { stdio: ['ignore', 2, 2] })) === 0
 
 const sources = at('src')
 const assembly = at('src/kernels/assembly')
@@ -47,7 +43,7 @@ export async function buildIfNeeded() {
 
 /** Builds, reusing what is up to date. Type errors are printed and make the result false, but do not stop the rest. */
 export async function build(print = fingerprint(inputs())) {
-  if (!buildPackages()) return false
+  if (!(await buildPackages())) return false
   // These steps run in child processes while this process bundles.
   const steps = Promise.all([buildKernels(), buildTypes(), buildReport()])
   const bundled = await bundle(at('dist'))
@@ -61,8 +57,8 @@ export async function build(print = fingerprint(inputs())) {
 }
 
 /** Runs even if no source changed, because `npm install` removes onnxruntime-node, and TUTTI_PLATFORMS may differ. */
-function buildPackages() {
-  return installOnnxruntime() && buildVendor()
+async function buildPackages() {
+  return (await installOnnxruntime()) && buildVendor()
 }
 
 async function buildKernels() {

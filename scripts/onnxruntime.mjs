@@ -1,8 +1,8 @@
 // Unpacks Microsoft's onnxruntime-node into node_modules. It is not listed in package.json, because package managers would run its
 // install script, which downloads CUDA files from outside the npm registry.
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { at, readJson, run, runNpm } from './project.mjs'
 
 // To update, change onnxruntime-common in package.json, this hash (`npm view onnxruntime-node@VERSION dist.integrity`), and the files in
@@ -23,38 +23,58 @@ function removeInstallScript(folder) {
   writeFileSync(manifest, `${JSON.stringify({ name, version, license, main, type: 'commonjs' }, null, 2)}\n`)
 }
 
-/** Fetches the package from npm's cache or the registry if it is missing. @returns whether it is installed */
-export function installOnnxruntime() {
+/** Installs the package if it is missing. @returns whether it is installed */
+export async function installOnnxruntime() {
   const manifest = join(onnxruntimeHome, 'package.json')
-  if (existsSync(manifest) && readJson(manifest).version === version) {
-    removeInstallScript(onnxruntimeHome)
-    return true
-  }
+  if (!existsSync(manifest) || readJson(manifest).version !== version) return reinstallOnnxruntime(Promise.resolve(true))
+  removeInstallScript(onnxruntimeHome)
+  return true
+}
+
+/**
+ * Fetches the package from npm's cache or the registry. It is unpacked outside node_modules, so that `npm ci` can run meanwhile.
+ * @param hasNodeModules - Resolves with true when node_modules is ready for the package
+ * @returns whether it is installed
+ */
+export async function reinstallOnnxruntime(hasNodeModules) {
   process.stderr.write(`unpacking onnxruntime-node ${version} …\n`)
-  mkdirSync(at('node_modules'), { recursive: true })
-  const folder = mkdtempSync(at('node_modules/.onnxruntime-'))
+  mkdirSync(at('.build'), { recursive: true })
+  const folder = mkdtempSync(at('.build/onnxruntime-'))
   try {
-    const problem = unpack(folder)
+    const problem = await unpack(folder)
     if (problem !== undefined) process.stderr.write(`set-up: onnxruntime-node ${version} ${problem}\n`)
-    return problem === undefined
+    if (problem !== undefined || !(await hasNodeModules)) return false
+    removeInstallScript(join(folder, 'package'))
+    replaceFolder(join(folder, 'package'), onnxruntimeHome)
+    return true
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 }
 
 /** @returns what failed, or undefined */
-function unpack(cwd) {
+async function unpack(cwd) {
   const options = { cwd, stdio: ['ignore', 'ignore', 2] }
-  if (runNpm(['pack', `onnxruntime-node@${version}`, '--prefer-offline', '--pack-destination=.'], options) !== 0)
+  if ((await runNpm(['pack', `onnxruntime-node@${version}`, '--prefer-offline', '--pack-destination=.'], options)) !== 0)
     return 'could not be fetched (check the connection to the npm registry)'
   const tarball = `onnxruntime-node-${version}.tgz`
   const hash = createHash('sha512').update(readFileSync(join(cwd, tarball)))
   const found = `sha512-${hash.digest('base64')}`
   if (found !== integrity) return `has the wrong hash — expected ${integrity}, got ${found} (check npm config get registry)`
-  if (run('tar', ['-xzf', tarball], options) !== 0) return 'could not be unpacked (install tar, or free 400 MB of disk space)'
-  const unpacked = join(cwd, 'package')
-  removeInstallScript(unpacked)
-  rmSync(onnxruntimeHome, { recursive: true, force: true })
-  renameSync(unpacked, onnxruntimeHome)
+  if ((await run('tar', ['-xzf', tarball], options)) !== 0) return 'could not be unpacked (install tar, or free 400 MB of disk space)'
   return undefined
+}
+
+/** The last step is a rename, so that an interruption leaves no incomplete package. */
+function replaceFolder(from, to) {
+  rmSync(to, { recursive: true, force: true })
+  mkdirSync(dirname(to), { recursive: true })
+  try {
+    renameSync(from, to)
+  } catch (error) {
+    // In a container, node_modules may be on another file system.
+    if (error.code !== 'EXDEV') throw error
+    cpSync(from, `${to}.part`, { recursive: true })
+    renameSync(`${to}.part`, to)
+  }
 }

@@ -1,7 +1,7 @@
 // Finds and installs missing npm packages and system packages.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { at, isFresh, runNpm, writeStamp } from './project.mjs'
+import { at, isFresh, run, runNpm, writeStamp } from './project.mjs'
 
 /** Every package of the lock file that this platform needs is installed in its locked version. */
 export function nodeModulesAreComplete() {
@@ -17,11 +17,10 @@ export function nodeModulesAreComplete() {
   })
 }
 
-/** `npm ci` when it is needed. @returns whether node_modules is complete. */
-export function installNodeModules() {
-  if (nodeModulesAreComplete()) return true
+/** Runs `npm ci`, which replaces node_modules. @returns whether it succeeded */
+export async function installNodeModules() {
   process.stderr.write('installing packages with npm ci …\n')
-  const status = runNpm(['ci', '--include=dev', '--include=optional', '--no-fund', '--no-audit'])
+  const status = await runNpm(['ci', '--include=dev', '--include=optional', '--no-fund', '--no-audit'])
   if (status !== 0) process.stderr.write('set-up: npm ci failed — the npm registry must be reachable (see the lines above)\n')
   return status === 0
 }
@@ -53,7 +52,7 @@ const systemParts = [
  * @param forSlowTests - also install the packages that only the slow tests need
  * @param again - retry even if an earlier attempt failed
  */
-export function installSystemPackages({ forTests, forSlowTests, again }) {
+export async function installSystemPackages({ forTests, forSlowTests, again }) {
   if (process.platform !== 'linux') return
   const isNeeded = { run: true, test: forTests, 'slow test': forSlowTests }
   const missing = systemParts.filter((part) => isNeeded[part.for] && !part.present())
@@ -66,19 +65,19 @@ export function installSystemPackages({ forTests, forSlowTests, again }) {
   if (process.getuid() !== 0) return say('not installed, and only root may install it')
   if (!again && isFresh('system-packages', names)) return say('installing it failed before; `npm run setup` tries again')
   process.stderr.write(`installing ${names} with apt-get (TUTTI_SYSTEM_PACKAGES=0 prevents it) …\n`)
-  const updated = apt(['update'])
+  const updated = await apt(['update'])
   const wanted = missing.flatMap((part) => part.packages.map(firstAvailable)).filter((name) => name !== undefined)
   const newServices = missing.flatMap((part) => part.services ?? []).filter((name) => !hasService(name))
-  const installed = wanted.length > 0 && apt(['install', '--yes', '--no-install-recommends', ...wanted])
+  const installed = wanted.length > 0 && (await apt(['install', '--yes', '--no-install-recommends', ...wanted]))
   for (const name of newServices) turnOff(name)
   if (installed && missing.every((part) => part.present())) return
   writeStamp('system-packages', names)
   say(updated ? 'apt-get could not install it' : 'apt-get update failed')
 }
 
-function apt(args) {
+async function apt(args) {
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
-  return spawnSync('apt-get', ['-qq', '-o', 'Dpkg::Use-Pty=0', ...args], { env, stdio: 'ignore' }).status === 0
+  return (await run('apt-get', ['-qq', '-o', 'Dpkg::Use-Pty=0', ...args], { env, stdio: 'ignore' })) === 0
 }
 
 function hasService(name) {

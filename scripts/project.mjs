@@ -1,5 +1,5 @@
 // Paths and helpers for all scripts.
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -18,15 +18,17 @@ export function commandOf(packageName, binName = packageName.split('/').at(-1)) 
   return join(home, typeof bin === 'string' ? bin : bin[binName])
 }
 
-/** Runs a program and returns its exit code, or 1 if it could not start or was killed. */
+/** Runs a program. Resolves with its exit code, or 1 if it could not start or was killed. */
 export function run(command, args, options = {}) {
-  const result = spawnSync(command, args, { cwd: root, stdio: 'inherit', ...options })
-  if (result.error !== undefined) process.stderr.write(`${command}: ${result.error.message}\n`)
-  return result.status ?? 1
+  return new Promise((resolve) => {
+    const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options })
+    child.on('close', (status) => resolve(status ?? 1))
+    child.on('error', (error) => {
+      process.stderr.write(`${command}: ${error.message}\n`)
+      resolve(1)
+    })
+  })
 }
-
-/** Runs `node` with these arguments. */
-export const runNode = (args, options) => run(process.execPath, args, options)
 
 /** Runs npm without install scripts. The flags undo those that a calling npm passes on, as in `npm pack --dry-run`. */
 export function runNpm(args, options) {

@@ -2,7 +2,8 @@
 // `npm run setup`: installs missing npm packages and system packages (as root on Debian and Ubuntu), and builds dist/ if needed.
 import { fileURLToPath } from 'node:url'
 import { installGymnasium } from './gymnasium.mjs'
-import { installNodeModules, installSystemPackages } from './packages.mjs'
+import { reinstallOnnxruntime } from './onnxruntime.mjs'
+import { installNodeModules, installSystemPackages, nodeModulesAreComplete } from './packages.mjs'
 
 /**
  * Makes the clone ready to run.
@@ -18,9 +19,18 @@ export async function setUp({ forTests = false, forSlowTests = false, again = fa
     process.stderr.write(`set-up: Node ${process.versions.node} is too old — expected 20.19 or newer (https://nodejs.org)\n`)
     return { ready: false, built: false }
   }
-  if (!installNodeModules()) return { ready: false, built: false }
-  if (systemPackages) installSystemPackages({ forTests, forSlowTests, again })
-  if (forSlowTests) installGymnasium()
+  // The build needs no system packages, so it does not wait for them.
+  const [state] = await Promise.all([installAndBuild(), systemPackages && installSystemPackages({ forTests, forSlowTests, again })])
+  if (state.ready && forSlowTests) installGymnasium()
+  return state
+}
+
+async function installAndBuild() {
+  if (!nodeModulesAreComplete()) {
+    const installing = installNodeModules()
+    const [ready, hasOnnxruntime] = await Promise.all([installing, reinstallOnnxruntime(installing)])
+    if (!ready || !hasOnnxruntime) return { ready, built: false }
+  }
   const { buildIfNeeded } = await import('./build.mjs')
   return { ready: true, built: await buildIfNeeded() }
 }
