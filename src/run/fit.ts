@@ -35,6 +35,7 @@ import { type Described, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
 import type { RunOptions, SpreadOptions } from './options/spec.ts'
 import { type Spread, spreadOf } from './launch/spread.ts'
+import { threadsAhead } from './launch/threads-ahead.ts'
 import { warnOfCodes } from './warn-of-codes.ts'
 
 /** Weights and partition of the rows, for `fit` and for estimators. */
@@ -239,6 +240,7 @@ function requireWeights(weights: ArrayLike<number>, { rows, name }: Dataset): vo
 /** Runs a classical system. Estimators and the command line use this function, too. @throws the same errors as `train` */
 export async function fit(spec: FitSpec, options: RunOptions = {}): Promise<FitRun> {
   using _ = keepRows(spec?.data ? [spec.data] : [])
+  await using _threads = threadsAhead(spec)
   const { job, described } = await planFit(spec, options)
   const system = typeof spec.system === 'object' ? spec.system : findSystem(spec.system)
   // Systems that accept missing values use trees, and trees can split on category codes.

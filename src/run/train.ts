@@ -18,6 +18,7 @@ import { planMemory } from './launch/plan-memory.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import { type Described, type ModelsOf, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
+import { threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
@@ -32,6 +33,7 @@ export type { TrainRun }
 export function train(spec: AgentSpec, options?: RunOptions): Promise<AgentRun>
 export function train(spec: TrainSpec, options?: RunOptions): Promise<TrainRun>
 export async function train(given: TrainSpec | AgentSpec, options: RunOptions = {}): Promise<TrainRun | AgentRun> {
+  await using _threads = threadsAhead(given)
   if (isAgentSpec(given)) return await trainAgent(given, options)
   const spec = given.system === automatic ? await withChosenSystem(given, options) : given
   const roles = roleSystemOf(spec)

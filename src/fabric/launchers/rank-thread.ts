@@ -23,6 +23,7 @@ port.on('message', (message: ToThread) => {
     if (message.type === 'begin') post({ type: 'parked' })
   })
 })
+post({ type: 'loaded' })
 
 async function handle(message: ToThread): Promise<void> {
   switch (message.type) {

@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads'
 import { givenEnvironment } from '../../memory/native-environment.ts'
 import { processState } from '../../memory/once-a-process.ts'
 import type { Segment } from '../../memory/segment.ts'
-import type { ToThread } from './messages.ts'
+import type { FromThread, ToThread } from './messages.ts'
 
 /** How long an idle thread is kept, in ms. */
 const restMs = 5000
@@ -17,17 +17,46 @@ const settings = new WeakMap<Worker, string>()
 
 /** Returns an idle thread if there is one, and otherwise starts a new one. */
 export function startThread(): Worker {
+  const [worker] = usableThreads()
+  if (worker === undefined) return newThread()
+  wake(worker)
+  return worker
+}
+
+/**
+ * Starts idle threads for a run that is still being planned, so that they load the package meanwhile. Disposing waits until they have
+ * loaded it, because a process that exits while a thread loads native code may abort.
+ */
+export function startThreadsAhead(count: number): AsyncDisposable {
+  const missing = Math.min(count - usableThreads().length, availableParallelism() - resting.size)
+  const loading = Array.from({ length: Math.max(0, missing) }, async () => {
+    const worker = newThread()
+    restThread(worker, [])
+    worker.ref()
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        worker.off('message', onMessage).off('exit', done)
+        resolve()
+      }
+      const onMessage = ({ type }: FromThread): void => (type === 'loaded' ? done() : undefined)
+      worker.on('message', onMessage).on('exit', done)
+    })
+    if (resting.has(worker)) worker.unref()
+  })
+  return { [Symbol.asyncDispose]: async () => void (await Promise.allSettled(loading)) }
+}
+
+function usableThreads(): Worker[] {
+  const wanted = JSON.stringify(givenEnvironment())
+  return [...resting.keys()].filter((worker) => settings.get(worker) === wanted)
+}
+
+function newThread(): Worker {
   // Create the shared state of `onceAProcess` first, so that the new thread inherits it.
   processState()
-  const wanted = JSON.stringify(givenEnvironment())
-  for (const worker of resting.keys()) {
-    if (settings.get(worker) !== wanted) continue
-    wake(worker)
-    return worker
-  }
   // Do not pass on the flags of this process, because the loaders of development tools must not run in a rank.
   const worker = new Worker(new URL('./rank-thread.js', import.meta.url), { execArgv: [] })
-  settings.set(worker, wanted)
+  settings.set(worker, JSON.stringify(givenEnvironment()))
   return worker
 }
 

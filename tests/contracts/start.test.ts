@@ -1,0 +1,43 @@
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { expect, it } from 'vitest'
+import { run } from '../pack/run.ts'
+import { dist } from './built.ts'
+
+/** Runs a module in a new process, and returns its output. */
+async function outputOf(code: string): Promise<string> {
+  const { status, stdout, stderr } = await run(process.execPath, ['--input-type=module', '--eval', code], dist, { NODE_OPTIONS: '' })
+  expect([status, stderr]).toEqual([0, ''])
+  return stdout.trim()
+}
+
+const addressOf = (file: string): string => JSON.stringify(pathToFileURL(join(dist, file)))
+
+it('the build leaves an intact code cache for each large file', async () => {
+  const scripts = readdirSync(join(dist, 'shared')).filter((name) => name.endsWith('.script.js'))
+  expect(scripts.length).toBeGreaterThan(0)
+  // V8 may still reject a cache if Node has other flags than in the build. Without a cache, the property is undefined.
+  const output = await outputOf(`
+    import { loadScript } from ${addressOf('code-cache.js')}
+    const urls = [${scripts.map((name) => addressOf(`shared/${name}`))}]
+    console.log(urls.filter((url) => loadScript(new URL(url)).cachedDataRejected !== undefined).length)`)
+  expect(output).toBe(String(scripts.length))
+})
+
+it('a run starts its thread before planning, and the next run uses it if planning fails', async () => {
+  const output = await outputOf(`
+    import { data, fit } from ${addressOf('index.js')}
+    const alive = new Set()
+    let most = 0
+    process.on('worker', (worker) => {
+      most = Math.max(most, alive.add(worker).size)
+      worker.on('exit', () => alive.delete(worker))
+    })
+    const rows = data.fromArrays({ features: Array.from({ length: 20 }, (_, row) => [row]) })
+    const { code } = await fit({ system: 'unknown', data: rows }).catch((error) => error)
+    const afterError = most
+    const { summary } = await fit({ system: 'km-lloyd', data: rows })
+    console.log(code, afterError, summary.status, most)`)
+  expect(output).toBe('CONFIG 1 done 1')
+})
