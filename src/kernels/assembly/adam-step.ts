@@ -1,16 +1,18 @@
 import { settled, settledLanes, square, squareLanes, squares, squaresLanes } from './settle'
 
-// One Adam step for four elements (`adamLanes`) or one (`adamOne`). Updates the moments with the gradient d, and returns stepSize·m / (√v /
-// root + ε).
+// One Adam step for four elements or for one. `adamOne` does what `momentLanes` and `adamLanes` do together.
+
+// Updates the moments with the gradient d. `least` and `root` are the limits of `settle.ts`.
 @inline
-export function adamLanes(
-  d: v128, m: usize, v: usize, b1: v128, k1: v128, b2: v128, k2: v128, eps: v128, size: v128, correction: v128,
-): v128 {
-  const mi = settledLanes(f32x4.add(f32x4.mul(b1, v128.load(m)), f32x4.mul(k1, d)))
-  const vi = squaresLanes(f32x4.add(f32x4.mul(b2, v128.load(v)), f32x4.mul(k2, squareLanes(d))))
-  v128.store(m, mi)
-  v128.store(v, vi)
-  return f32x4.div(f32x4.mul(size, mi), f32x4.add(f32x4.div(f32x4.sqrt(vi), correction), eps))
+export function momentLanes(d: v128, m: usize, v: usize, b1: v128, k1: v128, b2: v128, k2: v128, least: v128, root: v128): void {
+  v128.store(m, settledLanes(f32x4.add(f32x4.mul(b1, v128.load(m)), f32x4.mul(k1, d)), least))
+  v128.store(v, squaresLanes(f32x4.add(f32x4.mul(b2, v128.load(v)), f32x4.mul(k2, squareLanes(d, root))), least))
+}
+
+// Returns stepSize·m / (√v / correction + ε).
+@inline
+export function adamLanes(m: usize, v: usize, eps: v128, size: v128, correction: v128): v128 {
+  return f32x4.div(f32x4.mul(size, v128.load(m)), f32x4.add(f32x4.div(f32x4.sqrt(v128.load(v)), correction), eps))
 }
 
 @inline

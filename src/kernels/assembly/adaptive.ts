@@ -1,18 +1,19 @@
-import { adamLanes, adamOne } from './adam-step'
-import { settled, settledLanes, square, squareLanes, squares, squaresLanes } from './settle'
+import { adamLanes, adamOne, momentLanes } from './adam-step'
+import { leastLanes, rootLanes, settled, settledLanes, square, squareLanes, squares, squaresLanes } from './settle'
 
 // Optimisers with an adaptive rate per parameter. The SIMD and scalar loops round identically, in the same order of operations as plain.ts.
 
 export function adagrad(w: usize, g: usize, a: usize, n: usize, learningRate: f32, epsilon: f32, decay: f32): void {
   const rate = f32x4.splat(learningRate)
   const eps = f32x4.splat(epsilon)
+  const root = rootLanes()
   const wd = f32x4.splat(decay)
   const end = w + (n << 2)
   const blocks = w + ((n << 2) & ~15)
   for (; w < blocks; w += 16, g += 16, a += 16) {
     const wi = v128.load(w)
     const d = f32x4.add(v128.load(g), f32x4.mul(wd, wi))
-    const ai = f32x4.add(v128.load(a), squareLanes(d))
+    const ai = f32x4.add(v128.load(a), squareLanes(d, root))
     v128.store(a, ai)
     v128.store(w, f32x4.sub(wi, f32x4.div(f32x4.mul(rate, d), f32x4.add(f32x4.sqrt(ai), eps))))
   }
@@ -38,22 +39,24 @@ export function rmsprop(
   const momentum = f32x4.splat(mu)
   const wd = f32x4.splat(decay)
   const zero = f32x4.splat(0)
+  const least = leastLanes()
+  const root = rootLanes()
   const blocks = n & ~3
   let i: usize = 0
   for (; i < blocks << 2; i += 16) {
     const wi = v128.load(w + i)
     const d = f32x4.add(v128.load(g + i), f32x4.mul(wd, wi))
-    const si = squaresLanes(f32x4.add(f32x4.mul(old, v128.load(s + i)), f32x4.mul(fresh, squareLanes(d))))
+    const si = squaresLanes(f32x4.add(f32x4.mul(old, v128.load(s + i)), f32x4.mul(fresh, squareLanes(d, root))), least)
     v128.store(s + i, si)
     let variance = si
     if (a != 0) {
-      const ai = settledLanes(f32x4.add(f32x4.mul(old, v128.load(a + i)), f32x4.mul(fresh, d)))
+      const ai = settledLanes(f32x4.add(f32x4.mul(old, v128.load(a + i)), f32x4.mul(fresh, d)), least)
       v128.store(a + i, ai)
       variance = f32x4.max(zero, f32x4.sub(si, f32x4.mul(ai, ai)))
     }
     let step = f32x4.div(d, f32x4.add(f32x4.sqrt(f32x4.add(variance, inside)), outside))
     if (v != 0) {
-      step = settledLanes(f32x4.add(f32x4.mul(momentum, v128.load(v + i)), step))
+      step = settledLanes(f32x4.add(f32x4.mul(momentum, v128.load(v + i)), step), least)
       v128.store(v + i, step)
     }
     v128.store(w + i, f32x4.sub(wi, f32x4.mul(rate, step)))
@@ -90,11 +93,14 @@ export function adamDirection(
   const eps = f32x4.splat(epsilon)
   const size = f32x4.splat(stepSize)
   const correction = f32x4.splat(root)
+  const least = leastLanes()
+  const leastRoot = rootLanes()
   const wd = f32x4.splat(decay)
   const end = w + (n << 2)
   const blocks = w + ((n << 2) & ~15)
   for (; w < blocks; w += 16, g += 16, m += 16, v += 16) {
-    const step = adamLanes(v128.load(g), m, v, b1, k1, b2, k2, eps, size, correction)
+    momentLanes(v128.load(g), m, v, b1, k1, b2, k2, least, leastRoot)
+    const step = adamLanes(m, v, eps, size, correction)
     v128.store(g, f32x4.add(step, f32x4.mul(wd, v128.load(w))))
   }
   for (; w < end; w += 4, g += 4, m += 4, v += 4) {

@@ -5,9 +5,22 @@
 const least: f32 = 7.888609052210118e-31
 const root: f32 = 8.881784197001252e-16
 
+// A loop loads the limits once, before it begins. V8 would build a constant vector again in every pass.
+const limits = memory.data<f32>([least, root])
+
 @inline
-export function settledLanes(x: v128): v128 {
-  return v128.andnot(x, f32x4.lt(f32x4.abs(x), f32x4.splat(least)))
+export function leastLanes(): v128 {
+  return v128.load32_splat(limits)
+}
+
+@inline
+export function rootLanes(): v128 {
+  return v128.load32_splat(limits, 4)
+}
+
+@inline
+export function settledLanes(x: v128, least: v128): v128 {
+  return v128.andnot(x, f32x4.lt(f32x4.abs(x), least))
 }
 
 @inline
@@ -17,8 +30,8 @@ export function settled(x: f32): f32 {
 
 // Raises non-zero values to at least `to`.
 @inline
-function raisedLanes(x: v128, to: f32): v128 {
-  return v128.andnot(f32x4.pmax(x, f32x4.splat(to)), f32x4.eq(x, f32x4.splat(0)))
+function raisedLanes(x: v128, to: v128): v128 {
+  return v128.andnot(f32x4.pmax(x, to), f32x4.eq(x, f32x4.splat(0)))
 }
 
 @inline
@@ -27,7 +40,7 @@ function raised(x: f32, to: f32): f32 {
 }
 
 @inline
-export function squaresLanes(average: v128): v128 {
+export function squaresLanes(average: v128, least: v128): v128 {
   return raisedLanes(average, least)
 }
 
@@ -37,7 +50,7 @@ export function squares(average: f32): f32 {
 }
 
 @inline
-export function squareLanes(d: v128): v128 {
+export function squareLanes(d: v128, root: v128): v128 {
   const size = raisedLanes(f32x4.abs(d), root)
   return f32x4.mul(size, size)
 }
