@@ -20,6 +20,7 @@ const inner = [
   'fabric/mpi/resident.js',
   'graph/ops/table.js',
   'kernels/load.js',
+  'kernels/update-threads.js',
   'learners/factors/factors.js',
   'learners/svm/kernel-machine.js',
   'learners/trees/boosted-trees.js',

@@ -175,7 +175,7 @@ export class CellParser {
 
   /** Starts a second thread, which parses the next block while the caller reads the current one. `close` ends it. */
   getHelp(): void {
-    this.#thread = new KernelThread(this.block.segment, 'readCells', this.#pass.byteOffset)
+    this.#thread = new KernelThread(this.block.segment, 'readCells')
   }
 
   close(): void {
@@ -259,7 +259,7 @@ export class CellParser {
   #goAhead(): void {
     if (this.#isTooShort || !this.#thread?.isIdle) return
     this.#begin(this.#spare, sharedCells)
-    this.#thread.begin()
+    this.#thread.begin([this.#pass.byteOffset])
     this.#isAhead = true
   }
 }

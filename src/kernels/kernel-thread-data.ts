@@ -3,7 +3,8 @@ export interface KernelThreadData {
   readonly module: WebAssembly.Module
   readonly memory: WebAssembly.Memory
   readonly kernel: string
-  readonly argument: number
+  /** The arguments of the next call. The kernel ignores those that it does not take. */
+  readonly values: Float64Array<SharedArrayBuffer>
   /** Two words: one of {@link threadStates}, and the last result of the kernel. */
   readonly words: Int32Array<SharedArrayBuffer>
 }

@@ -2,7 +2,7 @@
 import { workerData } from 'node:worker_threads'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 
-const { module, memory, kernel, argument, words } = workerData as KernelThreadData
+const { module, memory, kernel, values, words } = workerData as KernelThreadData
 const { starting, loaded, joining, idle, running, ended } = threadStates
 
 /** Changes the state from `from` to `state`, and waits for the next state. Returns false if the thread must end. */
@@ -15,8 +15,8 @@ function hasBecome(state: number, from: number): boolean {
 
 try {
   if (hasBecome(loaded, starting)) {
-    const run = new WebAssembly.Instance(module, { env: { memory } }).exports[kernel] as (argument: number) => number
-    for (let from: number = joining; hasBecome(idle, from); from = running) words[1] = run(argument)
+    const run = new WebAssembly.Instance(module, { env: { memory } }).exports[kernel] as (...values: number[]) => number
+    for (let from: number = joining; hasBecome(idle, from); from = running) words[1] = run(...values)
   }
 } finally {
   Atomics.store(words, 0, ended)

@@ -4,14 +4,23 @@ import type { Segment } from '../memory/segment.ts'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 import { kernelModule } from './load.ts'
 
+const mostArguments = 16
+
 /** A second thread that runs one kernel on a segment on request, while the calling thread does other work. */
 export class KernelThread {
   readonly #words = new Int32Array(new SharedArrayBuffer(8))
+  readonly #values = new Float64Array(new SharedArrayBuffer(mostArguments * Float64Array.BYTES_PER_ELEMENT))
   readonly #kernel: string
 
-  constructor(segment: Segment, kernel: string, argument: number) {
+  constructor(segment: Segment, kernel: string) {
     this.#kernel = kernel
-    const workerData: KernelThreadData = { module: kernelModule(), memory: segment.memory, kernel, argument, words: this.#words }
+    const workerData: KernelThreadData = {
+      module: kernelModule(),
+      memory: segment.memory,
+      kernel,
+      values: this.#values,
+      words: this.#words,
+    }
     try {
       const worker = new Worker(new URL('./kernel-thread-entry.js', import.meta.url), { workerData, execArgv: [] })
       // A thread that cannot start is never idle, so the caller does the work itself.
@@ -31,8 +40,9 @@ export class KernelThread {
     return Atomics.load(this.#words, 0) === threadStates.idle
   }
 
-  /** Runs the kernel once. The thread must be idle. */
-  begin(): void {
+  /** Runs the kernel once with these arguments. The thread must be idle. */
+  begin(values: readonly number[]): void {
+    this.#values.set(values)
     this.#tell(threadStates.running)
   }
 

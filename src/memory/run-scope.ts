@@ -21,6 +21,11 @@ export async function inRunScope(run: () => Promise<void>): Promise<void> {
   }
 }
 
+/** Whether this thread is a worker in a run, whose end closes what {@link closedWithRun} gets. */
+export function isInRun(): boolean {
+  return opened !== undefined
+}
+
 /** Closes `what` at the end of this thread's run, if there is one. */
 export function closedWithRun<T extends Closeable>(what: T): T {
   opened?.push(what)

@@ -7,7 +7,7 @@ import type { RankEnvironment, RankModule, RankTask } from '../../fabric/launch.
 import type { Graph } from '../../graph/graph.ts'
 import { queuedSeconds } from '../../fabric/launchers/usage.ts'
 import { summedPrefix } from '../../graph/transforms/micro.ts'
-import { kernelsFor } from '../../kernels/load.ts'
+import { kernelsOnThreads } from '../../kernels/update-threads.ts'
 import type { NumericArray } from '../../memory/dtype.ts'
 import { quantile } from '../../quantile.ts'
 import { sampleBuffers } from '../../runtime/choice/sample-buffers.ts'
@@ -142,7 +142,7 @@ function workOn(
 ): (task: TimedTask, comm: Communicator) => Work {
   const { job, worldSize } = rank
   const { layout, optimizer } = job
-  const kernels = kernelsFor(rank.segment)
+  const kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
   const { parameters, gradients, lost, slots, codes } = arrays
   for (let i = 0; i < parameters.length; i++) parameters[i] = ((i * 7919) % 1009) / 1009 - 0.5
   const coded = codes && new CodedSum(codes, { kernels, job, step: 0, flat: () => lost })

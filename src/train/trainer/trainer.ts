@@ -6,7 +6,7 @@ import { ConfigError } from '../../errors.ts'
 import { sliceOf } from '../../fabric/collectives/blocks.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import { edgePrefix } from '../../graph/graph.ts'
-import { kernelsFor } from '../../kernels/load.ts'
+import { kernelsOnThreads } from '../../kernels/update-threads.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import type { NumericArray, F32, F64 } from '../../memory/dtype.ts'
@@ -76,7 +76,7 @@ export class Trainer implements Machine, WorkingRank {
     this.#parts = parts
     this.#rank = rank
     this.job = job
-    this.kernels = kernelsFor(rank.segment)
+    this.kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
     this.clock = parts.clock
     this.overlap = parts.overlap
     this.store = parts.store
