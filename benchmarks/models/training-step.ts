@@ -1,5 +1,4 @@
 import { bindShape, elementCount, gradientPrefix } from '../../src/graph/graph.ts'
-import { kernelsFor } from '../../src/kernels/load.ts'
 import { arrayConstructor } from '../../src/memory/dtype.ts'
 import type { NumericArray } from '../../src/memory/dtype.ts'
 import { Segment } from '../../src/memory/segment.ts'
@@ -7,6 +6,7 @@ import { initialise } from '../../src/nn/initialise.ts'
 import { trainingGraph } from '../../src/nn/training-graph.ts'
 import { u } from '../../src/rng.ts'
 import { compile } from '../../src/runtime/compile.ts'
+import type { Precision } from '../../src/runtime/choice/driver-plan.ts'
 import type { DriverName } from '../../src/runtime/compile.ts'
 import type { Bound, Executable } from '../../src/runtime/executable.ts'
 import type { ArenaKind } from '../../src/runtime/ort.ts'
@@ -19,6 +19,10 @@ import { sparseRows } from '../../src/graph/transforms/sparse-rows.ts'
 import { touchedRows, withRowSums } from '../../src/train/buffers/row-gradients.ts'
 import type { ModelCase } from './cases.ts'
 
+// Threads can only start from the built files.
+const built = new URL('../../dist/kernels/update-threads.js', import.meta.url)
+const { UpdateThreads } = (await import(built.href)) as typeof import('../../src/kernels/update-threads.ts')
+
 /** A repeatable training step as a worker runs it: forward pass, backward pass and update. */
 export interface TrainingStep extends AsyncDisposable {
   run(): Promise<void>
@@ -30,6 +34,8 @@ export interface TrainingStep extends AsyncDisposable {
 export interface StepOptions {
   readonly driver: DriverName
   readonly intraOpThreads: number
+  /** Default `float32`. */
+  readonly precision?: Precision
   /** The first layers of the later stages. Without them, the model is not cut. */
   readonly boundaries?: readonly string[]
   /** Default `own`. */
@@ -38,7 +44,7 @@ export interface StepOptions {
 
 /** Compiles a case and fills its inputs with reproducible values. */
 export async function prepareStep(each: ModelCase, options: StepOptions): Promise<TrainingStep> {
-  const { driver, intraOpThreads, boundaries, arena = 'own' } = options
+  const { driver, intraOpThreads, boundaries, arena = 'own', precision = 'float32' } = options
   const { batchSize, loss: lossName, optimizer, classes, ids = 1 } = each
   const model = each.model()
   const dense = trainingGraph(model, lossName)
@@ -77,7 +83,7 @@ export async function prepareStep(each: ModelCase, options: StepOptions): Promis
   const executables: Executable[] = []
   const bound: Bound[] = []
   for (const piece of graphs) {
-    const executable = await compile(piece, { batchSize, driver, intraOpThreads, arena })
+    const executable = await compile(piece, { batchSize, driver, intraOpThreads, arena, precision })
     executables.push(executable)
     for (const { name, dtype, length } of executable.outputs) arrays[name] ??= segment.allocate(dtype, length, name)
     bound.push(executable.bind(arrays))
@@ -85,7 +91,8 @@ export async function prepareStep(each: ModelCase, options: StepOptions): Promis
   const runAll = async (): Promise<void> => {
     for (const piece of bound) await piece.run()
   }
-  const kernels = kernelsFor(segment)
+  const threads = new UpdateThreads(segment, intraOpThreads)
+  const { kernels } = threads
   const touched = touchedRows(uses, arrays, layout, optimizer)
   const compute = withRowSums(runAll, uses, arrays, kernels, touched)
   let step = 0
@@ -98,6 +105,7 @@ export async function prepareStep(each: ModelCase, options: StepOptions): Promis
     },
     async [Symbol.asyncDispose]() {
       for (const executable of executables) await executable.close()
+      await threads.close()
       segment.close()
     },
   }

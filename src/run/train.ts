@@ -41,7 +41,8 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
 
   const { plan, described: planned } = await describeTraining(spec, options)
   const job = await withFastestBackend(spec, plan.job, plan.spread.workers)
-  const described = { ...planned, options: { ...planned.options, driver: job.driverPlan.driver } }
+  const { driver, precision } = job.driverPlan
+  const described = { ...planned, options: { ...planned.options, driver, ...(precision && { precision }) } }
   using _ = keepRows(plan.rows)
   const models: Models = {}
   const modelsOf: ModelsOf = (results, hasFailed) => {

@@ -2,7 +2,7 @@ import { bindBatch } from '../graph/bind.ts'
 import type { Graph } from '../graph/graph.ts'
 import { closedWithRun } from '../memory/run-scope.ts'
 import { choosePlan } from './choice/choose-plan.ts'
-import type { DriverPlan } from './choice/driver-plan.ts'
+import type { DriverPlan, Precision } from './choice/driver-plan.ts'
 import { compileOnnxRuntime } from './onnxruntime.ts'
 import { compileReference } from './reference.ts'
 import type { Executable } from './executable.ts'
@@ -11,10 +11,10 @@ import { compilePartitioned } from './partition/partitioned.ts'
 
 /**
  * The backends that can execute a graph. `onnxruntime` uses ONNX Runtime alone. `onednn` runs convolutions, large matrix products and the
- * operators around them on oneDNN, and the rest on ONNX Runtime. `auto` takes the faster of the two, measured once per graph and machine.
- * `reference` is a simple float64 interpreter for tests.
+ * operators around them on oneDNN, and the rest on ONNX Runtime. `auto` takes the faster of the two from a table, and `measured` times them
+ * once per graph and machine. `reference` is a simple float64 interpreter for tests.
  */
-export const driverNames = ['onnxruntime', 'onednn', 'auto', 'reference'] as const
+export const driverNames = ['onnxruntime', 'onednn', 'auto', 'measured', 'reference'] as const
 
 /** Name of a backend. */
 export type DriverName = (typeof driverNames)[number]
@@ -25,7 +25,9 @@ export interface CompileOptions {
   readonly batchSize: number
   /** The backend (default: `'onnxruntime'`). */
   readonly driver?: DriverName
-  /** An earlier backend choice, such as from another worker or a checkpoint. It overrides `driver`. */
+  /** The format of the operands of large products and convolutions (default: `'float32'`). It applies only on oneDNN. */
+  readonly precision?: Precision
+  /** An earlier backend choice, such as from another worker or a checkpoint. It overrides `driver` and `precision`. */
   readonly plan?: DriverPlan
   /** Number of threads that compute one operator (default: 1, because the workers already run in parallel). */
   readonly intraOpThreads?: number
@@ -48,30 +50,28 @@ export interface DriverOptions {
  * @throws {BackendError} BACKEND if the backend rejects the graph, or if oneDNN is requested but not installed
  */
 export async function compile(graph: Graph, options: CompileOptions): Promise<Executable> {
-  const { batchSize, plan, intraOpThreads = 1, arena = 'own' } = options
+  const { batchSize, plan, precision = 'float32', intraOpThreads = 1, arena = 'own' } = options
   const bound = bindBatch(graph, batchSize)
-  const { driver = 'onnxruntime' } = plan ?? options
-  const chosen = driver === 'auto' ? await autoPlan(graph, batchSize, intraOpThreads) : (plan ?? { driver })
+  const chosen = plan ?? { ...(await planOf(graph, options)), precision }
   return closedWithRun(await compileFor(chosen, bound, { intraOpThreads, arena }))
 }
 
-function compileFor(
-  plan: DriverPlan | { readonly driver: Exclude<DriverName, 'auto'> },
-  bound: Graph,
-  options: DriverOptions,
-): Executable | Promise<Executable> {
+type Plan = DriverPlan | { readonly driver: 'reference' }
+
+function compileFor(plan: Plan, bound: Graph, options: DriverOptions): Executable | Promise<Executable> {
   switch (plan.driver) {
     case 'reference':
       return compileReference(bound)
     case 'onednn':
-      return compilePartitioned(bound, { ...options, ...('products' in plan ? { products: plan.products } : {}) })
+      return compilePartitioned(bound, { ...options, ...plan })
     case 'onnxruntime':
       return compileOnnxRuntime(bound, options)
   }
 }
 
-/** A segment whose edges have layouts must agree with the other segments, so it always uses ONNX Runtime. */
-async function autoPlan(graph: Graph, batchSize: number, intraOpThreads: number): Promise<DriverPlan> {
+async function planOf(graph: Graph, { driver = 'onnxruntime', batchSize, intraOpThreads = 1 }: CompileOptions): Promise<Plan> {
+  if (driver !== 'auto' && driver !== 'measured') return { driver }
+  // A segment whose edges have layouts must agree with the other segments, so it always uses ONNX Runtime.
   const isTied = [...graph.inputs, ...graph.outputs].some(({ name }) => graph.layouts?.[name] !== undefined)
-  return isTied ? { driver: 'onnxruntime' } : choosePlan(graph, { batchSize, intraOpThreads })
+  return isTied ? { driver: 'onnxruntime' } : choosePlan(graph, { batchSize, intraOpThreads, measures: driver === 'measured' })
 }

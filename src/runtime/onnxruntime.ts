@@ -9,12 +9,14 @@ import type { DriverOptions } from './compile.ts'
 import type { Bound, Buffers, Executable, TensorInfo } from './executable.ts'
 import { lowerGraph } from './lower.ts'
 import { OrtSession, type OrtTensor } from './ort.ts'
+import { threadsForSession } from './threads-for.ts'
 import { takeTurn } from './turn.ts'
 
 /** Compiles a bound graph to a session. @throws {BackendError} BACKEND if ONNX Runtime rejects it */
 export async function compileOnnxRuntime(graph: Graph, options: DriverOptions): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(graph)
-  const session = OrtSession.create(lowerGraph(graph, { target: 'native' }).finish('graph'), options)
+  const intraOpThreads = threadsForSession(graph, options.intraOpThreads)
+  const session = OrtSession.create(lowerGraph(graph, { target: 'native' }).finish('graph'), { ...options, intraOpThreads })
   const close = async (): Promise<void> => session.close()
   const bind = (buffers: Buffers): Bound => {
     const tensors = (infos: readonly TensorInfo[]): Map<string, OrtTensor> =>

@@ -215,6 +215,7 @@ const training = ofTrain({
   intraOpThreads: {},
   driver: {},
   backend: {},
+  precision: {},
 })
 
 type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
@@ -265,7 +266,17 @@ export const runOptions: readonly RunOption[] = [
 /** The settings of `tutti plan`. */
 export type PlanSettings = Pick<
   RunSettings,
-  'workload' | 'rows' | 'workers' | 'fabric' | 'network' | 'globalBatchSize' | 'microBatches' | 'intraOpThreads' | 'driver' | 'backend'
+  | 'workload'
+  | 'rows'
+  | 'workers'
+  | 'fabric'
+  | 'network'
+  | 'globalBatchSize'
+  | 'microBatches'
+  | 'intraOpThreads'
+  | 'driver'
+  | 'backend'
+  | 'precision'
 >
 
 /** Options of `tutti plan`. */
@@ -291,6 +302,7 @@ export const planOptions: readonly RunOption[] = [
     intraOpThreads: training.intraOpThreads,
     driver: training.driver,
     backend: training.backend,
+    precision: training.precision,
   }),
 ]
 

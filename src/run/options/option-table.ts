@@ -74,11 +74,16 @@ export const trainSpec = {
   gradClipValue: { doc: 'Maximum absolute value of each element of the gradient', kind: 'positive' },
   checkpointEverySeconds: { doc: 'Time between checkpoints, in seconds', default: 60, kind: 'notNegative' },
   driver: {
-    doc: 'Backend that executes the model; `auto` is the faster one on this machine',
+    doc: 'Backend that executes the model; `auto` is the faster one for this processor',
     default: 'auto',
-    words: ['auto', 'onnxruntime', 'onednn'],
+    words: ['auto', 'measured', 'onnxruntime', 'onednn'],
   },
-  backend: { doc: 'Another name for `driver`', words: ['auto', 'onnxruntime', 'onednn'] },
+  backend: { doc: 'Another name for `driver`', words: ['auto', 'measured', 'onnxruntime', 'onednn'] },
+  precision: {
+    doc: 'Number format in which large products and convolutions read their operands',
+    default: 'float32',
+    words: ['float32', 'bfloat16'],
+  },
   intraOpThreads: {
     doc: 'Threads within one operator; `auto` divides the cores among the workers',
     default: 1,

@@ -129,13 +129,19 @@ export interface TrainSpec extends SpreadOptions, TrainSettings {
   /** Time between checkpoints, in seconds. @default 60 */
   readonly checkpointEverySeconds?: NotNegative
   /**
-   * Backend that executes the model; `auto` is the faster one on this machine. The speed is measured once per model and machine. Results are identical
-   * to the last bit only with the same backend.
+   * Backend that executes the model; `auto` is the faster one for this processor. `measured` times the backends and their kernels instead, once per
+   * model and machine, which takes seconds. Results are identical to the last bit only with the same backend.
    * @default auto
    */
-  readonly driver?: 'auto' | 'onnxruntime' | 'onednn'
+  readonly driver?: 'auto' | 'measured' | 'onnxruntime' | 'onednn'
   /** Another name for `driver`. */
-  readonly backend?: 'auto' | 'onnxruntime' | 'onednn'
+  readonly backend?: 'auto' | 'measured' | 'onnxruntime' | 'onednn'
+  /**
+   * Number format in which large products and convolutions read their operands. `bfloat16` is faster, if oneDNN is installed and the processor supports it.
+   * Parameters, gradients and sums stay float32.
+   * @default float32
+   */
+  readonly precision?: 'float32' | 'bfloat16'
   /** Threads within one operator; `auto` divides the cores among the workers. More workers are usually faster than more threads. @default 1 */
   readonly intraOpThreads?: Count | 'auto'
 }

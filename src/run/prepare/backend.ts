@@ -13,7 +13,7 @@ import type { TrainJob } from '../../train/job/job.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
 
-type BackendOptions = Pick<TrainSpec, 'driver' | 'backend'>
+type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision'>
 
 /** The backend starts all its threads, even idle ones. No machine has more cores than this. */
 const maxIntraOpThreads = 1024
@@ -33,9 +33,11 @@ function requestedBackend({ driver, backend = driver ?? 'auto' }: BackendOptions
   throw new ConfigError(`train: backend and driver are the same option — expected one of them, got ${backend} and ${driver}`)
 }
 
-/** The backend that the user requested. `auto` is ONNX Runtime until {@link withFastestBackend} replaces it. */
+/** The backend that the user requested. `auto` and `measured` are ONNX Runtime until {@link withFastestBackend} replaces it. */
 export function initialBackend(options: BackendOptions): DriverPlan {
   const driver = requestedBackend(options)
+  if (options.precision === 'bfloat16' && driver === 'onnxruntime')
+    throw new ConfigError('train: precision bfloat16 needs oneDNN — expected driver auto or onednn, got onnxruntime')
   if (driver !== 'onednn') return { driver: 'onnxruntime' }
   const library = findLibrary()
   if ('problem' in library)
@@ -43,16 +45,27 @@ export function initialBackend(options: BackendOptions): DriverPlan {
   return { driver }
 }
 
-/**
- * For `auto`, measures which backend is faster for the job, once for all workers. A resumed run keeps its backend, because another one would round
- * differently.
- */
+/** Settles the backend and its precision, once for all workers. A resumed run keeps both, because others would round differently. */
 export async function withFastestBackend(options: BackendOptions, job: TrainJob, workers: number): Promise<TrainJob> {
-  if (requestedBackend(options) !== 'auto') return job
   const resume = job.checkpoint?.resume
-  const kept = resume === undefined ? undefined : readManifest(resume).state.driverPlan
-  if (isDriverPlan(kept) && (kept.driver !== 'onednn' || hasLibrary())) return { ...job, driverPlan: kept }
+  const saved = resume === undefined ? undefined : readManifest(resume).state.driverPlan
+  const { precision: savedPrecision, ...kept } = isDriverPlan(saved) ? saved : { driver: undefined, precision: undefined }
+  const driver = requestedBackend(options)
+  const { precision = driver === 'onnxruntime' ? undefined : savedPrecision } = options
+  if (precision === 'bfloat16' && canRound()) return { ...job, driverPlan: { driver: 'onednn', precision } }
+  if (driver !== 'auto' && driver !== 'measured') return job
+  if (kept.driver === 'onnxruntime' || (kept.driver === 'onednn' && hasLibrary())) return { ...job, driverPlan: kept as DriverPlan }
   const batchSize = Math.max(1, Math.floor(rankBatchSize(job.globalBatchSize, workers, 0) / job.microBatches))
   const { graph } = sparseRows(trainingGraph(modelFromJSON(job.model), job.loss), batchSize)
-  return { ...job, driverPlan: await choosePlan(graph, { batchSize, intraOpThreads: job.intraOpThreads }) }
+  const { intraOpThreads } = job
+  return { ...job, driverPlan: await choosePlan(graph, { batchSize, intraOpThreads, measures: driver === 'measured' }) }
+}
+
+/** Whether this machine can multiply bfloat16. If not, a warning says why, and the same program still runs. */
+function canRound(): boolean {
+  const library = findLibrary()
+  if (!('problem' in library) && library.instructions.bfloat16) return true
+  const reason = 'problem' in library ? 'oneDNN is not available' : 'this processor has no instructions for it'
+  process.emitWarning(`train: the run uses float32 instead of bfloat16, because ${reason} (see tutti doctor)`, 'TuttiWarning')
+  return false
 }

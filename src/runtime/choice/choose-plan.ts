@@ -1,137 +1,29 @@
 import { bindBatch } from '../../graph/bind.ts'
-import { type Graph, type Node, valueTypes } from '../../graph/graph.ts'
+import type { Graph } from '../../graph/graph.ts'
 import { findLibrary } from '../onednn/library.ts'
-import { isAnchor } from '../onednn/rules/table.ts'
-import { compileOnnxRuntime } from '../onnxruntime.ts'
-import type { Executable } from '../executable.ts'
-import { compilePartitioned } from '../partition/partitioned.ts'
-import { type DriverPlan, type Formulation, productKey } from './driver-plan.ts'
-import { isBusy } from './measured.ts'
-import { planFile, planKey, readPlan, writePlan } from './plan-cache.ts'
-import { sampleBuffers } from './sample-buffers.ts'
+import { anchorsOf } from '../onednn/rules/table.ts'
+import type { DriverPlan } from './driver-plan.ts'
+import { fasterBackend } from './kernel-table.ts'
+import { type MeasureOptions, measurePlan } from './measure-plan.ts'
 
 /** Options of {@link choosePlan}. */
-export interface ChoiceOptions {
-  readonly batchSize: number
-  /** Number of threads that compute one operator (default: 1). */
-  readonly intraOpThreads?: number
-  /** The file that caches the choices (default: a file in the user's cache folder). */
-  readonly cacheFile?: string
-  /** Whether to cache the result (default: true, unless the machine is busy with other work). */
-  readonly remember?: boolean
+export interface ChoiceOptions extends MeasureOptions {
+  /** Whether to time the alternatives, even if the table knows the processor (default: false). */
+  readonly measures?: boolean
 }
 
-/** A candidate that is this many times slower than the best one after the first round is not run again. */
-const clearFactor = 3
-const rounds = 7
-const budgetMs = 400
-/** The first run includes page faults, so it is normally ignored. If it takes longer than this, in ms, they are negligible. */
-const longMs = 4000
-/** Moving a product from oneDNN to ONNX Runtime adds a session, so it must be faster by this factor. */
-const leavingFactor = 1.1
-
 /**
- * Chooses the fastest backend for a graph by measuring. It first chooses a formulation for each large matrix product. It then compares the
- * whole graph on oneDNN plus ONNX Runtime with ONNX Runtime alone. The result is cached for this machine, unless the machine was busy.
- * Nothing is measured without oneDNN, or for graphs without convolutions and large products.
+ * Chooses the backend for a graph. The table decides for x86 processors with AVX2, so the choice is the same in every run. On other
+ * processors, the alternatives are timed.
  *
- * Workers that measure separately may choose differently, so choose on one worker and send the result to the others. For a cut graph,
+ * Workers that choose separately may choose differently, so choose on one worker and send the result to the others. For a cut graph,
  * choose with the uncut graph and use the result for every segment, because segments must agree on the layouts of their edges.
  */
-export async function choosePlan(graph: Graph, options: ChoiceOptions): Promise<DriverPlan> {
-  const { batchSize, intraOpThreads = 1, cacheFile = planFile(), remember = !isBusy() } = options
-  const bound = bindBatch(graph, batchSize)
+export async function choosePlan(graph: Graph, { measures = false, ...options }: ChoiceOptions): Promise<DriverPlan> {
+  const anchors = anchorsOf(bindBatch(graph, options.batchSize))
+  if (anchors.length === 0) return { driver: 'onnxruntime' }
   const library = findLibrary()
   if ('problem' in library) return { driver: 'onnxruntime' }
-  const anchors = anchorsOf(bound)
-  if (anchors.length === 0) return { driver: 'onnxruntime' }
-  const key = planKey(bound, intraOpThreads, library.version)
-  const known = readPlan(key, cacheFile)
-  if (known !== undefined) return known
-  const formulations: Record<string, Formulation> = {}
-  for (const { node, shapes } of anchors) {
-    if (!products.has(node.op)) continue
-    const product = productKey(node, shapes)
-    formulations[product] ??= await formulationOf(node, shapes, { library: library.version, intraOpThreads, cacheFile, remember })
-  }
-  const plan = await fastest(bound, intraOpThreads, [{ driver: 'onednn', products: formulations }, { driver: 'onnxruntime' }])
-  if (remember) writePlan(key, plan, cacheFile)
-  return plan
-}
-
-interface Anchor {
-  readonly node: Node
-  readonly shapes: readonly (readonly number[])[]
-}
-
-function anchorsOf(graph: Graph): Anchor[] {
-  const types = valueTypes(graph)
-  return graph.nodes.flatMap((node) => {
-    const shapes = node.inputs.map((id) => (types.get(id)?.shape ?? []).map(Number))
-    return isAnchor(node, shapes) ? [{ node, shapes }] : []
-  })
-}
-
-/** Operators that consist mostly of matrix products. */
-const products: ReadonlySet<string> = new Set(['matmul', 'batchMatmul', 'lstm', 'lstmGradient', 'gru', 'gruRecurrentGradient'])
-
-/** Finds the fastest formulation of one product, by measuring a graph with only that node. */
-async function formulationOf(
-  node: Node,
-  shapes: Anchor['shapes'],
-  { library, intraOpThreads, cacheFile, remember }: Required<Omit<ChoiceOptions, 'batchSize'>> & { readonly library: string },
-): Promise<Formulation> {
-  const product = productKey(node, shapes)
-  const inputs = shapes.map((shape, i) => ({ name: `x${i}`, shape, dtype: 'float32' as const }))
-  const only: Node = { ...node, id: 'y', inputs: inputs.map(({ name }) => name) }
-  const outputs = [{ name: 'y', value: 'y', shape: node.shape, dtype: node.dtype }]
-  const graph: Graph = { inputs, nodes: [only], outputs, layouts: {} }
-  const key = planKey(graph, intraOpThreads, library)
-  const known = readPlan(key, cacheFile)
-  const asPlan = (formulation: Formulation): DriverPlan => ({ driver: 'onednn', products: { [product]: formulation } })
-  const plan =
-    known ?? (await fastest(graph, intraOpThreads, [asPlan('copied'), asPlan('packed'), { driver: 'onnxruntime' }], leavingFactor))
-  if (known === undefined && remember) writePlan(key, plan, cacheFile)
-  return plan.driver === 'onnxruntime' ? 'onnxruntime' : (plan.products?.[product] ?? 'copied')
-}
-
-/**
- * Runs the graph with each of the `plans` in turn, and returns the one with the best time.
- * @param handicap - The factor by which ONNX Runtime alone must be faster
- */
-async function fastest(graph: Graph, intraOpThreads: number, plans: readonly DriverPlan[], handicap = 1): Promise<DriverPlan> {
-  const made: { readonly plan: DriverPlan; readonly executable: Executable; readonly run: () => Promise<void>; best: number }[] = []
-  try {
-    for (const plan of plans) {
-      const { driver, products = {} } = plan
-      const options = { intraOpThreads, arena: 'own' } as const
-      const executable =
-        driver === 'onednn' ? await compilePartitioned(graph, { ...options, products }) : await compileOnnxRuntime(graph, options)
-      const bound = executable.bind(sampleBuffers(executable))
-      made.push({ plan, executable, run: () => bound.run(), best: Number.POSITIVE_INFINITY })
-    }
-    const first: number[] = []
-    for (const { run } of made) first.push(await timeOf(run))
-    const isLong = Math.max(...first) > longMs
-    if (isLong) for (const [i, candidate] of made.entries()) candidate.best = first[i] as number
-    for (let round = 0, spent = 0; !isLong && round < rounds && spent < budgetMs; round++) {
-      const least = Math.min(...made.map(({ best }) => best))
-      for (const candidate of made) {
-        if (round > 0 && candidate.best > clearFactor * least) continue
-        const time = await timeOf(candidate.run)
-        spent += time
-        candidate.best = Math.min(candidate.best, time)
-      }
-    }
-    const cost = ({ plan, best }: (typeof made)[number]): number => (plan.driver === 'onnxruntime' ? best * handicap : best)
-    return made.reduce((a, b) => (cost(b) < cost(a) ? b : a)).plan
-  } finally {
-    for (const { executable } of made) await executable.close()
-  }
-}
-
-async function timeOf(run: () => Promise<void>): Promise<number> {
-  const start = performance.now()
-  await run()
-  return performance.now() - start
+  const { avx2, lanes } = library.instructions
+  return measures || !avx2 ? measurePlan(graph, options) : { driver: fasterBackend(anchors, lanes) }
 }

@@ -1,12 +1,20 @@
 /**
- * The backend choice for a graph, as plain data. It is measured once, cached, sent to the other workers and passed to `compile`. The same
+ * The backend choice for a graph, as plain data. It is made once, sent to the other workers and passed to `compile`. The same
  * choice gives bit-identical results on machines of the same type.
  */
 export interface DriverPlan {
   readonly driver: 'onnxruntime' | 'onednn'
-  /** With oneDNN, the formulations of the measured matrix products, by {@link productKey}. For other products, their size decides. */
+  /** With oneDNN, the formulations of the measured matrix products, by {@link productKey}. For other products, `kernel-table.ts` decides. */
   readonly products?: Products
+  /** With oneDNN, the format of the operands of large products and convolutions (default: `float32`). */
+  readonly precision?: Precision
 }
+
+/** Number formats. With `bfloat16`, operands are rounded to 8 significant bits, but their products are still summed and stored in float32. */
+export const precisions = ['float32', 'bfloat16'] as const
+
+/** Name of a number format. */
+export type Precision = (typeof precisions)[number]
 
 /** Formulations by product key. */
 export type Products = Readonly<Record<string, Formulation>>
@@ -32,7 +40,8 @@ export function productKey({ op, attrs }: { readonly op: string; readonly attrs:
 
 /** Validates a backend choice that was read from a file or a message. */
 export function isDriverPlan(value: unknown): value is DriverPlan {
-  const { driver, products } = (value ?? {}) as { readonly driver?: unknown; readonly products?: unknown }
+  const { driver, products, precision = 'float32' } = (value ?? {}) as { readonly [K in keyof DriverPlan]?: unknown }
+  if (!precisions.some((name) => name === precision)) return false
   if (driver !== 'onnxruntime' && driver !== 'onednn') return false
   if (products === undefined) return true
   if (typeof products !== 'object' || products === null) return false

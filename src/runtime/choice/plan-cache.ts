@@ -8,7 +8,7 @@ import { installedVersions } from '../../records/versions.ts'
 import { type DriverPlan, isDriverPlan } from './driver-plan.ts'
 import { type Measured, readMeasured, writeMeasured } from './measured.ts'
 
-const plans: Measured<DriverPlan> = { format: 'tutti-driver-plans', version: 3, field: 'plans', isValue: isDriverPlan }
+const plans: Measured<DriverPlan> = { format: 'tutti-driver-plans', version: 4, field: 'plans', isValue: isDriverPlan }
 
 /** The path of the cache file. */
 export function planFile(environment: NodeJS.ProcessEnv = process.env): string {

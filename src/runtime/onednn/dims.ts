@@ -1,3 +1,4 @@
+import type { Precision } from '../choice/driver-plan.ts'
 import type { Operation } from './operations.ts'
 
 /** Maximum number of dimensions in a descriptor. */
@@ -12,12 +13,11 @@ export function dims(extents: readonly number[]): BigInt64Array {
   return all
 }
 
-/** Constants for memory descriptors, which are the same in all versions. */
-export const strided = {
-  float32: 3,
-  /** Lets the kernel choose the layout. */
-  any: 1,
-} as const
+/** The number formats of tensors, whose codes are the same in all versions. */
+export const dataTypes = { float32: 3, bfloat16: 2 } as const satisfies Record<Precision, number>
+
+/** The format tag that lets the kernel choose the layout. */
+export const anyLayout = 1
 
 /** The strides of a dense row-major tensor. */
 export function plainStrides(shape: readonly number[]): number[] {

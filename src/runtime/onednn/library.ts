@@ -8,8 +8,10 @@
 import { koffi } from '../../memory/koffi.ts'
 import { BackendError } from '../../errors.ts'
 import { keepLoaded } from '../../memory/keep-loaded.ts'
+import type { Precision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
 import { tellNativeCode } from '../../memory/native-environment.ts'
+import { implementationNames } from './implementation.ts'
 import { libraryNames } from './library-names.ts'
 import type { Activation, Descriptor, Operation, Pointer } from './operations.ts'
 import { bindVersion2 } from './v2.ts'
@@ -18,7 +20,11 @@ import { bindVersion3 } from './v3.ts'
 /** The functions that differ between the two versions. They throw {@link DnnError} on failure. */
 export interface Binding {
   /** Creates the descriptor of a tensor. Without `strides`, the kernel chooses the layout. */
-  describe(shape: readonly number[], strides: readonly number[] | undefined): { readonly pointer: Descriptor; free(): void }
+  describe(
+    shape: readonly number[],
+    strides: readonly number[] | undefined,
+    type: Precision,
+  ): { readonly pointer: Descriptor; free(): void }
   /** Creates the descriptor of a sub-tensor. */
   part(whole: Descriptor, shape: readonly number[], offsets: readonly number[]): ReturnType<Binding['describe']>
   /** Creates the descriptor of a primitive. `attributes` may be null. */
@@ -54,10 +60,14 @@ export interface Library {
   readonly version: string
   /** Name or path that was loaded. */
   readonly file: string
+  /** The processor's instructions that it has kernels for. `lanes` counts the float32 values in a vector. */
+  readonly instructions: { readonly avx2: boolean; readonly bfloat16: boolean; readonly lanes: number }
   readonly binding: Binding
   readonly engine: Pointer
   readonly stream: Pointer
   readonly functions: ReturnType<typeof commonFunctions>
+  /** The name of the kernel that computes an operation. */
+  kernelOf(operation: Pointer): string
   /** Sets the number of threads per operator, for calls from this thread. */
   setThreads(count: number): void
 }
@@ -133,7 +143,25 @@ function prepare(library: ReturnType<typeof koffi.load>, file: string, version: 
   const engine = created((out) => functions.createEngine(out, cpu, 0))
   const stream = created((out) => functions.createStream(out, engine, inOrder))
   const binding = version[0] === 2 ? bindVersion2(declare, engine) : bindVersion3(declare, engine)
-  return { version: version.join('.'), file, binding, engine, stream, functions, setThreads: threadSetter(library) }
+  const instructions = instructionsOf(declare)
+  return {
+    version: version.join('.'),
+    file,
+    instructions,
+    binding,
+    engine,
+    stream,
+    functions,
+    kernelOf: implementationNames(declare),
+    setThreads: threadSetter(library),
+  }
+}
+
+/** oneDNN describes x86 processors with masks, each of which contains those of the earlier instruction sets. */
+function instructionsOf(declare: Declare): Library['instructions'] {
+  const mask = process.arch === 'x64' ? (declare('uint32_t dnnl_get_effective_cpu_isa()')() as number) : 0
+  const has = (bits: number): boolean => (mask & bits) === bits
+  return { avx2: has(0x7), bfloat16: has(0xe7), lanes: has(0x27) ? 16 : 8 }
 }
 
 const cpu = 1

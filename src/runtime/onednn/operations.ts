@@ -22,6 +22,8 @@ export interface NormFlags {
   readonly globalStatistics: boolean
   readonly scale: boolean
   readonly shift: boolean
+  /** A ReLU follows. Its mask goes into the workspace, from which the gradient reads it. */
+  readonly relu?: boolean
 }
 
 /** Uses γ and β, and computes the statistics from the input. */

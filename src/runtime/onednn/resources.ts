@@ -1,4 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { Precision } from '../choice/driver-plan.ts'
 import { created } from '../created.ts'
 import { plainStrides } from './dims.ts'
 import { type Library, requireLibrary } from './library.ts'
@@ -9,6 +10,8 @@ export interface Primitive {
   readonly pointer: Pointer
   /** The descriptor of the operation, which backward operations take as their hint. */
   readonly operation: Pointer
+  /** The name of the kernel, such as `jit:avx2`. Names that begin with `ref` belong to slow, general kernels. */
+  readonly kernel: string
   /** Number of threads that execute it. */
   readonly threads: number
   /** The layout that the kernel chose for an argument; undefined if it has no such argument. */
@@ -30,37 +33,41 @@ export interface Afterwards {
  */
 export class Resources implements Disposable {
   readonly library: Library = requireLibrary()
-  /** Number of threads per operator. */
-  readonly threads: number
+  /** Number of threads for a large operator. */
+  readonly mostThreads: number
+  /** Number of threads for the primitives that are created next. */
+  threads: number
+  /** The format of the operands of large products and convolutions. It is float32 if the processor cannot multiply bfloat16. */
+  readonly precision: Precision
   readonly #frees: (() => void)[] = []
-  readonly #plain = new Map<string, Descriptor>()
-  readonly #any = new Map<string, Descriptor>()
+  readonly #descriptors = new Map<string, Descriptor>()
   readonly #orders = new Map<string, Descriptor>()
-  readonly #strided = new Map<string, Descriptor>()
   readonly #attributes = new Map<string, Pointer>()
   #isOpen = true
 
-  constructor(threads: number) {
+  constructor(threads: number, precision: Precision = 'float32') {
+    this.mostThreads = threads
     this.threads = threads
+    this.precision = this.library.instructions.bfloat16 ? precision : 'float32'
   }
 
   get isOpen(): boolean {
     return this.#isOpen
   }
 
-  /** Describes a dense row-major float32 tensor. This is the plain layout that the rest of tutti uses. */
-  plain(shape: readonly number[]): Descriptor {
-    return this.#described(this.#plain, shape, plainStrides(shape))
+  /** Describes a dense row-major tensor. In float32, this is the plain layout that the rest of tutti uses. */
+  plain(shape: readonly number[], type: Precision = 'float32'): Descriptor {
+    return this.#described(shape, plainStrides(shape), type)
   }
 
-  /** Describes a float32 tensor with these strides. */
-  strided(shape: readonly number[], strides: readonly number[]): Descriptor {
-    return this.#described(this.#strided, shape, strides)
+  /** Describes a tensor with these strides. */
+  strided(shape: readonly number[], strides: readonly number[], type: Precision = 'float32'): Descriptor {
+    return this.#described(shape, strides, type)
   }
 
-  /** Describes a float32 tensor whose layout the kernel may choose. */
-  any(shape: readonly number[]): Descriptor {
-    return this.#described(this.#any, shape, undefined)
+  /** Describes a tensor whose layout the kernel may choose. */
+  any(shape: readonly number[], type: Precision = 'float32'): Descriptor {
+    return this.#described(shape, undefined, type)
   }
 
   /**
@@ -136,13 +143,13 @@ export class Resources implements Disposable {
     this.close()
   }
 
-  #described(known: Map<string, Descriptor>, shape: readonly number[], strides: readonly number[] | undefined): Descriptor {
-    const key = `${shape.join(' ')} by ${strides?.join(' ')}`
-    const existing = known.get(key)
+  #described(shape: readonly number[], strides: readonly number[] | undefined, type: Precision): Descriptor {
+    const key = `${type} ${shape.join(' ')} by ${strides?.join(' ')}`
+    const existing = this.#descriptors.get(key)
     if (existing !== undefined) return existing
-    const { pointer, free } = this.library.binding.describe(shape, strides)
+    const { pointer, free } = this.library.binding.describe(shape, strides, type)
     this.#frees.push(free)
-    known.set(key, pointer)
+    this.#descriptors.set(key, pointer)
     return pointer
   }
 
@@ -158,7 +165,7 @@ export class Resources implements Disposable {
       const descriptor = functions.query(operation, queries[what], 0) as Pointer | null
       return descriptor === null || this.bytesOf(descriptor) === 0 ? undefined : descriptor
     }
-    return { pointer, operation, threads, query }
+    return { pointer, operation, kernel: this.library.kernelOf(operation), threads, query }
   }
 
   /** tutti provides the scratchpad memory, so that all primitives of an executable can share it. */

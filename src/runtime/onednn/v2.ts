@@ -3,7 +3,7 @@ import { koffi } from '../../memory/koffi.ts'
 import type { Binding, Declare, NativeFunction } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { dims, poolOf, strided, windowOf } from './dims.ts'
+import { anyLayout, dataTypes, dims, poolOf, windowOf } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
@@ -13,8 +13,8 @@ const operationBytes = 32_768
 
 const activations: Readonly<Record<Activation, number>> = { relu: 31, tanh: 47, sigmoid: 175, linear: 127, gelu: 48, silu: 223 }
 
-function normFlags({ globalStatistics, scale, shift }: NormFlags): number {
-  return (globalStatistics ? 1 : 0) | (scale ? 8 : 0) | (shift ? 16 : 0)
+function normFlags({ globalStatistics, scale, shift, relu }: NormFlags): number {
+  return (globalStatistics ? 1 : 0) | (scale ? 8 : 0) | (shift ? 16 : 0) | (relu ? 4 : 0)
 }
 
 /** @param engine - The engine that the primitives run on */
@@ -36,10 +36,10 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
   const scratch = new Uint8Array(operationBytes)
   return {
     asksForShift: true,
-    describe(shape, strides) {
+    describe(shape, strides, type) {
       return structure((out) => {
-        if (strides === undefined) byTag(out, shape.length, dims(shape), strided.float32, strided.any)
-        else byStrides(out, shape.length, dims(shape), strided.float32, dims(strides))
+        if (strides === undefined) byTag(out, shape.length, dims(shape), dataTypes[type], anyLayout)
+        else byStrides(out, shape.length, dims(shape), dataTypes[type], dims(strides))
       })
     },
     part: (whole, shape, offsets) => structure((out) => within(out, whole, dims(shape), dims(offsets))),

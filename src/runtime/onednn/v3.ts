@@ -2,7 +2,7 @@
 import type { Binding, Declare, NativeFunction } from './library.ts'
 import { created } from '../created.ts'
 import { implementationNames, packing, wantsPacking } from './implementation.ts'
-import { dims, poolOf, strided, windowOf } from './dims.ts'
+import { anyLayout, dataTypes, dims, poolOf, windowOf } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
@@ -12,8 +12,8 @@ function gradientOf(activation: Activation): number {
   return gradientAlgorithms[activation] ?? activations[activation]
 }
 
-function normFlags({ globalStatistics, scale, shift }: NormFlags): number {
-  return (globalStatistics ? 1 : 0) | (scale ? 2 : 0) | (shift ? 4 : 0)
+function normFlags({ globalStatistics, scale, shift, relu }: NormFlags): number {
+  return (globalStatistics ? 1 : 0) | (scale ? 2 : 0) | (shift ? 4 : 0) | (relu ? 8 : 0)
 }
 
 /** @param engine - The engine that the primitives run on */
@@ -34,10 +34,10 @@ export function bindVersion3(declare: Declare, engine: Pointer): Binding {
   }
   return {
     asksForShift: false,
-    describe(shape, strides) {
+    describe(shape, strides, type) {
       return object((out) => {
-        if (strides === undefined) byTag(out, shape.length, dims(shape), strided.float32, strided.any)
-        else byStrides(out, shape.length, dims(shape), strided.float32, dims(strides))
+        if (strides === undefined) byTag(out, shape.length, dims(shape), dataTypes[type], anyLayout)
+        else byStrides(out, shape.length, dims(shape), dataTypes[type], dims(strides))
       })
     },
     part: (whole, shape, offsets) => object((out) => within(out, whole, dims(shape), dims(offsets))),

@@ -1,12 +1,18 @@
 import { type Graph, type Node, sameShape, type TensorType } from '../../graph/graph.ts'
+import type { Fusions } from '../onednn/rules/rule.ts'
 import type { Assignment } from './assign.ts'
 
-/** Operators whose primitives can fuse a following activation. */
+/** Operators whose primitives can fuse any activation that follows. */
 const activatable: ReadonlySet<string> = new Set(['conv', 'matmul', 'add', 'sub', 'mul'])
+
+function canApply(node: Node, activation: Activation): boolean {
+  return activatable.has(node.op) || (node.op === 'batchNormTrain' && activation.op === 'relu')
+}
 
 /**
  * Finds the nodes that a primitive can compute together with its own node:
  * - an activation after a convolution, a product or a sum
+ * - a ReLU after a batch norm, and its gradient with that of the batch norm
  * - the sum of a product and a graph input
  * - the bias gradient with the filter gradient of a convolution
  * - the statistics of a batch with its normalisation, and the input gradient with the sums
@@ -32,7 +38,7 @@ export function fuse(
     if (!onednn.has(node.id) || absorbed.has(node.id)) continue
     const users = consumers.get(node.id) ?? []
     const [only] = users
-    if (activatable.has(node.op) && !handedBack.has(node.id) && users.length === 1 && only !== undefined && isActivation(only)) {
+    if (!handedBack.has(node.id) && users.length === 1 && only !== undefined && isActivation(only) && canApply(node, only)) {
       if (onednn.has(only.id)) {
         activationOf.set(node.id, { id: only.id, op: only.op })
         absorbed.add(only.id)
@@ -59,7 +65,32 @@ export function fuse(
       if (!hasSeveral.has(node.op)) break
     }
   }
-  return { fusions: { activationOf, sumOf, companionsOf, absorbed }, after }
+  const masks = new Map<string, { relu: string; upstream: string }>()
+  for (const node of graph.nodes) {
+    if (!onednn.has(node.id) || handedBack.has(node.id)) continue
+    if (!isMaskOfNorm(node, nodes, consumers.get(node.id) ?? [], { activationOf, companionsOf }, onednn)) continue
+    const [relu, upstream] = node.inputs as [string, string]
+    masks.set(node.id, { relu, upstream })
+    absorbed.add(node.id)
+  }
+  return { fusions: { activationOf, sumOf, companionsOf, masks, absorbed }, after }
+}
+
+/** Whether a node is the gradient of a ReLU that a batch norm computed, and only the gradient of that batch norm reads it. */
+function isMaskOfNorm(
+  node: Node,
+  nodes: ReadonlyMap<string, Node>,
+  users: readonly Node[],
+  { activationOf, companionsOf }: Pick<Fusions, 'activationOf' | 'companionsOf'>,
+  onednn: ReadonlySet<string>,
+): boolean {
+  if (node.op !== 'reluGradient') return false
+  const [relu] = node.inputs as [string]
+  const norm = nodes.get(nodes.get(relu)?.inputs[0] ?? '')
+  if (norm?.op !== 'batchNormTrain' || activationOf.get(norm.id)?.id !== relu) return false
+  const sums = users.find(({ op }) => op === 'batchNormReductions')
+  if (sums === undefined || !onednn.has(sums.id) || sums.inputs[0] !== norm.inputs[0] || sums.inputs[1] !== node.id) return false
+  return users.every((user) => user === sums || companionsOf.get(sums.id)?.includes(user.id))
 }
 
 /** Kernels sum longer products block by block. Accumulating those into the output would round differently from a separate addition. */

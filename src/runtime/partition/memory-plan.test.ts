@@ -47,7 +47,7 @@ test('a long chain needs the memory of only two slots', () => {
 test('an element-wise step overwrites an operand that is not read again', () => {
   const [x, y, z]: [Slot, Slot, Slot] = [{ bytes: 640 }, { bytes: 640 }, { bytes: 640 }]
   const operand = (slot: Slot) => ({ slot, descriptor: 0n })
-  const primitive = { pointer: 0n, operation: 0n, query: () => undefined, threads: 1 }
+  const primitive = { pointer: 0n, operation: 0n, query: () => undefined, threads: 1, kernel: '' }
   const start: Step = { kind: 'copy', from: { bytes: 640, bound: 'input a' }, to: x }
   const inPlace = (from: Slot, to: Slot): Step => ({
     kind: 'primitive',

@@ -155,6 +155,20 @@ describe.runIf(hasLibrary())('a graph on two backends', () => {
     )
   })
 
+  test('a batch norm computes the ReLU after it, and its gradient unless another node reads that', async () => {
+    const numMasks = []
+    for (const names of [
+      ['conv', 'norm', 'relu', 'conv'],
+      ['conv', 'norm', 'relu', 'maxPool'],
+      ['conv', 'norm', 'residual', 'relu'],
+    ] as const) {
+      const graph = randomNet(names, 3)
+      numMasks.push(assignSides(graph).fusions.masks.size)
+      expectClose(await run(graph, feedsOf(graph)), evaluate(graph, feedsOf(graph)))
+    }
+    expect(numMasks).toEqual([1, 1, 0])
+  })
+
   test('in a tie within a window, the first pixel gets the gradient', async () => {
     const builder = new GraphBuilder()
     const image = builder.input('image', [1, 1, 4, 4], 'float32')

@@ -1,8 +1,8 @@
 import { BackendError } from '../../errors.ts'
-import type { Graph, NodeOf } from '../../graph/graph.ts'
+import { type Graph, type NodeOf, valueTypes } from '../../graph/graph.ts'
 import { simplify } from '../../graph/transforms/simplify.ts'
 import type { OpName } from '../../graph/ops/attributes.ts'
-import type { Products } from '../choice/driver-plan.ts'
+import type { Precision, Products } from '../choice/driver-plan.ts'
 import { bufferFor, interfaceOf } from '../bind-buffers.ts'
 import { DnnError } from '../onednn/library.ts'
 import { Resources } from '../onednn/resources.ts'
@@ -11,21 +11,25 @@ import type { RememberedNorm, RememberedPool } from '../onednn/rules/rule.ts'
 import type { Bound, Buffers, Executable } from '../executable.ts'
 import { lowerGraph } from '../lower.ts'
 import { type ArenaKind, OrtSession } from '../ort.ts'
+import { threadsForNode, threadsForSession } from '../threads-for.ts'
 import { takeTurn } from '../turn.ts'
 import { type Assignment, assignSides } from './assign.ts'
 import { Block } from './block.ts'
 import { planParts } from './parts.ts'
 import { Recorder } from './recorder.ts'
+import { rewrite } from './rewrite.ts'
 import { bindSteps } from './bind-steps.ts'
-import type { Step } from './step.ts'
+import type { Operand, Step } from './step.ts'
 
 /** Options of {@link compilePartitioned}. */
 export interface PartitionOptions {
   readonly intraOpThreads: number
   /** Where intermediate values are allocated (default: `own`). `none` affects only the ONNX Runtime sessions. */
   readonly arena?: ArenaKind
-  /** The formulations of the measured products. For other products, their size decides. */
+  /** The formulations of the measured products. For other products, `kernel-table.ts` decides. */
   readonly products?: Products
+  /** The format of the operands of large products and convolutions (default: `float32`). */
+  readonly precision?: Precision
   /** For tests: runs every supported node on oneDNN, even if that is slower (default: false). */
   readonly eager?: boolean
 }
@@ -39,8 +43,7 @@ export interface PartitionOptions {
  */
 export async function compilePartitioned(bound: Graph, options: PartitionOptions): Promise<Executable> {
   const { inputs, outputs } = interfaceOf(bound)
-  const graph = simplify(bound)
-  const resources = new Resources(options.intraOpThreads)
+  const resources = new Resources(options.intraOpThreads, options.precision)
   const sessions = new Map<Step, OrtSession>()
   const { intraOpThreads, arena = 'own' } = options
   let block: Block | undefined
@@ -50,13 +53,14 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
     block?.close()
   }
   try {
+    const graph = rewrite(simplify(bound), resources.library.instructions.lanes)
     const steps = recordSteps(graph, resources, options)
     const parts = steps.filter((step) => step.kind === 'session')
     // The sessions run one at a time, so they can share their memory.
     const partArena = arena === 'own' && parts.length > 1 ? 'shared' : arena
     for (const part of parts) {
       const model = lowerGraph(part.graph, { target: 'native' }).finish('part')
-      sessions.set(part, OrtSession.create(model, { intraOpThreads, arena: partArena }))
+      sessions.set(part, OrtSession.create(model, { intraOpThreads: threadsForSession(part.graph, intraOpThreads), arena: partArena }))
     }
     const memory = new Block(steps, arena === 'shared')
     block = memory
@@ -82,7 +86,9 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
         },
       }
     }
-    return { inputs, outputs, plan: { driver: 'onednn', products: options.products ?? {} }, bind, close, [Symbol.asyncDispose]: close }
+    const { precision } = resources
+    const plan = { driver: 'onednn', products: options.products ?? {}, ...(precision === 'float32' ? {} : { precision }) } as const
+    return { inputs, outputs, plan, bind, close, [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
     throw error
@@ -123,12 +129,15 @@ function record(
   const usedBy = (id: string, op: OpName, input: number): boolean => uses.has(`${op} ${input} ${id}`)
   const { fusions } = assignment
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
+  const types = valueTypes(graph)
+  const rectified = new Map<string, Operand>()
   for (const { side, nodes } of planParts(graph, assignment)) {
     if (side === 'onnxruntime') {
       recorder.session(nodes)
       continue
     }
     for (const node of nodes) {
+      resources.threads = threadsForNode(node, types, resources.mostThreads)
       if (!fusions.absorbed.has(node.id)) {
         refused.node = node.id
         dnnRuleOf(node)?.emit({
@@ -139,6 +148,7 @@ function record(
           products,
           pools,
           norms,
+          rectified,
           nodes: byId,
           usedBy,
         })

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../errors.ts'
 import { elementCount, type Graph, type TensorType, valueTypes } from '../../graph/graph.ts'
 import { bytesPerElement, type NumericArray } from '../../memory/dtype.ts'
+import type { Precision } from '../choice/driver-plan.ts'
 import type { ArgumentName, Descriptor } from '../onednn/operations.ts'
 import type { Primitive, Resources } from '../onednn/resources.ts'
 import type { LoopOperand, Operand, Slot, Step } from './step.ts'
@@ -10,6 +11,8 @@ interface Stored {
   readonly type: TensorType
   plain: Slot | undefined
   readonly blocked: Operand[]
+  /** Copies in bfloat16, which only products and convolutions read. */
+  readonly rounded: Operand[]
 }
 
 /**
@@ -44,7 +47,7 @@ export class Recorder {
 
   /** Records that a slot holds a value in the plain layout. */
   define(value: string, slot: Slot): void {
-    this.#values.set(value, { type: this.#typeOf(value), plain: slot, blocked: [] })
+    this.#values.set(value, { type: this.#typeOf(value), plain: slot, blocked: [], rounded: [] })
   }
 
   /**
@@ -104,6 +107,19 @@ export class Recorder {
     return made
   }
 
+  /** Returns a value in a layout of this precision. It is rounded at most once for each layout. */
+  readAs(precision: Precision, value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
+    if (precision === 'float32') return this.read(value, descriptor, shape)
+    const { rounded, blocked, type } = this.#stored(value)
+    const existing = rounded.find((operand) => this.resources.isEqual(operand.descriptor, descriptor))
+    if (existing !== undefined) return existing
+    const source = shape.length === type.shape.length ? blocked[0] : undefined
+    const made = this.temporary(descriptor)
+    this.reorder(source ?? { slot: this.plainSlot(value), descriptor: this.resources.plain(shape) }, made)
+    rounded.push(made)
+    return made
+  }
+
   /**
    * Allocates the output of a primitive. If `shape` differs from the value's shape, {@link run} converts the result to the plain layout.
    */
@@ -111,7 +127,7 @@ export class Recorder {
     const plain = this.resources.plain(shape)
     if (this.resources.isEqual(plain, descriptor)) return { slot: this.defineNew(value), descriptor: plain }
     const operand = { slot: this.#newSlot(descriptor), descriptor }
-    const stored: Stored = { type: this.#typeOf(value), plain: undefined, blocked: [operand] }
+    const stored: Stored = { type: this.#typeOf(value), plain: undefined, blocked: [operand], rounded: [] }
     this.#values.set(value, stored)
     if (shape.length !== stored.type.shape.length) this.#unsettled = { value, shape }
     return operand

@@ -49,10 +49,11 @@ async function onednnCheck(): Promise<Check> {
   const { findLibrary } = await import('../../../runtime/onednn/library.ts')
   const library = findLibrary()
   if (!('problem' in library)) {
+    const rounds = library.instructions.bfloat16 ? 'in float32 or bfloat16' : 'in float32 (this processor has no bfloat16)'
     return {
       name,
       status: 'ok',
-      detail: `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it where that is faster`,
+      detail: `${library.version} (${library.file}): convolutions, recurrent layers and large products run on it, ${rounds}`,
     }
   }
   return {

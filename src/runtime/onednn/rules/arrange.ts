@@ -107,7 +107,10 @@ export const pad: DnnRule<'pad'> = {
   emit({ node, record, resources }) {
     const [x] = inputsOf(node)
     const box = { shape: record.shapeOf(x), offsets: node.attrs.before }
-    const { order, parts } = boxesIn(resources, ordersFor(record, resources, node.shape.map(Number), [x]), [box])
+    const orders = ordersFor(record, resources, node.shape.map(Number), [x])
+    // Copying into a part of a block of channels takes fifty times as long as copying into the plain layout.
+    const fillsBlocks = (box.shape[1] as number) % resources.library.instructions.lanes === 0 || box.shape[1] === node.shape[1]
+    const { order, parts } = boxesIn(resources, fillsBlocks ? orders : orders.slice(-1), [box])
     const source = inCurrentLayout(record, x)
     const { slot } = record.write(node.id, order)
     record.clear(slot)

@@ -33,6 +33,11 @@ function training(resources: Resources, data: Descriptor, epsilon: number, flags
   return resources.primitive({ kind: 'normalisation', data, epsilon, flags, training: true })
 }
 
+/** The argument with the mask of a fused ReLU, if there is one. */
+function maskOf(relu: string | undefined, rectified: ReadonlyMap<string, Operand>): { readonly workspace?: Operand } {
+  return relu === undefined ? {} : { workspace: rectified.get(relu) as Operand }
+}
+
 /** Inputs: x, γ, β, running mean, running variance. */
 export const batchNorm: DnnRule<'batchNorm'> = {
   role: 'anchor',
@@ -53,24 +58,28 @@ export const batchNorm: DnnRule<'batchNorm'> = {
   },
 }
 
-/** Inputs: x, γ, β. Also computes the statistics of the batch. */
+/** Inputs: x, γ, β. Also computes the statistics of the batch, and a ReLU that follows. */
 export const batchNormTrain: DnnRule<'batchNormTrain'> = {
   role: 'anchor',
   supports: firstIsImage,
-  emit({ node, record, resources, fusions }) {
+  emit({ node, record, resources, fusions, rectified }) {
     const [x, gamma, beta] = node.inputs as [string, string, string]
     const data = orderFor(record, resources, x)
     const [statistics] = fusions.companionsOf.get(node.id) ?? []
     const channels = Number(node.shape[1])
     const slot = statistics === undefined ? record.newSlot(2 * channels) : record.defineNew(statistics)
     const [mean, variance] = rowsOf(resources, slot, channels)
-    record.run(training(resources, data, node.attrs.epsilon, withScaleAndShift), {
+    const relu = fusions.activationOf.get(node.id)?.id
+    const primitive = training(resources, data, node.attrs.epsilon, { ...withScaleAndShift, relu: relu !== undefined })
+    if (relu !== undefined) rectified.set(relu, record.temporary(primitive.query('workspace') ?? 0n))
+    record.run(primitive, {
       src: record.read(x, data),
       scale: ofChannels(record, resources, gamma),
       shift: ofChannels(record, resources, beta),
       mean,
       variance,
-      dst: record.write(node.id, data),
+      ...maskOf(relu, rectified),
+      dst: record.write(relu ?? node.id, data),
     })
   },
 }
@@ -87,28 +96,34 @@ export const batchStatistics: DnnRule<'batchStatistics'> = {
   },
 }
 
-/** Inputs: x, dL/dy, statistics. Also computes dL/dx. */
+/** Inputs: x, dL/dy, statistics. Also computes dL/dx, and first applies the gradient of a fused ReLU. */
 export const batchNormReductions: DnnRule<'batchNormReductions'> = {
   role: 'anchor',
   supports: firstIsImage,
-  emit({ node, record, resources, fusions, nodes }) {
+  emit({ node, record, resources, fusions, nodes, rectified }) {
     const [x, upstream, statistics] = node.inputs as [string, string, string]
     const [companion] = fusions.companionsOf.get(node.id) ?? []
     const channels = Number(node.shape[1])
     const data = orderFor(record, resources, x)
     const { epsilon } = node.attrs
-    const hint = training(resources, data, epsilon, withScaleAndShift).operation
-    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, upstream: data, epsilon, flags: withScaleAndShift, hint })
+    const mask = fusions.masks.get(upstream)
+    const flags = { ...withScaleAndShift, relu: mask !== undefined }
+    const hint = training(resources, data, epsilon, flags).operation
+    const primitive = resources.primitive({ kind: 'normalisation-gradient', data, upstream: data, epsilon, flags, hint })
     const [mean, variance] = rowsOf(resources, record.plainSlot(statistics), channels)
     const gamma = companion === undefined ? undefined : nodes.get(companion)?.inputs[2]
     const one = (): Operand => ({ slot: record.newSlot(channels), descriptor: resources.plain([channels]) })
     const src = record.read(x, data)
-    const diffDst = record.read(upstream, data)
+    const diffDst = record.read(mask?.upstream ?? upstream, data)
     const [diffShift, diffScale] = rowsOf(resources, record.defineNew(node.id), channels)
     const diffSrc = companion === undefined ? record.temporary(data) : record.write(companion, data)
     // Without a companion, dL/dx is unused. γ affects only dL/dx, so any values will do.
     const scale = gamma === undefined ? one() : ofChannels(record, resources, gamma)
     const beta = resources.library.binding.asksForShift ? { shift: one() } : {}
-    record.run(primitive, { src, diffDst, mean, variance, scale, ...beta, diffSrc, diffScale, diffShift }, [diffDst, diffSrc])
+    record.run(
+      primitive,
+      { src, diffDst, mean, variance, scale, ...beta, ...maskOf(mask?.relu, rectified), diffSrc, diffScale, diffShift },
+      [diffDst, diffSrc],
+    )
   },
 }

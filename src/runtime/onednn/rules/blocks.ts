@@ -3,7 +3,7 @@
  * RNN primitives are not used, because they hide the gates and cells, which other segments of a cut graph need.
  */
 import type { Recorder } from '../../partition/recorder.ts'
-import type { Slot } from '../../partition/step.ts'
+import type { Operand, Slot } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
 
@@ -154,12 +154,13 @@ export class Blocks {
     bias?: string,
   ): (x: Slot, y: Slot) => void {
     const resources = this.#resources
-    const [src, dst, row] = [resources.plain(shapes.x), resources.plain(shapes.y), resources.plain([1, 1, this.#hidden])]
+    const { precision } = resources
+    const [src, dst, row] = [resources.plain(shapes.x, precision), resources.plain(shapes.y), resources.plain([1, 1, this.#hidden])]
     const operation = {
       kind: 'matmul',
       packs,
       src,
-      weights: resources.any(shapes.weights),
+      weights: resources.any(shapes.weights, precision),
       bias: bias === undefined ? null : row,
       dst,
     } as const
@@ -168,8 +169,20 @@ export class Blocks {
     const liked = this.#record.temporary(primitive.query('weights') ?? weights.descriptor)
     this.#record.reorder(weights, liked)
     const shift = bias === undefined ? {} : { bias: { slot: this.#record.plainSlot(bias), descriptor: row } }
+    const read = this.#reader(resources.plain(shapes.x), src)
     return (x, y) => {
-      this.#record.run(primitive, { src: { slot: x, descriptor: src }, weights: liked, ...shift, dst: { slot: y, descriptor: dst } })
+      this.#record.run(primitive, { src: read(x), weights: liked, ...shift, dst: { slot: y, descriptor: dst } })
+    }
+  }
+
+  /** Returns a function that reads a block as an operand. It rounds the block if the operand has another format. */
+  #reader(stored: bigint, wanted: bigint): (slot: Slot) => Operand {
+    if (stored === wanted) return (slot) => ({ slot, descriptor: stored })
+    const rounding = this.#resources.reorder(stored, wanted, threadsOfStep)
+    return (slot) => {
+      const dst = this.#record.temporary(wanted)
+      this.#record.run(rounding, { src: { slot, descriptor: stored }, dst })
+      return dst
     }
   }
 

@@ -1,5 +1,6 @@
 /** Convolution and its two gradients. */
 import type { ConvAttributes } from '../../../graph/ops/attributes.ts'
+import type { Precision } from '../../choice/driver-plan.ts'
 import type { Activation, Window } from '../operations.ts'
 import type { Primitive, Resources } from '../resources.ts'
 import { type DnnRule, inputsOf, isImage } from './rule.ts'
@@ -22,12 +23,22 @@ function grouped(filter: readonly number[], groups: number): readonly number[] {
   return [groups, filters / groups, ...rest]
 }
 
+/** With fewer channels, kernels for bfloat16 leave most of each vector empty. */
+const fewestRounded = 16
+
+/** The format in which a convolution and its gradients read their operands. */
+function precisionOf(resources: Resources, { image, result }: Shapes, { groups }: ConvAttributes): Precision {
+  return Math.min(image[1] as number, result[1] as number) / groups >= fewestRounded ? resources.precision : 'float32'
+}
+
 interface ForwardOptions {
   readonly hasBias: boolean
   readonly activation?: Activation
 }
 
-function forward(resources: Resources, { image, filter, result }: Shapes, attrs: ConvAttributes, options: ForwardOptions): Primitive {
+function forward(resources: Resources, shapes: Shapes, attrs: ConvAttributes, options: ForwardOptions): Primitive {
+  const { image, filter, result } = shapes
+  const precision = precisionOf(resources, shapes, attrs)
   const { hasBias, activation } = options
   const filters = result[1] as number
   return resources.primitive(
@@ -35,8 +46,8 @@ function forward(resources: Resources, { image, filter, result }: Shapes, attrs:
       kind: 'convolution',
       // Evaluation and forward-only segments also use the training kernel, so that the results are bit-identical.
       training: true,
-      src: resources.any(image),
-      weights: resources.any(filter),
+      src: resources.any(image, precision),
+      weights: resources.any(filter, precision),
       bias: hasBias ? resources.plain([filters]) : null,
       dst: resources.any(result),
       ...windowOf(attrs),
@@ -59,13 +70,14 @@ export const conv: DnnRule<'conv'> = {
       filter: grouped(record.shapeOf(filter), node.attrs.groups),
       result: node.shape.map(Number),
     }
+    const precision = precisionOf(resources, shapes, node.attrs)
     const primitive = forward(resources, shapes, node.attrs, {
       hasBias: bias !== undefined,
       ...(activation === undefined ? {} : { activation: activation.op }),
     })
     record.run(primitive, {
-      src: record.read(image, primitive.query('src') ?? 0n),
-      weights: record.read(filter, primitive.query('weights') ?? 0n, shapes.filter),
+      src: record.readAs(precision, image, primitive.query('src') ?? 0n),
+      weights: record.readAs(precision, filter, primitive.query('weights') ?? 0n, shapes.filter),
       ...(bias === undefined ? {} : { bias: record.read(bias, resources.plain(record.shapeOf(bias))) }),
       dst: record.write(activation?.id ?? node.id, primitive.query('dst') ?? 0n),
     })
@@ -83,18 +95,19 @@ export const convInputGradient: DnnRule<'convInputGradient'> = {
       filter: grouped(record.shapeOf(filter), node.attrs.groups),
       result: record.shapeOf(upstream),
     }
+    const precision = precisionOf(resources, shapes, node.attrs)
     const hint = forward(resources, shapes, node.attrs, { hasBias: false }).operation
     const primitive = resources.primitive({
       kind: 'convolution-data',
       src: resources.any(shapes.image),
-      weights: resources.any(shapes.filter),
-      dst: resources.any(shapes.result),
+      weights: resources.any(shapes.filter, precision),
+      dst: resources.any(shapes.result, precision),
       hint,
       ...windowOf(node.attrs),
     })
     record.run(primitive, {
-      diffDst: record.read(upstream, primitive.query('diffDst') ?? 0n),
-      weights: record.read(filter, primitive.query('weights') ?? 0n, shapes.filter),
+      diffDst: record.readAs(precision, upstream, primitive.query('diffDst') ?? 0n),
+      weights: record.readAs(precision, filter, primitive.query('weights') ?? 0n, shapes.filter),
       diffSrc: record.write(node.id, primitive.query('diffSrc') ?? 0n),
     })
   },
@@ -112,20 +125,21 @@ export const convFilterGradient: DnnRule<'convFilterGradient'> = {
       filter: grouped(node.shape.map(Number), node.attrs.groups),
       result: record.shapeOf(upstream),
     }
+    const precision = precisionOf(resources, shapes, node.attrs)
     const hint = forward(resources, shapes, node.attrs, { hasBias: bias !== undefined }).operation
     const filters = shapes.result[1] as number
     const primitive = resources.primitive({
       kind: 'convolution-weights',
-      src: resources.any(shapes.image),
+      src: resources.any(shapes.image, precision),
       weights: resources.any(shapes.filter),
       bias: bias === undefined ? null : resources.plain([filters]),
-      dst: resources.any(shapes.result),
+      dst: resources.any(shapes.result, precision),
       hint,
       ...windowOf(node.attrs),
     })
     record.run(primitive, {
-      src: record.read(image, primitive.query('src') ?? 0n),
-      diffDst: record.read(upstream, primitive.query('diffDst') ?? 0n),
+      src: record.readAs(precision, image, primitive.query('src') ?? 0n),
+      diffDst: record.readAs(precision, upstream, primitive.query('diffDst') ?? 0n),
       diffWeights: record.write(node.id, primitive.query('diffWeights') ?? 0n, shapes.filter),
       ...(bias === undefined ? {} : { diffBias: record.write(bias, resources.plain([filters])) }),
     })

@@ -3,6 +3,7 @@ import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { Activation } from '../operations.ts'
+import type { Primitive } from '../resources.ts'
 import { type DnnRule, type EmitContext, inputsOf, isImage } from './rule.ts'
 
 const hasElements = (_: unknown, [shape]: readonly (readonly number[])[]): boolean => (shape?.length ?? 0) > 0
@@ -119,13 +120,13 @@ function binary<O extends Operator>(operator: O): DnnRule<O> {
       const spread = isSame ? undefined : ofChannels(shape, other)
       const data = commonOrder(record, spread === undefined ? [a, b] : [a])
       const src = record.read(a, data)
-      // The kernels need both operands in a blocked layout.
-      const order = (): bigint => (record.isBlocked(a) ? resources.imageOrder(spread ?? []) : resources.plain(spread ?? []))
-      const right = spread === undefined ? record.read(b, data) : record.read(b, order(), spread)
-      const primitive = resources.primitive(
-        { kind: 'binary', operator, left: data, right: right.descriptor, dst: data },
-        { activation: followedBy?.op },
-      )
+      const create = (right: bigint): Primitive =>
+        resources.primitive({ kind: 'binary', operator, left: data, right, dst: data }, { activation: followedBy?.op })
+      // The fast kernels need values per channel in the kind of layout that the image has.
+      const orders = spread === undefined ? [data] : [resources.plain(spread), resources.imageOrder(spread)]
+      const order = orders.find((each) => each === orders.at(-1) || !create(each).kernel.startsWith('ref')) as bigint
+      const right = record.read(b, order, spread)
+      const primitive = create(order)
       const dst = record.write(followedBy?.id ?? node.id, data)
       record.run(primitive, { src, src1: right, dst }, inPlaceOf(src, dst, followedBy))
     },

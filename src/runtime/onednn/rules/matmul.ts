@@ -1,6 +1,7 @@
 /** Single and batched matrix products. A transposed operand is read through its strides, without a copy. */
 import type { OpName } from '../../../graph/ops/attributes.ts'
-import { productKey } from '../../choice/driver-plan.ts'
+import { type Precision, productKey } from '../../choice/driver-plan.ts'
+import { isPacked, type ProductShape } from '../../choice/kernel-table.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
 import type { Resources } from '../resources.ts'
@@ -9,26 +10,30 @@ import type { DnnRule, EmitContext } from './rule.ts'
 /** The minimum number of multiplications for which a product moves to oneDNN. Below it, the extra calls cost more than they save. */
 const anchorSize = 2 ** 21
 
-/** Describes a stack of plain matrices, with swapped strides if `transpose` is set. */
-function matrices(record: Recorder, resources: Resources, value: string, stack: readonly number[], transpose: boolean): Operand {
+/** Reads a stack of plain matrices, with swapped strides if `transpose` is set. */
+function matrices(record: Recorder, value: string, stack: readonly number[], transpose: boolean, precision: Precision): Operand {
+  const { resources } = record
   const [rows, columns] = record.shapeOf(value).slice(-2) as [number, number]
   const shape = [...stack, ...(transpose ? [columns, rows] : [rows, columns])]
   const strides = [...stack.map(() => rows * columns), ...(transpose ? [1, columns] : [columns, 1])]
-  return { slot: record.plainSlot(value), descriptor: resources.strided(shape, strides) }
+  const { slot } = record.readAs(precision, value, resources.plain(record.shapeOf(value), precision))
+  return { slot, descriptor: resources.strided(shape, strides, precision) }
 }
 
-/** The minimum layer sizes for which operands are packed. */
-const wide = 2560
-const wideStraight = 512
+/** The sizes of the matrices of a product. */
+function sizesOf({ node, record }: EmitContext<'matmul'> | EmitContext<'batchMatmul'>): ProductShape {
+  const { transposeA, transposeB } = node.attrs
+  const [rows, columns] = node.shape.slice(-2).map(Number) as [number, number]
+  const inner = record.shapeOf(node.inputs[0] as string).at(transposeA ? -2 : -1) as number
+  return { rows, inner, columns, transposeA, transposeB }
+}
 
-/**
- * The heuristic for products that were not measured. Packing is faster than copying if the layer is wide, or if neither operand is
- * transposed and the right one has long rows. The gain was up to a half with version 2.6 on AVX-512.
- */
-function isPacked(columns: number, leftShape: readonly number[], transposeA: boolean, transposeB: boolean): boolean {
-  if (!transposeA && !transposeB && columns >= wideStraight) return true
-  // The rows of the left operand are samples. All other dimensions belong to the layer.
-  return columns >= wide || (leftShape[1] as number) >= wide
+/** In a product with a smaller side, each element is used so rarely that rounding it would take longer than it saves. */
+const shortestRounded = 96
+
+/** The format in which a product reads its operands. */
+function precisionOf({ rows, inner, columns }: ProductShape, resources: Resources): Precision {
+  return Math.min(rows, inner, columns) >= shortestRounded ? resources.precision : 'float32'
 }
 
 /** Whether packing was measured to be faster for a node. Undefined if it was not measured. */
@@ -58,15 +63,17 @@ export const matmul: DnnRule<'matmul'> = {
     const { transposeA, transposeB } = node.attrs
     const activation = fusions.activationOf.get(node.id)
     const sum = fusions.sumOf.get(node.id)
-    const [rows, columns] = node.shape.map(Number) as [number, number]
-    const src = matrices(record, resources, a, [], transposeA)
-    const weights = matrices(record, resources, b, [], transposeB)
+    const sizes = sizesOf(context)
+    const { rows, columns } = sizes
+    const precision = precisionOf(sizes, resources)
+    const src = matrices(record, a, [], transposeA, precision)
+    const weights = matrices(record, b, [], transposeB, precision)
     const row = resources.plain([1, columns])
     const dst = resources.plain([rows, columns])
     const primitive = resources.primitive(
       {
         kind: 'matmul',
-        packs: isMeasuredPacked(context) ?? isPacked(columns, record.shapeOf(a), transposeA, transposeB),
+        packs: isMeasuredPacked(context) ?? isPacked(sizes),
         src: src.descriptor,
         weights: weights.descriptor,
         bias: bias === undefined ? null : row,
@@ -96,8 +103,9 @@ export const batchMatmul: DnnRule<'batchMatmul'> = {
     const { transposeA, transposeB, factor } = node.attrs
     const shape = node.shape.map(Number)
     const stack = [shape.slice(0, -2).reduce((product, extent) => product * extent, 1)]
-    const src = matrices(record, resources, a, stack, transposeA)
-    const weights = matrices(record, resources, b, stack, transposeB)
+    const precision = precisionOf(sizesOf(context), resources)
+    const src = matrices(record, a, stack, transposeA, precision)
+    const weights = matrices(record, b, stack, transposeB, precision)
     const dst = resources.plain([...stack, ...shape.slice(-2)])
     const packs = isMeasuredPacked(context) ?? false
     const operation = { kind: 'matmul', packs, src: src.descriptor, weights: weights.descriptor, bias: null, dst } as const

@@ -17,7 +17,7 @@ export const reduceSum: DnnRule<'reduceSum'> = {
     const dst = { slot: record.defineNew(node.id), descriptor: resources.plain([1, columns]) }
     const operation = {
       kind: 'matmul',
-      packs: false,
+      packs: true,
       src: src.descriptor,
       weights: weights.descriptor,
       bias: null,

@@ -19,6 +19,8 @@ export interface EmitContext<O extends OpName> {
   readonly pools: Map<string, RememberedPool>
   /** The layer norms in this executable, by input. Their gradients reuse the statistics. */
   readonly norms: Map<string, RememberedNorm>
+  /** The masks of the batch norms with a fused ReLU, by the id of the ReLU. */
+  readonly rectified: Map<string, Operand>
   readonly nodes: ReadonlyMap<string, Node>
   /** True when a node of `op` in the same graph takes the value `id` as its input number `input`. */
   usedBy(id: string, op: OpName, input: number): boolean
@@ -45,6 +47,8 @@ export interface Fusions {
   readonly companionsOf: ReadonlyMap<string, readonly string[]>
   /** The fused sum of a product and a graph input, by the product's id. */
   readonly sumOf: ReadonlyMap<string, { readonly id: string; readonly input: string }>
+  /** The ReLU gradients that the gradient of a batch norm applies itself, by their ids. */
+  readonly masks: ReadonlyMap<string, { readonly relu: string; readonly upstream: string }>
   /** All fused nodes, which need no step of their own. */
   readonly absorbed: ReadonlySet<string>
 }

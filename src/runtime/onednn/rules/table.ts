@@ -1,4 +1,4 @@
-import type { Node, NodeOf } from '../../../graph/graph.ts'
+import { type Graph, type Node, type NodeOf, valueTypes } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import { concat, pad, reshape, slice, transpose } from './arrange.ts'
 import { batchNorm, batchNormReductions, batchNormTrain, batchStatistics } from './batch-norm.ts'
@@ -63,4 +63,19 @@ export function dnnRuleOf(node: Node): DnnRule<OpName> | undefined {
 export function isAnchor(node: Node, shapes: readonly (readonly number[])[]): boolean {
   const rule = dnnRuleOf(node)
   return rule?.role === 'anchor' && (rule.anchors?.(node as NodeOf<OpName>, shapes) ?? true)
+}
+
+/** An anchor, and the shapes of its inputs. */
+export interface Anchor {
+  readonly node: Node
+  readonly shapes: readonly (readonly number[])[]
+}
+
+/** The anchors of a graph with a bound batch size. */
+export function anchorsOf(graph: Graph): Anchor[] {
+  const types = valueTypes(graph)
+  return graph.nodes.flatMap((node) => {
+    const shapes = node.inputs.map((id) => (types.get(id)?.shape ?? []).map(Number))
+    return isAnchor(node, shapes) ? [{ node, shapes }] : []
+  })
 }

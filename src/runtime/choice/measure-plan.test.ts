@@ -7,7 +7,7 @@ import { GraphBuilder } from '../../graph/builder.ts'
 import type { Graph } from '../../graph/graph.ts'
 import { compile } from '../compile.ts'
 import { hasLibrary } from '../onednn/library.ts'
-import { choosePlan } from './choose-plan.ts'
+import { measurePlan } from './measure-plan.ts'
 import { formulations, isDriverPlan } from './driver-plan.ts'
 import { planKey, readPlan, writePlan } from './plan-cache.ts'
 
@@ -21,30 +21,30 @@ function convolution(name = 'x', channels = 3): Graph {
   return builder.build()
 }
 
-describe('choosePlan', () => {
+describe('measurePlan', () => {
   test('does not measure a graph that only ONNX Runtime can run', async () => {
     const builder = new GraphBuilder()
     builder.output('y', builder.add('relu', [builder.input('x', ['batch', 4], 'float32')], {}))
     const cacheFile = join(folder, 'none.json')
-    expect(await choosePlan(builder.build(), { batchSize: 2, cacheFile, remember: true })).toEqual({ driver: 'onnxruntime' })
+    expect(await measurePlan(builder.build(), { batchSize: 2, cacheFile, remember: true })).toEqual({ driver: 'onnxruntime' })
     expect(() => readFileSync(cacheFile)).toThrow('ENOENT')
   })
 
   test.runIf(hasLibrary())('caches its choice, and reuses it', async () => {
     const cacheFile = join(folder, 'a', 'plans.json')
-    const plan = await choosePlan(convolution(), { batchSize: 2, cacheFile, remember: true })
+    const plan = await measurePlan(convolution(), { batchSize: 2, cacheFile, remember: true })
     expect(['onnxruntime', 'onednn']).toContain(plan.driver)
     const [key = ''] = Object.keys((JSON.parse(readFileSync(cacheFile, 'utf8')) as { plans: object }).plans)
     const other = plan.driver === 'onednn' ? 'onnxruntime' : 'onednn'
     writePlan(key, { driver: other }, cacheFile)
-    expect(await choosePlan(convolution('renamed'), { batchSize: 2, cacheFile, remember: true })).toEqual({ driver: other })
+    expect(await measurePlan(convolution('renamed'), { batchSize: 2, cacheFile, remember: true })).toEqual({ driver: other })
   })
 
   test.runIf(hasLibrary())('measures again if the cache file is damaged or has another format', async () => {
     const cacheFile = join(folder, 'broken.json')
-    for (const content of ['{', '[]', 'null', '{"format":"other","version":3,"plans":{}}', '{"format":"tutti-driver-plans","version":3}']) {
+    for (const content of ['{', '[]', 'null', '{"format":"other","version":4,"plans":{}}', '{"format":"tutti-driver-plans","version":4}']) {
       writeFileSync(cacheFile, content)
-      const plan = await choosePlan(convolution(), { batchSize: 2, cacheFile, remember: true })
+      const plan = await measurePlan(convolution(), { batchSize: 2, cacheFile, remember: true })
       expect(Object.values((JSON.parse(readFileSync(cacheFile, 'utf8')) as { plans: object }).plans)).toEqual([plan])
     }
   })
@@ -58,7 +58,7 @@ describe('backend choices', () => {
     const hidden = builder.add('matmul', [x, builder.input('v', [256, 256], 'float32')], orders)
     builder.output('y', builder.add('matmul', [hidden, builder.input('w', [256, 256], 'float32')], orders))
     const cacheFile = join(folder, 'products.json')
-    const plan = await choosePlan(builder.build(), { batchSize: 128, cacheFile, remember: true })
+    const plan = await measurePlan(builder.build(), { batchSize: 128, cacheFile, remember: true })
     if (plan.driver === 'onednn') {
       expect(Object.keys(plan.products ?? {})).toEqual(['matmul 128×256 · 256×256ᵀ'])
       expect(formulations).toContain(Object.values(plan.products ?? {})[0])
@@ -90,13 +90,13 @@ describe('backend choices', () => {
 
   test('the cache drops the oldest and the invalid entries', () => {
     const file = join(folder, 'many.json')
-    writeFileSync(file, JSON.stringify({ format: 'tutti-driver-plans', version: 3, plans: { odd: { driver: 'other' } } }))
+    writeFileSync(file, JSON.stringify({ format: 'tutti-driver-plans', version: 4, plans: { odd: { driver: 'other' } } }))
     expect(readPlan('odd', file)).toBeUndefined()
     for (const n of [1, 2]) writePlan(`k${n}`, { driver: 'onednn' }, file)
     const stored = (): string[] => Object.keys((JSON.parse(readFileSync(file, 'utf8')) as { plans: object }).plans)
     expect(stored()).toEqual(['k1', 'k2'])
     const plans = Object.fromEntries(Array.from({ length: 1000 }, (_, n) => [`n${n}`, { driver: 'onnxruntime' }]))
-    writeFileSync(file, JSON.stringify({ format: 'tutti-driver-plans', version: 3, plans }))
+    writeFileSync(file, JSON.stringify({ format: 'tutti-driver-plans', version: 4, plans }))
     writePlan('new', { driver: 'onednn' }, file)
     expect(stored().length).toBe(1000)
     expect([readPlan('n0', file), readPlan('n1', file), readPlan('new', file)]).toEqual([

@@ -1,0 +1,55 @@
+/** Which backend and kernels are fastest on x86 processors. To check it on another processor, compare the backends `auto` and `measured`. */
+import { cpus } from 'node:os'
+import type { Anchor } from '../onednn/rules/table.ts'
+import type { DriverPlan } from './driver-plan.ts'
+
+/** The most filters of a convolution that ONNX Runtime computes efficiently on tiles of pixels. */
+const fewFilters = 16
+
+/**
+ * oneDNN is as fast as ONNX Runtime or faster for every graph with an anchor, with one exception. Without AVX-512, it is slower for
+ * networks such as LeNet-5, whose convolutions all have few filters.
+ * @param lanes - The number of float32 values in a vector of the processor
+ */
+export function fasterBackend(anchors: readonly Anchor[], lanes: number): DriverPlan['driver'] {
+  const filters = anchors.flatMap(({ node, shapes }) => (node.op === 'conv' ? [shapes[1] ?? []] : []))
+  const isNarrow = filters.length > 0 && filters.every((shape) => shape.length === 4 && (shape[0] as number) <= fewFilters)
+  return isNarrow && lanes < 16 ? 'onnxruntime' : 'onednn'
+}
+
+/** The sizes of a product `[rows, inner] · [inner, columns]`, and which operands are stored transposed. */
+export interface ProductShape {
+  readonly rows: number
+  readonly inner: number
+  readonly columns: number
+  readonly transposeA: boolean
+  readonly transposeB: boolean
+}
+
+/** A layer with at least this many inputs or outputs does not fit into the cache, so it is packed block by block. */
+const wide = 2560
+
+/** Products that are packed on every processor. For a single row, packing was two to six times as fast. */
+function isWideOrSingle({ rows, inner, columns, transposeA }: ProductShape): boolean {
+  return rows === 1 || columns >= wide || (transposeA ? rows : inner) >= wide
+}
+
+/** When packing is faster than copying, by processor. The first row whose name matches applies. */
+const table: readonly { readonly name: RegExp; readonly packs: (product: ProductShape) => boolean }[] = [
+  // Measured on Zen 4. The gradients of weights sum over the samples, and gain up to a fifth.
+  { name: /AMD/, packs: ({ inner, transposeA }) => transposeA && inner >= 256 },
+  // Measured on Cascade Lake, where the gain was up to a half.
+  { name: /(?:)/, packs: ({ columns, transposeA, transposeB }) => !transposeA && !transposeB && columns >= 512 },
+]
+
+let known: string | undefined
+
+function processorName(): string {
+  known ??= cpus()[0]?.model ?? ''
+  return known
+}
+
+/** Whether oneDNN should pack the operands of a product block by block, instead of copying them first. */
+export function isPacked(product: ProductShape, processor = processorName()): boolean {
+  return isWideOrSingle(product) || table.find(({ name }) => name.test(processor))?.packs(product) === true
+}
