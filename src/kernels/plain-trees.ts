@@ -10,6 +10,17 @@ export const plainTreeKernels: TreeKernels = {
   histogramCounts({ values, width }, rows, into) {
     for (const row of rows) for (let f = 0; f < width; f++) into[2 * (f * numBins + values[row * width + f])]++
   },
+  findAllowed({ values, width }, column, rows, minRows, _, allowed) {
+    const bins = rows.map((row) => values[row * width + column])
+    for (const side of [0, 1]) {
+      const lefts = Array.from(
+        { length: missingBin },
+        (_, last) => bins.filter((bin) => bin <= last || (side === 1 && bin === missingBin)).length,
+      )
+      const kept = lefts.filter((left) => rows.length - left >= minRows)
+      allowed.set([kept.filter((left) => left < minRows).length, kept.length], 4 * column + 2 * side)
+    }
+  },
   listBySign(weights, rows) {
     const [first, last] = [false, true].map((isLast) => [...rows.keys()].filter((row) => 1 / weights[row] < 0 === isLast))
     rows.set([...first, ...last])
@@ -21,7 +32,7 @@ export const plainTreeKernels: TreeKernels = {
   subtract(x, y, used) {
     for (const [i, each] of y.entries()) if (isUsed(i, used)) x[i] -= each
   },
-  bestBin(histogram, used, all, { l2, leastHessian }) {
+  bestBin(histogram, used, all, { l2, leastHessian }, allowed) {
     const share = (g: number, h: number): number => (g * g) / (h + l2)
     const ofAll = share(all.gradient, all.hessian)
     let best = 0
@@ -31,11 +42,12 @@ export const plainTreeKernels: TreeKernels = {
       const missing = bins.subarray(2 * missingBin)
       for (const missingLeft of missing.some((each) => each !== 0) ? [false, true] : [false]) {
         let [h, g] = missingLeft ? [missing[0], missing[1]] : [0, 0]
-        for (let bin = 0; bin < most; bin++) {
+        const [first, end] = allowed?.subarray(4 * f + (missingLeft ? 2 : 0)) ?? [0, most]
+        for (let bin = 0; bin < Math.min(most, end); bin++) {
           h += bins[2 * bin]
           g += bins[2 * bin + 1]
           const rest = all.hessian - h
-          if (bins[2 * bin] === 0 || h < leastHessian || rest < leastHessian || rest <= 0) continue
+          if (bin < first || bins[2 * bin] === 0 || h < leastHessian || rest < leastHessian || rest <= 0) continue
           const gain = share(g, h) + share(all.gradient - g, rest) - ofAll
           if (gain <= best) continue
           best = gain

@@ -2,49 +2,75 @@
 // losses are sums of integers too, so no result depends on the order of the rows or on the number of workers. Address 0 for `weights` means
 // no weights.
 
-/** Adding this to a small number leaves the nearest integer in the low bits. */
-const ROUNDING: f32 = 12582912
+// V8 builds a constant vector anew at each use, which takes several instructions. So the constants are loaded from tables.
+
+/** The limits of x; 1/ln 2; a number whose addition leaves the nearest integer in the low bits; ln 2 in two parts; 1. */
+const expScales = memory.data<f32>([-87, 88, 1.44269504, 12582912, 0.693359375, -2.12194440e-4, 1])
+const expSeries = memory.data<f32>([1.9875691500e-4, 1.3981999507e-3, 8.3334519073e-3, 4.1665795894e-2, 1.6666665459e-1, 5.0000001201e-1])
+/** The square root of 2; 1/2; 1; ln 2. */
+const logScales = memory.data<f32>([1.41421356, 0.5, 1, 0.69314718])
+const logSeries = memory.data<f32>([
+  7.0376836292e-2, -1.1514610310e-1, 1.1676998740e-1, -1.2420140846e-1, 1.4249322787e-1, -1.6668057665e-1, 2.0000714765e-1, -2.4999993993e-1,
+  3.3333331174e-1,
+])
+/** The bias of the exponent of a float32, and the bits of its fraction. */
+const floatBits = memory.data<i32>([127, 0x7fffff])
+
+/** Four copies of a number in a table. */
+@inline
+function entry(table: usize, i: usize): v128 {
+  return v128.load32_splat(table + (i << 2))
+}
+
+/** One step of Horner's method. */
+@inline
+function nextTerm(y: v128, r: v128, series: usize, i: usize): v128 {
+  return f32x4.add(f32x4.mul(y, r), entry(series, i))
+}
 
 /** e^x for x from -87 to 88 (Cephes). */
 @inline
 function exp4(x: v128): v128 {
-  x = f32x4.pmin(f32x4.pmax(x, f32x4.splat(-87)), f32x4.splat(88))
-  const rounded = f32x4.add(f32x4.mul(x, f32x4.splat(1.44269504)), f32x4.splat(ROUNDING))
-  const n = f32x4.sub(rounded, f32x4.splat(ROUNDING))
-  let r = f32x4.sub(x, f32x4.mul(n, f32x4.splat(0.693359375)))
-  r = f32x4.sub(r, f32x4.mul(n, f32x4.splat(-2.12194440e-4)))
-  let y = f32x4.splat(1.9875691500e-4)
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(1.3981999507e-3))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(8.3334519073e-3))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(4.1665795894e-2))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(1.6666665459e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(5.0000001201e-1))
-  y = f32x4.add(f32x4.add(f32x4.mul(f32x4.mul(y, r), r), r), f32x4.splat(1))
-  return f32x4.mul(y, i32x4.shl(i32x4.add(rounded, i32x4.splat(127)), 23))
+  x = f32x4.pmin(f32x4.pmax(x, entry(expScales, 0)), entry(expScales, 1))
+  const rounding = entry(expScales, 3)
+  const rounded = f32x4.add(f32x4.mul(x, entry(expScales, 2)), rounding)
+  const n = f32x4.sub(rounded, rounding)
+  let r = f32x4.sub(x, f32x4.mul(n, entry(expScales, 4)))
+  r = f32x4.sub(r, f32x4.mul(n, entry(expScales, 5)))
+  let y = entry(expSeries, 0)
+  y = nextTerm(y, r, expSeries, 1)
+  y = nextTerm(y, r, expSeries, 2)
+  y = nextTerm(y, r, expSeries, 3)
+  y = nextTerm(y, r, expSeries, 4)
+  y = nextTerm(y, r, expSeries, 5)
+  y = f32x4.add(f32x4.add(f32x4.mul(f32x4.mul(y, r), r), r), entry(expScales, 6))
+  return f32x4.mul(y, i32x4.shl(i32x4.add(rounded, entry(floatBits, 0)), 23))
 }
 
 /** ln x for x >= 1 (Cephes): x = 2^e * m with m from 1 to 2, then a series around 1. */
 @inline
 function log4(x: v128): v128 {
-  let e = f32x4.convert_i32x4_s(i32x4.sub(i32x4.shr_u(x, 23), i32x4.splat(127)))
-  let m = v128.or(v128.and(x, i32x4.splat(0x7fffff)), i32x4.splat(0x3f800000))
-  const isLarge = f32x4.gt(m, f32x4.splat(1.41421356))
-  m = v128.bitselect(f32x4.mul(m, f32x4.splat(0.5)), m, isLarge)
-  e = f32x4.add(e, v128.and(isLarge, f32x4.splat(1)))
-  const r = f32x4.sub(m, f32x4.splat(1))
+  const half = entry(logScales, 1)
+  const one = entry(logScales, 2)
+  let e = f32x4.convert_i32x4_s(i32x4.sub(i32x4.shr_u(x, 23), entry(floatBits, 0)))
+  let m = v128.or(v128.and(x, entry(floatBits, 1)), one)
+  const isLarge = f32x4.gt(m, entry(logScales, 0))
+  m = v128.bitselect(f32x4.mul(m, half), m, isLarge)
+  e = f32x4.add(e, v128.and(isLarge, one))
+  const r = f32x4.sub(m, one)
   const square = f32x4.mul(r, r)
-  let y = f32x4.splat(7.0376836292e-2)
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(-1.1514610310e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(1.1676998740e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(-1.2420140846e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(1.4249322787e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(-1.6668057665e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(2.0000714765e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(-2.4999993993e-1))
-  y = f32x4.add(f32x4.mul(y, r), f32x4.splat(3.3333331174e-1))
+  let y = entry(logSeries, 0)
+  y = nextTerm(y, r, logSeries, 1)
+  y = nextTerm(y, r, logSeries, 2)
+  y = nextTerm(y, r, logSeries, 3)
+  y = nextTerm(y, r, logSeries, 4)
+  y = nextTerm(y, r, logSeries, 5)
+  y = nextTerm(y, r, logSeries, 6)
+  y = nextTerm(y, r, logSeries, 7)
+  y = nextTerm(y, r, logSeries, 8)
   y = f32x4.mul(f32x4.mul(y, r), square)
-  y = f32x4.sub(y, f32x4.mul(square, f32x4.splat(0.5)))
-  return f32x4.add(f32x4.add(r, y), f32x4.mul(e, f32x4.splat(0.69314718)))
+  y = f32x4.sub(y, f32x4.mul(square, half))
+  return f32x4.add(f32x4.add(r, y), f32x4.mul(e, entry(logScales, 3)))
 }
 
 /** Rounds to int32. */
@@ -63,7 +89,8 @@ function storePairs(at: usize, h: v128, g: v128): void {
 /** Adds the first `left` of four integers to a sum, which is exact up to 2^53. */
 @inline
 function addWhole(sum: v128, values: v128, left: i32): v128 {
-  const kept = v128.and(values, i32x4.gt_s(i32x4.splat(left), i32x4(0, 1, 2, 3)))
+  let kept = values
+  if (left < 4) kept = v128.and(values, i32x4.gt_s(i32x4.splat(left), i32x4(0, 1, 2, 3)))
   const high = v128.shuffle<i32>(kept, kept, 2, 3, 0, 1)
   return f64x2.add(sum, f64x2.add(f64x2.convert_low_i32x4_s(kept), f64x2.convert_low_i32x4_s(high)))
 }
@@ -78,6 +105,9 @@ function weightOf(weights: usize, row: i32): v128 {
   return weights == 0 ? f32x4.splat(1) : v128.load(weights + ((row as usize) << 2))
 }
 
+/** Rows whose pairs stay in the fastest cache. */
+const blockRows = 512
+
 /**
  * Two classes, p = 1/(1 + e^-F): pairs[i] = w * (4 * unit * p(1 - p), unit * (p - y)). Returns the sum of w * lossUnit * (ln(1 + e^F) -
  * yF).
@@ -86,23 +116,34 @@ function weightOf(weights: usize, row: i32): v128 {
 export function logisticPairs(
   scores: usize, targets: usize, weights: usize, count: i32, unit: f32, lossUnit: f32, pairs: usize,
 ): f64 {
-  const one = f32x4.splat(1)
+  const one = entry(logScales, 2)
   const zero = f32x4.splat(0)
+  const gradientUnit = f32x4.splat(unit)
+  const hessianUnit = f32x4.splat(4 * unit)
+  const ofLoss = f32x4.splat(lossUnit)
   let loss = f64x2.splat(0)
-  for (let row = 0; row < count; row += 4) {
-    const w = weightOf(weights, row)
-    const F = v128.load(scores + ((row as usize) << 2))
-    const y = f32x4.convert_i32x4_s(v128.load(targets + ((row as usize) << 2)))
+  // Each step waits for the one before it. In short loops, the processor overlaps the steps of several rows. The pairs hold what they pass on.
+  for (let first = 0; first < count; first += blockRows) {
+    const end = min(count, first + blockRows)
     // The exponent is never positive, so nothing overflows, and p stays precise near both 0 and 1.
-    const t = exp4(f32x4.neg(f32x4.abs(F)))
-    const near = f32x4.div(one, f32x4.add(one, t))
-    const far = f32x4.mul(t, near)
-    const p = v128.bitselect(near, far, f32x4.ge(F, zero))
-    const h = whole(f32x4.mul(f32x4.mul(w, f32x4.splat(4 * unit)), f32x4.mul(near, far)))
-    const g = whole(f32x4.mul(f32x4.mul(w, f32x4.splat(unit)), f32x4.sub(p, y)))
-    storePairs(pairs + ((row as usize) << 3), h, g)
-    const own = f32x4.add(log4(f32x4.add(one, t)), f32x4.sub(f32x4.pmax(F, zero), f32x4.mul(y, F)))
-    loss = addWhole(loss, whole(f32x4.mul(f32x4.mul(w, f32x4.splat(lossUnit)), own)), count - row)
+    for (let row = first; row < end; row += 4)
+      v128.store(pairs + ((row as usize) << 3), exp4(f32x4.neg(f32x4.abs(v128.load(scores + ((row as usize) << 2))))))
+    for (let at = pairs + ((first as usize) << 3); at < pairs + ((end as usize) << 3); at += 32)
+      v128.store(at, log4(f32x4.add(one, v128.load(at))), 16)
+    for (let row = first; row < end; row += 4) {
+      const at = pairs + ((row as usize) << 3)
+      const w = weightOf(weights, row)
+      const F = v128.load(scores + ((row as usize) << 2))
+      const y = f32x4.convert_i32x4_s(v128.load(targets + ((row as usize) << 2)))
+      const own = f32x4.add(v128.load(at, 16), f32x4.sub(f32x4.pmax(F, zero), f32x4.mul(y, F)))
+      loss = addWhole(loss, whole(f32x4.mul(f32x4.mul(w, ofLoss), own)), count - row)
+      const t = v128.load(at)
+      const near = f32x4.div(one, f32x4.add(one, t))
+      const far = f32x4.mul(t, near)
+      const p = v128.bitselect(near, far, f32x4.ge(F, zero))
+      const h = whole(f32x4.mul(f32x4.mul(w, hessianUnit), f32x4.mul(near, far)))
+      storePairs(at, h, whole(f32x4.mul(f32x4.mul(w, gradientUnit), f32x4.sub(p, y))))
+    }
   }
   return total(loss)
 }

@@ -29,6 +29,7 @@ export function bestOf(splits: readonly Split[]): Split {
  * @param histogram - `[features, 256, 2]`: hessian, gradient
  * @param used - The number of bins of each feature
  * @param all - The sums of the whole leaf
+ * @param allowed - The bins to try (default: all)
  */
 export function bestSplit(
   kernels: Pick<TreeKernels, 'bestBin'>,
@@ -36,22 +37,23 @@ export function bestSplit(
   used: Int32Array,
   all: Pair,
   limits: SplitLimits,
+  allowed?: Uint8Array,
 ): Split {
-  const { at, missingLeft } = kernels.bestBin(histogram, used, all, limits)
+  const { at, missingLeft } = kernels.bestBin(histogram, used, all, limits, allowed)
   if (at < 0) return noSplit
-  const [feature, bin] = [Math.floor(at / numBins), at % numBins]
+  const feature = Math.floor(at / numBins)
+  const bin = at % numBins
   const start = 2 * numBins * feature
   const missing = start + 2 * missingBin
-  const left = { gradient: 0, hessian: 0 }
-  const add = (slot: number): void => {
-    left.hessian += histogram[slot]
-    left.gradient += histogram[slot + 1]
+  let hessian = missingLeft ? histogram[missing] : 0
+  let gradient = missingLeft ? histogram[missing + 1] : 0
+  for (let slot = start; slot <= start + 2 * bin; slot += 2) {
+    hessian += histogram[slot]
+    gradient += histogram[slot + 1]
   }
-  for (let slot = start; slot <= start + 2 * bin; slot += 2) add(slot)
-  if (missingLeft) add(missing)
-  const right = { gradient: all.gradient - left.gradient, hessian: all.hessian - left.hessian }
-  const share = ({ gradient, hessian }: Pair): number => (gradient * gradient) / (hessian + limits.l2)
-  return { gain: share(left) + share(right) - share(all), feature, bin, missingLeft, ...left }
+  const share = (g: number, h: number): number => (g * g) / (h + limits.l2)
+  const gain = share(gradient, hessian) + share(all.gradient - gradient, all.hessian - hessian) - share(all.gradient, all.hessian)
+  return { gain, feature, bin, missingLeft, gradient, hessian }
 }
 
 /** Length of an encoded split. Eight of the numbers are for `set`. */

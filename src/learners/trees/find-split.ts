@@ -50,6 +50,8 @@ export interface SearchedLeaf extends Pair {
   readonly bounds: Bounds
   /** The number of its rows over all workers. */
   readonly count: number
+  /** For each column, bins outside of which a split is known to leave too few rows on a side; see `TreeKernels.findAllowed`. */
+  readonly allowed?: Uint8Array | undefined
 }
 
 /**
@@ -71,16 +73,28 @@ export function findSplit(
 ): Split {
   const owner = (column: number): number => owners[column * numBins]
   const among = (start: number, end: number): Split => {
-    const found = bestSplit(kernels, histogram.subarray(2 * numBins * start), used.subarray(start, end), leaf, limits)
-    return found === noSplit ? found : { ...found, feature: owner(start + found.feature) }
+    const ofAll = start === 0 && end === used.length
+    const found = ofAll
+      ? bestSplit(kernels, histogram, used, leaf, limits, leaf.allowed)
+      : bestSplit(
+          kernels,
+          histogram.subarray(2 * numBins * start),
+          used.subarray(start, end),
+          leaf,
+          limits,
+          leaf.allowed?.subarray(4 * start),
+        )
+    const { gain, feature, bin, missingLeft, gradient, hessian } = found
+    return found === noSplit ? found : { gain, feature: owner(start + feature), bin, missingLeft, gradient, hessian }
   }
+  const ofColumn = (sums: Int32Array, column: number): Int32Array => sums.subarray(2 * numBins * column, 2 * numBins * (column + 1))
   const found: Split[] = []
   for (let column = 0; column < alone; column++) {
-    const ofColumn = (sums: Int32Array): Int32Array => sums.subarray(2 * numBins * column, 2 * numBins * (column + 1))
-    const [own, ownCounts] = [ofColumn(histogram), counts && ofColumn(counts)]
+    const ownCounts = counts && ofColumn(counts, column)
     const feature = owner(column)
-    if (categories.has(feature)) found.push(categorySplit(own, used[column], feature, leaf, limits, ownCounts))
-    else if (monotonic || counts) found.push(orderedSplit(own, feature, leaf, limits, monotonic?.[feature], ownCounts))
+    if (categories.has(feature)) found.push(categorySplit(ofColumn(histogram, column), used[column], feature, leaf, limits, ownCounts))
+    else if (monotonic || counts)
+      found.push(orderedSplit(ofColumn(histogram, column), feature, leaf, limits, monotonic?.[feature], ownCounts))
     else {
       const start = column
       while (column + 1 < alone && !categories.has(owner(column + 1))) column++
@@ -222,8 +236,10 @@ function orderedSplit(
     for (let bin = 0; bin < missingBin; bin++) {
       const own = pairIn(histogram, bin)
       rows += counts?.[2 * bin] ?? 0
-      if (own.hessian === 0) continue
+      // A hessian may be rounded to 0 while its gradient is not.
+      if (own.hessian === 0 && own.gradient === 0) continue
       left = { gradient: left.gradient + own.gradient, hessian: left.hessian + own.hessian }
+      if (own.hessian === 0) continue
       const right = without(leaf, left)
       if (left.hessian < leastHessian || (counts && rows < minRows)) continue
       if (right.hessian < leastHessian || right.hessian <= 0 || (counts && leaf.count - rows < minRows)) break

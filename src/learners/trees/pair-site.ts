@@ -28,7 +28,10 @@ export interface PairTreeOptions extends LossOptions {
 }
 
 /** The arrays that a worker needs besides its rows for gradient boosting. */
-export interface PairMemory extends BinMemory, LossMemory, Pick<PairRows, 'histogram' | 'searched' | 'counts' | 'sides' | 'used'> {
+export interface PairMemory
+  extends BinMemory,
+    LossMemory,
+    Pick<PairRows, 'histogram' | 'searched' | 'allowed' | 'counts' | 'sides' | 'used'> {
   readonly ballot: BallotMemory
 }
 
@@ -42,6 +45,7 @@ export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptio
   const bins = layOutBins(shape, options.parallel === 'columns' ? Math.ceil(shape.width / worldSize) : shape.width, allocate)
   const blocks = blocksOf(shape)
   const block = 512 * Math.ceil(bins.bins.width / blocks)
+  const leaves = Math.min(options.leaves, 2 ** options.depth)
   return {
     ...bins,
     ...layOutLoss(shape, allocate),
@@ -50,8 +54,9 @@ export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptio
     used: allocate('int32', (block / 512) * blocks, 'numbers of bins'),
     sides: allocate('uint8', 256, 'sides of bins'),
     counts: allocate('int32', block, 'numbers of rows'),
-    searched: Array.from({ length: Math.min(options.leaves, 2 ** options.depth) }, (_, leaf) =>
-      allocate('int32', block, `histogram of leaf ${leaf}`),
+    searched: Array.from({ length: leaves }, (_, leaf) => allocate('int32', block, `histogram of leaf ${leaf}`)),
+    allowed: Array.from({ length: worldSize === 1 ? leaves : 0 }, (_, leaf) =>
+      allocate('uint8', 4 * bins.bins.width, `allowed bins of leaf ${leaf}`),
     ),
   }
 }
@@ -120,6 +125,8 @@ export function* openPairs(
     counts: memory.counts.subarray(0, 512 * block),
     histogram: memory.histogram.subarray(0, 512 * used.length),
     searched: memory.searched.map((each) => each.subarray(0, 512 * block)),
+    // The search with constraints ignores these limits, and centring moves a split after the search.
+    allowed: monotonic || ends ? [] : memory.allowed,
   }
   const all = memory.rows.subarray(0, count)
   kernels.listBySign(memory.learned, all, memory.spare)
