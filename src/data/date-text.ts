@@ -100,6 +100,6 @@ const number = /^[+-]?\d*\.?\d*$/
 
 /** Whether a text is a date in any order, or a time. */
 export function isDate(text: string): boolean {
-  if (number.test(text)) return false
+  if (!/\d/.test(text) || number.test(text)) return false
   return (['day', 'month', 'time'] as const).some((order) => !Number.isNaN(daysOf(text, order)))
 }

@@ -1,7 +1,7 @@
 /** Converts the cells of a table to rows of features. This is the typed wrapper of assembly/rows-of-cells.ts. */
 import type { F64 } from '../memory/dtype.ts'
 import { Segment } from '../memory/segment.ts'
-import { exportsFor } from './load.ts'
+import { type KernelMemory, kernelsIn } from './kernel-memory.ts'
 
 /** Describes how to convert cells to rows. */
 export interface RowPlan {
@@ -42,13 +42,13 @@ function roomForMeanings(numTexts: number, numColumns: number): number {
  * A block of cells, stored record by record, or as columns that are `columnStep` cells apart.
  * A cell is a number, or a NaN whose low word is the id of a text (0 for an empty cell).
  */
-export class CellBlock {
+export class CellBlock<Memory extends KernelMemory = KernelMemory> {
   readonly cells: F64
   /** The same memory as 32-bit words. If cell i is NaN, `words[2 * i]` is its text id. */
   readonly words: Uint32Array
   /** The number of missing values in each record. */
   readonly missing: Uint32Array
-  readonly segment: Segment
+  readonly segment: Memory
   /** Cells from one column to the next. */
   readonly columnStep: number
   readonly #pass: Uint32Array
@@ -80,7 +80,7 @@ export class CellBlock {
    * A block that stores `numRecords` records by column, in a segment with `moreBytes` to spare. `start` accepts up to `recordsAtOnce`
    * records.
    */
-  static ofColumns(numColumns: number, numRecords: number, moreBytes = 0): CellBlock {
+  static ofColumns(numColumns: number, numRecords: number, moreBytes = 0): CellBlock<Segment> {
     // Avoid a power of two, because the cells of one record would evict each other from the processor's cache.
     const columnStep = numRecords + 24
     const numCells = numColumns * columnStep
@@ -90,7 +90,7 @@ export class CellBlock {
   }
 
   /** @param numTexts - Maximum number of distinct texts */
-  constructor(segment: Segment, numCells: number, numColumns: number, numRecords: number, columnStep = 1, numTexts = mostMeanings) {
+  constructor(segment: Memory, numCells: number, numColumns: number, numRecords: number, columnStep = 1, numTexts = mostMeanings) {
     this.segment = segment
     this.columnStep = columnStep
     this.cells = segment.allocate('float64', numCells, 'cells')
@@ -105,7 +105,7 @@ export class CellBlock {
     const addresses = { places: this.#places, limits: this.#limits, gaps: this.#gaps, meanings: this.#meanings, missing: this.missing }
     for (const [name, array] of Object.entries(addresses)) this.#pass[field[name as keyof typeof field]] = array.byteOffset
     this.#pass[field.rows] = segment.allocate('float64', roomForRows(numCells, numColumns, numRecords), 'rows').byteOffset
-    const { rowsOfCells } = exportsFor(segment) as { rowsOfCells(pass: number): number }
+    const { rowsOfCells } = kernelsIn(segment) as { rowsOfCells(pass: number): number }
     const at = this.#pass.byteOffset
     this.#run = () => rowsOfCells(at) === 0
   }
@@ -129,6 +129,21 @@ export class CellBlock {
   get cell(): number {
     const pass = this.#pass
     return (pass[field.cells] - this.cells.byteOffset) / 8 + this.record * pass[field.step] + this.#places[this.feature]
+  }
+
+  /** The first of the records `[start, end)` that has a missing value, or `end`. */
+  firstMissing(start: number, end: number): number {
+    const { missing } = this
+    while (start < end && missing[start] === 0) start++
+    return start
+  }
+
+  /** The number of missing values in the records `[start, end)`. */
+  countMissing(start: number, end: number): number {
+    const { missing } = this
+    let count = 0
+    for (let record = start; record < end; record++) count += missing[record]
+    return count
   }
 
   /** Starts on the records at cell `at`, with `step` cells each. The values of texts stay cached while `plan` is the same. */

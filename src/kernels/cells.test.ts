@@ -72,3 +72,24 @@ it('finds empty cells at any position, next to numbers of any length', () => {
     { numRuns: 300 },
   )
 })
+
+it('reads repeated texts like new ones, and short numbers like Number, in any order of columns', () => {
+  const words = ['a', 'ab', ' a', 'a ', '"a"', '" a"', 'eight by', 'nine byte', 'nine bytf', 'fifteen bytes..', 'sixteen bytes...']
+  const digits = fc.string({ unit: fc.constantFrom(...'0123456789.-'), minLength: 1, maxLength: 17 })
+  const rows = fc.array(fc.array(fc.oneof(fc.constantFrom(...words), digits), { minLength: 6, maxLength: 6 }), { maxLength: 30 })
+  fc.assert(
+    fc.property(
+      rows,
+      fc.array(fc.constantFrom(0, 1, 2), { minLength: 6, maxLength: 6 }),
+      fc.integer({ min: 5, max: 400 }),
+      (texts, kinds, pieceBytes) => {
+        const expected = texts.flat().map((text, i) => {
+          if (kinds[i % 6] === 0 && !Number.isNaN(Number(text))) return Number(text)
+          return kinds[i % 6] === 2 ? '' : text.trim().replaceAll('"', '')
+        })
+        expect(cellsOf(texts.map((row) => row.join(',')).join('\n'), kinds, pieceBytes)).toEqual(expected)
+      },
+    ),
+    { numRuns: 200 },
+  )
+})

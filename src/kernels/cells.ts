@@ -1,8 +1,9 @@
 /** Parses delimited text into cells. This is the typed wrapper of assembly/cells.ts, with its own segment. */
 import { Segment } from '../memory/segment.ts'
 import { CellBlock } from './cell-block.ts'
+import { kernelsIn, ReservedMemory } from './kernel-memory.ts'
 import { KernelThread } from './kernel-thread.ts'
-import { exportsFor } from './load.ts'
+import { ParserInput } from './parser-input.ts'
 
 /** The syntax of delimited text. All characters are ASCII. */
 export interface CellSyntax {
@@ -23,7 +24,7 @@ export const cellKinds = { number: 0, text: 1, unwanted: 2 } as const
 export type PassEnd = 'needs-bytes' | 'full' | 'open-quote' | 'no-room'
 const passEnds: readonly PassEnd[] = ['needs-bytes', 'full', 'open-quote', 'no-room']
 
-/** Fields of `Pass` in assembly/cells.ts, in their order. */
+/** Fields of `Pass` in assembly/cell-pass.ts, in their order. */
 const fieldNames = [
   ...(['at', 'end', 'isLast', 'delimiter', 'newline', 'quote', 'point', 'powers', 'kinds', 'numKinds'] as const),
   ...(['cells', 'numCells', 'enoughCells', 'maxCells', 'records', 'numRecords', 'maxRecords', 'line', 'fullRecords'] as const),
@@ -34,8 +35,6 @@ const field = Object.fromEntries(fieldNames.map((name, i) => [name, i])) as Reco
 /** Cells per block: few enough for the processor's cache, or, with a second thread, enough to be worth a handover. */
 const [blockCells, sharedCells] = [2 ** 15, 2 ** 19]
 const blockRecords = 2 ** 16
-/** Bytes after the input: a line end as a sentinel, so that loops need not test for the end, and room for vector loads. */
-const sentinelBytes = 48
 
 /** The output buffers of one pass. */
 interface Frame {
@@ -48,17 +47,18 @@ interface Frame {
  * Splits bytes into cells. A number is stored as itself. Any other cell is a NaN whose low word is the id of its text, or 0 if it is empty.
  * Each distinct text is stored once.
  */
-export class CellParser {
+export class CellParser implements Disposable {
   readonly #pass: Uint32Array
   /** The output of the last pass. Meanwhile, the next pass may fill `#spare`. */
   #frame: Frame
   #spare: Frame
   #numRecords = 0
   #line = 1
-  #thread: KernelThread | undefined
+  readonly #thread: KernelThread | undefined
+  #reserved: ReservedMemory | undefined
   /** Whether the second thread is filling `#spare`. */
   #isAhead = false
-  readonly #input: Uint8Array
+  readonly #input: ParserInput
   #newline = 0
   readonly #entries: Uint32Array
   readonly #table: Uint32Array
@@ -69,12 +69,18 @@ export class CellParser {
   #start = 0
   #wantedBytes = 0
 
+  /** Starts the second thread for a parser. The caller closes it. */
+  static startThread(): KernelThread {
+    return new KernelThread(undefined, 'readCells')
+  }
+
   /**
    * @param contentBytes - Maximum size of the input. This only reserves address space.
    * @param kinds - {@link cellKinds} for each column. Further columns are text.
    * @param fullRecords - Empty records are skipped until this many records have been read (default: always).
+   * @param thread - Parses the next block while the caller reads the current one. With a thread, the parser must be closed.
    */
-  constructor(contentBytes: number, syntax: CellSyntax, kinds: Uint8Array, fullRecords = 2 ** 32 - 1) {
+  constructor(contentBytes: number, syntax: CellSyntax, kinds: Uint8Array, fullRecords = 2 ** 32 - 1, thread?: KernelThread) {
     const content = Math.ceil(Math.min(contentBytes, 2 ** 30)) + 2 ** 10
     // Apart from the first 2¹⁶, distinct texts take at least four bytes each, including the delimiter.
     const numTexts = 2 ** Math.ceil(Math.log2(Math.min(content, 2 ** 16) + Math.min(content / 4, 2 ** 25)))
@@ -84,6 +90,7 @@ export class CellParser {
       powers: constants.byteLength,
       kinds: kinds.length + 1,
       input: content + Math.min(content, 2 ** 20),
+      stages: thread ? ParserInput.stagesBytes : 0,
       texts: Math.min(2 * content + Math.min(8 * content, 2 ** 19), 1.25 * 2 ** 30),
       entries: 12 * numTexts,
       table: 8 * numTexts,
@@ -92,10 +99,9 @@ export class CellParser {
     const numCells = Math.min(content, sharedCells) + Math.min(content, kinds.length > 0 ? 8 * kinds.length + 2 ** 12 : 2 ** 24)
     const numRecords = Math.min(content, blockRecords)
     const frameBytes = CellBlock.sizeBytes(numCells, kinds.length, numRecords, numTexts) + 8 * numRecords + 64
-    const segment = Segment.create(
-      Object.values(sizes).reduce((sum, bytes) => sum + bytes + 64, 2 * frameBytes),
-      'text',
-    )
+    const sizeBytes = Object.values(sizes).reduce((sum, bytes) => sum + bytes + 64, (thread ? 2 : 1) * frameBytes)
+    this.#reserved = thread && new ReservedMemory(sizeBytes)
+    const segment = this.#reserved ?? Segment.create(sizeBytes, 'text')
     const frame = (): Frame => {
       const records = segment.allocate('uint8', 8 * numRecords, 'records')
       return {
@@ -104,12 +110,12 @@ export class CellParser {
       }
     }
     this.#frame = frame()
-    this.#spare = frame()
+    this.#spare = thread ? frame() : this.#frame
     const at = Object.fromEntries(
       Object.entries(sizes).map(([name, bytes]) => [name, segment.allocate('uint8', bytes, name).byteOffset]),
     ) as typeof sizes
     const { buffer } = segment
-    this.#input = new Uint8Array(buffer, at.input, sizes.input)
+    this.#input = new ParserInput(new Uint8Array(buffer, at.input, sizes.input), new Uint8Array(buffer, at.stages, sizes.stages))
     this.#entries = new Uint32Array(buffer, at.entries, sizes.entries / 4)
     this.#memory = Buffer.from(buffer)
     new Uint8Array(buffer, at.powers, constants.byteLength).set(new Uint8Array(constants.buffer))
@@ -133,8 +139,10 @@ export class CellParser {
     }
     this.#table = new Uint32Array(buffer, at.table, sizes.table / 4)
     for (const [name, value] of Object.entries(start)) this.#pass[field[name as keyof typeof field]] = value
-    const { readCells } = exportsFor(segment) as { readCells(pass: number): number }
+    const { readCells } = kernelsIn(segment) as { readCells(pass: number): number }
     this.#run = () => passEnds[readCells(at.pass)]
+    this.#thread = thread
+    thread?.attach(segment.memory)
     this.restart(syntax)
   }
 
@@ -143,8 +151,7 @@ export class CellParser {
     const pass = this.#pass
     this.#newline = newline.charCodeAt(0)
     this.#table.fill(0, 0, pass[field.mask] + 1)
-    for (const name of ['at', 'end'] as const) pass[field[name]] = this.#input.byteOffset
-    for (const name of ['numEntries', 'textBytes'] as const) pass[field[name]] = 0
+    for (const name of ['at', 'end', 'numEntries', 'textBytes'] as const) pass[field[name]] = 0
     pass[field.delimiter] = delimiter.charCodeAt(0)
     pass[field.newline] = this.#newline
     pass[field.quote] = quote.charCodeAt(0)
@@ -173,13 +180,16 @@ export class CellParser {
     return this.#line
   }
 
-  /** Starts a second thread, which parses the next block while the caller reads the current one. `close` ends it. */
-  getHelp(): void {
-    this.#thread = new KernelThread(this.block.segment, 'readCells')
+  /** Waits for the second thread, and releases the memory that it shares. The blocks and texts are invalid afterwards. */
+  close(): void {
+    if (this.#isAhead) this.#thread!.end()
+    this.#isAhead = false
+    this.#reserved?.release()
+    this.#reserved = undefined
   }
 
-  close(): void {
-    this.#thread?.close()
+  [Symbol.dispose](): void {
+    this.close()
   }
 
   /** The bytes of a text, without a copy. The ids of texts start at 1. */
@@ -198,22 +208,26 @@ export class CellParser {
     return this.#memory.toString('latin1', at, at + this.#entries[number * 3 + 1])
   }
 
+  /** Whether the second thread is parsing. Then {@link stage} saves time. */
+  get isAhead(): boolean {
+    return this.#isAhead
+  }
+
+  /** Copies the bytes of the next `push` now, so that the second thread need not wait for that. */
+  stage(bytes: Uint8Array): void {
+    this.#input.stage(bytes)
+  }
+
   /**
    * Adds input after `next` has returned 'needs-bytes'. Returns false if it does not fit, because a record is longer than 1 GiB.
    * @param isLast - Whether this is the end of the input
    */
   push(bytes: Uint8Array, isLast: boolean): boolean {
     const pass = this.#pass
-    const input = this.#input
-    const from = pass[field.at] - input.byteOffset
-    const length = pass[field.end] - input.byteOffset - from
-    if (from > 0) input.copyWithin(0, from, from + length)
-    if (length + bytes.length + sentinelBytes > input.length) return false
-    input.set(bytes, length)
-    input.fill(0, length + bytes.length, length + bytes.length + sentinelBytes)
-    input[length + bytes.length] = this.#newline
-    pass[field.at] = input.byteOffset
-    pass[field.end] = input.byteOffset + length + bytes.length
+    const joined = this.#input.join({ at: pass[field.at], end: pass[field.end] }, bytes, this.#newline)
+    if (!joined) return false
+    pass[field.at] = joined.at
+    pass[field.end] = joined.end
     pass[field.isLast] = isLast ? 1 : 0
     this.#goAhead()
     return true

@@ -1,12 +1,16 @@
+import type { MessagePort } from 'node:worker_threads'
+
 /** The `workerData` of a `KernelThread`. */
 export interface KernelThreadData {
   readonly module: WebAssembly.Module
-  readonly memory: WebAssembly.Memory
+  /** Holds the `WebAssembly.Memory` when the state becomes `joining`. */
+  readonly port: MessagePort
   readonly kernel: string
   /** The arguments of the next call. The kernel ignores those that it does not take. */
   readonly values: Float64Array<SharedArrayBuffer>
   /** Two words: one of {@link threadStates}, and the last result of the kernel. */
   readonly words: Int32Array<SharedArrayBuffer>
+  readonly states: typeof threadStates
 }
 
 /** The states of the kernel thread. In `loaded`, it waits for permission to instantiate the module. */

@@ -1,4 +1,4 @@
-import { Worker } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import { BackendError } from '../errors.ts'
 import type { Segment } from '../memory/segment.ts'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
@@ -7,27 +7,37 @@ import { kernelModule } from './load.ts'
 const mostArguments = 16
 
 /** A second thread that runs one kernel on a segment on request, while the calling thread does other work. */
-export class KernelThread {
+export class KernelThread implements Disposable {
   readonly #words = new Int32Array(new SharedArrayBuffer(8))
   readonly #values = new Float64Array(new SharedArrayBuffer(mostArguments * Float64Array.BYTES_PER_ELEMENT))
+  readonly #channel = new MessageChannel()
   readonly #kernel: string
 
-  constructor(segment: Segment, kernel: string) {
+  /** @param segment - If undefined, call {@link attach} first. Starting takes about 30 ms, so it can begin before the memory exists. */
+  constructor(segment: Segment | undefined, kernel: string) {
     this.#kernel = kernel
+    const port = this.#channel.port2
+    if (segment) this.attach(segment.memory)
     const workerData: KernelThreadData = {
       module: kernelModule(),
-      memory: segment.memory,
+      port,
       kernel,
       values: this.#values,
       words: this.#words,
+      states: threadStates,
     }
     try {
-      const worker = new Worker(new URL('./kernel-thread-entry.js', import.meta.url), { workerData, execArgv: [] })
+      const worker = new Worker(new URL('./kernel-thread-entry.js', import.meta.url), { workerData, transferList: [port], execArgv: [] })
       // A thread that cannot start is never idle, so the caller does the work itself.
       worker.on('error', () => undefined).unref()
     } catch {
       // The permissions of the process may forbid threads.
     }
+  }
+
+  /** Sets the memory that the kernel works on. */
+  attach(memory: WebAssembly.Memory): void {
+    this.#channel.port1.postMessage(memory)
   }
 
   /** Whether the thread has started and waits for a request. Read this only while the calling thread runs no kernel on the segment. */
@@ -56,6 +66,11 @@ export class KernelThread {
   /** Lets the thread end, now or when the kernel has returned. */
   close(): void {
     this.#tell(threadStates.ended)
+    this.#channel.port1.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
   }
 
   #tell(state: number): void {

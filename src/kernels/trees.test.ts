@@ -62,6 +62,34 @@ test('histograms hold the exact sums of the listed rows', () => {
   )
 })
 
+test('findAllowed agrees with the plain loop, and bestBin keeps to its result', () => {
+  fc.assert(
+    fc.property(binned, fc.integer({ min: 1, max: 8 }), ({ n, width, bins, rows: named }, minRows) => {
+      const [own, plainBins] = bothBins(bins, width)
+      const [rows] = both('int32', named)
+      const [scratch] = both('int32', [], 4 * numBins)
+      const [allowed, plainAllowed] = both('uint8', [], 4 * width)
+      for (let column = 0; column < width; column++) {
+        fast.findAllowed(own, column, rows, minRows, scratch, allowed)
+        plain.findAllowed(plainBins, column, rows, minRows, scratch, plainAllowed)
+      }
+      expect([...allowed]).toEqual([...plainAllowed])
+      // Every hessian is 1, so a limit on hessians is a limit on rows.
+      const [pairs] = both(
+        'int32',
+        Array.from({ length: 2 * n }, (_, i) => (i % 2 === 0 ? 1 : ((i * i) % 23) - 11)),
+      )
+      const [histogram] = both('int32', [], 2 * width * numBins)
+      fast.histogramPairs(own, rows, pairs, histogram)
+      const all = { hessian: rows.length, gradient: named.reduce((sum, row) => sum + pairs[2 * row + 1], 0) }
+      const [used] = both('int32', new Int32Array(width).fill(5))
+      const expected = plain.bestBin(histogram, used, all, { l2: 0, leastHessian: minRows })
+      for (const kernels of [fast, plain])
+        expect(kernels.bestBin(histogram, used, all, { l2: 0, leastHessian: 0 }, allowed)).toEqual(expected)
+    }),
+  )
+})
+
 test('bestBin and subtract agree with the plain loops', () => {
   const cell = fc.record({
     bin: fc.nat(2 * numBins - 1),

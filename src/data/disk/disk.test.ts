@@ -103,3 +103,29 @@ it('a folder with training and test rows is not joined', async () => {
   expect((await readCsv(join(both, '*.csv'))).rows).toBe(4)
   rmSync(both, { recursive: true })
 })
+
+it.each(['0', '100000', '100000000'])(
+  'late categories and classes are sorted among the early ones, with a limit of %s bytes',
+  async (above) => {
+    vi.stubEnv('TUTTI_SCRATCH_ABOVE', above)
+    const rows = Array.from({ length: 40_000 }, (_, row) => ({
+      word: row % 997 === 0 ? '' : row > 30_000 && row % 7 === 0 ? 'n' : 'zma'[row % 3],
+      steady: 'yx'[row % 2],
+      label: row > 20_000 && row % 501 === 0 ? 'b' : 'ca'[row % 2],
+    }))
+    const late = join(folder, `late-${above}.csv`)
+    writeFileSync(late, `word,steady,y\n${rows.map((row) => Object.values(row).join()).join('\n')}`)
+    for (const missing of ['nan', 'drop'] as const) {
+      const { features, target, categories, classes, missingValues } = await readCsv(late, { missing, rows: 39_000 })
+      const kept = rows.filter(({ word }) => missing === 'nan' || word !== '').slice(0, 39_000)
+      expect([categories, classes]).toEqual([[[...'amnz'], [...'xy']], [...'abc']])
+      expect(missingValues).toBe(missing === 'nan' ? 40 : undefined)
+      const [values, targets] = [features.values, target!.values]
+      const read = Array.from(
+        targets,
+        (code, row) => `${categories![0]![values[2 * row]] ?? ''},${categories![1]![values[2 * row + 1]]},${classes![code]}`,
+      )
+      expect(read.join('\n')).toBe(kept.map((row) => Object.values(row).join()).join('\n'))
+    }
+  },
+)

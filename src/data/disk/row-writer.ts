@@ -1,5 +1,5 @@
 import { MemoryError } from '../../errors.ts'
-import { bytesPerElement, type DType, type NumericArray } from '../../memory/dtype.ts'
+import { arrayConstructor, bytesPerElement, type DType, type NumericArray } from '../../memory/dtype.ts'
 import { memoryFor } from '../../memory/machine.ts'
 import type { Dataset, DatasetSource, Tensor } from '../dataset.ts'
 import { faultText } from '../fault-text.ts'
@@ -55,8 +55,22 @@ export class RowWriter<D extends DType> {
 
   /** Appends all elements of an array. */
   append(values: ArrayLike<number>): void {
-    if (this.#pending.length + values.length > this.#limit) this.#write()
-    this.#pending.append(values)
+    if (this.#pending.length + values.length <= this.#limit) return this.#pending.append(values)
+    this.#write()
+    // A large array of the right type goes to the file without a copy.
+    if (this.#file && values.length > this.#limit && values instanceof arrayConstructor(this.dtype)) this.#write(values as NumericArray)
+    else this.#pending.append(values)
+  }
+
+  /** Calls `change` on each block of the complete rows so far, to change it in place. @param width - Number of values in a row */
+  change(width: number, change: (values: NumericArray) => void): void {
+    if (this.#file) this.#write()
+    const file = this.#file
+    if (!file) return change(this.#pending.view())
+    for (const { first, block } of tensorBlocks(lazyTensor(storedRows({ dtype: this.dtype, shape: [this.length / width, width] }, file)))) {
+      change(block.values)
+      file.write(block.values, first * width * bytesPerElement(this.dtype))
+    }
   }
 
   /**
@@ -68,26 +82,23 @@ export class RowWriter<D extends DType> {
     const width = rowShape.reduce((a, b) => a * b, 1)
     const type = { dtype: this.dtype, shape: [this.length / width, ...rowShape] }
     requireRowCount(this.length / width, 'the data')
+    if (change) this.change(width, change)
     if (this.#file) this.#write()
-    const file = this.#file
-    const tensor = file ? lazyTensor<Tensor<D>>(storedRows(type, file)) : { ...type, values: this.#pending.toArray() }
-    for (const { first, block } of change ? tensorBlocks(tensor) : []) {
-      change?.(block.values)
-      file?.write(block.values, first * width * bytesPerElement(this.dtype))
-    }
-    return tensor
+    return this.#file ? lazyTensor<Tensor<D>>(storedRows(type, this.#file)) : { ...type, values: this.#pending.toArray() }
   }
 
-  #write(): void {
+  /** Writes the pending values to the file, or else `direct`, if none are pending. */
+  #write(direct?: NumericArray): void {
     try {
       this.#file ??= ScratchFile.create()
-      this.#file.write(this.#pending.view())
+      this.#file.write(direct ?? this.#pending.view())
     } catch (error) {
+      if (direct) this.#pending.append(direct)
       this.#keepInMemory(error)
       return
     }
     const isFirst = this.#written === 0
-    this.#written += this.#pending.length
+    this.#written += (direct ?? this.#pending).length
     this.#limit = writeBytes / bytesPerElement(this.dtype)
     if (isFirst) this.#pending = new GrowableArray(this.dtype, this.#limit)
     else this.#pending.truncate(0)

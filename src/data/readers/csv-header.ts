@@ -51,19 +51,27 @@ function evidenceOf(
   missing: ReadonlySet<string>,
 ): 'none' | 'guess' | 'sure' {
   const isNumber = (field: string): boolean => !Number.isNaN(numberOf(field, point)) || isAmount(field) || isDate(field)
-  const columns = first.map((field, column) => ({
-    field,
-    below: rest.map((row) => row[column] ?? '').filter((text) => !missing.has(text)),
-  }))
-  const recurs = columns.some(({ field, below }) => field !== '' && below.includes(field))
+  const columns = first.map((field, column) => {
+    let below: readonly string[] | undefined
+    return {
+      field,
+      // The first column often decides alone.
+      get below() {
+        below ??= rest.map((row) => row[column] ?? '').filter((text) => !missing.has(text))
+        return below
+      },
+    }
+  })
+  const recurs = (): boolean => columns.some(({ field, below }) => field !== '' && below.includes(field))
   const numbers = columns.filter(({ field }) => isNumber(field))
   const words = columns.filter(({ field }) => !isNumber(field) && field !== '' && !missing.has(field))
-  const overNumbers = words.filter(({ below }) => below.length > 0 && below.filter(isNumber).length * 2 >= below.length)
+  const isOverNumbers = ({ below }: { readonly below: readonly string[] }): boolean =>
+    below.length > 0 && below.filter(isNumber).length * 2 >= below.length
   if (numbers.length === 0) {
     if (words.length === 0) return 'none'
-    if (overNumbers.length > 0) return words.length === first.filter((field) => field !== '').length ? 'sure' : 'none'
+    if (words.some(isOverNumbers)) return words.length === first.filter((field) => field !== '').length ? 'sure' : 'none'
     // If all columns are text, the first record is a header unless one of its fields recurs below.
-    return recurs ? 'none' : 'guess'
+    return recurs() ? 'none' : 'guess'
   }
   if (rest.length === 0) return 'none'
   // The names may be the numbers 0, 1, 2, …, which can recur below. They count as a header above an index, or above fractions if there are
@@ -74,9 +82,10 @@ function evidenceOf(
     const hasFractions = rest.some((row) => row.some((field) => /^-?\d*[.,]\d+/.test(field)))
     if (isIndexed ? new Set(columns[0].below).size === rest.length : counted.length > 3 && hasFractions) return 'guess'
   }
-  if (recurs) return 'none'
+  if (recurs()) return 'none'
   const years = numbers.every(({ field, below }) => isYear(field) && !below.some(isYear))
   if (years && words.length > 0 && (numbers.length > 1 || rest.length > 1)) return 'guess'
+  const overNumbers = words.filter(isOverNumbers)
   return overNumbers.length > 0 && overNumbers.every(({ below }) => below.length > 1 && below.every(isNumber)) ? 'guess' : 'none'
 }
 

@@ -83,12 +83,12 @@ function pointIn(rows: readonly TextRecord[], isCommaUsual: boolean): ReturnType
  * gives the most numbers, then the most fields. Returns a comma for a single column.
  */
 function findDelimiter(head: TextHead, newline: string, quote: string): string {
-  const commas = Buffer.from(head.bytes.subarray(0, comparedBytes)).toString('latin1').match(/.?,.?/g) ?? []
+  const commas = (): string[] => Buffer.from(head.bytes.subarray(0, comparedBytes)).toString('latin1').match(/.?,.?/g) ?? []
   let best = { delimiter: ',', numbers: -1, fields: 0, isSteady: false }
   for (const delimiter of delimiters) {
     const records = head.records({ newline, delimiter, quote, point: '.' }, comparedRecords, comparedBytes).map(({ fields }) => fields)
     const fields = usualWidth(records)
-    if (fields < 2 || (delimiter === ',' && best.isSteady && best.fields > 1 && areDecimal(commas))) continue
+    if (fields < 2 || (delimiter === ',' && best.isSteady && best.fields > 1 && areDecimal(commas()))) continue
     const rows = records.slice(records.findIndex((record) => record.length === fields))
     const isSteady = rows.filter((row) => row.length === fields).length * 10 >= rows.length * 9
     // The file has a single column whose values contain the delimiter. A tab leaves them intact.

@@ -54,6 +54,9 @@ export async function* csvRecords(
   context: ReadContext,
   { keepsEmpty = false, content, parts: { files, settled } = new Parts(partFiles(path) ?? [path]) }: RecordSource = {},
 ): AsyncGenerator<RecordBlock> {
+  const allBytes = content?.length ?? totalBytes(files)
+  const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
+  using thread = isLong && availableParallelism() > 1 ? CellParser.startThread() : undefined
   const letters = new Letters(path, options.encoding !== undefined)
   const heads = new CsvHeads(options, letters)
   const { onProgress: _, ...silent } = context
@@ -70,8 +73,6 @@ export async function* csvRecords(
     if (refusesNumbers(columns, column)) return cellKinds.text
     return role === 'numeric' || (role === 'label' && options.task === 'regression') ? cellKinds.number : cellKinds.text
   })
-  const allBytes = content?.length ?? totalBytes(files)
-  const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
   const isAlone = files.length === 1 && !settled
   let parser: CellParser | undefined
   try {
@@ -82,16 +83,15 @@ export async function* csvRecords(
       if (!parser) {
         // Conversion to UTF-8 can grow UTF-16 by a factor of 1.5, and other encodings by a factor of 3.
         const contentBytes = stream.isPacked || !isAlone ? Number.POSITIVE_INFINITY : allBytes * (options.encoding === undefined ? 1.5 : 3)
-        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined)
-        if (isLong && availableParallelism() > 1) parser.getHelp()
+        parser = new CellParser(contentBytes, layout, kinds, keepsEmpty ? layout.skip : undefined, thread)
       }
       parser.restart(layout)
       const setKind = (column: number, kind: number): void => parser!.setKind(start.order?.[column] ?? column, kind)
       for (const [column, kind] of kinds.entries()) setKind(column, kind)
       const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
       const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
-      for await (const block of recordsOf(file, parser, width, start))
-        yield { ...same, ...block, share: Math.min(1, (before + stream.doneBytes) / allBytes) }
+      for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start))
+        yield { ...same, ...block, share: Math.min(1, (before + doneBytes) / allBytes) }
     }
   } finally {
     parser?.close()
@@ -104,13 +104,20 @@ async function* recordsOf(
   parser: CellParser,
   width: number,
   { skipLines, order }: PartStart,
-): AsyncGenerator<Pick<RecordBlock, 'first' | 'end' | 'at'>> {
+): AsyncGenerator<Pick<RecordBlock, 'first' | 'end' | 'at'> & { readonly doneBytes: number }> {
   const { path } = stream
   let isWhole = isShort
   stream.reuseMemory()
   let fault = parser.push(head, isWhole) ? undefined : tooLong(path, parser.line)
+  let { doneBytes } = stream
+  const nextPiece = () => pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
+  let staged: Awaited<ReturnType<typeof nextPiece>> | undefined
   for (let isDone = false; !isDone; ) {
     if (fault) throw fault
+    if (parser.isAhead && !isWhole && !staged) {
+      staged = await nextPiece()
+      if (!staged.done) parser.stage(staged.value)
+    }
     const end = parser.next()
     const { numRecords, line } = parser
     if (end === 'open-quote') fault = openQuote(path, line)
@@ -119,7 +126,9 @@ async function* recordsOf(
     if (end === 'needs-bytes' && !isWhole) {
       // The next piece is pushed before the records are yielded, so that the second thread can parse it meanwhile. Any error is thrown
       // after them.
-      const next = await pieces.next().catch((error: unknown) => ({ done: true as const, value: undefined, error }))
+      const next = staged ?? (await nextPiece())
+      staged = undefined
+      doneBytes = stream.doneBytes
       isWhole = next.done === true
       fault =
         'error' in next ? (next.error as Error) : parser.push(next.value ?? new Uint8Array(0), isWhole) ? undefined : tooLong(path, line)
@@ -128,7 +137,7 @@ async function* recordsOf(
     while (first < numRecords && parser.records[2 * first + 1] <= skipLines) first++
     const at = square(parser, first, width, path)
     if (order) reorder(parser.block.words, at, numRecords - first, order)
-    yield { first, end: numRecords, at }
+    yield { first, end: numRecords, at, doneBytes }
   }
 }
 

@@ -107,7 +107,7 @@ async function expectedRows(files: readonly string[], { sample }: CsvLayout, opt
   if (sample.length === 0) return options.rows ?? 16
   const fileBytes = totalBytes(files)
   const size = fileBytes < 2 ** 22 ? fileBytes : await extrapolate(files, async (file) => (await contentSample(file)).contentBytes)
-  const textBytes = sample.reduce((sum, { fields }) => sum + fields.reduce((bytes, field) => bytes + Buffer.byteLength(field) + 1, 0), 0)
+  const textBytes = sample.reduce((sum, { fields }) => sum + Buffer.byteLength(fields.join()) + 1, 0)
   const rows = Math.ceil((size / Math.max(1, textBytes)) * sample.length * 1.03) + 16
   return Math.min(options.rows ?? Number.POSITIVE_INFINITY, rows)
 }

@@ -12,7 +12,8 @@ export interface DateColumn {
 
 /** Whether more than half of some texts are dates. */
 export function areMostlyDates(texts: readonly string[]): boolean {
-  return texts.filter(isDate).length * 2 > texts.length
+  let others = 0
+  return texts.length > 0 && texts.every((text) => isDate(text) || 2 * ++others < texts.length)
 }
 
 /** Converts a column to days if every text is a date or time, and the order of day and month is known. */

@@ -97,6 +97,17 @@ export class LabelColumn {
     return undefined
   }
 
+  /** The code of a target that `add` has accepted in exactly this spelling. It is valid for `addCodes` as long as `wantsText`. */
+  codeOf(text: string): number | undefined {
+    return (this.#fixed ?? this.#codes)?.get(text)
+  }
+
+  /** Adds several targets by their codes. */
+  addCodes(codes: Int32Array): void {
+    this.#rowCodes!.append(codes)
+    this.#rows += codes.length
+  }
+
   /** Adds a row without a target. Its class is −1, and its regression value is NaN. */
   addUnlabelled(): void {
     if (this.#rowCodes) this.#rowCodes.push(unlabelled)

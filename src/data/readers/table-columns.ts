@@ -95,6 +95,9 @@ export function mayBeIndex(name: string): boolean {
 /** Milliseconds since 1970 from 2001 to 2033, as pandas and JavaScript write a moment as a number. */
 const milliseconds = /^1\d{12}$/
 
+/** A number that needs no note: it has no leading zeros, and is too small for `milliseconds`. */
+const ordinaryNumber = /^-?(?:0|[1-9]\d{0,11})(?:\.\d+)?$/
+
 /** A mostly numeric column with this many distinct texts is read as categories. */
 const mostWords = 10
 
@@ -194,6 +197,8 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
         assumed.push({ kind: 'dates', column, text: `${nameOf(column)} ${dateColumn(present, options).note}` })
       return 'numeric'
     }
+    // Most columns are like this, and one test is cheaper than all that follow.
+    if (!words?.has(column) && point === '.' && present.every((text) => ordinaryNumber.test(text))) return 'numeric'
     if (!told && !words?.has(column) && areMostlyDates(present)) {
       perhapsDates.add(column)
       return 'categorical'

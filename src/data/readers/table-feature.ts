@@ -110,13 +110,26 @@ function sorted(names: readonly string[]): { readonly words: readonly string[]; 
   return { words, numbers: Float64Array.from(names, (name) => rank.get(name)!) }
 }
 
-/** A function that replaces codes by their final numbers in consecutive blocks of rows; undefined if no feature has codes. */
-export function codeReplacer(facts: readonly FeatureFacts[]): ((values: NumericArray) => void) | undefined {
-  if (!facts.some(({ numbers }) => numbers)) return undefined
+/** Renumbers the categories so far in sorted order. Returns the function that does the same in the rows; see {@link codeReplacer}. */
+export function sortCodes(features: readonly Feature[], { perhapsDates }: TableColumns): ReturnType<typeof codeReplacer> {
+  return codeReplacer(
+    features.map((feature) => {
+      if (!feature.codes || feature.isClosed || perhapsDates.has(feature.column)) return {}
+      const found = sorted([...feature.codes.keys()])
+      feature.codes = new Map(found.words.map((word, code) => [word, code]))
+      return found
+    }),
+  )
+}
+
+/** A function that replaces codes by their final numbers in consecutive blocks of rows; undefined if that would change nothing. */
+export function codeReplacer(facts: readonly Pick<FeatureFacts, 'numbers' | 'codedRows'>[]): ((values: NumericArray) => void) | undefined {
+  const changed = [...facts.entries()].filter(([, { numbers }]) => numbers?.some((number, code) => number !== code))
+  if (changed.length === 0) return undefined
   const width = facts.length
   let first = 0
   return (values) => {
-    for (const [feature, { numbers, codedRows = Number.POSITIVE_INFINITY }] of facts.entries()) {
+    for (const [feature, { numbers, codedRows = Number.POSITIVE_INFINITY }] of changed) {
       if (!numbers) continue
       const end = Math.min(values.length, (codedRows - first) * width)
       for (let at = feature; at < end; at += width) if (!Number.isNaN(values[at])) values[at] = numbers[values[at]]

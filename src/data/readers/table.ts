@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import type { CellBlock, RowPlan } from '../../kernels/cell-block.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
-import { dateExamples, type DateOrder } from '../date-text.ts'
+import type { DateOrder } from '../date-text.ts'
 import { valueReader } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../fault-text.ts'
@@ -11,22 +11,18 @@ import { imputeMean } from '../impute-mean.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { isRowId } from '../row-id.ts'
 import { findSpelling } from '../spellings.ts'
+import { KnownTargets } from './known-targets.ts'
 import { LabelColumn, noLabel } from './label-column.ts'
-import { numberOf } from './number-text.ts'
-import {
-  idNote,
-  missingLabels,
-  missingWords,
-  nameOfColumn,
-  percentFault,
-  refusesNumbers,
-  type TableColumns,
-  valueIn,
-} from './table-columns.ts'
+import { idNote, missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
-import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts } from './table-feature.ts'
+import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
 import type { TableOptions } from './table-options.ts'
-import { unitOf } from './units.ts'
+import { unreadableField } from './unreadable-field.ts'
+
+/** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
+const sortedRows = 1000
+/** Fewer records are added one by one. */
+const leastRun = 16
 
 /** Collects records into a row-major array of features, category codes and a target column. */
 export class Table {
@@ -39,6 +35,7 @@ export class Table {
   /** The current file, for error messages. */
   #path: string
   readonly #limit: CategoryLimit
+  readonly #targets: KnownTargets
   /** The number of rows at which the text columns are next checked for timestamps and ids. */
   #judgedRows = manyTexts
   readonly #options: TableOptions
@@ -62,6 +59,7 @@ export class Table {
     this.#textAt = textAt
     this.labelColumn = roles.indexOf('label')
     this.label = new LabelColumn(options, (text) => valueIn(columns, this.labelColumn, text), expectedRows)
+    this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
     this.#missingLabels = new Set(options.missingValues ?? missingLabels)
     this.#missingNumbers = new Set([...this.#missing].filter((text) => text.trim() !== '' && Number.isFinite(Number(text))).map(Number))
@@ -107,6 +105,7 @@ export class Table {
   /** Call this when the texts are renumbered. A cell block caches the meaning of each text number until it gets a new plan. */
   forgetTexts(): void {
     this.#plan = { ...this.#plan }
+    this.#targets.forget()
   }
 
   /**
@@ -114,19 +113,23 @@ export class Table {
    * @param lineOf - Returns the line of a record, for error messages
    */
   add(block: CellBlock, at: number, step: number, count: number, lineOf: (record: number) => number, limit = Infinity): void {
-    const { width } = this
+    const { width, rows: before } = this
     const label = at + this.labelColumn * block.columnStep
     block.start(this.#plan, at, step, count)
+    const isStrict = this.#options.missing === 'error' || this.#options.missing === 'drop'
     let record = 0
     // The records from `first` up to the next dropped record are appended in one copy.
     let first = 0
     for (;;) {
       const isDone = block.run()
-      if (isDone && record === 0 && count <= limit - this.rows && this.#takesAll(block, label, step, count)) {
-        record = count
-        break
-      }
-      for (const ready = block.record; record < ready && this.rows < limit; record++) {
+      const ready = block.record
+      // The first record that the policy for missing values applies to.
+      let gap = -1
+      for (; record < ready && this.rows < limit; record++) {
+        if (gap < record) gap = isStrict ? block.firstMissing(record, ready) : ready
+        const count = Math.min(gap - record, limit - this.rows)
+        if (count >= leastRun) record += this.#takeRun(block, label, step, record, record + count)
+        if (record === ready || this.rows === limit) break
         if (this.#takes(block, record, label + record * step, lineOf)) {
           this.rows++
           continue
@@ -139,6 +142,11 @@ export class Table {
       block.judge(this.#read(this.#features[block.feature], cells[cell], words[2 * cell], lineOf(record)))
     }
     this.#values.append(block.rows.subarray(first * width, record * width))
+    if (before < sortedRows && this.rows >= sortedRows) {
+      const replace = sortCodes(this.#features, this.#columns)
+      if (replace) this.#values.change(width, replace)
+      this.#plan = { ...this.#plan }
+    }
     if (this.rows >= this.#judgedRows) this.#judgeTexts()
   }
 
@@ -215,16 +223,17 @@ export class Table {
     this.#limit.forecast(this.rows, this.expectedRows)
   }
 
-  /** The fast path: adds all records at once if none has a missing value and all targets are plain numbers. Returns whether it did. */
-  #takesAll({ cells, missing }: CellBlock, label: number, step: number, count: number): boolean {
-    for (let record = 0; record < count; record++) if (missing[record] > 0) return false
+  /** The fast path: adds the records from `start` until `end`, or until one needs a decision of its own. Returns their number. */
+  #takeRun(block: CellBlock, label: number, step: number, start: number, end: number): number {
+    let count = end - start
     if (this.labelColumn >= 0) {
-      if (step !== 1 || this.label.wantsText || this.#missingNumbers.size > 0) return false
-      for (let cell = label; cell < label + count; cell++) if (Number.isNaN(cells[cell])) return false
-      this.label.addNumbers(cells.subarray(label, label + count))
+      const first = label + start * step
+      if (this.label.wantsText) count = this.#targets.addTexts(block, first, step, count)
+      else count = this.#missingNumbers.size === 0 ? this.#targets.addNumbers(block, first, step, count) : 0
     }
+    this.#missingCount += block.countMissing(start, start + count)
     this.rows += count
-    return true
+    return count
   }
 
   /** Applies the policy for missing values and adds the target. Returns whether the record becomes a row. */
@@ -276,37 +285,9 @@ export class Table {
       )
     }
     const value = valueIn(this.#columns, column, text)
-    if (Number.isNaN(value)) {
-      throw this.#unreadable(column, text, line)
-    }
+    if (Number.isNaN(value)) throw unreadableField(this.#columns, column, text, { path: this.#path, line })
     if (values.size < manyTexts) values.set(text, value)
     return value
-  }
-
-  #unreadable(column: number, text: string, line: number): Error {
-    const { dates, percents } = this.#columns
-    if (percents.has(column)) {
-      const otherwise = `or ${this.#asWords(column)}`
-      return fileFault({ ...this.#area, line, ...percentFault(this.#columns, column, text, '30%', otherwise) })
-    }
-    const order = dates.get(column)
-    const [what, expected] = order ? ['cannot be read', dateExamples[order]] : ['is not a number', 'a number']
-    const { area, point } = this.#columns
-    const other = point === '.' ? ',' : '.'
-    const value = order || area !== 'csv' ? Number.NaN : numberOf(text, other)
-    const unit = order ? undefined : unitOf(text)
-    const mend = Number.isNaN(value)
-      ? `${unit ? `write the number without '${unit}'` : 'fix the field'}, or list it in missingValues, or ${this.#asWords(column)}`
-      : `decimal: '${other}' reads it as ${value}, or ${this.#asWords(column)}`
-    return this.#fault(line, `${this.#nameOf(column)} ${what}`, expected, excerpt(text), mend)
-  }
-
-  /** Advice on how to read a column that mixes numbers and text as categories. */
-  #asWords(column: number): string {
-    const { roles, names, perhapsDates } = this.#columns
-    const isWords = (role: string, other: number): boolean => (role === 'categorical' && !perhapsDates.has(other)) || other === column
-    const words = roles.flatMap((role, other) => (isWords(role, other) ? [names ? `'${names[other]}'` : other] : []))
-    return words.length > 12 ? 'name the column in categorical' : `read it as text with categorical: [${words.join(', ')}]`
   }
 
   #addLabel(value: number, number: number, record: number, lineOf: (record: number) => number): boolean {
@@ -323,9 +304,12 @@ export class Table {
     const hasOneForm = refusesNumbers(this.#columns, this.labelColumn)
     const isGap = this.#missingLabels.has(text) || (hasOneForm && this.#missing.has(text))
     if (hasOneForm && !isGap && Number.isNaN(valueIn(this.#columns, this.labelColumn, text)))
-      throw this.#unreadable(this.labelColumn, text, lineOf(record))
+      throw unreadableField(this.#columns, this.labelColumn, text, { path: this.#path, line: lineOf(record) })
     const expected = isGap ? noLabel : this.label.add(text)
-    if (expected === undefined) return true
+    if (expected === undefined) {
+      this.#targets.remember(number, text)
+      return true
+    }
     // `None` is a valid class, but in a regression target it is a missing value.
     const isMissing = expected === noLabel || this.#missing.has(text)
     if (isMissing && (missing === 'drop' || unlabelled === 'drop' || unlabelled === 'keep')) {

@@ -1,49 +1,10 @@
 // Parses delimited text into float64 cells. A number is stored as itself. Any other cell is interned as a text, and stored as a NaN whose
 // low word is the id of that text.
 
+import { nanBits, Pass } from './cell-pass'
 import { decimalValue, readDecimal } from './decimal'
+import { readKnownTexts, shortHash, textsEnd } from './known-texts'
 import { readShortNumbers, runEnd } from './short-numbers'
-
-/** The input and state of one pass, mirrored by CellParser in kernels/cells.ts. All fields are addresses, counts or bytes. */
-@unmanaged
-class Pass {
-  at: u32
-  end: u32
-  /** 1 if the input ends at `end`. */
-  isLast: u32
-  delimiter: u32
-  newline: u32
-  quote: u32
-  point: u32
-  powers: u32
-  /** For each column: 0 parses numbers, 1 reads text, 2 skips the column. */
-  kinds: u32
-  numKinds: u32
-  cells: u32
-  numCells: u32
-  /** No new record starts after this many cells. */
-  enoughCells: u32
-  maxCells: u32
-  /** For each record: its last cell + 1, and the line in which it starts. */
-  records: u32
-  numRecords: u32
-  maxRecords: u32
-  line: u32
-  /** Empty records are skipped until this many more records have been read; −1 skips them always. */
-  fullRecords: u32
-  texts: u32
-  textBytes: u32
-  maxTextBytes: u32
-  /** For each text: address, length in bytes, hash. */
-  entries: u32
-  numEntries: u32
-  maxEntries: u32
-  table: u32
-  /** The size of the hash table − 1. */
-  mask: u32
-}
-
-const nanBits: u64 = 0x7ff8000000000000
 
 /** The results of a call: all complete records are read; the block is full; a quote is not closed; there is no room. */
 const needsBytes: i32 = 0
@@ -93,15 +54,23 @@ export function readCells(pass: Pass): i32 {
     let isEmpty = true
     for (let column: u32 = 0; ; column++) {
       if (!byBlanks && column < numKinds) {
-        const count = readShortNumbers(at, cells, kinds + column, delimiter, newline, point)
-        if (count > 0) {
+        let isEnd = false
+        do {
+          const isNumber = load<u8>(kinds + column) == 0
+          const count = isNumber
+            ? readShortNumbers(at, cells, kinds + column, delimiter, newline, point)
+            : readKnownTexts(pass, at, cells, kinds + column)
+          if (count == 0) break
           isEmpty = false
           cells += count << 3
           column += count
-          at = runEnd
+          at = isNumber ? runEnd : textsEnd
           // A line end right after a delimiter means one more, empty cell.
-          if (load<u8>(at) == newline && load<u8>(at - 1) != delimiter) break
-        }
+          isEnd = load<u8>(at) == newline && load<u8>(at - 1) != delimiter
+          // A run that ends within its kind of columns has met a cell that it cannot read.
+          if ((load<u8>(kinds + column) == 0) == isNumber) break
+        } while (!isEnd && column < numKinds)
+        if (isEnd) break
       }
       if (cells >= full) return stop(pass, start, firstLine, firstCell, noRoom)
       const kind: u32 = column < numKinds ? load<u8>(kinds + column) : 1
@@ -251,12 +220,11 @@ function textNumber(pass: Pass): u32 {
   const length = textLength
   const words = (length + 7) >> 3
   const from = (pass.texts + pass.textBytes) as usize
-  let h: u64 = length
-  for (let at = from, end = from + (words << 3); at < end; at += 8) {
-    h = (h ^ load<u64>(at)) * 0x9e3779b97f4a7c15
-    h ^= h >> 32
+  let high: u64 = words > 1 ? load<u64>(from, 8) : 0
+  for (let at = from + 16, end = from + (words << 3); at < end; at += 8) {
+    high = (high ^ (high >> 32)) * 0x9e3779b97f4a7c15 + load<u64>(at)
   }
-  const hash = h as u32
+  const hash = shortHash(load<u64>(from), high)
   let place = hash & pass.mask
   while (true) {
     const id = load<u32>(pass.table + (place << 2))

@@ -28,6 +28,9 @@ class RowPass {
   feature: u32
 }
 
+/** float32 represents all integers up to this. It is loaded from memory, because V8 would build a constant vector anew at each use. */
+const exactLimit = memory.data<f64>([16777216])
+
 /** Converts records until their end, and returns 0. Returns 1 at a cell that the caller must handle. */
 export function rowsOfCells(pass: RowPass): i32 {
   if (pass.step == 1 && (pass.isDouble | pass.numGaps | pass.record | pass.feature) == 0 && areSmallNumbers(pass)) {
@@ -39,6 +42,7 @@ export function rowsOfCells(pass: RowPass): i32 {
   const isDouble = pass.isDouble != 0
   const size: u32 = isDouble ? 8 : 4
   const hasGaps = pass.numGaps > 0
+  const limit = v128.load64_splat(exactLimit)
   let i = pass.feature
   for (let r = pass.record; r < pass.numRecords; r++, i = 0) {
     const record = pass.cells + ((r * pass.step) << 3)
@@ -47,23 +51,31 @@ export function rowsOfCells(pass: RowPass): i32 {
       const place = load<u32>(places + (i << 2))
       const cell = record + (place << 3)
       // Convert four cells at once if they are small numbers.
-      if (i + 4 <= width && !hasGaps) {
+      let value = load<f64>(cell)
+      if (value == value && i + 4 <= width && !hasGaps) {
         const others = places + (i << 2)
         const a = v128.load_lane<u64>(record + (load<u32>(others, 4) << 3), v128.load64_zero(cell), 1)
         const b = v128.load_lane<u64>(record + (load<u32>(others, 12) << 3), v128.load64_zero(record + (load<u32>(others, 8) << 3)), 1)
-        if (i64x2.all_true(f64x2.le(f64x2.max(f64x2.abs(a), f64x2.abs(b)), f64x2.splat(16777216)))) {
-          if (isDouble) {
-            v128.store(into, a)
-            v128.store(into, b, 16)
-          } else {
-            v128.store(into, v128.shuffle<i64>(f32x4.demote_f64x2_zero(a), f32x4.demote_f64x2_zero(b), 0, 2))
-          }
+        if (isDouble) {
+          v128.store(into, a)
+          v128.store(into, b, 16)
+        } else {
+          v128.store(into, v128.shuffle<i64>(f32x4.demote_f64x2_zero(a), f32x4.demote_f64x2_zero(b), 0, 2))
+        }
+        const areSmall = i32x4.bitmask(v128.shuffle<i32>(f64x2.le(f64x2.abs(a), limit), f64x2.le(f64x2.abs(b), limit), 0, 2, 4, 6))
+        if (areSmall == 15) {
           into += size << 2
           i += 4
           continue
         }
+        // Keep the numbers before the first other cell.
+        if ((areSmall & 1) != 0) {
+          const count = ctz(~areSmall) as u32
+          into += size * count
+          i += count
+          continue
+        }
       }
-      let value = load<f64>(cell)
       if (value == value) {
         if (abs(value) > load<f64>(pass.limits + (i << 3)) && isDoubtful(value)) return stop(pass, r, i)
         if (hasGaps && isGap(pass, value)) value = NaN
@@ -89,7 +101,7 @@ export function rowsOfCells(pass: RowPass): i32 {
 function areSmallNumbers(pass: RowPass): bool {
   const numRecords = pass.numRecords
   const rowBytes = pass.width << 2
-  const limit = f64x2.splat(16777216)
+  const limit = v128.load64_splat(exactLimit)
   let areSmall = i64x2.splat(-1)
   let i: u32 = 0
   for (; i + 4 <= pass.width; i += 4) {
