@@ -15,6 +15,8 @@ export interface ColumnMemory {
   readonly columns: F32
   /** The index of each of these columns, `[padded(d)]`. */
   readonly numbers: I32
+  /** `[padded(d)]` */
+  readonly scratch: I32
   /** The products of one strip of columns with all columns up to the end of that strip. */
   readonly products: F32
 }
@@ -22,10 +24,12 @@ export interface ColumnMemory {
 /** The steps before and after a native matrix product (assembly/columns.ts). */
 export interface ColumnKernels {
   /**
-   * Transposes a block of rows without the columns that equal their origin, and adds them to `sums` `[padded(d)]`. Returns the number of
-   * columns.
+   * Transposes a block of rows without the columns that nearly always equal their origin, and returns the number of the others. It adds
+   * the products of those rare columns to both triangles of `gram`, and all columns to `sums` `[padded(d)]`.
    */
-  lay(block: { readonly row: number; readonly rows: number }, factor: number, sums: Float64Array): number
+  lay(block: { readonly row: number; readonly rows: number }, factor: number, sums: Float64Array, gram: Float64Array): number
+  /** Moves the lower triangle of `gram` into the upper one. Call this after the last block. */
+  fold(gram: Float64Array): void
   /**
    * gram `[padded(d), padded(d)]` += factor · products `[last, last − first]` of columns `[0, last)` with `[first, last)`. `count` is the
    * result of `lay`.
@@ -44,13 +48,18 @@ interface ColumnExports {
     sums: number,
     numbers: number,
     into: number,
+    counts: number,
+    gram: number,
+    width: number,
   ): number
+  foldTriangle(gram: number, width: number): void
   addStrip(
     products: number,
     stride: number,
     first: number,
     last: number,
     numbers: number,
+    runs: number,
     factor: number,
     gram: number,
     width: number,
@@ -60,14 +69,14 @@ interface ColumnExports {
 export function columnKernels(
   features: Float32Array | Uint8Array,
   d: number,
-  { origin, columns, numbers, products }: ColumnMemory,
+  { origin, columns, numbers, scratch, products }: ColumnMemory,
 ): ColumnKernels {
   const wasm = exportsFor(Segment.of(features) as Segment) as unknown as ColumnExports
   const kind = features instanceof Uint8Array ? 1 : 0
   const rowBytes = d * features.BYTES_PER_ELEMENT
   const listed = numbers.byteOffset
   return {
-    lay: ({ row, rows }, factor, sums) =>
+    lay: ({ row, rows }, factor, sums, gram) =>
       wasm.layColumns(
         kind,
         features.byteOffset + row * rowBytes,
@@ -78,8 +87,22 @@ export function columnKernels(
         sums.byteOffset,
         listed,
         columns.byteOffset,
+        scratch.byteOffset,
+        gram.byteOffset,
+        padded(d),
       ),
+    fold: (gram) => wasm.foldTriangle(gram.byteOffset, padded(d)),
     add: ({ first, last }, count, factor, gram) =>
-      wasm.addStrip(products.byteOffset, last - first, first, Math.min(last, count), listed, factor, gram.byteOffset, padded(d)),
+      wasm.addStrip(
+        products.byteOffset,
+        last - first,
+        first,
+        Math.min(last, count),
+        listed,
+        scratch.byteOffset,
+        factor,
+        gram.byteOffset,
+        padded(d),
+      ),
   }
 }

@@ -106,12 +106,16 @@ function follow(matrix: F64, path: F64, apart: F64, kernels: EigenKernels, isEno
 
 /** Orthogonalises `x` against `apart` and `before`, and normalises it. @returns its length after orthogonalisation */
 function straighten(x: F64, apart: F64, before: F64, kernels: EigenKernels): number {
-  let length = 0
-  // The second round removes the rounding errors of the first.
-  for (let round = 0; round < 2; round++) {
+  // Without rounding errors, only the last two vectors would have a part in x.
+  kernels.takeParts(x, before.subarray(Math.max(0, before.length - 2 * x.length)))
+  let length = Math.sqrt(dot(x, x))
+  unit(x)
+  // A round that removes much leaves rounding errors of its own, which a second one removes.
+  for (let round = 0, kept = 0; round < 2 && kept < 0.9; round++) {
     kernels.takeParts(x, apart)
     kernels.takeParts(x, before)
-    if (round === 0) length = Math.sqrt(dot(x, x))
+    kept = Math.sqrt(dot(x, x))
+    length *= kept
     unit(x)
   }
   return length

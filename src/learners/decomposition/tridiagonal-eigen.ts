@@ -89,7 +89,9 @@ function solver(diagonal: Float64Array, beside: Float64Array, value: number, lea
   const swapped = new Uint8Array(n)
   let [own, right] = [diagonal[0] - value, beside[1] ?? 0]
   for (let i = 0; i + 1 < n; i++) {
-    const [below, under, after] = [beside[i + 1], diagonal[i + 1] - value, beside[i + 2] ?? 0]
+    const below = beside[i + 1]
+    const under = diagonal[i + 1] - value
+    const after = i + 2 < n ? beside[i + 2] : 0
     if (Math.abs(below) > Math.abs(own)) {
       swapped[i] = 1
       factors[i] = own / below
@@ -109,19 +111,25 @@ function solver(diagonal: Float64Array, beside: Float64Array, value: number, lea
   pivots[n - 1] = Math.abs(own) < least ? least : own
   return (x) => {
     for (let i = 0; i + 1 < n; i++) {
-      if (swapped[i] === 1) [x[i], x[i + 1]] = [x[i + 1], x[i]]
-      x[i + 1] = x[i + 1] - factors[i] * x[i]
+      const own = x[i + swapped[i]]
+      x[i + 1] = x[i + 1 - swapped[i]] - factors[i] * own
+      x[i] = own
     }
-    for (let i = n - 1; i >= 0; i--) x[i] = (x[i] - next[i] * (x[i + 1] ?? 0) - second[i] * (x[i + 2] ?? 0)) / pivots[i]
+    for (let i = n - 1, after = 0, last = 0; i >= 0; i--) {
+      x[i] = (x[i] - next[i] * after - second[i] * last) / pivots[i]
+      last = after
+      after = x[i]
+    }
   }
 }
 
 /** Normalises a vector to length 1, unless it is 0. */
 export function unit(x: Float64Array): void {
-  let [most, squares] = [0, 0]
-  for (const value of x) most = Math.max(most, Math.abs(value))
+  let most = 0
+  let squares = 0
+  for (let j = 0; j < x.length; j++) if (Math.abs(x[j]) > most) most = Math.abs(x[j])
   if (!(most > 0)) return
-  for (const value of x) squares += (value / most) ** 2
+  for (let j = 0; j < x.length; j++) squares += (x[j] / most) * (x[j] / most)
   const length = most * Math.sqrt(squares)
   for (let j = 0; j < x.length; j++) x[j] = x[j] / length
 }

@@ -5,11 +5,14 @@ import { rng } from '../../rng.ts'
 import { addBlocks, layOutBlocks } from './native-scatter.ts'
 
 it.each([
-  ['uint8', 1 / 255, 1],
-  ['uint8', 1, 150],
-  ['float32', 1, 21],
-  ['float32', 0.5, 203],
-] as const)('sums blocks of %s rows with scale %s and %i columns like the plain kernel', (kind, scale, d) => {
+  ['uint8', 1 / 255, 1, 0.01],
+  ['uint8', 1, 150, 0.01],
+  ['float32', 1, 21, 0.01],
+  ['float32', 0.5, 203, 0.01],
+  // Some of these columns are rare enough to be multiplied separately, and some are not.
+  ['uint8', 1 / 255, 70, 0.05],
+  ['float32', 0.5, 203, 0.05],
+] as const)('sums blocks of %s rows with scale %s, %i columns and density %s like the plain kernel', (kind, scale, d, density) => {
   const [start, end] = [3, 600]
   const segment = Segment.create(2 ** 24, 'blocks')
   const random = rng(d)
@@ -19,7 +22,7 @@ it.each([
     const value = kind === 'uint8' ? random.integer(256) : random.normal()
     const column = at % d
     features[at] =
-      column === 0 ? 100 + Math.abs(value % 50) : column % 5 < 2 ? value : column % 5 < 4 && random.uniform() < 0.01 ? value : 0
+      column === 0 ? 100 + Math.abs(value % 50) : column % 5 < 2 ? value : column % 5 < 4 && random.uniform() < density ? value : 0
   }
   const numbers = (length: number) => segment.allocate('float64', length)
   const memory = layOutBlocks(d, (dtype, length, label) => segment.allocate(dtype, length, label))

@@ -13,10 +13,10 @@ import type { PlacedRows } from '../../train/rows/batch-source.ts'
 import { placeOf } from '../../train/rows/row-window.ts'
 
 /** Width of a strip. Each strip is multiplied only with the columns up to its end, which skips most products below the diagonal. */
-const stripColumns = 128
+const stripColumns = 64
 
 /** Column counts are rounded up to a multiple of this, so that prepared products can be reused. */
-const step = 32
+const step = 16
 
 /** The products of columns `[0, last)` with `[first, last)`. The second range is narrow, because it is repacked for each product. */
 interface Strip {
@@ -30,13 +30,14 @@ export function layOutBlocks(d: number, allocate: Allocate): ColumnMemory {
     origin: allocate('float32', padded(d), 'origins of columns'),
     columns: allocate('float32', padded(d) * mostBlockRows, 'columns of a block'),
     numbers: allocate('int32', padded(d), 'columns that hold something'),
+    scratch: allocate('int32', padded(d), 'counts of columns'),
     products: allocate('float32', Math.min(padded(d), stripColumns) * padded(d), 'products of a block'),
   }
 }
 
 /**
  * Adds the full blocks of rows `[start, end)` to the upper triangle of `gram` `[padded(d), padded(d)]` and to `sums` `[padded(d)]`,
- * relative to the origin.
+ * relative to the origin. The lower triangle must be 0.
  * @param data - If the rows are on the disk, `features` are those of the window
  * @returns the first row that was not added
  */
@@ -68,7 +69,7 @@ export function addBlocks(
     let row = start
     for (const rows of blockSizes(features)) {
       for (; row + rows <= end; row += rows) {
-        const count = kernels.lay({ row: placeOf(data, row, row + rows, end), rows }, scale, sums)
+        const count = kernels.lay({ row: placeOf(data, row, row + rows, end), rows }, scale, sums, gram)
         const wide = Math.min(padded(d), Math.ceil(count / step) * step)
         columns.fill(0, count * rows, wide * rows)
         const kind = `${wide} × ${rows}`
@@ -79,6 +80,7 @@ export function addBlocks(
         }
       }
     }
+    kernels.fold(gram)
     return row
   } finally {
     session.close()

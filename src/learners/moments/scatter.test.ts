@@ -16,7 +16,7 @@ function scatter(size: number, digits: 'all' | 'few'): Float64Array {
     for (let some = 0; some < 8; some++) features[row * width + random.integer(width)] = size * random.normal()
   const data = { features, rows, width, scale: 1, shift: 0 } as unknown as PlacedRows
   const site = { data, width, rank: 0, worldSize: 1, *sum() {} }
-  const into = new Float64Array(width ** 2)
+  const into = segment.allocate('float64', width ** 2)
   const memory = layOutScatter(site, (dtype, length, label) => segment.allocate(dtype, length, label))
   const task = scatterOfAll(site, memory, { start: 0, end: rows }, into, digits)
   while (!task.next().done);

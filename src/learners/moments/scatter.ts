@@ -5,6 +5,7 @@
 import { copySparse } from '../../data/sparse.ts'
 import type { ColumnMemory } from '../../kernels/columns.ts'
 import { padded, productKernels, scatterBytes } from '../../kernels/products.ts'
+import { triangleKernels } from '../../kernels/triangles.ts'
 import type { F64, U8 } from '../../memory/dtype.ts'
 import { hasOrtLibrary } from '../../runtime/ort-library.ts'
 import type { Allocate } from '../../memory/allocate.ts'
@@ -27,9 +28,6 @@ export interface ScatterMemory {
   readonly statistic: F64
 }
 
-/** Number of columns that are transposed at a time. */
-const tile = 16
-
 /** Sparse rows that are made dense at a time. */
 const blockRows = 256
 
@@ -49,14 +47,14 @@ type Rows = Pick<Site, 'data' | 'width' | 'rank' | 'worldSize' | 'sum'>
 
 /**
  * Computes the scatter matrix of rows `[start, end)` of all workers.
- * @param into - Receives the lower triangle, `[width, width]`
+ * @param into - Receives the lower triangle, `[width, width]`; it must be in the segment of `memory`
  * @param digits - `few`: for float32 rows, eight digits relative to the largest products are enough
  */
 export function* scatterOfAll(
   site: Rows,
   memory: ScatterMemory,
   { start, end }: Site['range'],
-  into: Float64Array,
+  into: F64,
   digits: 'all' | 'few' = 'all',
 ): Task<Mean> {
   const { width: d, rank, worldSize } = site
@@ -67,36 +65,29 @@ export function* scatterOfAll(
   yield* site.sum(statistic)
   const ranks = statistic.subarray(packed)
   const all = mergedMean(ranks, d)
-  unpack(statistic, ranks, all, into)
+  unpack(memory, ranks, all, into)
   return all
 }
-
-// The loops are in separate functions, because V8 does not optimise the loops of a running generator.
 
 /** Packs this worker's result for the all-reduce. @param at - The offset of its weight and mean */
 function pack({ statistic, gram, sums, origin }: ScatterMemory, weight: number, d: number, at: number): void {
   statistic.fill(0)
   if (weight === 0) return
-  for (let i = 0, to = 0; i < d; i++)
-    for (let j = i, from = i * padded(d); j < d; j++) statistic[to++] = gram[from + j] - (sums[i] * sums[j]) / weight
+  triangleKernels(gram, d).pack(gram, sums, weight, statistic)
   statistic[at] = weight
   for (let j = 0; j < d; j++) statistic[at + 1 + j] = origin[j] + sums[j] / weight
 }
 
-/** Combines the workers' scatter matrices, each about its own mean, into the one about the overall mean. */
-function unpack(products: F64, ranks: F64, all: Mean, into: Float64Array): void {
+/** Combines the workers' scatter matrices, each about its own mean, into the one about the overall mean. It overwrites `sums`. */
+function unpack({ statistic, sums: apart }: ScatterMemory, ranks: F64, all: Mean, into: F64): void {
   const d = all.mean.length
-  // Transpose in tiles, because the data is read along rows and written along columns.
-  for (let right = 0; right < d; right += tile)
-    for (let i = 0; i < Math.min(d, right + tile); i++) {
-      const row = i * d - (i * (i + 1)) / 2
-      for (let j = Math.max(i, right); j < Math.min(d, right + tile); j++) into[j * d + i] = products[row + j]
-    }
+  const kernels = triangleKernels(statistic, d)
+  kernels.unpack(statistic, into)
   for (let of = 0; of < ranks.length; of += d + 1) {
     const own = ranks[of]
     if (own === 0 || own === all.weight) continue
-    const apart = all.mean.map((mean, j) => ranks[of + 1 + j] - mean)
-    for (let i = 0; i < d; i++) for (let j = 0; j <= i; j++) into[i * d + j] = into[i * d + j] + own * apart[i] * apart[j]
+    for (let j = 0; j < d; j++) apart[j] = ranks[of + 1 + j] - all.mean[j]
+    kernels.addOuter(apart, own, into)
   }
 }
 
