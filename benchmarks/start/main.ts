@@ -59,9 +59,17 @@ async function* programRows(bench: Bench): AsyncGenerator<BenchRow> {
 const tinyCases = ['tiny network', 'tiny k-means'] as const
 
 async function* threadRows(bench: Bench): AsyncGenerator<BenchRow> {
-  const round = async () => (await timesOf(bench, process.execPath, 'peers/empty-thread.mjs', '2')).seconds
-  for (const name of tinyCases)
-    yield await compared(bench, `start of 2 threads, ${name}`, startOf(bench, name, 'threads'), { name: 'empty Node threads', round })
+  for (const [count, title] of [
+    ['1', '1 thread'],
+    ['2', '2 threads'],
+  ] as const) {
+    const round = async () => (await timesOf(bench, process.execPath, 'peers/empty-thread.mjs', count)).seconds
+    for (const name of tinyCases)
+      yield await compared(bench, `start of ${title}, ${name}`, startOf(bench, name, 'threads', count), {
+        name: 'empty Node threads',
+        round,
+      })
+  }
 }
 
 async function* mpiRows(bench: Bench): AsyncGenerator<BenchRow> {
@@ -73,11 +81,14 @@ async function* mpiRows(bench: Bench): AsyncGenerator<BenchRow> {
     () => ({ note: 'no C compiler: apt-get install gcc libc6-dev' }),
   )
   for (const name of tinyCases)
-    yield await compared(bench, `start of 2 MPI processes, ${name}`, startOf(bench, name, 'mpi'), { name: 'an empty C program', ...peer })
+    yield await compared(bench, `start of 2 MPI processes, ${name}`, startOf(bench, name, 'mpi', '2'), {
+      name: 'an empty C program',
+      ...peer,
+    })
 }
 
-function startOf(bench: Bench, name: string, fabric: string): Round {
-  return async () => (await timesOf(bench, process.execPath, 'first-step.mjs', name, fabric, '2')).seconds
+function startOf(bench: Bench, name: string, fabric: string, workers: string): Round {
+  return async () => (await timesOf(bench, process.execPath, 'first-step.mjs', name, fabric, workers)).seconds
 }
 
 async function secondsUntilReady(program: string): Promise<number> {
