@@ -42,11 +42,21 @@ export function twoInstallations(mpirun: string, libmpi: string): readonly strin
   return [`mpi: mpirun and libmpi belong to different installations — expected one version, got ${program} and ${library}`]
 }
 
+/** The supported versions that were found, by `PATH`. A run asks twice, and each new process takes about 15 ms. */
+const versions = new Map<string | undefined, string>()
+
 /**
  * First line of `mpirun --version`.
  * @throws {TransportError} if mpirun is missing, or is not Open MPI 4 or 5.
  */
 export async function mpirunVersion(): Promise<string> {
+  const path = process.env['PATH']
+  const version = versions.get(path) ?? (await askMpirun())
+  versions.set(path, version)
+  return version
+}
+
+async function askMpirun(): Promise<string> {
   let text: string
   try {
     const { stdout } = await execute('mpirun', ['--version'], { timeout: probeMs })
