@@ -104,6 +104,8 @@ async function secondsUntilReady(program: string): Promise<number> {
 }
 
 async function* firstStepRows(bench: Bench, name: string, title: string, rounds: number): AsyncGenerator<BenchRow> {
+  const kept = bench.kept.filter((row) => row.case.startsWith(`first step of ${title},`))
+  if (kept.length === 2) return yield* kept
   const python = process.env['TUTTI_PYTHON'] || 'python3'
   const hasTorch = await execute(python, ['-c', 'import torch']).then(
     () => true,
@@ -158,6 +160,8 @@ async function* cloneRows(bench: Bench): AsyncGenerator<BenchRow> {
 }
 
 async function compared(bench: Bench, title: string, ours: Round, peer: { name: string; round?: Round; note?: string }): Promise<BenchRow> {
+  const kept = bench.kept.find((row) => row.case === title)
+  if (kept) return kept
   bench.log(`start: ${title}`)
   const result = await interleave(ours, peer.round, bench.rounds)
   return { case: title, unit: 's', ...result, peerName: peer.name, ...(peer.note === undefined ? {} : { note: peer.note }) }
