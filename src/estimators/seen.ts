@@ -8,6 +8,7 @@ import { widthOf } from '../data/sparse.ts'
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { NumericArray, F64 } from '../memory/dtype.ts'
 import { isAlike } from '../preprocessing/align-columns.ts'
+import { matchedTable } from '../preprocessing/matched-table.ts'
 import { type ColumnInfo, matchColumns, type Table, type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Labelled, Task } from './matrix.ts'
 
@@ -43,9 +44,8 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
     const table = tableOf(rows)
     if (columns.length === table.columns.length && columns.every((column, at) => isAlike(column, table.columns[at]))) return rows
     const type = { dtype: 'float64', shape: [rows.rows, width] } as const
-    const features = lazyOf(rows.features)
-      ? lazyTensor(denseRows(type, readerByName(table, columns)))
-      : { ...type, values: valuesByName(table, columns) }
+    const matched = matchColumns(table, { columns, isNamed: true })
+    const features = lazyOf(rows.features) ? lazyTensor(denseRows(type, readerOf(matched))) : { ...type, values: valuesIn(matched) }
     return changeDataset(rows, {
       features,
       normalize: { scale: 1, shift: 0 },
@@ -65,25 +65,24 @@ export function asSeen(who: string, rows: Dataset, { width, columns }: Seen): Da
  */
 export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Seen): Dataset {
   if (!columns) throw new ConfigError(`${who}: the training columns had no names — expected rows as lists of numbers, got objects`)
-  const table = tableOf(rows)
-  return fromArrays({ features: valuesByName(table, columns), shape: [table.rows, width] })
+  const table = matchedTable(rows, { columns, isNamed: true })
+  return fromArrays({ features: valuesIn(table), shape: [table.rows, width] })
 }
 
-/** The values of a table in row-major order, with the columns in the given order. */
-function valuesByName(table: Table, columns: readonly ColumnInfo[]): F64 {
-  const values = new Float64Array(table.rows * columns.length)
-  readerByName(table, columns)(0, table.rows, values)
+/** The values of a table in row-major order. */
+function valuesIn(table: Table): F64 {
+  const values = new Float64Array(table.rows * table.columns.length)
+  readerOf(table)(0, table.rows, values)
   return values
 }
 
-/** Writes rows `[start, end)` of {@link valuesByName} into an array. */
-function readerByName(table: Table, columns: readonly ColumnInfo[]): (start: number, end: number, into: NumericArray) => void {
-  const matched = matchColumns(table, { columns, isNamed: true })
-  const width = columns.length
+/** Writes rows `[start, end)` of {@link valuesIn} into an array. */
+function readerOf(table: Table): (start: number, end: number, into: NumericArray) => void {
+  const width = table.columns.length
   return (start, end, into) => {
     for (const part of cutRange({ start, end }, table.blockRows ?? table.rows))
       for (let column = 0; column < width; column++) {
-        const some = matched.read(column, part.start, part.end)
+        const some = table.read(column, part.start, part.end)
         for (let i = 0, at = (part.start - start) * width + column; i < some.length; i++, at += width) into[at] = some[i]
       }
   }

@@ -9,7 +9,7 @@ import { ConfigError, DataError, ShapeError } from '../errors.ts'
 import { inputType, type Model } from '../nn/model.ts'
 import type { ExportOptions } from '../nn/onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../nn/predictor.ts'
-import { probabilitiesOf, scoresClasses, scoresOf } from '../nn/scores.ts'
+import { probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../nn/scores.ts'
 import { kinds } from '../option-checks.ts'
 import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
 import { type TableRows, tableOf } from '../preprocessing/table.ts'
@@ -28,6 +28,7 @@ export function tableOfRows(data: Dataset): ModelTable {
 /** The conversions of input rows and of predictions for a model with this table. */
 export function rowForm(model: Model, { classes, columns, preparation, scaled }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
+  const scores = scoresOf(model)
   const elementsOf = (rows: InputRows | TableRows): InputRows => {
     if (preparation ?? columns) refuseOneRow(rows)
     if (preparation) return preparedRows(rows, preparation)
@@ -43,7 +44,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled }:
       if (!preparation) refuseMissing(model, elements)
       return elements
     },
-    answer: (predictions) => (names ? named(predictions, names, model) : predictions),
+    answer: (predictions) => (names ? named(predictions, names, scores) : predictions),
   }
 }
 
@@ -100,7 +101,7 @@ function preparedRows(rows: InputRows | TableRows, preparation: Transformer): In
 }
 
 function datasetOf(rows: TableRows, columns: NonNullable<ModelTable['columns']>): Dataset {
-  const values = alignedValues(tableOf(rows), columns)
+  const values = alignedValues(rows, columns)
   return fromArrays({ features: values, shape: [values.length / columns.length, columns.length] })
 }
 
@@ -117,15 +118,13 @@ function featuresFor({ inputs }: Model, { features: { values }, normalize: { sca
   return Float32Array.from(values, (value) => value * scale + shift)
 }
 
-function named(predictions: Predictions, classes: readonly string[], model: Model): Predictions {
-  const { values, shape } = predictions
+function named({ values, shape }: Predictions, classes: readonly string[], scores: Scores): Predictions {
   const [rows = 0] = shape
-  const scores = scoresOf(model)
   const probabilities = new Float32Array(values.length)
   const labels = Array.from({ length: rows }, (_, row) => {
     const own = values.subarray(row * classes.length, (row + 1) * classes.length)
     probabilities.set(probabilitiesOf(own, scores), row * classes.length)
     return classes[own.reduce((best, score, at) => (score > own[best]! ? at : best), 0)]!
   })
-  return { ...predictions, labels, probabilities }
+  return { shape, values, labels, probabilities }
 }

@@ -12,6 +12,7 @@ import { replaceFile } from '../records/replace-file.ts'
 import { ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import type { TableRows } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
+import { fewRows, fitSmallBatch } from './few-rows.ts'
 import { estimatorCall } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
@@ -29,6 +30,7 @@ export class TrainedModel implements AsyncDisposable {
   /** Facts about the training rows: their columns, their preprocessing and the names of the classes. */
   readonly table: ModelTable
   readonly #kept = new KeptPredictor()
+  readonly #keptForFew = new KeptPredictor()
 
   constructor(model: Model, values: Readonly<Record<string, Float32Array>>, table: ModelTable = {}) {
     this.model = model
@@ -59,12 +61,14 @@ export class TrainedModel implements AsyncDisposable {
    * @throws {DataError} for a missing column, text in a numeric column, or a missing value that no preprocessing fills
    */
   predict(rows: TableRows | InputRows, options: PredictorOptions = {}): Promise<Predictions> {
-    return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
+    if (!kinds.object.fits(options) || options.batchSize !== undefined || !fitSmallBatch(rows, this.model))
+      return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
+    return this.#keptForFew.predict(rows, options, this.values, () => this.predictor({ ...options, batchSize: fewRows }))
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
-  close(): Promise<void> {
-    return this.#kept.close()
+  async close(): Promise<void> {
+    await Promise.all([this.#kept.close(), this.#keptForFew.close()])
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -2,7 +2,8 @@ import type { Dataset } from '../data/dataset.ts'
 import { faultText, listed } from '../data/fault-text.ts'
 import { changeDataset } from '../data/make-dataset.ts'
 import { DataError } from '../errors.ts'
-import { type ColumnInfo, isOtherMoment, matchColumns, type Table, tableOf } from './table.ts'
+import { matchedTable } from './matched-table.ts'
+import { type ColumnInfo, isOtherMoment, type Table, type TableRows, tableOf } from './table.ts'
 
 /**
  * Reorders the columns of `rows` and renumbers their categories to match `columns`, for models without preprocessing. Rows without column
@@ -30,18 +31,18 @@ export function alignColumns(rows: Dataset, columns: readonly ColumnInfo[]): Dat
   })
 }
 
-/** The values that {@link alignColumns} returns, for any table. */
-export function alignedValues(table: Table, columns: readonly ColumnInfo[]): Float32Array | Float64Array {
-  const { rows } = table
-  const matched = matchColumns(table, { columns, isNamed: true })
-  const values = table.dtype === 'float64' ? new Float64Array(rows * columns.length) : new Float32Array(rows * columns.length)
+/** The values that {@link alignColumns} returns, for any table or rows. */
+export function alignedValues(given: Table | TableRows, columns: readonly ColumnInfo[]): Float32Array | Float64Array {
+  const matched = matchedTable(given, { columns, isNamed: true })
+  const { rows } = matched
+  const values = matched.dtype === 'float64' ? new Float64Array(rows * columns.length) : new Float32Array(rows * columns.length)
   columns.forEach(({ name, words }, at) => {
     const column = matched.read(at, 0, rows)
     const unknown = words ? column.findIndex((code) => code >= words.length) : -1
     if (unknown >= 0) {
       const got = `'${matched.columns[at].words![column[unknown]]}' in row ${unknown}`
       const fix = 'to accept new categories, train with preprocessing: train({ prepare })'
-      throw new DataError(faultText(`data: column ${name} of ${table.name} has an unknown category`, listed(words!), got, fix))
+      throw new DataError(faultText(`data: column ${name} of ${matched.name} has an unknown category`, listed(words!), got, fix))
     }
     for (let i = 0; i < column.length; i++) values[i * columns.length + at] = column[i]
   })

@@ -34,7 +34,8 @@ export function readColumn(table: Table, at: number, start: number, end: number,
   const values = table.read(at, start, end, into)
   const wrong = steps.length === 0 ? -1 : firstInfinite(values)
   if (wrong >= 0) throw infiniteFault(table, at, start + wrong, values[wrong])
-  return { ...table.columns[at], values, isScratch: values === into }
+  // A spread with further fields takes several times as long, which matters for a single row.
+  return Object.assign({}, table.columns[at], { values, isScratch: values === into })
 }
 
 /** Whether a part starts with a step that can read the rows as they are stored. This is faster, and sparse rows stay sparse. */
@@ -61,7 +62,11 @@ export function applySteps(
   return steps.reduce((current, step) => {
     reach?.(step, current)
     const { rule, facts, options } = step
-    if (!isRowRule(rule)) return current.flatMap((column, at) => rule.apply(column, facts![at], options))
+    if (!isRowRule(rule)) {
+      const made: Column[] = []
+      for (let at = 0; at < current.length; at++) for (const column of rule.apply(current[at], facts![at], options)) made.push(column)
+      return made
+    }
     const { values } = current[0]
     if (values.length === 0) return namesAfter(step).map((name) => ({ name, values }))
     return columnsAfter(step, applyToRows(blockOfPieces(densePieces(current), 'float64', false), step))

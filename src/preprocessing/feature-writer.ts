@@ -52,7 +52,9 @@ export function countFilled(pieces: readonly Piece[]): number {
 
 /** @throws {MemoryError} if the rows do not fit into memory */
 export function denseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
-  requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${rows.toLocaleString('en')} rows × ${width}`)
+  // Formatting the message takes longer than transforming a single row.
+  if (rows > 1)
+    requireRowMemory(rows * width * (dtype === 'float64' ? 8 : 4), `${name}, preprocessed, ${rows.toLocaleString('en')} rows × ${width}`)
   const values = dtype === 'float64' ? new Float64Array(rows * width) : new Float32Array(rows * width)
   return {
     add: (pieces, start) => writeDense(pieces, width, values.subarray(start * width)),
@@ -90,7 +92,7 @@ export function writeRows(rows: Floats, columns: number, width: number, values: 
 
 export function sparseWriter({ rows, dtype, name }: Written, width: number): FeatureWriter {
   const starts = new Int32Array(rows + 1)
-  const [columns, values] = [new GrowableArray('int32'), new GrowableArray(dtype)]
+  const [columns, values] = [new GrowableArray('int32', 16), new GrowableArray(dtype, 16)]
   return {
     add(pieces, start) {
       const count = pieces.length === 0 ? 0 : rowsIn(pieces[0])

@@ -11,11 +11,12 @@ import type { ScaledColumns } from '../kernels/scale-columns.ts'
 import type { NumericArray } from '../memory/dtype.ts'
 import { applySteps, namesAfter, piecesOf, piecesOfRows, readColumn, readsStored, readStored } from './apply-steps.ts'
 import { countFilled, denseWriter, type Piece, sparseWriter, writeDense, writeRows } from './feature-writer.ts'
+import { matchedTable } from './matched-table.ts'
 import { remembered } from './remembered.ts'
 import { featuresOf, type RowBlock } from './row-block.ts'
 import { isRowRule, type Part } from './rule.ts'
 import { scaledPart } from './scaled-part.ts'
-import { type ColumnInfo, matchColumns, type Table } from './table.ts'
+import type { ColumnInfo, Table, TableRows } from './table.ts'
 
 /** The fitted state of a transformer. */
 export interface Fitted extends Pick<Table, 'columns' | 'isNamed' | 'dtype'> {
@@ -55,6 +56,13 @@ export function rowsPerBlock(parts: readonly Part[], numUsed: number): number {
   return Math.max(1, Math.floor(judgedValues / Math.max(numUsed, ...widths)))
 }
 
+/** The facts about a fitted state that every {@link Transformation} needs. `needed` is undefined if the parts use all columns. */
+const usageOf = remembered(({ parts, columns }: Fitted) => {
+  const used = joined(parts.map((part) => part.columns))
+  const usesAll = new Set(used).size === columns.length
+  return { needed: usesAll ? undefined : new Set(used), judgedRows: rowsPerBlock(parts, used.length), mostRows: rowsPerBlock(parts, 1) }
+})
+
 /** Applies fitted preprocessing to the rows of a table, one block at a time. */
 export class Transformation {
   readonly #table: Table
@@ -66,16 +74,16 @@ export class Transformation {
   readonly #scratch: Float64Array
 
   /** @throws {DataError} if the columns do not match the training columns */
-  constructor(rows: Table, fitted: Fitted) {
-    const used = joined(fitted.parts.map(({ columns }) => columns))
-    const usesAll = used.length === fitted.columns.length && used.every((place, at) => place === at)
-    this.#table = matchColumns(rows, fitted, usesAll ? undefined : new Set(used))
+  constructor(given: TableRows | Table, fitted: Fitted) {
+    const { needed, judgedRows, mostRows } = usageOf(fitted)
+    const rows = matchedTable(given, fitted, needed)
+    this.#table = rows
     this.#parts = fitted.parts
     this.#width = outputNames(fitted).length
     if (this.#width === 0)
       throw new DataError('ColumnTransformer: no column is left — expected at least one that becomes a feature, got none')
-    this.#judgedRows = Math.min(rows.rows, rowsPerBlock(fitted.parts, used.length))
-    this.#blockRows = Math.min(rows.rows, rows.blockRows ?? this.#judgedRows, rowsPerBlock(fitted.parts, 1))
+    this.#judgedRows = Math.min(rows.rows, judgedRows)
+    this.#blockRows = Math.min(rows.rows, rows.blockRows ?? this.#judgedRows, mostRows)
     const byColumns = fitted.parts.filter((part) => !readsStored(this.#table, part))
     this.#scratch = new Float64Array(this.#blockRows * byColumns.reduce((sum, { columns }) => sum + columns.length, 0))
   }
@@ -145,10 +153,11 @@ export class Transformation {
     let used = 0
     const room = (): Float64Array => this.#scratch.subarray(used * (end - start), ++used * (end - start))
     const table = this.#table
-    return parts.flatMap((part) => {
+    const ofPart = (part: Part): readonly Piece[] => {
       if (readsStored(table, part)) return piecesOfRows(readStored(table, start, end), part.steps, table.dtype)
       const columns = part.columns.map((at) => readColumn(table, at, start, end, part.steps, room()))
       return piecesOf(columns, part.steps, table.dtype)
-    })
+    }
+    return joined(parts.map(ofPart))
   }
 }

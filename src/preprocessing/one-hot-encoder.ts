@@ -83,15 +83,15 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
       return place
     }
     // Each text category is looked up once and cached. Numbers are looked up in every row, because they may all differ.
-    const ofWords = words && new Int32Array(words.length).fill(unasked)
+    const ofWords = words && values.length > 1 ? new Int32Array(words.length).fill(unasked) : undefined
     const places = new Int32Array(values.length)
     for (let i = 0; i < values.length; i++) {
       const value = values[i]
       if (!ofWords || Number.isNaN(value)) {
-        places[i] = placeOf(Number.isNaN(value) ? null : value)
+        places[i] = placeOf(Number.isNaN(value) ? null : (words?.[value] ?? value))
         continue
       }
-      if (ofWords[value] === unasked) ofWords[value] = placeOf(words[value])
+      if (ofWords[value] === unasked) ofWords[value] = placeOf(words![value])
       places[i] = ofWords[value]
     }
     return { width: fact.own.length + Math.min(1, fact.infrequent.length), places }

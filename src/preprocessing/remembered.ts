@@ -5,8 +5,10 @@
 export function remembered<From extends object, To>(compute: (from: From) => To): (from: From) => To {
   const known = new WeakMap<From, { readonly answer: To }>()
   return (from) => {
-    const found = known.get(from) ?? { answer: compute(from) }
-    known.set(from, found)
-    return found.answer
+    const found = known.get(from)
+    if (found) return found.answer
+    const answer = compute(from)
+    known.set(from, { answer })
+    return answer
   }
 }

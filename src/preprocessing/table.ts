@@ -85,12 +85,13 @@ function tableOfDataset(dataset: Dataset): Table {
   const { scale, shift } = normalize
   const lazy = lazyOf(features)
   const arePlain = !(categories ?? dates ?? amounts ?? missing ?? decimal)
-  const columns = (featureNames ? uniqueNames(featureNames) : placeNames(width)).map((column, at): ColumnInfo => {
-    if (arePlain) return { name: column }
+  const names = featureNames ? uniqueNames(featureNames) : placeNames(width)
+  const described = (column: string, at: number): ColumnInfo => {
     const [words, date, isAmount] = [categories?.[at], dates?.[at], amounts?.[at]]
     const ofNumbers = { ...(isAmount && { isAmount }), ...(decimal && !words && !date && { decimal }) }
     return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...(missing && { missing }) }
-  })
+  }
+  const columns = arePlain ? plainColumns(names) : names.map(described)
   return {
     name,
     rows,
@@ -121,6 +122,8 @@ function tableOfDataset(dataset: Dataset): Table {
     },
   }
 }
+
+const plainColumns = remembered((names: readonly string[]): readonly ColumnInfo[] => names.map((name) => ({ name })))
 
 function copyColumn(values: ArrayLike<number>, first: number, width: number, into: Float64Array, start: number, end: number): void {
   for (let i = start, from = first; i < end; i++, from += width) into[i] = values[from]
@@ -223,7 +226,7 @@ export function matchColumns(table: Table, like: Pick<Table, 'columns' | 'isName
     const own = (needed?.has(at) === false ? undefined : table.columns[places[at]]) ?? { name: column.name }
     return {
       ...column,
-      ...(column.words ? asWords(own, column.words, missingTexts([column])) : { translate: asNumbers(table.name, own, column) }),
+      ...(column.words ? asWords(own, column.words, missingOf(column)) : { translate: asNumbers(table.name, own, column) }),
     }
   })
   const isSame = places.length === table.columns.length && readers.every(({ translate }, at) => !translate && places[at] === at)
@@ -256,6 +259,8 @@ export function missingTexts(columns: readonly ColumnInfo[]): string[] {
   const texts = [...missingWords, ...columns.flatMap(({ missing = [] }) => missing)]
   return [...new Set(texts)].filter((text) => !columns.some(({ words }) => words && numbersOfWords(words).has(text)))
 }
+
+const missingOf = remembered((column: ColumnInfo): readonly string[] => missingTexts([column]))
 
 const numbersOfWords = remembered(
   (words: readonly string[]): ReadonlyMap<string, number> => new Map(words.map((word, number) => [word, number])),
@@ -293,7 +298,7 @@ export function isOtherMoment({ date: a }: ColumnInfo, { date: b }: ColumnInfo):
 
 function asNumbers(table: string, own: ColumnInfo, column: ColumnInfo): Translate | undefined {
   const { name, words } = own
-  const missing = missingTexts([column])
+  const missing = missingOf(column)
   if (isOtherMoment(own, column)) {
     const [expected, got] = [column, own].map(({ date }) => dateExamples[date!])
     const what = `data: column ${name} of ${table} has the wrong type`

@@ -101,7 +101,7 @@ export abstract class Transformer {
 
   /** Rows on the disk are transformed when they are read. Their recipe lets each worker do that for its own rows. */
   #features(rows: TableRows): Dataset['features'] {
-    const transformation = new Transformation(tableOf(rows), this.fitted)
+    const transformation = new Transformation(rows, this.fitted)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
     if (!raw) return transformation.all(this.sparseThreshold)
     const isSparse = transformation.isSparse(this.sparseThreshold)

@@ -6,6 +6,7 @@ import { bindBatch } from '../../graph/bind.ts'
 import { grad } from '../../graph/grad.ts'
 import { type Graph, outputNamed, parameterPrefix } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'
+import { closedWithRun } from '../../memory/run-scope.ts'
 import { activationNames, type Bin, perceptron, type PerceptronShape } from '../../nn/models/perceptron.ts'
 import { lowerGraph } from '../../runtime/lower.ts'
 import type { OnnxBuilder } from '../../runtime/onnx.ts'
@@ -45,7 +46,31 @@ export function shapeOf(state: State): PerceptronShape {
 
 /** The outputs of the last layer, `[rows, outputs]`. */
 export function outputsOf(state: State, rows: Rows): Float64Array {
-  return computed(perceptron(shapeOf(state)).graph, state, rows)
+  if (rows.rows !== 1) return computedOnce(perceptron(shapeOf(state)).graph, state, rows)
+  return computed(keptSession(state), rows)
+}
+
+/** Maximum number of sessions that stay open. The least recently used one is closed first, because native memory is not garbage-collected. */
+const mostKept = 8
+
+/** The sessions for single rows, in order of last use. Opening one takes a hundred times as long as a prediction. */
+const kept = new Map<State, Session>()
+
+function keptSession(state: State): Session {
+  const session = kept.get(state) ?? openKept(state)
+  kept.delete(state)
+  kept.set(state, session)
+  return session
+}
+
+function openKept(state: State): Session {
+  const close = (of: State): void => {
+    kept.get(of)?.close()
+    kept.delete(of)
+  }
+  if (kept.size >= mostKept) close(kept.keys().next().value!)
+  closedWithRun({ close: async () => close(state) })
+  return openSession(perceptron(shapeOf(state)).graph, state, 1)
 }
 
 /** The gradient of one output with respect to each row, `[rows, features]`. */
@@ -56,7 +81,7 @@ export function inputGradientsOf(state: State, rows: Rows, output: number): Floa
   const chosen = builder.add('slice', [outputs], { dim: 1, start: output, end: output + 1 })
   const [gradient] = grad(builder, builder.add('reduceSum', [chosen], { dims: [0, 1] }), [builder.value('x')])
   builder.output('gradient', gradient)
-  return computed(builder.build(), state, rows)
+  return computedOnce(builder.build(), state, rows)
 }
 
 /** Adds the layers to an ONNX graph. @param x - Name of a float32 tensor @returns the name of the outputs of the last layer */
@@ -76,9 +101,18 @@ function parametersOf({ inputs }: Graph, state: State): [string, OrtTensor][] {
   })
 }
 
-/** Runs a graph with the input `x` and one output on all rows. Unlike `compile`, this function is synchronous. */
-function computed(graph: Graph, state: State, { features, rows, normalize }: Rows): Float64Array {
-  const size = Math.max(1, Math.min(rows, batchRows))
+/** A compiled graph with the input `x` and the output `y`. It reads the parameters in place. */
+interface Session {
+  readonly x: F32
+  readonly y: F32
+  /** Number of rows of one run. */
+  readonly size: number
+  run(): void
+  close(): void
+}
+
+/** Unlike `compile`, this function is synchronous. */
+function openSession(graph: Graph, state: State, size: number): Session {
   const [inputs, outputs] = [graph.inputs.find(({ name }) => name === 'x')!, graph.outputs[0]].map(({ shape }) => Number(shape[1]))
   const [x, y] = [new Float32Array(size * inputs), new Float32Array(size * outputs)]
   const tensor = (data: F32): OrtTensor => ({ shape: [size, data.length / size], type: 'float32', data })
@@ -86,18 +120,35 @@ function computed(graph: Graph, state: State, { features, rows, normalize }: Row
   const session = OrtSession.create(onnx.finish('perceptron'), { intraOpThreads: 1, arena: 'own' })
   try {
     const run = session.bind(new Map([['x', tensor(x)], ...parametersOf(graph, state)]), new Map([[graph.outputs[0].name, tensor(y)]]))
-    const results = new Float64Array(rows * outputs)
-    let done = 0
-    for (const values of denseValues(features))
-      for (let at = 0; at < values.length; at += x.length) {
-        const some = values.subarray(at, at + x.length)
-        copyFloats(some as F32, normalize.scale, normalize.shift, x)
-        run()
-        results.set(y.subarray(0, (some.length / inputs) * outputs), done * outputs)
-        done += some.length / inputs
-      }
-    return results
+    return { x, y, size, run, close: () => session.close() }
+  } catch (error) {
+    session.close()
+    throw error
+  }
+}
+
+function computedOnce(graph: Graph, state: State, rows: Rows): Float64Array {
+  const session = openSession(graph, state, Math.max(1, Math.min(rows.rows, batchRows)))
+  try {
+    return computed(session, rows)
   } finally {
     session.close()
   }
+}
+
+/** Runs a session on all rows. */
+function computed(session: Session, { features, rows, normalize }: Rows): Float64Array {
+  const { x, y, size } = session
+  const [inputs, outputs] = [x.length / size, y.length / size]
+  const results = new Float64Array(rows * outputs)
+  let done = 0
+  for (const values of denseValues(features))
+    for (let at = 0; at < values.length; at += x.length) {
+      const some = values.subarray(at, at + x.length)
+      copyFloats(some as F32, normalize.scale, normalize.shift, x)
+      session.run()
+      results.set(y.subarray(0, (some.length / inputs) * outputs), done * outputs)
+      done += some.length / inputs
+    }
+  return results
 }
