@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { type BenchContext, type BenchRow, median, relativeSpread } from 'tutti/bench'
 import { type FabricName, fabricRequirements, launch, mpirunFlags } from 'tutti/fabric'
+import type { PairedJob, PairedTimes } from './paired-rank.ts'
 import type { AllReduceJob, AllReduceTimes } from './rank.ts'
 
 const execute = promisify(execFile)
@@ -73,7 +74,19 @@ async function onMpi(context: BenchContext, module: URL, folder: string): Promis
   // Shows the cost of MPI's thread support, which the communication thread needs.
   if (plain.length > 0)
     rows.push(row(`${sizes[0].name}, 2 MPI processes`, ours[0] as number[], plain, 'the same from C without thread support'))
+  if (missing === undefined) rows.push(await inSameProcesses(context, folder))
   return rows
+}
+
+/** The time of a small all-reduce differs more from one pair of processes to the next than between tutti and C, so this row uses one pair. */
+async function inSameProcesses(context: BenchContext, folder: string): Promise<BenchRow> {
+  context.log('allreduce: tutti and C in the same two processes')
+  const [library, origin] = [join(folder, 'loop.so'), join(context.dir, 'paired-rank.ts')]
+  await execute('cc', ['-O3', '-shared', '-fPIC', '-o', library, join(context.dir, 'peers/loop.c'), '-l:libmpi.so.40'])
+  const module = await bundle(origin, join(folder, 'paired-rank.mjs'))
+  const job = { length: sizes[0].length, batches: scaled(500, context), library, origin }
+  const { ours, peer } = await onTwoRanks<PairedJob, PairedTimes>('mpi', module, job, context)
+  return row(`${sizes[0].name}, 2 MPI processes`, ours, peer, 'a loop in C in the same processes')
 }
 
 async function measure(
@@ -83,17 +96,15 @@ async function measure(
   options: Pick<AllReduceJob, 'batches' | 'copies'>,
 ): Promise<AllReduceTimes[]> {
   const cases = sizes.map(({ length, iterations }) => ({ length, iterations: scaled(iterations, context) }))
-  const result = await launch<AllReduceJob, AllReduceTimes[]>({
-    fabric,
-    workers: ranks,
-    module,
-    job: { cases, ...options },
-    signal: context.signal,
-    stopAtOnce: context.signal,
-  })
-  context.signal.throwIfAborted()
+  return onTwoRanks<AllReduceJob, AllReduceTimes[]>(fabric, module, { cases, ...options }, context)
+}
+
+/** Returns the result of rank 0. */
+async function onTwoRanks<Job, Result>(fabric: FabricName, module: URL, job: Job, { signal }: BenchContext): Promise<Result> {
+  const result = await launch<Job, Result>({ fabric, workers: ranks, module, job, signal, stopAtOnce: signal })
+  signal.throwIfAborted()
   if (result.error !== undefined) throw new Error(result.error.message)
-  return result.results[0] as AllReduceTimes[]
+  return result.results[0] as Result
 }
 
 async function compile(context: BenchContext, folder: string): Promise<string | { readonly missing: string }> {

@@ -4,7 +4,7 @@ import type { Workspace } from '../core/channel.ts'
 import { type Parker, Progress, timeoutError, type WaitSubject } from '../core/progress.ts'
 import type { ControlBlock } from './control-block.ts'
 import { Copies } from './copies.ts'
-import { lane as word, laneState, numPieces, pieceBytes } from './control-layout.ts'
+import { head, lane as word, laneState, numPieces, pieceBytes } from './control-layout.ts'
 import { Polling } from './polling.ts'
 import { upTo } from '../../up-to.ts'
 
@@ -57,8 +57,10 @@ export class Lane implements Parker, Workspace {
   /** Counts an operation. Throws the reason if the run was cancelled. */
   beginOperation(): void {
     const at = this.#at + word.operations
-    this.#words[at] = (this.#words[at] as number) + 1
-    this.check()
+    const words = this.#words
+    words[at] = (words[at] as number) + 1
+    // `Atomics.load` is a call, which would be a noticeable part of a small collective. A wait checks again, so a late answer does no harm.
+    if (words[head.cancel] !== 0 || words[head.lost] !== 0) this.check()
   }
 
   pollsAgain(polls: number): boolean {
