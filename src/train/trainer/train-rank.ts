@@ -72,8 +72,20 @@ function ranksRead({ program }: TrainJob, { ranks, worldSize }: Pick<ProcessInfo
 
 /** Runs one rank: allocates its buffers, executes the Program and returns the result. */
 export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResult> {
+  const shard = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, rank.worldSize)
+  try {
+    // Every wait of every step passes through this generator, so V8 compiles it during the run. It is small, because that delays all ranks.
+    const { trainer, finish } = yield* setUp(rank, shard)
+    yield* execute(rank.job.program, rank, trainer)
+    return yield* finish()
+  } finally {
+    for (const table of shard.tables.values()) table.close()
+  }
+}
+
+/** Returns a trainer that is ready for the first step, and the task that follows the Program. */
+function* setUp(rank: RankEnvironment<TrainJob>, shard: ParameterShard): RankTask<{ trainer: Trainer; finish(): RankTask<RankResult> }> {
   const { worldSize } = rank
-  const shard = new ParameterShard(rank.job.program, rank.job.layout, rank.rank, worldSize)
   // From here on the layout is that of this rank's own parameters.
   const job = shard.isWhole ? rank.job : { ...rank.job, layout: shard.layout }
   const info = rank.info as DataInfo
@@ -116,40 +128,39 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
     isWhole: shard.isWhole,
     handedOn: own.handedOn,
   })
-  try {
-    const clock = new StepClock(() => rank.now(), rank.rank, job.steps)
-    const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
-    const store = openStore(rank, job, shared.store, own.server)
-    const trainer = new Trainer({
-      job,
-      rank,
-      buffers,
-      staging: staged.staging,
-      sources: batchSources(job, rank, source, dataKernels, staged.augmentation),
-      scored: validation ?? test,
-      test: validation && test,
-      pieces,
-      scoring,
-      carried: own.carried,
-      masks: staged.masks,
-      divisor,
-      dataKernels,
-      clock,
-      shard,
-      frames: own.frames,
-      coded: own.coded,
-      ...(store ? { store } : {}),
-      ...(queue ? { overlap: queue } : {}),
-    })
-    yield* wait(rank.comm.agree(`${job.version} ${programHash(job.program)} ${job.data.hash}`))
-    // The warm-up overwrites the recurrent state, so it runs before a checkpoint is restored.
-    yield* trainer.warmUp()
-    const restored = job.checkpoint?.resume === undefined ? undefined : trainer.saver.restore(job.checkpoint.resume)
-    if (restored) trainer.goOn(restored.step)
-    store?.adopt(restored?.state ?? { parameters: buffers.parameters, slots: [], clocks: new Int32Array(worldSize) })
-    yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
-    yield* trainer.exchanges.open(own.letters)
-    yield* execute(job.program, rank, trainer)
+  const clock = new StepClock(() => rank.now(), rank.rank, job.steps)
+  const queue = own.overlapWords && !rank.isVirtual ? new OverlapQueue(rank, own.overlapWords) : undefined
+  const store = openStore(rank, job, shared.store, own.server)
+  const trainer = new Trainer({
+    job,
+    rank,
+    buffers,
+    staging: staged.staging,
+    sources: batchSources(job, rank, source, dataKernels, staged.augmentation),
+    scored: validation ?? test,
+    test: validation && test,
+    pieces,
+    scoring,
+    carried: own.carried,
+    masks: staged.masks,
+    divisor,
+    dataKernels,
+    clock,
+    shard,
+    frames: own.frames,
+    coded: own.coded,
+    ...(store ? { store } : {}),
+    ...(queue ? { overlap: queue } : {}),
+  })
+  yield* wait(rank.comm.agree(`${job.version} ${programHash(job.program)} ${job.data.hash}`))
+  // The warm-up overwrites the recurrent state, so it runs before a checkpoint is restored.
+  yield* trainer.warmUp()
+  const restored = job.checkpoint?.resume === undefined ? undefined : trainer.saver.restore(job.checkpoint.resume)
+  if (restored) trainer.goOn(restored.step)
+  store?.adopt(restored?.state ?? { parameters: buffers.parameters, slots: [], clocks: new Int32Array(worldSize) })
+  yield* wait(rank.comm.start({ kind: 'barrier' }, { waitsAtOnce: true, phase: 'start' }))
+  yield* trainer.exchanges.open(own.letters)
+  function* finish(): RankTask<RankResult> {
     queue?.close()
     yield* wait(trainer.exchanges.letters?.post.leave())
     if (store) yield* store.close()
@@ -159,9 +170,8 @@ export function* runTraining(rank: RankEnvironment<TrainJob>): RankTask<RankResu
     const { best: metric, bestStep: step } = trainer.evaluator.state
     const best = buffers.best && metric !== undefined && { step, metric, parameters: shard.handOver(buffers.best) }
     return { ...trainer.result(), parameters: shard.handOver(parameters), ...(best ? { best } : {}) }
-  } finally {
-    for (const table of shard.tables.values()) table.close()
   }
+  return { trainer, finish }
 }
 
 /** Initialises the parameters, randomly or from `initial`. For a sharded model, only one whole parameter exists at a time. */
