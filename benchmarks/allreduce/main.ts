@@ -74,19 +74,23 @@ async function onMpi(context: BenchContext, module: URL, folder: string): Promis
   // Shows the cost of MPI's thread support, which the communication thread needs.
   if (plain.length > 0)
     rows.push(row(`${sizes[0].name}, 2 MPI processes`, ours[0] as number[], plain, 'the same from C without thread support'))
-  if (missing === undefined) rows.push(await inSameProcesses(context, folder))
+  if (missing === undefined) rows.push(...(await inSameProcesses(context, folder)))
   return rows
 }
 
-/** The time of a small all-reduce differs more from one pair of processes to the next than between tutti and C, so this row uses one pair. */
-async function inSameProcesses(context: BenchContext, folder: string): Promise<BenchRow> {
+/** The time of a small all-reduce differs more from one pair of processes to the next than between tutti and C, so these rows use one pair. */
+async function inSameProcesses(context: BenchContext, folder: string): Promise<BenchRow[]> {
   context.log('allreduce: tutti and C in the same two processes')
   const [library, origin] = [join(folder, 'loop.so'), join(context.dir, 'paired-rank.ts')]
   await execute('cc', ['-O3', '-shared', '-fPIC', '-o', library, join(context.dir, 'peers/loop.c'), '-l:libmpi.so.40'])
   const module = await bundle(origin, join(folder, 'paired-rank.mjs'))
   const job = { length: sizes[0].length, batches: scaled(500, context), library, origin }
-  const { ours, peer } = await onTwoRanks<PairedJob, PairedTimes>('mpi', module, job, context)
-  return row(`${sizes[0].name}, 2 MPI processes`, ours, peer, 'a loop in C in the same processes')
+  const { ours, bare, peer } = await onTwoRanks<PairedJob, PairedTimes>('mpi', module, job, context)
+  const against = 'a loop in C in the same processes'
+  return [
+    row(`${sizes[0].name}, 2 MPI processes`, ours, peer, against),
+    row(`${sizes[0].name}, a bare call from JavaScript`, bare, peer, against),
+  ]
 }
 
 async function measure(

@@ -1,4 +1,4 @@
-/** The job of one MPI process: it alternates between short batches of tutti's all-reduce and of a loop in C. */
+/** The job of one MPI process: it alternates between short batches of tutti's all-reduce, of bare calls from JavaScript and of a loop in C. */
 import { createRequire } from 'node:module'
 import type Koffi from 'koffi'
 import type { RankModule, RankTask } from 'tutti/fabric'
@@ -15,6 +15,7 @@ export interface PairedJob {
 /** Microseconds per call, by batch. */
 export interface PairedTimes {
   readonly ours: number[]
+  readonly bare: number[]
   readonly peer: number[]
 }
 
@@ -26,7 +27,11 @@ export const rankModule: RankModule<PairedJob, PairedTimes> = {
     const { comm, job } = rank
     const data = rank.allocate('float32', job.length, 'data').fill(0)
     const koffi = createRequire(job.origin)('koffi') as typeof Koffi
-    const loop = koffi.load(job.library).func('void loop(void *, int, int)')
+    const library = koffi.load(job.library)
+    const loop = library.func('void loop(void *, int, int)')
+    const allReduce = library.func('int MPI_Allreduce(void *, void *, int, void *, void *, void *)')
+    const [type, sum, world] = ['ompi_mpi_float', 'ompi_mpi_op_sum', 'ompi_mpi_comm_world'].map((name): unknown => library.symbol(name))
+    const [inPlace, address] = [1n, koffi.address(data)]
     const timed = (batch: () => void): number => {
       const started = performance.now()
       batch()
@@ -35,11 +40,15 @@ export const rankModule: RankModule<PairedJob, PairedTimes> = {
     const ours = (): void => {
       for (let i = 0; i < iterations; i++) comm.run({ kind: 'allReduce', data, op: 'sum' })
     }
+    const bare = (): void => {
+      for (let i = 0; i < iterations; i++) allReduce(inPlace, address, data.length, type, sum, world)
+    }
     const peer = (): void => loop(data, data.length, iterations)
     yield comm.agree('allreduce benchmark')
-    const times: PairedTimes = { ours: [], peer: [] }
+    const times: PairedTimes = { ours: [], bare: [], peer: [] }
     for (let batch = 0; batch < job.batches; batch++) {
       times.ours.push(timed(ours))
+      times.bare.push(timed(bare))
       times.peer.push(timed(peer))
     }
     return times
