@@ -1,20 +1,16 @@
 // Splits lists of row numbers in two, and keeps the order on both sides.
 
-/** For each 4-bit mask of rows, the shuffle that moves the selected rows to the front. */
+/** For each 4-bit mask of rows, the byte offsets (4 * row) of the selected rows, one byte each. */
 const firstOfFour = memory.data<u32>([
-  0, 0, 0, 0, 0x03020100, 0, 0, 0,
-  0x07060504, 0, 0, 0, 0x03020100, 0x07060504, 0, 0,
-  0x0b0a0908, 0, 0, 0, 0x03020100, 0x0b0a0908, 0, 0,
-  0x07060504, 0x0b0a0908, 0, 0, 0x03020100, 0x07060504, 0x0b0a0908, 0,
-  0x0f0e0d0c, 0, 0, 0, 0x03020100, 0x0f0e0d0c, 0, 0,
-  0x07060504, 0x0f0e0d0c, 0, 0, 0x03020100, 0x07060504, 0x0f0e0d0c, 0,
-  0x0b0a0908, 0x0f0e0d0c, 0, 0, 0x03020100, 0x0b0a0908, 0x0f0e0d0c, 0,
-  0x07060504, 0x0b0a0908, 0x0f0e0d0c, 0, 0x03020100, 0x07060504, 0x0b0a0908, 0x0f0e0d0c,
-], 16)
+  0x00000000, 0x00000000, 0x00000004, 0x00000400, 0x00000008, 0x00000800, 0x00000804, 0x00080400,
+  0x0000000c, 0x00000c00, 0x00000c04, 0x000c0400, 0x00000c08, 0x000c0800, 0x000c0804, 0x0c080400,
+])
 
 @inline
 function firstRows(rows: v128, which: i32): v128 {
-  return i8x16.swizzle(rows, v128.load(firstOfFour + ((which as usize) << 4)))
+  const order = v128.load32_splat(firstOfFour + ((which as usize) << 2))
+  const spread = i8x16.swizzle(order, i8x16(0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3))
+  return i8x16.swizzle(rows, v128.or(spread, i32x4.splat(0x03020100)))
 }
 
 /** Lists rows 0 to count - 1, those whose weight has the sign bit last. Returns the number of the others. */
@@ -56,12 +52,12 @@ function partitionColumn(column: usize, limit: u32, turn: u32, rows: usize, coun
   return partitionBins(false, column, limit, turn, rows, count, spare)
 }
 
-/** The bins of the four rows that are listed at `rows`. */
 @inline
-function binsOfFour(column: usize, rows: usize): v128 {
-  const low = (load<u8>(column + load<u32>(rows)) as u32) | ((load<u8>(column + load<u32>(rows, 4)) as u32) << 8)
-  const high = (load<u8>(column + load<u32>(rows, 8)) as u32) | ((load<u8>(column + load<u32>(rows, 12)) as u32) << 8)
-  return i32x4.splat(low | (high << 16))
+function binsOfFour(column: usize, rows: v128): v128 {
+  let bins = v128.load8_splat(column + i32x4.extract_lane(rows, 0))
+  bins = v128.load_lane<u8>(column + i32x4.extract_lane(rows, 1), bins, 1)
+  bins = v128.load_lane<u8>(column + i32x4.extract_lane(rows, 2), bins, 2)
+  return v128.load_lane<u8>(column + i32x4.extract_lane(rows, 3), bins, 3)
 }
 
 /** If `areCollected`, `column` has the bins in the order of `rows`. Each is read before `spare` grows over it. */
@@ -76,7 +72,7 @@ function partitionBins(areCollected: bool, column: usize, limit: u32, turn: u32,
   // Process four rows at a time without a branch: write all to both sides, and advance each side by its own rows.
   for (const end = rows + ((count & ~3) << 2); at < end; at += 16) {
     const four = v128.load(at)
-    const own = areCollected ? v128.load32_zero(column + ((at - rows) >> 2)) : binsOfFour(column, at)
+    const own = areCollected ? v128.load32_zero(column + ((at - rows) >> 2)) : binsOfFour(column, four)
     const goLeft = i8x16.bitmask(i8x16.le_u(i8x16.add(own, turns), lasts)) & 15
     v128.store(left, firstRows(four, goLeft))
     v128.store(right, firstRows(four, goLeft ^ 15))

@@ -1,4 +1,5 @@
 import { CheckpointError } from '../../errors.ts'
+import { type JointMemory, layOutJoint, withJointBins } from '../../kernels/joint-bins.ts'
 import { missingBin, numBins, treeKernels } from '../../kernels/trees.ts'
 import type { F64 } from '../../memory/dtype.ts'
 import { Segment } from '../../memory/segment.ts'
@@ -33,6 +34,7 @@ export interface PairMemory
     LossMemory,
     Pick<PairRows, 'histogram' | 'searched' | 'allowed' | 'counts' | 'sides' | 'used'> {
   readonly ballot: BallotMemory
+  readonly joint: JointMemory
 }
 
 /** The number of parts into which a worker's histogram is cut. With one part, the worker keeps all of its columns for each leaf. */
@@ -50,6 +52,7 @@ export function layOutPairs(shape: RoleShape & { readonly options: PairTreeOptio
     ...bins,
     ...layOutLoss(shape, allocate),
     ballot: layOutBallot(options.parallel === 'voting' ? Math.min(2 * options.votes, shape.width) : 0, worldSize, allocate),
+    joint: layOutJoint(shape.windowRows ? 0 : shape.ownRows, shape.windowRows ? 0 : bins.bins.width, allocate),
     histogram: allocate('int32', block * blocks, 'histogram'),
     used: allocate('int32', (block / 512) * blocks, 'numbers of bins'),
     sides: allocate('uint8', 256, 'sides of bins'),
@@ -103,6 +106,7 @@ export function* openPairs(
   const binning = { maxBins: options.bins, categorical, isApart, needsEnds: isFriedman, targets }
   const { bins, columns, ends, order, ...values } = yield* binRows(overRows, hasAllColumns ? undefined : site, kernels, binning)
   const memory = { ...site.memory, ...values }
+  const growing = withJointBins(kernels, bins, { rows: count, columns: columns.count }, memory.joint)
   const loss = yield* openLoss(overRows, kernels, memory, options)
   const outputs = loss.prior.length
   const stride = memory.scores.length / outputs
@@ -191,7 +195,7 @@ export function* openPairs(
           ...histograms,
           rows,
           others,
-          kernels,
+          kernels: growing,
           bins,
           pairs,
           used,

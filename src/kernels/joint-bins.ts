@@ -1,0 +1,101 @@
+/**
+ * Faster histograms for tables whose columns have few values, such as categories. Columns that have at most 256 combinations share one
+ * column of codes. A row then adds to one sum for all of them, and the sums are spread over their bins afterwards. The result is the same.
+ */
+import type { Allocate } from '../memory/allocate.ts'
+import type { I32, U8 } from '../memory/dtype.ts'
+import { Segment } from '../memory/segment.ts'
+import { exportsFor } from './load.ts'
+import { type Bins, numBins, type TreeKernels } from './trees.ts'
+
+/** The arrays for the codes. All are empty if the table is too wide or too large for a second copy. */
+export interface JointMemory {
+  /** `[rows, width]`, with about half as many columns as the bins. */
+  readonly codes: U8
+  /** The histogram of the codes. */
+  readonly sums: I32
+  /** For each code and each of its columns: 65536 · the place of the bin in a histogram + the place of the code in `sums`. */
+  readonly links: I32
+  /** Scratch for joining: 256 combinations, and a table of all possible ones. */
+  readonly table: I32
+}
+
+const [mostColumns, mostBytes] = [64, 2 ** 22]
+const tableWords = 2 ** 15
+
+/** Joining pays only if it leaves about half of the columns. */
+const jointWidth = (width: number): number => 4 * Math.ceil(width / 8)
+
+/** Allocates the arrays for bins `[rows, width]`. */
+export function layOutJoint(rows: number, width: number, allocate: Allocate): JointMemory {
+  const columns = width <= mostColumns && rows * width <= mostBytes && jointWidth(width) < width ? width : 0
+  return {
+    codes: allocate('uint8', rows * jointWidth(columns), 'codes of joined bins'),
+    sums: allocate('int32', 2 * numBins * jointWidth(columns), 'histogram of codes'),
+    links: allocate('int32', numBins * columns, 'bins of codes'),
+    table: allocate('int32', columns > 0 ? numBins + tableWords : 0, 'combinations of bins'),
+  }
+}
+
+type Address = number
+interface JointExports {
+  joinBins(codes: Address, width: number, column: Address, step: number, count: number, table: Address, combinations: Address): number
+  spreadSums(from: Address, links: Address, count: number, into: Address): void
+}
+
+/** The columns that share a column of codes, each with its bin for each code. */
+type Group = readonly { readonly column: number; readonly bins: ArrayLike<number> }[]
+
+/**
+ * Returns `kernels` with a `histogramPairs` that uses codes, or `kernels` itself if too few columns can be joined. It takes only these bins.
+ * @param size - The numbers of rows and of columns that are not padding. The sums of the padding are undefined.
+ */
+export function withJointBins(
+  kernels: TreeKernels,
+  bins: Bins,
+  size: { readonly rows: number; readonly columns: number },
+  memory: JointMemory,
+): TreeKernels {
+  const width = jointWidth(bins.width)
+  if (memory.codes.length === 0 || width >= size.columns || size.rows === 0) return kernels
+  const wasm = exportsFor(Segment.of(memory.codes) as Segment) as unknown as JointExports
+  const { codes, links, table } = memory
+  const groups: Group[] = []
+  codes.fill(0)
+
+  /** Adds a column to a group, unless they would have too many combinations. Returns whether it did. */
+  function join(column: number, at: number): boolean {
+    const from = bins.values.byteOffset + column
+    const count = wasm.joinBins(codes.byteOffset + at, width, from, bins.width, size.rows, table.byteOffset + 4 * numBins, table.byteOffset)
+    if (count === 0) return false
+    const found = table.subarray(0, count)
+    const before = (groups.at(at) ?? []).map((each) => ({ ...each, bins: found.map((both) => each.bins[both >> 8]) }))
+    groups[at] = [...before, { column, bins: found.map((both) => both & 255) }]
+    return true
+  }
+
+  for (let column = 0; column < size.columns; column++) {
+    let at = 0
+    while (at < width && !join(column, at)) at++
+    if (at === width) return kernels
+  }
+  let count = 0
+  // Neighbouring links belong to different columns, so that the additions to a frequent bin do not wait for each other.
+  for (let code = 0; code < numBins; code++)
+    for (let at = 0; at < groups.length; at++)
+      for (const { column, bins: ofCodes } of groups[at])
+        if (code < ofCodes.length) links[count++] = 65_536 * (numBins * column + ofCodes[code]) + numBins * at + code
+
+  const joint: Bins = { values: codes, width, columns: codes.subarray(0, 0) }
+  const sums = memory.sums.subarray(0, 2 * numBins * width)
+  // A link costs about twice as much as a bin of a row.
+  const leastRows = (2 * count) / (bins.width - width)
+  return {
+    ...kernels,
+    histogramPairs(_, rows, pairs, into) {
+      if (rows.length < leastRows) return kernels.histogramPairs(bins, rows, pairs, into)
+      kernels.histogramPairs(joint, rows, pairs, sums.fill(0))
+      wasm.spreadSums(sums.byteOffset, links.byteOffset, count, into.byteOffset)
+    },
+  }
+}
