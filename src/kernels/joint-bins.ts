@@ -1,6 +1,6 @@
 /**
  * Faster histograms for tables whose columns have few values, such as categories. Columns that have at most 256 combinations share one
- * column of codes. A row then adds to one sum for all of them, and the sums are spread over their bins afterwards. The result is the same.
+ * column of codes. A row then adds to one sum for all of them, and the sums are added to their bins afterwards. The result is the same.
  */
 import type { Allocate } from '../memory/allocate.ts'
 import type { I32, U8 } from '../memory/dtype.ts'

@@ -223,7 +223,7 @@ export class Table {
     this.#limit.forecast(this.rows, this.expectedRows)
   }
 
-  /** The fast path: adds the records from `start` until `end`, or until one needs a decision of its own. Returns their number. */
+  /** The fast path: adds the records from `start` until `end`, or until one needs a separate decision. Returns their number. */
   #takeRun(block: CellBlock, label: number, step: number, start: number, end: number): number {
     let count = end - start
     if (this.labelColumn >= 0) {

@@ -1,4 +1,4 @@
-// Joins columns of bins into one column of codes, and spreads the sums of the codes over the bins again. See kernels/joint-bins.ts.
+// Joins columns of bins into one column of codes, and adds the sums of the codes to those of the bins. See kernels/joint-bins.ts.
 
 /**
  * Gives each combination of a row's code and its bin a new code. Returns their number, and lists 256 * code + bin for each in `combinations`.
