@@ -5,6 +5,7 @@ import { arrayConstructor, type NumericArray } from '../../memory/dtype.ts'
 import { DnnError } from '../onednn/library.ts'
 import { args, type ArgumentName, type Pointer } from '../onednn/operations.ts'
 import type { Resources } from '../onednn/resources.ts'
+import { withoutSignals } from '../onednn/without-signals.ts'
 import type { OrtSession, OrtTensor } from '../ort.ts'
 import type { Block } from './block.ts'
 import { type LoopStep, type Operand, type PrimitiveStep, type SessionStep, type Slot, type Step, wholeOf } from './step.ts'
@@ -68,13 +69,13 @@ function bindPrimitive({ primitive, operands }: PrimitiveStep, binding: Binding)
     list.setBigUint64(argumentBytes * i + 8, memoryOf(operand, binding), true)
   })
   const bytes = new Uint8Array(list.buffer)
-  const { pointer, threads } = primitive
+  const { pointer, kernel, threads } = primitive
   const count = operands.length
-  return () => {
+  return withoutSignals(kernel, () => {
     setThreads(threads)
     const status = functions.execute(pointer, stream, count, bytes) as number
     if (status !== 0) throw new DnnError('dnnl_primitive_execute', status)
-  }
+  })
 }
 
 function memoryOf({ slot: part, descriptor }: Operand, { resources, block, arrays }: Binding): Pointer {
