@@ -8,9 +8,16 @@ const perElement = 8
 /** The least work for several threads. Those of ONNX Runtime sleep after each operator, while those of oneDNN wait for a moment. */
 const leastWork = { onnxruntime: 2 ** 24, onednn: 2 ** 21 } as const
 
+function flopsOf(node: Node, inputs: readonly TensorType[]): number {
+  const size = ({ shape }: TensorType): number => elementCount(shape.map(Number))
+  // Each weight of a filter is multiplied once for each position of the result.
+  if (node.op === 'convFilterGradient') return (2 * size(node) * size(inputs[1] as TensorType)) / Number(node.shape[0])
+  return ruleOf(node.op).flopsPerSample?.(inputs, node, node.attrs as never) ?? 0
+}
+
 function workOf(node: Node, types: ReadonlyMap<string, TensorType>): number {
   const inputs = node.inputs.map((id) => types.get(id) as TensorType)
-  const flops = ruleOf(node.op).flopsPerSample?.(inputs, node, node.attrs as never) ?? 0
+  const flops = flopsOf(node, inputs)
   // A lookup reads only some rows of its table.
   const touched = node.op === 'embedding' ? [node] : [node, ...inputs]
   return touched.reduce((work, { shape }) => work + perElement * elementCount(shape.map(Number)), flops)
