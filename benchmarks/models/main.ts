@@ -3,20 +3,21 @@
  * See README.md.
  */
 import type { BenchContext, BenchRow } from '../../src/bench/bench.ts'
-import { interleave, mean, timePerIteration } from '../../src/bench/bench.ts'
-import { GraphBuilder } from '../../src/graph/builder.ts'
-import { compile } from '../../src/runtime/compile.ts'
+import { interleave, mean, median, timePerIteration } from '../../src/bench/bench.ts'
 import type { DriverName } from '../../src/runtime/compile.ts'
-import { hasLibrary } from '../../src/runtime/onednn/library.ts'
 import { cases, type ModelCase } from './cases.ts'
 import { cutRows } from './cut-rows.ts'
-import { drivers, suffix } from './drivers.ts'
+import { drivers as allDrivers, suffix } from './drivers.ts'
+import { type FastestProduct, fastestProduct, stepFlops } from './fastest-product.ts'
 import { imagenetCases } from './imagenet-cases.ts'
 import { memoryRows } from './memory-rows.ts'
 import { type Peer, startTfjs, startTorch } from './peers.ts'
 import { prepareStep, type TrainingStep } from './training-step.ts'
 
 const only = process.env['TUTTI_BENCH_MODELS']?.split(',')
+/** Whether to measure only the steps of the fifteen models, with the default backend and next to PyTorch. */
+const isShort = process.env['TUTTI_BENCH_STEPS_ONLY'] === '1'
+const drivers = isShort ? allDrivers.slice(0, 1) : allDrivers
 /** The full-size models that `--quick` measures. */
 const quickFullSize: readonly string[] = ['mobilenet-v2']
 let peerVersions: Readonly<Record<string, string>> = {}
@@ -38,7 +39,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   )
   for (const threadCount of [1, 2]) {
     if (chosen.length === 0) continue
-    const fastest = await fastestProduct(threadCount)
+    await using fastest = await fastestProduct(threadCount)
     const rows: BenchRow[] = []
     for (const each of chosen) {
       const own = await stepRows(each, threadCount, fastest, context)
@@ -47,21 +48,23 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
     }
     for (const driver of drivers) yield geometricMean(rows, threadCount, driver)
   }
+  if (isShort) return
   for (const each of chosen) yield* await memoryRows(each, context)
   for (const each of chosen) yield* await cutRows(each, context)
   if (fullSize.length === 0) return
-  const fastest = await fastestProduct(1)
+  await using fastest = await fastestProduct(1)
   for (const each of fullSize) {
     yield* await stepRows(each, 1, fastest, context)
     yield* await memoryRows(each, context)
   }
 }
 
-async function stepRows(each: ModelCase, threadCount: number, fastest: number, context: BenchContext): Promise<BenchRow[]> {
+async function stepRows(each: ModelCase, threadCount: number, fastest: FastestProduct, context: BenchContext): Promise<BenchRow[]> {
   context.log(`models: ${each.name}, ${threadCount} ${threadCount === 1 ? 'thread' : 'threads'}`)
   const torch = await startTorch(each.name, context, threadCount)
-  const tfjs = each.isFullSize || threadCount > 1 ? undefined : await startTfjs(each.name, context)
+  const tfjs = isShort || each.isFullSize || threadCount > 1 ? undefined : await startTfjs(each.name, context)
   const model = each.model()
+  const flops = each.batchSize * stepFlops(model.graph)
   try {
     if (each.isFullSize && !('missing' in torch)) await compareParameters(each.name, model.numParameters, torch)
     const rows: BenchRow[] = []
@@ -69,11 +72,12 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: number, c
       await using ours = await prepareStep(each, { driver, intraOpThreads: threadCount })
       const count = context.quick ? 1 : each.iterations
       const rounds = context.rounds ?? (context.quick || each.isFullSize ? 3 : 9)
-      const result = await compareWith(torch, ours, { ours: count, peer: count, rounds })
-      const share = (3 * model.flopsPerSample * each.batchSize) / (result.ours * 1e6) / fastest
+      const shares: number[] = []
+      const addShare = async (seconds: number): Promise<number> => shares.push(flops / seconds / (await fastest.rate()))
+      const result = await compareWith(torch, ours, { ours: count, peer: count, rounds }, addShare)
       const isFirst = driver === drivers[0]
       const note = [
-        `${(100 * share).toFixed(0)} % of the fastest matrix product`,
+        `${(100 * median(shares)).toFixed(0)} % of the fastest matrix product`,
         ...('missing' in torch ? [torch.missing] : []),
         ...(isFirst && tfjs !== undefined && 'missing' in tfjs ? [tfjs.missing] : []),
       ].join('; ')
@@ -94,13 +98,19 @@ async function stepRows(each: ModelCase, threadCount: number, fastest: number, c
   }
 }
 
-function compareWith(peer: Peer, ours: TrainingStep, counts: { readonly ours: number; readonly peer: number; readonly rounds: number }) {
-  const milliseconds = async (round: Promise<number>): Promise<number> => 1000 * (await round)
-  return interleave(
-    () => milliseconds(timePerIteration(counts.ours, () => ours.run())),
-    'missing' in peer ? undefined : () => milliseconds(peer.seconds(counts.peer)),
-    counts.rounds,
-  )
+/** @param afterRound - Gets the seconds of a step after each of tutti's rounds */
+function compareWith(
+  peer: Peer,
+  ours: TrainingStep,
+  counts: { readonly ours: number; readonly peer: number; readonly rounds: number },
+  afterRound?: (seconds: number) => Promise<unknown>,
+) {
+  const ourRound = async (): Promise<number> => {
+    const seconds = await timePerIteration(counts.ours, () => ours.run())
+    await afterRound?.(seconds)
+    return 1000 * seconds
+  }
+  return interleave(ourRound, 'missing' in peer ? undefined : async () => 1000 * (await peer.seconds(counts.peer)), counts.rounds)
 }
 
 /** @throws {Error} if the baseline's model has another number of parameters */
@@ -108,23 +118,6 @@ async function compareParameters(name: string, ours: number, peer: Exclude<Peer,
   const { parameters } = await peer.round(1)
   if (parameters !== ours)
     throw new Error(`models: the baseline's ${name} is another model — expected ${ours} parameters, got ${String(parameters)}`)
-}
-
-/** GFLOP/s of a 1024 × 1024 matrix product on the faster backend. */
-async function fastestProduct(intraOpThreads: number): Promise<number> {
-  const n = 1024
-  const builder = new GraphBuilder()
-  const [a, b] = [builder.input('a', [n, n], 'float32'), builder.input('b', [n, n], 'float32')]
-  builder.output('c', builder.add('matmul', [a, b], { transposeA: false, transposeB: false }))
-  const graph = builder.build()
-  const arrays = Object.fromEntries(['a', 'b', 'c'].map((name) => [name, new Float32Array(n * n).fill(0.5)]))
-  const rates = []
-  for (const driver of hasLibrary() ? (['onednn', 'onnxruntime'] as const) : (['onnxruntime'] as const)) {
-    await using executable = await compile(graph, { batchSize: 1, driver, intraOpThreads })
-    const bound = executable.bind(arrays)
-    for (let i = 0; i < 7; i++) rates.push((2 * n ** 3) / (await timePerIteration(3, () => bound.run())) / 1e9)
-  }
-  return Math.max(...rates)
 }
 
 function geometricMean(rows: readonly BenchRow[], threadCount: number, driver: DriverName): BenchRow {
