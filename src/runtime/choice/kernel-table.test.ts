@@ -24,7 +24,7 @@ describe('the table of kernels', () => {
   test('packs products depending on the processor', () => {
     const square = { rows: 512, inner: 512, columns: 512, transposeA: false, transposeB: false }
     const choices = (product: typeof square) => ['AMD EPYC', 'Intel(R) Xeon(R)', ''].map((name) => isPacked(product, name))
-    expect(choices(square)).toEqual([false, true, true])
+    expect(choices(square)).toEqual([true, true, true])
     expect(choices({ ...square, transposeA: true })).toEqual([true, false, false])
     expect(choices({ ...square, transposeB: true })).toEqual([false, false, false])
     expect(choices({ ...square, transposeB: true, columns: 10_000 })).toEqual([true, true, true])

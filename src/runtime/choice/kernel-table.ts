@@ -36,8 +36,11 @@ function isWideOrSingle({ rows, inner, columns, transposeA }: ProductShape): boo
 
 /** When packing is faster than copying, by processor. The first row whose name matches applies. */
 const table: readonly { readonly name: RegExp; readonly packs: (product: ProductShape) => boolean }[] = [
-  // Measured on Zen 4. The gradients of weights sum over the samples, and gain up to a fifth.
-  { name: /AMD/, packs: ({ inner, transposeA }) => transposeA && inner >= 256 },
+  // Measured on Zen 4. Both gradients of a dense layer gain up to a fifth, but the layer itself gains only if it widens its input.
+  {
+    name: /AMD/,
+    packs: ({ rows, inner, columns, transposeB }) => Math.min(rows, inner) >= 128 && columns >= (transposeB ? 4 * inner : 128),
+  },
   // Measured on Cascade Lake, where the gain was up to a half.
   { name: /(?:)/, packs: ({ columns, transposeA, transposeB }) => !transposeA && !transposeB && columns >= 512 },
 ]
