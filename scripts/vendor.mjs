@@ -62,5 +62,7 @@ function bundleOnnxProto() {
     module.exports = require('onnx-proto')`
   const outfile = join(vendorFolder, 'onnx-proto/index.cjs')
   buildSync({ stdin: { contents, resolveDir }, outfile, bundle: true, platform: 'node', target: 'node20', minifyWhitespace: true })
+  // The search for `long` is needless now, and would take several milliseconds in every thread.
+  writeFileSync(outfile, readFileSync(outfile, 'utf8').replace('util.inquire("long")', 'null'))
   writeFileSync(join(dirname(outfile), 'LICENSE'), ['onnx-proto', 'protobufjs', 'long'].map(licenceOf).join('\n\n'))
 }

@@ -1,5 +1,6 @@
 // Runs one step in a new process, and prints the time until its end: `node first-step.mjs CASE [FABRIC WORKERS]`.
 import { data, fit as fitSystem, nn, optim, train } from 'tutti'
+import { launch } from 'tutti/fabric'
 
 const [name, fabric = 'threads', workers = '1'] = process.argv.slice(2)
 const spread = { fabric, workers: Number(workers) }
@@ -18,6 +19,7 @@ const miniLm = { vocabulary: 30_522, width: 384, layers: 6, heads: 12, steps: 12
 
 /** Each case creates its rows, and returns the function that is measured. */
 const cases = {
+  'no job': () => (onEvent) => launch({ ...spread, module: new URL('./idle-rank.mjs', import.meta.url), job: {}, onEvent }),
   'tiny network': () =>
     oneStep(rowsOf(Float32Array, [8, 4], Math.sin), () => nn.model('tiny', { x: [4] }, ({ x }) => nn.dense(x, 2, { name: 'out' })), {
       optimizer: optim.sgd({ learningRate: 0.1 }),

@@ -55,8 +55,8 @@ async function* programRows(bench: Bench): AsyncGenerator<BenchRow> {
   yield await compared(bench, 'tutti --version', () => node(join(bench.dir, '../../dist/cli/main.js'), '--version'), peer)
 }
 
-/** The two kinds of workers, with so little work that only their start counts. */
-const tinyCases = ['tiny network', 'tiny k-means'] as const
+/** Workers without a job, and the two kinds of jobs with so little work that only their start counts. */
+const startCases = ['no job', 'tiny network', 'tiny k-means'] as const
 
 async function* threadRows(bench: Bench): AsyncGenerator<BenchRow> {
   for (const [count, title] of [
@@ -64,7 +64,7 @@ async function* threadRows(bench: Bench): AsyncGenerator<BenchRow> {
     ['2', '2 threads'],
   ] as const) {
     const round = async () => (await timesOf(bench, process.execPath, 'peers/empty-thread.mjs', count)).seconds
-    for (const name of tinyCases)
+    for (const name of startCases)
       yield await compared(bench, `start of ${title}, ${name}`, startOf(bench, name, 'threads', count), {
         name: 'empty Node threads',
         round,
@@ -80,7 +80,7 @@ async function* mpiRows(bench: Bench): AsyncGenerator<BenchRow> {
     () => ({ round: () => secondsUntilReady(program) }),
     () => ({ note: 'no C compiler: apt-get install gcc libc6-dev' }),
   )
-  for (const name of tinyCases)
+  for (const name of startCases)
     yield await compared(bench, `start of 2 MPI processes, ${name}`, startOf(bench, name, 'mpi', '2'), {
       name: 'an empty C program',
       ...peer,

@@ -18,7 +18,7 @@ import { planMemory } from './launch/plan-memory.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import { type Described, type ModelsOf, runJob } from './launch/run-job.ts'
 import { rowOrderOf } from './launch/same-rows.ts'
-import { threadsAhead } from './launch/threads-ahead.ts'
+import { backendAhead, threadsAhead } from './launch/threads-ahead.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
@@ -41,6 +41,7 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
 
   const { plan, described: planned } = await describeTraining(spec, options)
   const job = await withFastestBackend(spec, plan.job, plan.spread.workers)
+  backendAhead(plan.spread)
   const { driver, precision } = job.driverPlan
   const described = { ...planned, options: { ...planned.options, driver, ...(precision && { precision }) } }
   using _ = keepRows(plan.rows)

@@ -7,6 +7,7 @@
  * @see ONNX Runtime C API, onnxruntime_c_api.h, struct OrtApi
  */
 import { join } from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import { koffi, requireKoffi } from '../memory/koffi.ts'
 import { BackendError } from '../errors.ts'
 import { tellNativeCode } from '../memory/native-environment.ts'
@@ -94,7 +95,9 @@ export function hasOrtLibrary(): boolean {
 
 /** Disables the telemetry of ONNX Runtime 1.29 and later, which reports the models that it runs. Call it before the library's first use. */
 export function sendNoTelemetry(): void {
-  tellNativeCode({ ORT_DISABLE_TELEMETRY: '1' })
+  // The main thread needs no koffi for this.
+  if (isMainThread) process.env['ORT_DISABLE_TELEMETRY'] ??= '1'
+  else tellNativeCode({ ORT_DISABLE_TELEMETRY: '1' })
 }
 
 function load(): OrtLibrary {

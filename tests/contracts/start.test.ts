@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
@@ -40,4 +41,24 @@ it('a run starts its thread before planning, and the next run uses it if plannin
     const { summary } = await fit({ system: 'km-lloyd', data: rows })
     console.log(code, afterError, summary.status, most)`)
   expect(output).toBe('CONFIG 1 done 1')
+})
+
+const canSeeFreeCore = process.platform === 'linux' && availableParallelism() > 1
+
+it.runIf(canSeeFreeCore)('the driver loads ONNX Runtime, without telemetry, before its thread gets the job', async () => {
+  const output = await outputOf(`
+    import { readFileSync } from 'node:fs'
+    import { data, nn, optim, train } from ${addressOf('index.js')}
+    delete process.env.ORT_DISABLE_TELEMETRY
+    const report = () => console.log(readFileSync('/proc/self/maps', 'utf8').includes('libonnxruntime'), process.env.ORT_DISABLE_TELEMETRY)
+    report()
+    const spec = {
+      model: nn.model('tiny', { x: [1] }, ({ x }) => nn.dense(x, 2, { name: 'out' })),
+      data: data.fromArrays({ features: [[0], [1]], target: Int32Array.of(0, 1) }),
+      optimizer: optim.sgd({ learningRate: 0.1 }),
+      globalBatchSize: 2,
+      until: { steps: 1 },
+    }
+    await train(spec, { onEvent: ({ type }) => type === 'preflight' && report() })`)
+  expect(output).toBe('false undefined\ntrue 1')
 })

@@ -1,9 +1,23 @@
+import { availableParallelism } from 'node:os'
 import { startThreadsAhead } from '../../fabric/launchers/resting-threads.ts'
+import { hasOrtLibrary, sendNoTelemetry } from '../../runtime/ort-library.ts'
 import type { SpreadOptions } from '../options/spec.ts'
+import type { Spread } from './spread.ts'
 
 /** Starts the threads of a run before its options are checked. Planning and loading the rows then hide their start. */
 export function threadsAhead(options: SpreadOptions | undefined): AsyncDisposable | undefined {
   const { fabric = 'threads', workers = 1, memory } = options ?? {}
   // The memory plan would count the threads twice: as workers, and as a part of this process.
-  return fabric === 'threads' && memory === undefined && Number.isInteger(workers) ? startThreadsAhead(workers) : undefined
+  if (fabric !== 'threads' || memory !== undefined || !Number.isInteger(workers)) return undefined
+  // Change the environment first, because that is not safe while a starting thread reads it.
+  sendNoTelemetry()
+  return startThreadsAhead(workers)
+}
+
+/**
+ * Sets up ONNX Runtime on a free core while the threads still load the package. This takes 20 ms, once per process. If it fails, the
+ * workers try again and report the error.
+ */
+export function backendAhead({ fabric, workers }: Spread): void {
+  if (fabric === 'threads' && workers < availableParallelism()) hasOrtLibrary()
 }
