@@ -40,10 +40,9 @@ async function expectReference(graph: Graph, classes: number): Promise<void> {
   const expected = evaluate(graph, feeds)
   for (const { name } of executable.outputs) {
     const values = expected[name] as Float64Array
-    const scale = Math.max(1e-3, ...values.map(Math.abs))
-    for (const [i, value] of values.entries()) {
-      expect(Math.abs((arrays[name]?.[i] as number) - value) / scale, `${name} ${i}`).toBeLessThan(2e-5)
-    }
+    const scale = values.reduce((most, value) => Math.max(most, Math.abs(value)), 1e-3)
+    const worst = values.reduce((most, value, i) => Math.max(most, Math.abs((arrays[name]?.[i] as number) - value)), 0)
+    expect(worst / scale, name).toBeLessThan(2e-5)
   }
 }
 
@@ -156,6 +155,16 @@ describe.runIf(hasLibrary())('dense graphs on oneDNN', () => {
       for (const [i, value] of (expected['gradient'] as Float64Array).entries()) expect(made.gradient[i]).toBeCloseTo(value, 6)
     }
     expect([...made.gradient.subarray(12, 16)]).toEqual([0, 0, 0, 0])
+  })
+
+  test('a loss over several blocks of rows adds the bias of the last layer, unless the logits are an output', async () => {
+    const graph = simplify(bindBatch(trainingGraph(mlp([3, 4001]), 'cross-entropy'), 37))
+    const { lossOf } = assignSides(graph, { eager: true }).fusions
+    expect(lossOf.size).toBe(1)
+    const [value = ''] = lossOf.keys()
+    const withLogits: Graph = { ...graph, outputs: [...graph.outputs, { name: 'logits', value, shape: [37, 4001], dtype: 'float32' }] }
+    expect(assignSides(withLogits, { eager: true }).fusions.lossOf.size).toBe(0)
+    for (const each of [graph, withLogits]) await expectReference(each, 4001)
   })
 
   test.each([4, -2])('rejects a target that is not a class: %i', async (target) => {

@@ -1,4 +1,5 @@
-import { type Graph, type Node, sameShape, type TensorType } from '../../graph/graph.ts'
+import { elementCount, type Graph, type Node, sameShape, type TensorType } from '../../graph/graph.ts'
+import { blockLength } from '../onednn/rules/cross-entropy.ts'
 import type { Fusions } from '../onednn/rules/rule.ts'
 import type { Assignment } from './assign.ts'
 
@@ -17,7 +18,7 @@ function canApply(node: Node, activation: Activation): boolean {
  * - the bias gradient with the filter gradient of a convolution
  * - the statistics of a batch with its normalisation, and the input gradient with the sums
  * - the gain and bias gradients with the input gradient of a layer norm
- * - a loss with its gradient
+ * - a loss with its gradient, and with the bias of a wide last layer
  * - the gates of a recurrent layer with its value, and its other gradients with the gradient of its products
  * @param onednn - Nodes that run on oneDNN
  * @param consumers - Nodes that read each value
@@ -66,14 +67,25 @@ export function fuse(
     }
   }
   const masks = new Map<string, { relu: string; upstream: string }>()
+  const lossOf = new Map<string, string>()
   for (const node of graph.nodes) {
     if (!onednn.has(node.id) || handedBack.has(node.id)) continue
+    const loss = onlyLossOf(node, consumers.get(node.id) ?? [], companionsOf)
+    if (loss !== undefined && onednn.has(loss)) lossOf.set(node.id, loss)
     if (!isMaskOfNorm(node, nodes, consumers.get(node.id) ?? [], { activationOf, companionsOf }, onednn)) continue
     const [relu, upstream] = node.inputs as [string, string]
     masks.set(node.id, { relu, upstream })
     absorbed.add(node.id)
   }
-  return { fusions: { activationOf, sumOf, companionsOf, masks, absorbed }, after }
+  return { fusions: { activationOf, sumOf, companionsOf, masks, lossOf, absorbed }, after }
+}
+
+/** If a node is a large product that only a cross-entropy reads, returns the id of that loss's gradient. */
+function onlyLossOf(node: Node, users: readonly Node[], companionsOf: Fusions['companionsOf']): string | undefined {
+  if (node.op !== 'matmul' || elementCount(node.shape.map(Number)) <= blockLength) return undefined
+  const gradient = users.find(({ op, inputs }) => op === 'softmaxCrossEntropyGradient' && inputs[0] === node.id)
+  if (gradient === undefined) return undefined
+  return users.every((user) => user === gradient || companionsOf.get(gradient.id)?.includes(user.id)) ? gradient.id : undefined
 }
 
 /** Whether a node is the gradient of a ReLU that a batch norm computed, and only the gradient of that batch norm reads it. */

@@ -59,7 +59,8 @@ export const matmul: DnnRule<'matmul'> = {
   supports: () => true,
   emit(context) {
     const { node, record, resources, fusions } = context
-    const [a, b, bias] = node.inputs as [string, string, string?]
+    const loss = fusions.lossOf.get(node.id)
+    const [a, b, bias] = node.inputs.slice(0, loss === undefined ? 3 : 2) as [string, string, string?]
     const { transposeA, transposeB } = node.attrs
     const activation = fusions.activationOf.get(node.id)
     const sum = fusions.sumOf.get(node.id)
@@ -81,7 +82,8 @@ export const matmul: DnnRule<'matmul'> = {
       },
       { activation: activation?.op, adds: sum !== undefined },
     )
-    const slot = record.defineNew((activation ?? sum ?? node).id)
+    const slot = record.defineNew(loss ?? (activation ?? sum ?? node).id)
+    if (loss !== undefined) record.define(node.id, slot)
     if (sum !== undefined) record.copy(record.plainSlot(sum.input), slot)
     record.run(primitive, {
       src,

@@ -49,6 +49,8 @@ export interface Fusions {
   readonly sumOf: ReadonlyMap<string, { readonly id: string; readonly input: string }>
   /** The ReLU gradients that the gradient of a batch norm applies itself, by their ids. */
   readonly masks: ReadonlyMap<string, { readonly relu: string; readonly upstream: string }>
+  /** The gradient of a loss that adds the bias of the last layer, and overwrites its product, by the product's id. */
+  readonly lossOf: ReadonlyMap<string, string>
   /** All fused nodes, which need no step of their own. */
   readonly absorbed: ReadonlySet<string>
 }
