@@ -213,8 +213,8 @@ const training = ofTrain({
   keepBest: {},
   checkpointEverySeconds: { value: 's' },
   intraOpThreads: {},
-  driver: {},
-  backend: {},
+  driver: { value: 'name', doc: 'backend that executes the model: auto, measured (times the alternatives first), onnxruntime or onednn' },
+  backend: { value: 'name' },
   precision: {},
 })
 
