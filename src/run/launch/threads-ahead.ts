@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { letIdleThreadsSleep } from '../../runtime/onednn/library.ts'
 import { startThreadsAhead } from '../../fabric/launchers/resting-threads.ts'
 import { hasOrtLibrary, sendNoTelemetry } from '../../runtime/ort-library.ts'
 import type { SpreadOptions } from '../options/spec.ts'
@@ -11,6 +12,7 @@ export function threadsAhead(options: SpreadOptions | undefined): AsyncDisposabl
   if (fabric !== 'threads' || memory !== undefined || !Number.isInteger(workers)) return undefined
   // Change the environment first, because that is not safe while a starting thread reads it.
   sendNoTelemetry()
+  letIdleThreadsSleep()
   return startThreadsAhead(workers)
 }
 
