@@ -33,16 +33,19 @@ const scriptFiles = [
   at('package.json'),
 ]
 
+/** Includes the version of Node, because the code cache works only with that. */
+const distPrint = () => `${process.version} ${fingerprint(inputs())}`
+
 /** Builds if a source changed since the last complete build. @returns whether dist/ is complete. */
 export async function buildIfNeeded() {
-  const print = fingerprint(inputs())
+  const print = distPrint()
   if (isFresh('dist', print) && existsSync(at('dist/cli/main.js')) && existsSync(at('dist/kernels/kernels.wasm'))) return buildPackages()
   process.stderr.write('building dist …\n')
   return build(print)
 }
 
 /** Builds, reusing what is up to date. Type errors are printed and make the result false, but do not stop the rest. */
-export async function build(print = fingerprint(inputs())) {
+export async function build(print = distPrint()) {
   if (!(await buildPackages())) return false
   // These steps run in child processes while this process bundles.
   const steps = Promise.all([buildKernels(), buildTypes(), buildReport()])

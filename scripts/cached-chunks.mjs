@@ -48,9 +48,9 @@ function split(code, scriptName) {
     script: inAscii(`(function (${parameters}) {'use strict';${body}\nreturn [${locals}];\n});\n`),
     module: [
       ...statements,
-      `import { loadScript as $loadScript } from '../code-cache.js'`,
+      `import { runScript as $runScript } from '../code-cache.js'`,
       'const [$meta, $import] = [import.meta, (url) => import(url)]',
-      `const [${locals}] = $loadScript(new URL('./${scriptName}', import.meta.url)).runInThisContext()(${parameters})`,
+      `const [${locals}] = $runScript(new URL('./${scriptName}', import.meta.url))(${parameters})`,
       `export { ${exports.map(({ ln, n }) => `${ln} as ${n}`).join(', ')} }\n`,
     ].join(';\n'),
   }

@@ -1,9 +1,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { tempFolder } from '../tests/temp-folder.ts'
-import { loadScript, writeCodeCache } from './code-cache.ts'
+import { loadScript, runScript, writeCodeCache } from './code-cache.ts'
 
 const folder = tempFolder('code-cache')
 let numScripts = 0
@@ -36,6 +37,13 @@ describe('loadScript', () => {
       spoil()
       expect(load()).toEqual({ value: 7, usedCache: false })
     }
+  })
+
+  it('runs in the context of the caller, which may belong to a test runner', () => {
+    const url = pathToFileURL(cachedScript('Float32Array').file)
+    const other = runInNewContext('globalThis')
+    expect(runScript(url)).toBe(Float32Array)
+    expect(runScript(url, other)).toBe(other.Float32Array)
   })
 
   it('explains a missing script as the result of a bundler', () => {

@@ -8,18 +8,32 @@ import { Buffer } from 'node:buffer'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Script } from 'node:vm'
+import { runInThisContext, Script } from 'node:vm'
 import zlib from 'node:zlib'
 import { bundledFault } from './bundled.ts'
 
 /** A cache starts with the checksum of the source and the bytecode. V8 itself compares only their lengths. */
 const checksumBytes = 4
 
+/**
+ * Runs a script, and returns its value. Some test runners load modules into a context of their own, whose `Float32Array` and `Date` are
+ * other classes than Node's. The script must then run in that context, which the cache cannot do.
+ * @param context - The global object of the caller
+ */
+export function runScript(url: URL, context: typeof globalThis = globalThis): unknown {
+  if (runInThisContext('Object') === context.Object) return loadScript(url).runInThisContext()
+  return context.eval(sourceOf(fileURLToPath(url)).toString())
+}
+
+function sourceOf(file: string): Buffer {
+  if (!existsSync(file)) throw bundledFault(file)
+  return readFileSync(file)
+}
+
 /** Compiles a script, with its cache if that is valid. `cachedDataRejected` is false if the cache was used. */
 export function loadScript(url: URL): Script {
   const file = fileURLToPath(url)
-  if (!existsSync(file)) throw bundledFault(file)
-  const source = readFileSync(file)
+  const source = sourceOf(file)
   const cachedData = bytecodeOf(file, source)
   return new Script(source.toString(), { filename: nameOf(file), ...(cachedData && { cachedData }) })
 }
