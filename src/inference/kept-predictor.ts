@@ -1,8 +1,11 @@
 import { closedWithRun } from '../memory/run-scope.ts'
 import type { Predictions, Predictor } from '../nn/predictor.ts'
 
-/** Maximum number of open predictors. The least recently used one is closed first, because native memory is not garbage-collected. */
-const mostOpen = 8
+/**
+ * Maximum number of open predictors; a model may have two. The least recently used one is closed first, because native memory is not
+ * garbage-collected.
+ */
+const mostOpen = 16
 
 /** One compiled form of a model. */
 interface Opened {

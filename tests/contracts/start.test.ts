@@ -43,6 +43,18 @@ it('a run starts its thread before planning, and the next run uses it if plannin
   expect(output).toBe('CONFIG 1 done 1')
 })
 
+it('a thread that cannot start gives an error that the program can catch', async () => {
+  const output = await outputOf(`
+    import { syncBuiltinESMExports } from 'node:module'
+    import threads from 'node:worker_threads'
+    threads.Worker = function () { throw new Error('threads are forbidden') }
+    syncBuiltinESMExports()
+    const { data, fit } = await import(${addressOf('index.js')})
+    const rows = data.fromArrays({ features: Array.from({ length: 20 }, (_, row) => [row]) })
+    console.log(await fit({ system: 'km-lloyd', data: rows }).catch((error) => error.code))`)
+  expect(output).toBe('RANK_FAILED')
+})
+
 const canSeeFreeCore = process.platform === 'linux' && availableParallelism() > 1
 
 it.runIf(canSeeFreeCore)('the driver loads ONNX Runtime, without telemetry, before its thread gets the job', async () => {

@@ -41,9 +41,12 @@ export function startThreadsAhead(count: number): AsyncDisposable {
       const onMessage = ({ type }: FromThread): void => (type === 'loaded' ? done() : undefined)
       worker.on('message', onMessage).on('exit', done)
     })
+    resting.get(worker)?.refresh()
     if (resting.has(worker)) worker.unref()
   })
-  return { [Symbol.asyncDispose]: async () => void (await Promise.allSettled(loading)) }
+  // If a thread cannot start, the run tries again and reports the error.
+  const settled = Promise.allSettled(loading)
+  return { [Symbol.asyncDispose]: async () => void (await settled) }
 }
 
 function usableThreads(): Worker[] {

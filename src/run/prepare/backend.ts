@@ -52,7 +52,7 @@ export async function withFastestBackend(options: BackendOptions, job: TrainJob,
   const { precision: savedPrecision, ...kept } = isDriverPlan(saved) ? saved : { driver: undefined, precision: undefined }
   const driver = requestedBackend(options)
   const { precision = driver === 'onnxruntime' ? undefined : savedPrecision } = options
-  if (precision === 'bfloat16' && canRound()) return { ...job, driverPlan: { driver: 'onednn', precision } }
+  if (precision === 'bfloat16' && supportsBfloat16()) return { ...job, driverPlan: { driver: 'onednn', precision } }
   if (driver !== 'auto' && driver !== 'measured') return job
   if (kept.driver === 'onnxruntime' || (kept.driver === 'onednn' && hasLibrary())) return { ...job, driverPlan: kept as DriverPlan }
   const batchSize = Math.max(1, Math.floor(rankBatchSize(job.globalBatchSize, workers, 0) / job.microBatches))
@@ -62,7 +62,7 @@ export async function withFastestBackend(options: BackendOptions, job: TrainJob,
 }
 
 /** Whether this machine can multiply bfloat16. If not, a warning says why, and the same program still runs. */
-function canRound(): boolean {
+function supportsBfloat16(): boolean {
   const library = findLibrary()
   if (!('problem' in library) && library.instructions.bfloat16) return true
   const reason = 'problem' in library ? 'oneDNN is not available' : 'this processor has no instructions for it'

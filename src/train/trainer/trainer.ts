@@ -76,7 +76,7 @@ export class Trainer implements Machine, WorkingRank {
     this.#parts = parts
     this.#rank = rank
     this.job = job
-    this.kernels = kernelsOnThreads(rank.segment, job.intraOpThreads)
+    this.kernels = kernelsOnThreads(rank.segment, rank.isVirtual ? 1 : job.intraOpThreads)
     this.clock = parts.clock
     this.overlap = parts.overlap
     this.store = parts.store
