@@ -16,7 +16,7 @@ import { bundledFault } from './bundled.ts'
 const checksumBytes = 4
 
 /**
- * Runs a script, and returns its value. Some test runners load modules into a context of their own, whose `Float32Array` and `Date` are
+ * Runs a script, and returns its value. Some test runners load modules into a separate context, whose `Float32Array` and `Date` are
  * other classes than Node's. The script must then run in that context, which the cache cannot do.
  * @param context - The global object of the caller
  */

@@ -2,14 +2,17 @@ import { MemoryError } from '../errors.ts'
 import { arrayConstructor, type ArrayOf, type DType } from '../memory/dtype.ts'
 import { allocationBytes } from '../memory/handle.ts'
 import { restMemory } from '../memory/resting-memory.ts'
-import { Segment } from '../memory/segment.ts'
+import { Segment, type SharedMemory } from '../memory/segment.ts'
 import { exportsFor, kernelModule } from './load.ts'
 
 /** Memory that kernels can work on. */
 export type KernelMemory = Segment | ReservedMemory
 
+/** `WebAssembly.Exports`, for programs that are compiled without the DOM types. */
+type Exports = Readonly<Record<string, unknown>>
+
 /** The exports of kernels.wasm on this memory. */
-export const kernelsIn = (memory: KernelMemory): WebAssembly.Exports => (memory instanceof Segment ? exportsFor(memory) : memory.exports)
+export const kernelsIn = (memory: KernelMemory): Exports => (memory instanceof Segment ? exportsFor(memory) : memory.exports)
 
 /** The first page holds the kernels' constants. */
 const pageBytes = 2 ** 16
@@ -20,10 +23,10 @@ const pageBytes = 2 ** 16
  * release it.
  */
 export class ReservedMemory {
-  readonly memory: WebAssembly.Memory
+  readonly memory: SharedMemory
   /** This is really a `SharedArrayBuffer`. V8 copies into it quickly only if both sides are aligned to 8 bytes. */
   readonly buffer: ArrayBuffer
-  readonly exports: WebAssembly.Exports
+  readonly exports: Exports
   #usedBytes = pageBytes
 
   /** @throws {MemoryError} if the operating system has no address space left */

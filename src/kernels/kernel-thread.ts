@@ -1,6 +1,6 @@
 import { MessageChannel, Worker } from 'node:worker_threads'
 import { BackendError } from '../errors.ts'
-import type { Segment } from '../memory/segment.ts'
+import type { Segment, SharedMemory } from '../memory/segment.ts'
 import { type KernelThreadData, threadStates, waitWhile } from './kernel-thread-data.ts'
 import { kernelModule } from './load.ts'
 
@@ -36,7 +36,7 @@ export class KernelThread implements Disposable {
   }
 
   /** Sets the memory that the kernel works on. */
-  attach(memory: WebAssembly.Memory): void {
+  attach(memory: SharedMemory): void {
     this.#channel.port1.postMessage(memory)
   }
 
