@@ -4,7 +4,6 @@ import { type Precision, productKey } from '../../choice/driver-plan.ts'
 import { isPacked, type ProductShape } from '../../choice/kernel-table.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
-import type { Resources } from '../resources.ts'
 import type { DnnRule, EmitContext } from './rule.ts'
 
 /** The minimum number of multiplications for which a product moves to oneDNN. Below it, the extra calls cost more than they save. */
@@ -29,11 +28,14 @@ function sizesOf({ node, record }: EmitContext<'matmul'> | EmitContext<'batchMat
 }
 
 /** In a product with a smaller side, each element is used so rarely that rounding it would take longer than it saves. */
-const shortestRounded = 96
+const shortestRounded = { matmul: 32, batchMatmul: 96 } as const
 
 /** The format in which a product reads its operands. */
-function precisionOf({ rows, inner, columns }: ProductShape, resources: Resources): Precision {
-  return Math.min(rows, inner, columns) >= shortestRounded ? resources.precision : 'float32'
+function precisionOf(
+  { rows, inner, columns }: ProductShape,
+  { node, resources }: EmitContext<'matmul'> | EmitContext<'batchMatmul'>,
+): Precision {
+  return Math.min(rows, inner, columns) >= shortestRounded[node.op] ? resources.precision : 'float32'
 }
 
 /** Whether packing was measured to be faster for a node. Undefined if it was not measured. */
@@ -66,7 +68,7 @@ export const matmul: DnnRule<'matmul'> = {
     const sum = fusions.sumOf.get(node.id)
     const sizes = sizesOf(context)
     const { rows, columns } = sizes
-    const precision = precisionOf(sizes, resources)
+    const precision = precisionOf(sizes, context)
     const src = matrices(record, a, [], transposeA, precision)
     const weights = matrices(record, b, [], transposeB, precision)
     const row = resources.plain([1, columns])
@@ -105,7 +107,7 @@ export const batchMatmul: DnnRule<'batchMatmul'> = {
     const { transposeA, transposeB, factor } = node.attrs
     const shape = node.shape.map(Number)
     const stack = [shape.slice(0, -2).reduce((product, extent) => product * extent, 1)]
-    const precision = precisionOf(sizesOf(context), resources)
+    const precision = precisionOf(sizesOf(context), context)
     const src = matrices(record, a, stack, transposeA, precision)
     const weights = matrices(record, b, stack, transposeB, precision)
     const dst = resources.plain([...stack, ...shape.slice(-2)])
