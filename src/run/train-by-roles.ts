@@ -96,7 +96,7 @@ export async function describeTrainingByRoles(
   const foreign = ofPrograms.filter((name) => spec[name] !== undefined)
   if (foreign.length > 0)
     throw new ConfigError(
-      `${id}: does not support ${foreign.join(', ')} — expected only the options of its roles (leave it out, or use another system)`,
+      `${id}: does not support ${foreign.join(', ')} — expected a system that does, such as bsp (leave the option out, or change the system)`,
     )
   const planned: RoleJob = {
     kind: 'roles',

@@ -140,7 +140,8 @@ function requireModelFits({ job, spread, model }: TrainPlan): void {
 function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown> {
   const { until, reproducible, network, faults, gradClipNorm, gradClipValue } = spec
   const { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery } = job
-  const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue }
+  const intraOpThreads = job.intraOpThreads > 1 ? job.intraOpThreads : undefined
+  const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads }
   const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery }
   return Object.fromEntries(Object.entries({ ...asked, ...settled }).filter(([, value]) => value !== undefined))
 }

@@ -93,6 +93,14 @@ describe('RunDisplay', () => {
 })
 
 describe('formatRun', () => {
+  it('names the backend if the precision or the threads are not the default', () => {
+    const textWith = (options: Record<string, unknown>) => formatRun(summarizeRun(syntheticRecord()), undefined, { options })
+    expect(textWith({ driver: 'onednn', precision: 'bfloat16', intraOpThreads: 2 })).toMatch(
+      /^backend +onednn, bfloat16, 2 threads per operator$/m,
+    )
+    expect(textWith({ driver: 'onednn' })).not.toContain('backend')
+  })
+
   it('prints the simulated time of the virtual fabric on its own line', () => {
     const text = formatRun(summarizeRun(syntheticRecord({ paradigm: 'virtual' })), undefined)
     expect(text).toMatch(/^simulated +[\d.]+ s for 1,404 steps, [\d,]+ rows\/s on the clocks of virtual$/m)
@@ -103,7 +111,7 @@ describe('formatRun', () => {
 
 describe('formatRun for a run that stopped early', () => {
   it('prints the maximum number of steps', () => {
-    expect(formatRun(summarizeRun(syntheticRecord()), undefined, 2000)).toMatch(/^time .* for 1,404 of at most 2,000 steps/m)
+    expect(formatRun(summarizeRun(syntheticRecord()), undefined, { mostSteps: 2000 })).toMatch(/^time .* for 1,404 of at most 2,000 steps/m)
   })
 })
 

@@ -3,14 +3,20 @@ import type { PrivacySpent, RunRecord } from '../../../records/record.ts'
 import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../terminal/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
 
-/** Formats the result and the cost of a run. `mostSteps` is its step limit, and `best` is the score of best.onnx. */
-export function formatRun(
-  row: RunRow,
-  dir: string | undefined,
-  mostSteps = row.steps,
-  best?: { readonly step: number; readonly metric: number },
-  animation?: string,
-): string {
+/** What the report of a run shows besides its row. */
+interface Details {
+  /** The step limit. */
+  readonly mostSteps?: number | undefined
+  /** The score of best.onnx. */
+  readonly best?: { readonly step: number; readonly metric: number } | undefined
+  readonly animation?: string | undefined
+  /** The options in the record. */
+  readonly options?: RunRecord['config']['options']
+}
+
+/** Formats the result and the cost of a run. */
+export function formatRun(row: RunRow, dir: string | undefined, details: Details = {}): string {
+  const { mostSteps = row.steps, best, animation, options = {} } = details
   const { metricName, finalMetric, finalLoss } = row
   // Classical systems have no batches, and no loss besides their score.
   const score =
@@ -26,6 +32,7 @@ export function formatRun(
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
     ['workers', `${row.workers} on ${row.fabric} (${row.paradigm})`],
+    ['backend', formatBackend(options)],
     [metricName, score],
     ['privacy', row.privacy && formatPrivacy(row.privacy)],
     ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
@@ -50,6 +57,12 @@ export function formatRun(
     ['animation', animation],
   ]
   return formatFacts(facts.filter((fact): fact is readonly [string, string] => fact[1] !== undefined))
+}
+
+/** Undefined unless the run has a precision or threads other than the default. */
+function formatBackend({ driver, precision, intraOpThreads }: RunRecord['config']['options']): string | undefined {
+  const settings = [precision, intraOpThreads && `${Number(intraOpThreads)} threads per operator`].filter(Boolean)
+  return settings.length === 0 ? undefined : [driver, ...settings].join(', ')
 }
 
 /** Formats the privacy that a run has spent. Epsilon is rounded up, so that the text never promises too much. */

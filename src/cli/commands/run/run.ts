@@ -160,7 +160,8 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const row = summarizeRun(record)
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
-  output.result({ ...files, ...row }, () => formatRun(row, dir, record.config.preflight.steps, record.best, animation))
+  const details = { mostSteps: record.config.preflight.steps, best: record.best, animation, options: record.config.options }
+  output.result({ ...files, ...row }, () => formatRun(row, dir, details))
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)
   const advice = workload.kind === 'deep' && settings.keepBest !== true ? adviceForOverfitting(record) : undefined
