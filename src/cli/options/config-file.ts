@@ -4,6 +4,7 @@ import { importUserModule } from '../../user-code/user-module.ts'
 import { ConfigError } from '../../errors.ts'
 import { didYouMean } from '../../nearest-name.ts'
 import { camelCase } from '../terminal/parse.ts'
+import type { RunOption, Settings } from './run-options.ts'
 
 /**
  * Reads options from a JSON file, or from a module (`.ts`, `.js`) whose default export is an object or a function that returns one. Keys
@@ -19,7 +20,7 @@ export async function loadConfigFile(file: string): Promise<Readonly<Record<stri
 }
 
 /** Rejects unknown option names. @param where - The start of the error message, such as `config: run.json` or `--set` */
-export function requireKnownKeys(given: Iterable<string>, known: readonly string[], where: string): void {
+function requireKnownKeys(given: Iterable<string>, known: readonly string[], where: string): void {
   for (const key of given) {
     if (known.includes(key)) continue
     const hint = didYouMean(key, known) || (known.length === 0 ? ' — it has none' : ` — expected one of ${known.join(', ')}`)
@@ -46,4 +47,41 @@ async function readModule(file: string): Promise<unknown> {
 
 function kindOf(value: unknown): string {
   return value === undefined ? 'no default export' : value === null ? 'null' : Array.isArray(value) ? 'an array' : typeof value
+}
+
+/** Reads the values of a configuration file with the parsers of the command line. @throws {ConfigError} naming file and option. */
+export function settingsOfFile(values: Readonly<Record<string, unknown>>, options: readonly RunOption[], file: string): Settings {
+  requireKnownKeys(
+    Object.keys(values),
+    options.map((option) => option.name),
+    `config: ${file}`,
+  )
+  return Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, readValue(options.find((option) => option.name === name)!, value, file)]),
+  )
+}
+
+function readValue(option: RunOption, value: unknown, file: string): unknown {
+  try {
+    if (option.name === 'set' && isRecord(value)) return Object.entries(value)
+    if (option.repeatable) return (Array.isArray(value) ? value : [value]).map((entry) => option.parse(textOf(entry)))
+    return option.parse(textOf(value))
+  } catch (error) {
+    throw new ConfigError(`config: ${file}: ${option.name}: ${(error as Error).message}`)
+  }
+}
+
+/** Converts a value of a configuration file to the text that the flag would have. */
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOf).join(',')
+  if (isRecord(value)) {
+    const [entry, ...more] = Object.entries(value)
+    if (entry !== undefined && more.length === 0) return `${entry[0]}=${String(entry[1])}`
+    throw new ConfigError(`expected a value as on the command line, got ${JSON.stringify(value)}`)
+  }
+  return String(value)
+}
+
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

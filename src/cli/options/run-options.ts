@@ -9,7 +9,6 @@ import { fabricNames } from '../../fabric/launch.ts'
 import { compareSpec, ending, trainSpec } from '../../run/options/option-table.ts'
 import type { Ending, TrainSpec } from '../../run/options/spec.ts'
 import { ownDefaults } from '../../workloads/own-defaults.ts'
-import { requireKnownKeys } from './config-file.ts'
 import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
 import {
@@ -366,43 +365,6 @@ export function settingsOver<T extends Settings>(earlier: T, later: T): T {
     throw new ConfigError(`--epochs, --steps: these flags exclude each other — expected --epochs or --steps, got ${epochs} and ${steps}`)
   const replaced = epochs !== undefined ? 'steps' : steps !== undefined ? 'epochs' : undefined
   return { ...Object.fromEntries(Object.entries(earlier).filter(([name]) => name !== replaced)), ...later } as T
-}
-
-/** Reads the values of a configuration file with the parsers of the command line. @throws {ConfigError} naming file and option. */
-export function settingsOfFile(values: Readonly<Record<string, unknown>>, options: readonly RunOption[], file: string): Settings {
-  requireKnownKeys(
-    Object.keys(values),
-    options.map((option) => option.name),
-    `config: ${file}`,
-  )
-  return Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, readValue(options.find((option) => option.name === name)!, value, file)]),
-  )
-}
-
-function readValue(option: RunOption, value: unknown, file: string): unknown {
-  try {
-    if (option.name === 'set' && isRecord(value)) return Object.entries(value)
-    if (option.repeatable) return (Array.isArray(value) ? value : [value]).map((entry) => option.parse(textOf(entry)))
-    return option.parse(textOf(value))
-  } catch (error) {
-    throw new ConfigError(`config: ${file}: ${option.name}: ${(error as Error).message}`)
-  }
-}
-
-/** Converts a value of a configuration file to the text that the flag would have. */
-function textOf(value: unknown): string {
-  if (Array.isArray(value)) return value.map(textOf).join(',')
-  if (isRecord(value)) {
-    const [entry, ...more] = Object.entries(value)
-    if (entry !== undefined && more.length === 0) return `${entry[0]}=${String(entry[1])}`
-    throw new ConfigError(`expected a value as on the command line, got ${JSON.stringify(value)}`)
-  }
-  return String(value)
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function parserOf({ parse, repeatable: isRepeatable }: RunOption): (text: string, earlier: unknown) => unknown {

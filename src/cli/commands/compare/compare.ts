@@ -2,13 +2,13 @@ import { withoutLogin } from '../../../data/broker-url.ts'
 import type { CompareCase, Comparison } from '../../../compare/compare.ts'
 import { errorFromJSON, TuttiError } from '../../../errors.ts'
 import { asTyped } from '../../options/as-typed.ts'
-import { loadConfigFile } from '../../options/config-file.ts'
+import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
 import { CompareDisplay } from './compare-display.ts'
 import { formatComparison } from './compare-report.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import { requireFreeComparisonFolder } from '../../files/record-folder.ts'
-import { addOptions, type CompareSettings, compareOptions, settingsOf, settingsOfFile, settingsOver } from '../../options/run-options.ts'
+import { addOptions, type CompareSettings, compareOptions, settingsOf, settingsOver } from '../../options/run-options.ts'
 
 const examples = `
 Examples:

@@ -3,7 +3,7 @@ import type { PrivacySpent, RunRecord } from '../../../records/record.ts'
 import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../terminal/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
 
-/** What the report of a run shows besides its row. */
+/** The facts in the report of a run that its row lacks. */
 interface Details {
   /** The step limit. */
   readonly mostSteps?: number | undefined

@@ -17,7 +17,7 @@ import type { AnySystem } from '../../../systems/define.ts'
 import { readManifest } from '../../../train/checkpoint/checkpoint.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { chosenSystem, requirePlannable } from '../../options/chosen-system.ts'
-import { loadConfigFile } from '../../options/config-file.ts'
+import { loadConfigFile, settingsOfFile } from '../../options/config-file.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { showLoading, checkEarly, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import { exitCodes } from '../../terminal/failure.ts'
@@ -33,7 +33,6 @@ import {
   type RunSettings,
   runOptions,
   settingsOf,
-  settingsOfFile,
   settingsOver,
 } from '../../options/run-options.ts'
 import { forgetUnbegunRun } from '../../files/run-leftovers.ts'
