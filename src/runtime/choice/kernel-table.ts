@@ -7,8 +7,8 @@ import type { DriverPlan } from './driver-plan.ts'
 const fewFilters = 16
 
 /**
- * oneDNN is as fast as ONNX Runtime or faster for every graph with an anchor, with one exception. Without AVX-512, it is slower for
- * networks such as LeNet-5, whose convolutions all have few filters.
+ * On Zen 4, oneDNN was as fast as ONNX Runtime or faster for nearly all graphs with an anchor. When it was limited to AVX2, it was
+ * clearly slower for networks such as LeNet-5, whose convolutions all have few filters.
  * @param lanes - The number of float32 values in a vector of the processor
  */
 export function fasterBackend(anchors: readonly Anchor[], lanes: number): DriverPlan['driver'] {
