@@ -37,7 +37,7 @@ const patternKind: Kind = {
 }
 
 /** Returns a function that tests whether a name matches `pattern`. */
-function matcherOf(pattern: string): (name: string) => boolean {
+export function matcherOf(pattern: string): (name: string) => boolean {
   const parts = pattern.split('*').map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&'))
   const expression = new RegExp(`^${parts.join('.*')}$`)
   return (name) => expression.test(name)

@@ -29,6 +29,7 @@ export type { TransformerEncoderOptions, TransformerOptions, TransformerSeq2seqO
 export { unet, type UnetOptions } from './models/unet.ts'
 export { vgg, vggNarrow, type VggOptions } from './models/vgg.ts'
 export { wideResnet, type WideResnetOptions } from './models/wide-resnet.ts'
+export { adapt, type AdaptOptions, merge } from './adapt.ts'
 export { freeze } from './freeze.ts'
 export { replaceHead, type Weighted } from './replace-head.ts'
 export { importOnnx, type ImportOptions } from './onnx/read.ts'

@@ -44,6 +44,8 @@ export interface ParameterSpec {
    * clipping. The sum of g over workers gives the update for the global batch. It is averaged and stored like any other parameter.
    */
   readonly update?: 'optimizer' | 'statistic' | 'nothing'
+  /** Set if `adapt` froze the parameter: the value of `update` that `merge` restores. */
+  readonly updateAfterMerge?: 'optimizer' | 'statistic'
 }
 
 /** Number of elements of a parameter. */
