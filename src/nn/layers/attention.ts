@@ -11,7 +11,12 @@ export interface AttentionMasks {
   readonly causal?: boolean
   /** `[batch, keys]`: 1 hides a key from all queries, 0 keeps it. Use {@link isPadding} to hide padding. */
   readonly keyMask?: Tensor
+  /** Is added to the scores before the softmax, such as a bias for relative positions: `[heads, queries, keys]` or `[queries, keys]`. */
+  readonly scoreBias?: Tensor
 }
+
+/** The validation rule of each of the {@link AttentionMasks}. */
+export const maskOptions = { causal: kinds.flag, keyMask: kinds.object, scoreBias: kinds.object } as const
 
 /** Options of {@link attend}. */
 export interface AttendOptions extends LayerOptions, AttentionMasks {
@@ -45,14 +50,15 @@ export function isPadding(x: Tensor, value = 0, options: LayerOptions = {}): Ten
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017, 3.2.1 (the scale)
  */
 export function attend(queries: Tensor, keys: Tensor, values: Tensor, options: AttendOptions = {}): Tensor {
-  const layer = nameLayer(queries, 'attend', options, { scale: kinds.number, causal: kinds.flag, keyMask: kinds.object })
+  const layer = nameLayer(queries, 'attend', options, { scale: kinds.number, ...maskOptions })
   return attendIn(layer, queries, keys, values, options)
 }
 
 function attendIn(layer: string, queries: Tensor, keys: Tensor, values: Tensor, options: AttendOptions): Tensor {
   const { builder } = queries
-  const { scale: factor = 1 / Math.sqrt(queries.shape.at(-1) as number), causal = false, keyMask } = options
+  const { scale: factor = 1 / Math.sqrt(queries.shape.at(-1) as number), causal = false, keyMask, scoreBias } = options
   let scores = builder.add('batchMatmul', [queries, keys], { transposeA: false, transposeB: true, factor }, layer)
+  if (scoreBias !== undefined) scores = builder.add('add', [scores, scoreBias], {}, layer)
   if (causal) scores = builder.add('add', [scores, causalMask(scores, layer)], {}, layer)
   if (keyMask !== undefined) scores = builder.add('add', [scores, hiddenKeys(keyMask, scores, layer)], {}, layer)
   const weights = builder.add('softmax', [scores], {}, layer)
@@ -91,9 +97,9 @@ function hiddenKeys(mask: Tensor, scores: Tensor, layer: string): Tensor {
  * @see Vaswani et al., Attention is all you need, NeurIPS 2017, 3.2.2
  */
 export function multiHeadAttention(x: Tensor, heads: number, options: AttentionOptions = {}): Tensor {
-  const known = { ...weightedOptions, context: kinds.object, causal: kinds.flag, keyMask: kinds.object }
+  const known = { ...weightedOptions, context: kinds.object, ...maskOptions }
   const layer = nameLayer(x, 'attention', options, known)
-  const { context = x, name: _, causal, keyMask, ...weights } = options
+  const { context = x, name: _, causal, keyMask, scoreBias, ...weights } = options
   requirePositive(layer, 'heads', heads)
   const width = x.shape[2]
   if (x.shape.length !== 3 || typeof width !== 'number') {
@@ -107,7 +113,7 @@ export function multiHeadAttention(x: Tensor, heads: number, options: AttentionO
     const split = builder.add('reshape', [projected], { shape: [batch, steps, heads, width / heads] }, layer)
     return builder.add('transpose', [split], { permutation: [0, 2, 1, 3] }, layer)
   }
-  const masks = { ...(causal === undefined ? {} : { causal }), ...(keyMask === undefined ? {} : { keyMask }) }
+  const masks = { ...(causal && { causal }), ...(keyMask && { keyMask }), ...(scoreBias && { scoreBias }) }
   const mixed = attendIn(layer, project(x, 'query'), project(context, 'key'), project(context, 'value'), masks)
   const joined = builder.add('transpose', [mixed], { permutation: [0, 2, 1, 3] }, layer)
   return dense(builder.add('reshape', [joined], { shape: x.shape }, layer), width, { ...weights, name: `${layer}.out` })

@@ -1,7 +1,7 @@
 import type { Tensor } from '../trace.ts'
 import { gelu, relu } from './activations.ts'
 import { add } from './arithmetic.ts'
-import { type AttentionMasks, multiHeadAttention } from './attention.ts'
+import { type AttentionMasks, maskOptions, multiHeadAttention } from './attention.ts'
 import { dense } from './dense.ts'
 import { dropout as dropoutLayer } from './dropout.ts'
 import { layerNorm } from './layer-norm.ts'
@@ -28,6 +28,8 @@ export interface TransformerBlockOptions extends WeightedLayerOptions, Attention
   readonly contextMask?: Tensor
   /** Dropout rate for the output of each sublayer, before the residual addition (default: 0). */
   readonly dropout?: number
+  /** The `epsilon` of the layer norms (default: 1e-5). */
+  readonly epsilon?: number
 }
 
 const blockOptions = {
@@ -37,10 +39,10 @@ const blockOptions = {
   norm: oneOf('pre', 'post'),
   activation: oneOf('gelu', 'relu'),
   context: kinds.object,
-  causal: kinds.flag,
-  keyMask: kinds.object,
+  ...maskOptions,
   contextMask: kinds.object,
   dropout: kinds.notNegative,
+  epsilon: kinds.positive,
 } as const satisfies KnownOptions
 
 /**
@@ -52,22 +54,21 @@ const blockOptions = {
  */
 export function transformerBlock(x: Tensor, options: TransformerBlockOptions): Tensor {
   const layer = nameLayer(x, 'block', options, blockOptions)
-  const { heads, norm = 'pre', activation = 'gelu', context, contextMask, dropout = 0, causal = false, keyMask, ...others } = options
+  const { heads, norm = 'pre', activation = 'gelu', context, contextMask, dropout = 0, epsilon = 1e-5, ...others } = options
   const width = x.shape[2] as number
-  const { feedForward = 4 * width, name: _, ...init } = others
+  const { feedForward = 4 * width, name: _, causal = false, keyMask, scoreBias, ...init } = others
+  const masks = { causal, ...(keyMask && { keyMask }), ...(scoreBias && { scoreBias }) }
   let parts = 0
   const residual = (h: Tensor, part: (input: Tensor) => Tensor): Tensor => {
     const number = ++parts
-    const normalise = (value: Tensor): Tensor => layerNorm(value, { name: `${layer}.norm${number}` })
+    const normalise = (value: Tensor): Tensor => layerNorm(value, { name: `${layer}.norm${number}`, epsilon })
     const made = part(norm === 'pre' ? normalise(h) : h)
     const kept = dropout === 0 ? made : dropoutLayer(made, dropout, { name: `${layer}.dropout${number}` })
     const sum = add(h, kept, { name: `${layer}.add${number}` })
     return norm === 'pre' ? sum : normalise(sum)
   }
   const act = activation === 'gelu' ? gelu : relu
-  let h = residual(x, (input) =>
-    multiHeadAttention(input, heads, { ...init, name: `${layer}.attention`, causal, ...(keyMask === undefined ? {} : { keyMask }) }),
-  )
+  let h = residual(x, (input) => multiHeadAttention(input, heads, { ...init, name: `${layer}.attention`, ...masks }))
   if (context !== undefined) {
     const mask = contextMask === undefined ? {} : { keyMask: contextMask }
     h = residual(h, (input) => multiHeadAttention(input, heads, { ...init, name: `${layer}.cross`, context, ...mask }))

@@ -28,6 +28,30 @@ export interface TableJSON {
   readonly preparation?: TransformerJSON
   /** Set if the model is the policy of an agent. */
   readonly policy?: PolicyJSON
+  /** Set if the model began as a pretrained one. */
+  readonly origin?: Origin
+  /** Set if the model reads texts. */
+  readonly text?: TextJSON
+}
+
+/** Where a pretrained model comes from. */
+export interface Origin {
+  /** `hf:owner/model`, or the name of the folder. */
+  readonly name: string
+  /** The commit on the hub. */
+  readonly commit?: string
+  /** The licence that the model's README names, such as `apache-2.0`. */
+  readonly licence?: string
+}
+
+/** How texts become the tokens of a model. */
+export interface TextJSON {
+  /** The content of a `tokenizer.json` of Hugging Face. */
+  readonly tokenizer: string
+  /** The token that fills a row after its text. The model ignores it, so a row may also be shorter than the model's input. */
+  readonly padding: number
+  /** The column that had the texts in training. */
+  readonly column?: string
 }
 
 /** A description of a policy, as plain data. */

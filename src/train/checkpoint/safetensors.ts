@@ -2,12 +2,10 @@
  * The safetensors format: the header length as a little-endian u64, a JSON header `{name: {dtype, shape, data_offsets}}`, and the raw
  * bytes. All major frameworks can read it, and reading it never executes code.
  */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { CheckpointError } from '../../errors.ts'
 import { bytesOf } from '../../memory/bytes-of.ts'
-import { objectIn } from '../../records/object-in.ts'
-import { mostAtOnce } from '../../records/replace-file.ts'
 import { arrayConstructor, type DType, dtypeOf, type NumericArray } from '../../memory/dtype.ts'
+import { type ByteSource, fileSource, readHeader, type TensorPlace } from './safetensors-header.ts'
 
 const codes = { float32: 'F32', float64: 'F64', int32: 'I32', uint8: 'U8', bool: 'BOOL' } as const satisfies Record<DType, string>
 const dtypes = new Map<string, DType>(Object.entries(codes).map(([dtype, code]) => [code, dtype as DType]))
@@ -91,45 +89,23 @@ function wholeOf(reader: SafetensorsReader): Safetensors {
   return { tensors: Object.fromEntries(reader.names.map((name) => [name, reader.read(name) as NamedTensor])), metadata: reader.metadata }
 }
 
-type Header = Record<string, { dtype: string; shape: number[]; data_offsets: [number, number] }>
-
-/** The source of a file's bytes. */
-interface Source {
-  readonly size: number
-  /** Fills `into` with the bytes from offset `at`. */
-  copy(at: number, into: Uint8Array): void
-  close(): void
-}
-
 /** A file whose tensors are read one at a time. Its header is read and checked at once. */
 export class SafetensorsReader {
   readonly metadata: Metadata
-  readonly #places = new Map<string, { readonly at: number; readonly dtype: DType; readonly length: number; readonly shape: number[] }>()
-  readonly #source: Source
+  readonly #places = new Map<string, TensorPlace & { readonly dtype: DType; readonly length: number }>()
+  readonly #source: ByteSource
 
   /** @throws {CheckpointError} if the file is incomplete */
-  constructor(source: Source, path: string) {
+  constructor(source: ByteSource, path: string) {
     this.#source = source
-    const { size } = source
-    if (size < 8) throw damaged(path, `expected at least 8 bytes, got ${size}`)
-    const lengthWord = new Uint8Array(8)
-    source.copy(0, lengthWord)
-    const headLength = Number(new DataView(lengthWord.buffer).getBigUint64(0, true))
-    if (8 + headLength > size) throw damaged(path, `header of ${headLength} bytes is longer than the file`)
-    const head = new Uint8Array(headLength)
-    source.copy(8, head)
-    const header = objectIn(new TextDecoder().decode(head)) as Header | undefined
-    if (header === undefined) throw damaged(path, 'its header is not JSON')
-    this.metadata = (header.__metadata__ ?? {}) as unknown as Metadata
-    delete header.__metadata__
-    for (const [name, { dtype: code, shape, data_offsets: offsets }] of Object.entries(header)) {
-      const dtype = dtypes.get(code)
-      if (dtype === undefined) throw damaged(path, `${name} has dtype ${code}, expected one of ${[...dtypes.keys()].join(', ')}`)
-      const [start, end] = offsets
-      if (8 + headLength + end > size) throw damaged(path, `${name} ends at byte ${8 + headLength + end}, the file at ${size}`)
-      const length = (end - start) / arrayConstructor(dtype).BYTES_PER_ELEMENT
-      if (!(Number.isInteger(length) && length >= 0)) throw damaged(path, `${name} goes from byte ${start} to ${end}`)
-      this.#places.set(name, { at: 8 + headLength + start, dtype, length, shape })
+    const { metadata, places } = readHeader(source, (what) => damaged(path, what))
+    this.metadata = metadata
+    for (const [name, place] of places) {
+      const dtype = dtypes.get(place.code)
+      if (dtype === undefined) throw damaged(path, `${name} has dtype ${place.code}, expected one of ${[...dtypes.keys()].join(', ')}`)
+      const length = place.sizeBytes / arrayConstructor(dtype).BYTES_PER_ELEMENT
+      if (!Number.isInteger(length)) throw damaged(path, `${name} has ${place.sizeBytes} bytes, which are no whole elements`)
+      this.#places.set(name, { ...place, dtype, length })
     }
   }
 
@@ -162,18 +138,11 @@ export class SafetensorsReader {
 
 /** Opens a file to read its tensors one at a time. @throws {CheckpointError} if it is incomplete */
 export function openSafetensors(path: string): SafetensorsReader {
-  const file = openSync(path, 'r')
-  const copy = (at: number, into: Uint8Array): void => {
-    for (let done = 0; done < into.length; ) {
-      const got = readSync(file, into, done, Math.min(into.length - done, mostAtOnce), at + done)
-      if (got === 0) throw damaged(path, `it became shorter while it was read`)
-      done += got
-    }
-  }
+  const source = fileSource(path, (what) => damaged(path, what))
   try {
-    return new SafetensorsReader({ size: fstatSync(file).size, copy, close: () => closeSync(file) }, path)
+    return new SafetensorsReader(source, path)
   } catch (error) {
-    closeSync(file)
+    source.close()
     throw error
   }
 }

@@ -1,0 +1,14 @@
+import type { Architecture } from './architecture.ts'
+import { bert } from './bert.ts'
+import { distilbert } from './distilbert.ts'
+import { mpnet } from './mpnet.ts'
+import { roberta } from './roberta.ts'
+
+/** The architectures that tutti builds from its own layers, by the `model_type` of `config.json`. */
+export const architectures: Readonly<Record<string, Architecture>> = {
+  bert,
+  distilbert,
+  mpnet,
+  roberta,
+  'xlm-roberta': roberta,
+}

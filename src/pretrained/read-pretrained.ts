@@ -1,0 +1,55 @@
+/** Reads a pretrained model: finds its files, builds its architecture from tutti's layers, and reads the weights. */
+import { faultText } from '../data/fault-text.ts'
+import type { ReadContext } from '../data/read-context.ts'
+import { DataError } from '../errors.ts'
+import type { Weighted } from '../nn/replace-head.ts'
+import { shown } from '../option-checks.ts'
+import type { Built, InputOptions } from './architectures/architecture.ts'
+import type { Origin } from '../nn/onnx/metadata.ts'
+import { architectures } from './architectures/table.ts'
+import { openModelFolder } from './hub/model-folder.ts'
+import { readSettings, type Settings, useOnnx } from './settings.ts'
+import { Weights } from './weights.ts'
+
+/** Options of `loadPretrained`. */
+export interface PretrainedOptions extends InputOptions, ReadContext {
+  /** Use only files that are already on this machine (default: false). */
+  readonly offline?: boolean
+}
+
+/** A pretrained model, and how it reads rows. */
+export interface Pretrained extends Weighted {
+  readonly table: Built['table'] & { readonly origin: Origin }
+}
+
+/** @param from - `hf:NAME` or a folder @throws {DataError} if a file is missing or damaged, or the architecture is not supported */
+export async function readPretrained(from: string, options: PretrainedOptions): Promise<Pretrained> {
+  const folder = await openModelFolder(from, options)
+  const { origin } = folder
+  const config = await readSettings(folder, 'config.json')
+  if (config === undefined)
+    throw new DataError(
+      faultText(`${origin.name} is not a pretrained model`, 'config.json', 'no such file', 'save it with save_pretrained'),
+    )
+  // This check comes first, so that no weights are downloaded in vain.
+  const type = typeOf(config)
+  if (!Object.hasOwn(architectures, type))
+    throw new DataError(
+      faultText(`${origin.name}: its architecture is not supported`, Object.keys(architectures).join(', '), type, useOnnx),
+    )
+  using weights = await Weights.open(folder)
+  if (weights === undefined) {
+    const fix = 'tutti never reads pickles such as pytorch_model.bin, because they can run code; save_pretrained writes safetensors'
+    throw new DataError(faultText(`${origin.name} has no weights that tutti reads`, 'model.safetensors', 'no such file', fix))
+  }
+  const name = origin.name.replace(/.*[/:]/, '') || 'pretrained'
+  const built = await architectures[type]!({ name, config, folder, weights, options })
+  const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
+  return { model: built.model, values, table: { ...built.table, origin } }
+}
+
+/** The library timm names an architecture with its size, such as `resnet18`. */
+function typeOf({ json }: Settings): string {
+  const type = json['model_type'] ?? json['architecture']
+  return typeof type === 'string' ? type.slice(0, 80).replace(/^resnet\d+$/, 'timm-resnet') : shown(type)
+}
