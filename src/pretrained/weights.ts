@@ -94,13 +94,13 @@ function modernName(name: string): string {
   return name.replace(/LayerNorm\.gamma$/, 'LayerNorm.weight').replace(/LayerNorm\.beta$/, 'LayerNorm.bias')
 }
 
-function widened(stored: Uint16Array, valueOf: (bits: number) => number): Float32Array {
-  if (!tables.has(valueOf))
+function widened(stored: Uint16Array, decode: (bits: number) => number): Float32Array {
+  if (!tables.has(decode))
     tables.set(
-      valueOf,
-      new Float32Array(2 ** 16).map((_, bits) => valueOf(bits)),
+      decode,
+      new Float32Array(2 ** 16).map((_, bits) => decode(bits)),
     )
-  const [table, values] = [tables.get(valueOf)!, new Float32Array(stored.length)]
+  const [table, values] = [tables.get(decode)!, new Float32Array(stored.length)]
   for (let i = 0; i < stored.length; i++) values[i] = table[stored[i]!]!
   return values
 }
