@@ -8,10 +8,8 @@ import { isFile } from './search-path.ts'
 import { hashContent } from './verify-file.ts'
 import { faultText } from '../fault-text.ts'
 
-/** Options of {@link download}. */
-export interface DownloadOptions extends ReadContext {
-  /** SHA-256 (hex) of the content. For a gzip file, it is the hash of the unpacked content. */
-  readonly sha256: string
+/** How long a download waits, and how often it tries again. */
+export interface Patience {
   /** Number of retries per URL after a broken connection; the received bytes are kept (default: 4). */
   readonly retries?: number
   /** Delay before the first retry, which doubles with each retry, in ms (default: 500). */
@@ -20,56 +18,100 @@ export interface DownloadOptions extends ReadContext {
   readonly timeoutMs?: number
 }
 
+/** Options of {@link download}. */
+export interface DownloadOptions extends ReadContext, Patience {
+  /** SHA-256 (hex) of the content. For a gzip file, it is the hash of the unpacked content. */
+  readonly sha256: string
+}
+
+/** Options of {@link tryDownload}. */
+export interface Transfer extends ReadContext, Patience {
+  /** The name of the file in progress reports and errors. */
+  readonly name: string
+  /** The environment variables that move the file to another disk. Errors suggest them. */
+  readonly movedBy: string
+  /** `fetch` removes `authorization` from them if it is redirected to another origin. */
+  readonly headers?: Readonly<Record<string, string>>
+  /** The size of the file, if it is known. A server that sends more is cut off. */
+  readonly sizeBytes?: number
+  /** Returns what is wrong with the received file, or undefined if it is correct. */
+  readonly faultOf: (part: string) => Promise<string | undefined>
+}
+
 /**
- * Downloads a file from the first URL that has it, unless `path` already exists. The data goes to `<path>.part`, which is renamed once its
- * checksum is correct. A later call resumes a partial file with HTTP Range. Processes on the same machine wait for each other.
+ * Downloads a file with a known SHA-256, as {@link tryDownload} does.
  * @throws {DataError} if all URLs fail; the message lists the response of each
  * @throws {AbortError} if the signal is aborted; the partial file is kept
  */
 export async function download(urls: readonly string[], path: string, options: DownloadOptions): Promise<void> {
-  await mkdir(dirname(path), { recursive: true }).catch((error: NodeJS.ErrnoException) => {
-    throw new DataError(
-      faultText(`download: ${dirname(path)} cannot be created`, 'a writable folder', error.code, 'set XDG_CACHE_HOME or TUTTI_DATA'),
-      {},
-      error,
-    )
-  })
-  const answers: string[] = []
-  const isDone = await withFileLock(`${path}.lock`, options.signal, async () => {
-    // Another process may have fetched it while this one waited.
-    if (await isFile(path)) return true
-    for (const url of urls) {
-      const answer = await fromAddress(url, path, options)
-      if (answer === undefined) return true
-      answers.push(`${url}: ${answer}`)
-    }
-    return false
-  })
-  if (isDone) return
-  const got = answers.length === 0 ? 'no URL to fetch it from' : answers.join('; ')
+  const faultOf = async (part: string): Promise<string | undefined> => {
+    const found = await hashContent(part, options).catch((error: unknown) => {
+      if (error instanceof AbortError) throw error
+      return error instanceof Error ? error.message : String(error)
+    })
+    return found === options.sha256 ? undefined : `different content with SHA-256 ${found}`
+  }
+  const reasons = await tryDownload(urls, path, { ...options, name: basename(path), movedBy: 'XDG_CACHE_HOME or TUTTI_DATA', faultOf })
+  if (reasons === undefined) return
+  const answers = reasons.map((reason, i) => `${urls[i]}: ${reason}`)
   throw new DataError(
     faultText(
       `download: ${basename(path)} could not be fetched`,
       `the file with SHA-256 ${options.sha256}`,
-      got,
+      answers.length === 0 ? 'no URL to fetch it from' : answers.join('; '),
       `check the network, or put the file at ${path}`,
     ),
-    {
-      path,
-      answers,
-    },
+    { path, answers },
   )
 }
 
+/**
+ * Downloads a file from the first URL that has it, unless `path` already exists. The data goes to `<path>.part`, which is renamed once it
+ * is correct. A later call resumes a partial file with HTTP Range. Processes wait for each other.
+ * @returns undefined on success, otherwise the reason for the failure of each URL
+ * @throws {DataError} if the file cannot be written
+ * @throws {AbortError} if the signal is aborted; the partial file is kept
+ */
+export async function tryDownload(urls: readonly string[], path: string, transfer: Transfer): Promise<string[] | undefined> {
+  await mkdir(dirname(path), { recursive: true }).catch((error: NodeJS.ErrnoException) => {
+    throw unwritable(dirname(path), 'created', error, transfer.movedBy)
+  })
+  const work = async (): Promise<string[] | undefined> => {
+    // Another process may have fetched it while this one waited.
+    if (await isFile(path)) return undefined
+    const reasons: string[] = []
+    for (const url of urls) {
+      const reason = await fromAddress(url, path, transfer)
+      if (reason === undefined) return undefined
+      reasons.push(reason)
+    }
+    return reasons
+  }
+  // A process that waits shows the progress of the one that downloads.
+  return withFileLock(`${path}.lock`, transfer.signal, work, async () => report(transfer, await sizeOf(`${path}.part`), transfer.sizeBytes))
+}
+
+/** The error for a file or folder of a download that the disk refuses. */
+export function unwritable(path: string, verb: 'created' | 'written', error: NodeJS.ErrnoException, movedBy: string): DataError {
+  const isFull = error.code === 'ENOSPC' || error.code === 'EDQUOT'
+  const [expected, fix] = isFull ? ['enough disk space', `free some space, or set ${movedBy}`] : ['a writable folder', `set ${movedBy}`]
+  return new DataError(faultText(`download: ${path} cannot be ${verb}`, expected, error.code, fix), {}, error)
+}
+
+function report({ onProgress, name }: Transfer, done: number, total: number | undefined): void {
+  onProgress?.({ phase: 'download', name, done, ...(total !== undefined && { total }), unit: 'bytes' })
+}
+
 /** Tries one URL. Returns the reason for a failure, or undefined on success. */
-async function fromAddress(url: string, path: string, options: DownloadOptions): Promise<string | undefined> {
-  const { retries = 4, retryDelayMs = 500, signal, sha256 } = options
+async function fromAddress(url: string, path: string, options: Transfer): Promise<string | undefined> {
+  const { retries = 4, retryDelayMs = 500, signal } = options
   const part = `${path}.part`
   let answer = ''
   let startedAfresh = false
+  let mostBytes = await sizeOf(part)
   for (let attempt = 0; attempt <= retries; attempt++) {
     if (attempt > 0) await pause(retryDelayMs * 2 ** (attempt - 1), undefined, signal && { signal }).catch(() => undefined)
-    if (signal?.aborted) throw new AbortError(`download: ${basename(path)} was stopped`)
+    if (signal?.aborted) throw new AbortError(`download: ${options.name} was stopped`)
     const had = await sizeOf(part)
     const result = await fetchRest(url, part, had, options)
     if (result.state === 'refused') return result.answer
@@ -78,36 +120,38 @@ async function fromAddress(url: string, path: string, options: DownloadOptions):
       // Without a network, more retries would fail in the same way. The caller can fall back to generated data.
       if (result.state === 'unreachable' && attempt >= 1) return answer
       // Progress resets the retry count, so that a download over an unreliable connection still finishes.
-      if ((await sizeOf(part)) > had) attempt = 0
+      const bytes = await sizeOf(part)
+      if (bytes > mostBytes) attempt = 0
+      mostBytes = Math.max(mostBytes, bytes)
       continue
     }
-    const found = await hashContent(part, options).catch((error: unknown) => {
-      if (error instanceof AbortError) throw error
-      return error instanceof Error ? error.message : String(error)
-    })
-    if (found === sha256) {
-      await rename(part, path)
+    const fault = await options.faultOf(part)
+    if (fault === undefined) {
+      await rename(part, path).catch((error: NodeJS.ErrnoException) => {
+        throw unwritable(path, 'written', error, options.movedBy)
+      })
       return undefined
     }
     await rm(part, { force: true })
-    answer = `different content with SHA-256 ${found}`
+    answer = fault
     // The partial file may have come from an older version of the file, so the URL gets one more try from the beginning.
     if (had === 0 || startedAfresh) return answer
     startedAfresh = true
+    mostBytes = 0
   }
   return answer
 }
 
 type Outcome = { readonly state: 'complete' } | { readonly state: 'broken' | 'refused' | 'unreachable'; readonly answer: string }
 
-async function fetchRest(url: string, part: string, had: number, options: DownloadOptions): Promise<Outcome> {
+async function fetchRest(url: string, part: string, had: number, options: Transfer): Promise<Outcome> {
   const { timeoutMs = 30_000, signal } = options
   const silence = new AbortController()
   let timer = setTimeout(() => silence.abort(), timeoutMs)
   const signals = signal ? AbortSignal.any([signal, silence.signal]) : silence.signal
   let file: FileHandle | undefined
   try {
-    const headers: Record<string, string> = { 'accept-encoding': 'identity' }
+    const headers: Record<string, string> = { ...options.headers, 'accept-encoding': 'identity' }
     if (had > 0) headers['range'] = `bytes=${had}-`
     const response = await fetch(url, { headers, signal: signals, redirect: 'follow' })
     const goesOn = response.status === 206 && response.headers.get('content-range')?.startsWith(`bytes ${had}-`) === true
@@ -123,33 +167,25 @@ async function fetchRest(url: string, part: string, had: number, options: Downlo
     }
     let position = goesOn ? had : 0
     const rest = Number(response.headers.get('content-length') ?? Number.NaN)
-    const total = Number.isFinite(rest) ? position + rest : undefined
+    const total = Number.isFinite(rest) ? position + rest : options.sizeBytes
     // A server that ignores Range sends the whole file, so the partial file is overwritten.
     file = await open(part, goesOn ? 'r+' : 'w')
     for await (const piece of response.body) {
       clearTimeout(timer)
       timer = setTimeout(() => silence.abort(), timeoutMs)
-      await file.write(piece, 0, piece.length, position)
+      // A disk that is almost full takes only a part of the bytes, and reports the error on the next write.
+      for (let at = 0; at < piece.length; ) at += (await file.write(piece, at, piece.length - at, position + at)).bytesWritten
       position += piece.length
-      options.onProgress?.({
-        phase: 'download',
-        name: basename(part, '.part'),
-        done: position,
-        ...(total !== undefined && { total }),
-        unit: 'bytes',
-      })
+      // The check of the content rejects the file.
+      if (position > (options.sizeBytes ?? Infinity)) return { state: 'complete' }
+      report(options, position, total)
     }
     if (total !== undefined && position < total)
       return { state: 'broken', answer: `the connection ended after ${position} of ${total} bytes` }
     return { state: 'complete' }
   } catch (error) {
-    if (signal?.aborted) throw new AbortError(`download: ${basename(part, '.part')} was stopped`)
-    if (isDiskError(error))
-      throw new DataError(
-        faultText(`download: ${part} cannot be written`, 'enough disk space', error.code, 'free some space, or set XDG_CACHE_HOME'),
-        {},
-        error,
-      )
+    if (signal?.aborted) throw new AbortError(`download: ${options.name} was stopped`)
+    if (isDiskError(error)) throw unwritable(part, 'written', error, options.movedBy)
     const state = !file && unreachable.has(causeCode(error)) ? 'unreachable' : 'broken'
     return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error) }
   } finally {
@@ -173,7 +209,8 @@ function isDiskError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && ['write', 'open', 'ftruncate'].includes((error as NodeJS.ErrnoException).syscall ?? '')
 }
 
-function reasonOf(error: unknown): string {
+/** Describes why `fetch` failed. */
+export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const inner = causeCode(error)
   return inner ? `${error.message} (${inner})` : error.message

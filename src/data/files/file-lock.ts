@@ -1,17 +1,24 @@
-import { open, readFile, rm, stat } from 'node:fs/promises'
+import { open, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { AbortError } from '../../errors.ts'
 
 const pollMs = 100
-/** A lock of this age is stale, regardless of its owner. */
-const staleMs = 3_600_000
+/** The owner renews its lock at this interval. */
+const renewMs = 5000
+/** A lock that was not renewed for this long is stale. This detects owners that are suspended, or that ended on another machine. */
+const staleMs = 120_000
 
 /**
  * Runs `work` while this process holds the lock file. Other processes wait, and take over the lock if its owner has ended. If the lock file
- * cannot be created, `work` runs without a lock.
+ * cannot be created, `work` runs without a lock. `onWait` is called regularly while another process holds the lock.
  */
-export async function withFileLock<R>(path: string, signal: AbortSignal | undefined, work: () => Promise<R>): Promise<R> {
+export async function withFileLock<R>(
+  path: string,
+  signal: AbortSignal | undefined,
+  work: () => Promise<R>,
+  onWait?: () => Promise<void>,
+): Promise<R> {
   for (;;) {
     if (signal?.aborted) throw new AbortError(`data: waiting for ${path} was stopped`)
     try {
@@ -23,11 +30,16 @@ export async function withFileLock<R>(path: string, signal: AbortSignal | undefi
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') return work()
     }
     if (await isLeftBehind(path)) await rm(path, { force: true })
-    else await pause(pollMs)
+    else await Promise.all([pause(pollMs), onWait?.()])
   }
+  const renewing = setInterval(() => {
+    const seconds = (performance.timeOrigin + performance.now()) / 1000
+    utimes(path, seconds, seconds).catch(() => undefined)
+  }, renewMs).unref()
   try {
     return await work()
   } finally {
+    clearInterval(renewing)
     await rm(path, { force: true })
   }
 }
