@@ -65,6 +65,43 @@ export const [gelu, geluGradient] = pairOf<OpAttributes['gelu']>(
   },
 )
 
+/** The tanh approximation of Φ(x) is (1 + tanh(linear·x + cubic·x³))/2. */
+const linear = Math.sqrt(2 / Math.PI)
+const cubic = 0.044715 * linear
+
+const approximateShare = (x: number): number => (1 + Math.tanh(x * (linear + cubic * x * x))) / 2
+
+/** Emits a + b·x², from `square` = x². */
+function emitEven(square: string, a: number, b: number, { emit, constant }: LowerContext<object>): string {
+  return emit('Add', [emit('Mul', [square, constant([b], [], 'float32')]), constant([a], [], 'float32')])
+}
+
+/** Emits the approximation of Φ(x). HardSigmoid scales and shifts in one pass, and its clipping has no effect here. */
+function emitShare(x: string, square: string, context: LowerContext<object>): string {
+  const bent = context.emit('Tanh', [context.emit('Mul', [x, emitEven(square, linear, cubic, context)])])
+  return context.emit('HardSigmoid', [bent], { alpha: { float: 0.5 }, beta: { float: 0.5 } })
+}
+
+/** geluTanh: x·s, with the tanh approximation s of Φ(x), as in GPT-2; geluTanhGradient: dy·(s + 2x·s·(1 − s)·(linear + 3·cubic·x²)). */
+export const [geluTanh, geluTanhGradient] = pairOf<OpAttributes['geluTanh']>(
+  'geluTanhGradient',
+  (x) => x * approximateShare(x),
+  (x) => approximateShare(x) * (1 + 2 * x * (1 - approximateShare(x)) * (linear + 3 * cubic * x * x)),
+  (x, context) => {
+    const { emit, target } = context
+    if (target === 'native') return emit('FastGelu', [x], {}, { domain: 'com.microsoft' })
+    return emit('Mul', [x, emitShare(x, emit('Mul', [x, x]), context)])
+  },
+  (x, dy, context) => {
+    const { emit } = context
+    const square = emit('Mul', [x, x])
+    const share = emitShare(x, square, context)
+    const bell = emit('Sub', [share, emit('Mul', [share, share])])
+    const slope = emit('Mul', [emit('Mul', [x, bell]), emitEven(square, 2 * linear, 6 * cubic, context)])
+    return emit('Mul', [dy, emit('Add', [share, slope])])
+  },
+)
+
 const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x))
 
 /**

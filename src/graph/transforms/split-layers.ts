@@ -152,7 +152,10 @@ const reshaped: Carries = ({ node, dims, inputs, ranks }) => {
 /** The rules for the operators that can work on shards. */
 export const carries: Partial<Record<OpName, Carries>> = {
   ...Object.fromEntries(
-    (['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'silu', 'scale', 'exp', 'square', 'abs', 'clip'] as const).map((op) => [op, sameDim]),
+    (['relu', 'leakyRelu', 'tanh', 'sigmoid', 'gelu', 'geluTanh', 'silu', 'scale', 'exp', 'square', 'abs', 'clip'] as const).map((op) => [
+      op,
+      sameDim,
+    ]),
   ),
   ...{ add: elementwise, sub: elementwise, mul: elementwise, div: elementwise },
   ...{ avgPool: channels, maxPool: channels, batchNorm: channels },

@@ -27,6 +27,12 @@ export function gelu(x: Tensor, options: LayerOptions = {}): Tensor {
   return x.builder.add('gelu', [x], {}, layer)
 }
 
+/** GELU with the tanh approximation of Φ, as in GPT-2 and PyTorch's `approximate='tanh'`. */
+export function geluTanh(x: Tensor, options: LayerOptions = {}): Tensor {
+  const layer = nameLayer(x, 'geluTanh', options)
+  return x.builder.add('geluTanh', [x], {}, layer)
+}
+
 /** x·σ(x) */
 export function silu(x: Tensor, options: LayerOptions = {}): Tensor {
   const layer = nameLayer(x, 'silu', options)

@@ -74,6 +74,18 @@ function causalMask(scores: Tensor, layer: string): Tensor {
   return scores.builder.add('constant', [], { values, shape: [steps, keys], dtype: 'float32' }, layer)
 }
 
+/**
+ * The mask of `causal` as a `scoreBias`, `[steps, steps]`, which all blocks can share. It is computed from the positions, so a model with
+ * long sequences does not store steps² numbers.
+ * @param tokens - `[batch, steps]`
+ */
+export function causalBias({ builder, shape }: Tensor, layer: string): Tensor {
+  const values = Array.from({ length: shape[1] as number }, (_, position) => position)
+  const along = (...extents: number[]): Tensor => builder.add('constant', [], { values, shape: extents, dtype: 'float32' }, layer)
+  const ahead = builder.add('sub', [along(1, values.length), along(values.length, 1)], {}, layer)
+  return builder.add('scale', [builder.add('clip', [ahead], { min: 0, max: 1 }, layer)], { factor: hiddenScore }, layer)
+}
+
 /** Converts the mask to an additive one, with size 1 in every dimension between the batch and the keys. */
 function hiddenKeys(mask: Tensor, scores: Tensor, layer: string): Tensor {
   const [batch, keys] = mask.shape as [Dim, Dim]

@@ -1,5 +1,5 @@
 import type { Tensor } from '../trace.ts'
-import { gelu, relu } from './activations.ts'
+import { gelu, geluTanh, relu } from './activations.ts'
 import { add } from './arithmetic.ts'
 import { type AttentionMasks, maskOptions, multiHeadAttention } from './attention.ts'
 import { dense } from './dense.ts'
@@ -20,8 +20,8 @@ export interface TransformerBlockOptions extends WeightedLayerOptions, Attention
    * @see Xiong et al., On layer normalization in the transformer architecture, ICML 2020
    */
   readonly norm?: 'pre' | 'post'
-  /** Activation of the feed-forward sublayer (default: `'gelu'`). */
-  readonly activation?: 'gelu' | 'relu'
+  /** Activation of the feed-forward sublayer (default: `'gelu'`). `'geluTanh'` is the approximation that GPT-2 uses. */
+  readonly activation?: 'gelu' | 'geluTanh' | 'relu'
   /** The encoder output, `[batch, keys, width]`. If it is set, the block also has cross-attention (default: none). */
   readonly context?: Tensor
   /** The `keyMask` for the cross-attention. */
@@ -37,7 +37,7 @@ const blockOptions = {
   heads: required(kinds.count),
   feedForward: kinds.count,
   norm: oneOf('pre', 'post'),
-  activation: oneOf('gelu', 'relu'),
+  activation: oneOf('gelu', 'geluTanh', 'relu'),
   context: kinds.object,
   ...maskOptions,
   contextMask: kinds.object,
@@ -67,7 +67,7 @@ export function transformerBlock(x: Tensor, options: TransformerBlockOptions): T
     const sum = add(h, kept, { name: `${layer}.add${number}` })
     return norm === 'pre' ? sum : normalise(sum)
   }
-  const act = activation === 'gelu' ? gelu : relu
+  const act = { gelu, geluTanh, relu }[activation]
   let h = residual(x, (input) => multiHeadAttention(input, heads, { ...init, name: `${layer}.attention`, ...masks }))
   if (context !== undefined) {
     const mask = contextMask === undefined ? {} : { keyMask: contextMask }

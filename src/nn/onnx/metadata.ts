@@ -50,6 +50,8 @@ export interface TextJSON {
   readonly tokenizer: string
   /** The token that fills a row after its text. The model ignores it, so a row may also be shorter than the model's input. */
   readonly padding: number
+  /** Set if the model continues texts: the token that ends a text. It also stands for an empty prompt. */
+  readonly end?: number
   /** The column that had the texts in training. */
   readonly column?: string
 }

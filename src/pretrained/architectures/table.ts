@@ -1,6 +1,7 @@
 import type { Architecture } from './architecture.ts'
 import { bert } from './bert.ts'
 import { distilbert } from './distilbert.ts'
+import { gpt2 } from './gpt2.ts'
 import { mpnet } from './mpnet.ts'
 import { roberta } from './roberta.ts'
 
@@ -8,6 +9,7 @@ import { roberta } from './roberta.ts'
 export const architectures: Readonly<Record<string, Architecture>> = {
   bert,
   distilbert,
+  gpt2,
   mpnet,
   roberta,
   'xlm-roberta': roberta,

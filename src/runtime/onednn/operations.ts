@@ -13,8 +13,8 @@ export interface Window {
   readonly padding: readonly number[]
 }
 
-/** Element-wise functions. The gradients of `gelu` and `silu` read the function's input; all others read its output. */
-export type Activation = 'relu' | 'tanh' | 'sigmoid' | 'linear' | 'gelu' | 'silu'
+/** Element-wise functions. The gradients of `gelu`, `geluTanh` and `silu` read the function's input; all others read its output. */
+export type Activation = 'relu' | 'tanh' | 'sigmoid' | 'linear' | 'gelu' | 'geluTanh' | 'silu'
 
 /** Flags of a normalisation. */
 export interface NormFlags {

@@ -11,7 +11,15 @@ import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 const memoryDescriptorBytes = 1024
 const operationBytes = 32_768
 
-const activations: Readonly<Record<Activation, number>> = { relu: 31, tanh: 47, sigmoid: 175, linear: 127, gelu: 48, silu: 223 }
+const activations: Readonly<Record<Activation, number>> = {
+  relu: 31,
+  tanh: 47,
+  sigmoid: 175,
+  linear: 127,
+  gelu: 48,
+  geluTanh: 207,
+  silu: 223,
+}
 
 function normFlags({ globalStatistics, scale, shift, relu }: NormFlags): number {
   return (globalStatistics ? 1 : 0) | (scale ? 8 : 0) | (shift ? 16 : 0) | (relu ? 4 : 0)

@@ -6,7 +6,7 @@ import { anyLayout, dataTypes, dims, poolOf, windowOf } from './dims.ts'
 import { algorithms, gradientAlgorithms, propagation, withScaleAndShift } from './operations.ts'
 import type { Activation, NormFlags, Operation, Pointer } from './operations.ts'
 
-const activations: Readonly<Record<Activation, number>> = { relu: 32, tanh: 33, sigmoid: 41, linear: 38, gelu: 49, silu: 44 }
+const activations: Readonly<Record<Activation, number>> = { relu: 32, tanh: 33, sigmoid: 41, linear: 38, gelu: 49, geluTanh: 43, silu: 44 }
 
 function gradientOf(activation: Activation): number {
   return gradientAlgorithms[activation] ?? activations[activation]

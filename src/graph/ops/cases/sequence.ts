@@ -19,6 +19,8 @@ const unaryCases: readonly Case[] = [
   use('clipGradient', { min: -0.5, max: 0.6 }, two),
   use('gelu', {}, [row], [-4, 4]),
   use('geluGradient', {}, two, [-4, 4]),
+  use('geluTanh', {}, [row], [-4, 4]),
+  use('geluTanhGradient', {}, two, [-4, 4]),
   use('silu', {}, [row], [-4, 4]),
   use('siluGradient', {}, two, [-4, 4]),
   use('leakyRelu', { slope: 0.1 }, [row], [0.1, 1]),

@@ -23,7 +23,7 @@ function emitActivation({ node, record, resources }: EmitContext<OpName>, activa
   record.run(primitive, { src, dst }, [src, dst])
 }
 
-type ActivationOp = 'relu' | 'tanh' | 'sigmoid' | 'gelu' | 'silu'
+type ActivationOp = 'relu' | 'tanh' | 'sigmoid' | 'gelu' | 'geluTanh' | 'silu'
 
 function activation<O extends ActivationOp>(name: O): DnnRule<O> {
   return { role: 'follower', supports: hasElements, emit: (context) => emitActivation(context as EmitContext<OpName>, name, alphaOf(name)) }
@@ -59,11 +59,13 @@ export const activations = {
   tanh: activation('tanh'),
   sigmoid: activation('sigmoid'),
   gelu: activation('gelu'),
+  geluTanh: activation('geluTanh'),
   silu: activation('silu'),
   reluGradient: activationGradient<'reluGradient'>('relu', 'dst'),
   tanhGradient: activationGradient<'tanhGradient'>('tanh', 'dst'),
   sigmoidGradient: activationGradient<'sigmoidGradient'>('sigmoid', 'dst'),
   geluGradient: activationGradient<'geluGradient'>('gelu', 'src'),
+  geluTanhGradient: activationGradient<'geluTanhGradient'>('geluTanh', 'src'),
   siluGradient: activationGradient<'siluGradient'>('silu', 'src'),
 }
 
