@@ -35,6 +35,8 @@ export interface BatchOptions {
   readonly order?: RowOrder | undefined
   /** Number of targets that count in the loss: one value per row, or one value for all rows (default: 1). */
   readonly units?: number | Int32Array
+  /** For texts in a `bucketed` order: the number of tokens in each row. */
+  readonly lengths?: Int32Array | undefined
   /** Another worker's batches with the same rows, seed and order. Both then share the cached epoch orders. */
   readonly like?: Batches | undefined
 }
@@ -82,7 +84,7 @@ export class Batches {
    * batch, or if the batches do not match the streams of sequential rows
    */
   constructor(options: BatchOptions) {
-    const { rows, globalBatchSize, worldSize = 1, rank = 0, seed = 1, lastBatch = 'drop', order, units = 1, like } = options
+    const { rows, globalBatchSize, worldSize = 1, rank = 0, seed = 1, lastBatch = 'drop', order, units = 1, lengths, like } = options
     checkSizes(options, globalBatchSize, worldSize, rank)
     checkStreams(options)
     const block = blockRange(globalBatchSize, worldSize, rank)
@@ -93,7 +95,7 @@ export class Batches {
     this.#offset = typeof rows === 'number' ? block.start : 0
     this.#counts = typeof rows === 'number' ? [rows] : rows.map(countOf)
     this.#orders = like ? like.#orders : this.#counts.map(() => ({ epoch: -1 }))
-    this.#visit = { seed, order, units }
+    this.#visit = { seed, order, units, lengths }
     this.batchesPerEpoch = batchesPerEpoch(this.#counts, globalBatchSize, lastBatch)
     this.#rows = new Int32Array(this.batchSize)
     if (this.batchesPerEpoch > 0) return

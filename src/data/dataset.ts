@@ -43,9 +43,15 @@ export type DatasetSource =
  * - `sequential`: the stored order in every epoch, because the rows continue each other. With B `streams`, row b·B + q continues
  *   row (b − 1)·B + q, so a model that trains on batches of B rows can carry its state from batch to batch.
  * - `bucketed`: the rows are shuffled, and each `block` rows are sorted by their number of counted targets. They are then cut into
- *   batches, which are shuffled again. The rows of a batch therefore have similar lengths.
+ *   batches, which are shuffled again. The rows of a batch therefore have similar lengths. With `padding`, the rows are texts that
+ *   are filled with this token, which the model must ignore. They are sorted by their length, and a batch is computed only up to its longest.
  */
-export type RowOrder = { readonly kind: 'sequential'; readonly streams?: number } | { readonly kind: 'bucketed'; readonly block: number }
+export type RowOrder =
+  | { readonly kind: 'sequential'; readonly streams?: number }
+  | { readonly kind: 'bucketed'; readonly block: number; readonly padding?: number }
+
+/** The token that fills the rows of a dataset of texts. Undefined for other rows. */
+export const paddingOf = (order: RowOrder | undefined): number | undefined => (order?.kind === 'bucketed' ? order.padding : undefined)
 
 /** Rows with their targets and optional test rows. Values are stored once, in their own dtype: uint8 images stay uint8. */
 export interface Dataset {

@@ -13,6 +13,8 @@ export interface VisitOptions {
   readonly batchSize: number
   /** For `bucketed`: the length of each row, or one length for all rows. */
   readonly units: number | Int32Array
+  /** For `bucketed` texts: the number of tokens in each row. It replaces `units`. */
+  readonly lengths?: Int32Array | undefined
 }
 
 /**
@@ -26,7 +28,7 @@ export interface VisitOptions {
  * @param into - Array for the result, with one element per row.
  */
 export function visitOrder(options: VisitOptions, epoch: number, rows: number | Int32Array, into: Int32Array): Int32Array {
-  const { seed, order, batchSize, units } = options
+  const { seed, order, batchSize, units, lengths } = options
   if (order?.kind === 'sequential') {
     if (typeof rows !== 'number') into.set(rows)
     else for (let row = 0; row < rows; row++) into[row] = row
@@ -36,7 +38,10 @@ export function visitOrder(options: VisitOptions, epoch: number, rows: number | 
   if (order === undefined) return into
   // A block contains only complete batches, so that only the last batch of an epoch can be incomplete.
   const block = Math.max(1, Math.floor(order.block / batchSize)) * batchSize
-  for (let start = 0; start < into.length; start += block) bucket(into.subarray(start, start + block), seed, epoch, batchSize, units)
+  // The incomplete batch may be dropped. It stays unsorted, because otherwise the longest texts would never be learned.
+  const sorted = lengths ? into.subarray(0, into.length - (into.length % batchSize)) : into
+  for (let start = 0; start < sorted.length; start += block)
+    bucket(sorted.subarray(start, start + block), seed, epoch, batchSize, lengths ?? units)
   return into
 }
 

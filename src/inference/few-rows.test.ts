@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { fromArrays } from '../data/from-arrays.ts'
 import * as nn from '../nn/index.ts'
 import { perceptron } from '../nn/models/perceptron.ts'
-import { fitSmallBatch } from './few-rows.ts'
+import { smallBatchFor } from './few-rows.ts'
 import { TrainedModel } from './trained-model.ts'
 
 const waves = (length: number, from: number): Float32Array => Float32Array.from({ length }, (_, at) => Math.sin(from + at * at) / 4)
@@ -14,8 +14,8 @@ test('the small batch takes up to four rows in any form', () => {
     const list = Array.from({ length: rows }, () => [1, 2, 3])
     return [flat, list, list.map(([a]) => ({ a })), { x: flat }, { x: list }, fromArrays({ features: list })]
   }
-  expect(forms(4).map((rows) => fitSmallBatch(rows, model))).toEqual(Array(6).fill(true))
-  expect([...forms(5), null, 'rows.csv', {}].map((rows) => fitSmallBatch(rows, model))).toEqual(Array(9).fill(false))
+  expect(forms(4).map((rows) => smallBatchFor(rows, model, false) === 4)).toEqual(Array(6).fill(true))
+  expect([...forms(5), null, 'rows.csv', {}].map((rows) => smallBatchFor(rows, model, false) === 4)).toEqual(Array(9).fill(false))
 })
 
 const normalised = nn.model('normalised', { x: [37] }, ({ x }) => {
@@ -37,7 +37,7 @@ test.each([
   const rows = waves(10 * width, 1)
   const alone: number[] = []
   for (let row = 0; row < 10; row++) alone.push(...(await trained.predict(rows.subarray(row * width, (row + 1) * width))).values)
-  expect(fitSmallBatch(rows.subarray(0, width), model)).toBe(isSmall)
+  expect(smallBatchFor(rows.subarray(0, width), model, false) === 4).toBe(isSmall)
   expect(alone.every(Number.isFinite)).toBe(true)
   expect(alone).toEqual([...(await trained.predict(rows)).values])
 })

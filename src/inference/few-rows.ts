@@ -1,6 +1,7 @@
 /**
  * A call with few rows is faster in a small batch than padded to a full one. A prediction must not depend on the number of rows in its
- * call, so only narrow dense networks use the small batch. They give the same bits in both.
+ * call, so only narrow dense networks use the small batch. They give the same bits in both. Pretrained models are the
+ * exception, because a full batch would take seconds. They compute few rows one at a time, which can change the last digits.
  */
 import { isDataset } from '../data/dataset.ts'
 import { inputType, type Model } from '../nn/model.ts'
@@ -18,9 +19,10 @@ const isNarrow = remembered(({ graph }: Model): boolean =>
   ),
 )
 
-/** Whether the rows can be predicted in the small batch. They need not be valid, because the predictor checks them. */
-export function fitSmallBatch(rows: unknown, model: Model): boolean {
-  return isNarrow(model) && areFew(rows, model)
+/** The size of the small batch for these rows, or undefined if they need a full one. They need not be valid, because the predictor checks them. */
+export function smallBatchFor(rows: unknown, model: Model, isPretrained: boolean): number | undefined {
+  if (isPretrained) return areFew(rows, model) ? 1 : undefined
+  return isNarrow(model) && areFew(rows, model) ? fewRows : undefined
 }
 
 function areFew(rows: unknown, { inputs }: Model): boolean {

@@ -1,10 +1,11 @@
+import { ConfigError } from '../errors.ts'
 import { kinds, requireKind, requireOptions } from '../option-checks.ts'
 import type { PretrainedOptions } from '../pretrained/read-pretrained.ts'
 import { TrainedModel } from './trained-model.ts'
 
 export type { PretrainedOptions }
 
-const known = { maxTokens: kinds.count, offline: kinds.flag, signal: true, onProgress: true } as const
+const known = { maxTokens: kinds.count, textColumn: kinds.text, offline: kinds.flag, signal: true, onProgress: true } as const
 
 /**
  * Loads a pretrained model from the Hugging Face hub, or from a folder with `config.json` and `model.safetensors`. It never reads pickles or
@@ -22,5 +23,8 @@ export async function loadPretrained(from: string, options: PretrainedOptions = 
   requireOptions('loadPretrained', options, known)
   const { readPretrained } = await import('../pretrained/read-pretrained.ts')
   const { model, values, table } = await readPretrained(from, options)
-  return new TrainedModel(model, values, table)
+  const { maxTokens, textColumn: column } = options
+  if (!table.text && (maxTokens ?? column) !== undefined)
+    throw new ConfigError(`loadPretrained: ${model.name} reads no texts — expected neither maxTokens nor textColumn (leave them out)`)
+  return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)
 }

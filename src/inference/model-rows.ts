@@ -10,6 +10,8 @@ import { inputType, type Model } from '../nn/model.ts'
 import type { ExportOptions } from '../nn/onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../nn/predictor.ts'
 import { probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../nn/scores.ts'
+import { predictsTokens, stepsOf } from '../nn/shorten.ts'
+import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../option-checks.ts'
 import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
 import { type TableRows, tableOf } from '../preprocessing/table.ts'
@@ -26,7 +28,7 @@ export function tableOfRows(data: Dataset): ModelTable {
 }
 
 /** The conversions of input rows and of predictions for a model with this table. */
-export function rowForm(model: Model, { classes, columns, preparation, scaled }: ModelTable): RowForm {
+export function rowForm(model: Model, { classes, columns, preparation, scaled, origin, text }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
   const elementsOf = (rows: InputRows | TableRows): InputRows => {
@@ -38,7 +40,11 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled }:
     return columns ? featuresFor(model, asScaled(datasetOf(rows, columns), scaled)) : (rows as unknown as InputRows)
   }
   return {
+    isPretrained: origin !== undefined,
+    ...(text && !predictsTokens(model) && { padding: text.padding }),
     read(rows) {
+      if (text && !areTokens(rows))
+        return paddedRows(tokensOf(textsOf(rows, text.column).texts, text, stepsOf(model)), stepsOf(model), text.padding)
       const elements = elementsOf(rows)
       // Preprocessing handles missing values itself.
       if (!preparation) refuseMissing(model, elements)

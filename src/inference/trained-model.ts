@@ -1,6 +1,8 @@
 import { readFileSync, statSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
 import { ConfigError, DataError, errorFromJSON, TuttiError } from '../errors.ts'
+import { adapt, type AdaptOptions, merge } from '../nn/adapt.ts'
+import type { Origin } from '../nn/onnx/metadata.ts'
 import { freeze } from '../nn/freeze.ts'
 import type { Model } from '../nn/model.ts'
 import { importOnnx, type ImportOptions } from '../nn/onnx/read.ts'
@@ -12,7 +14,7 @@ import { replaceFile } from '../records/replace-file.ts'
 import { ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import type { TableRows } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
-import { fewRows, fitSmallBatch } from './few-rows.ts'
+import { smallBatchFor } from './few-rows.ts'
 import { estimatorCall } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
@@ -48,22 +50,28 @@ export class TrainedModel implements AsyncDisposable {
     return this.table.classes
   }
 
+  /** The name, commit and licence of the pretrained model that this one began as. */
+  get origin(): Origin | undefined {
+    return this.table.origin
+  }
+
   /**
    * Predicts rows: `await trained.predict(images)`, or `await trained.predict([{ age: 39, job: 'clerk' }])`. The first call compiles the
    * model. Later calls reuse it and may run concurrently. {@link close} releases its memory.
    *
    * For a dataset or a list of objects, columns and categories are matched by name. A model with preprocessing accepts raw rows, and the
    * preprocessing handles missing values and unknown categories. Without preprocessing, a dataset is normalised by its `normalize`, and
-   * plain arrays must already be normalised.
+   * plain arrays must already be normalised. A pretrained text model accepts texts: `await trained.predict(['a quiet, moving film'])`.
    * @param rows - A dataset, a list of rows, or one flat array. For a model with several inputs, an object with one array per input.
    * @returns the output values; for a classifier, also the predicted class names and the probabilities
    * @throws {ShapeError} if the values do not form complete rows
    * @throws {DataError} for a missing column, text in a numeric column, or a missing value that no preprocessing fills
    */
   predict(rows: TableRows | InputRows, options: PredictorOptions = {}): Promise<Predictions> {
-    if (!kinds.object.fits(options) || options.batchSize !== undefined || !fitSmallBatch(rows, this.model))
-      return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
-    return this.#keptForFew.predict(rows, options, this.values, () => this.predictor({ ...options, batchSize: fewRows }))
+    const isFree = kinds.object.fits(options) && options.batchSize === undefined
+    const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined) : undefined
+    if (batchSize === undefined) return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
+    return this.#keptForFew.predict(rows, options, this.values, () => this.predictor({ ...options, batchSize }))
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */
@@ -100,13 +108,33 @@ export class TrainedModel implements AsyncDisposable {
 
   /**
    * Returns the model with a new last dense layer, `head`, for a different number of classes. All earlier layers keep their values.
+   * A model that returns embeddings gets its first head.
    * @param seed - Seed of the initial values of the new layer (default: 1)
    * @throws {ConfigError} if the model has no dense layer
    */
   replaceHead(classes: number, seed?: number): TrainedModel {
-    const { model, values } = replaceHead(this, classes, seed)
+    const { model, values } = replaceHead(this, classes, seed, {
+      padding: this.table.text?.padding,
+      isPretrained: this.origin !== undefined,
+    })
     const { classes: _, ...table } = this.table
     return new TrainedModel(model, values, table)
+  }
+
+  /**
+   * Returns the model with low-rank adapters (LoRA): `trained.adapt({ rank: 8 })`. Training then changes only them and a head from
+   * {@link replaceHead}, so workers send and store far fewer values.
+   * @throws {ConfigError} if no layer can be adapted, or the model already has adapters
+   */
+  adapt(options: AdaptOptions): TrainedModel {
+    const { model, values } = adapt(this, options)
+    return new TrainedModel(model, values, this.table)
+  }
+
+  /** Returns the plain model with its adapters added into its weights. It predicts the same, and is faster. */
+  merge(): TrainedModel {
+    const { model, values } = merge(this)
+    return new TrainedModel(model, values, this.table)
   }
 
   /**

@@ -1,18 +1,20 @@
 import { flatten, isListOfRows, type Numbers } from '../data/numbers.ts'
+import { textLengths } from '../data/text-length.ts'
 import { ConfigError, DataError, ShapeError } from '../errors.ts'
 import { kinds, requireOptions, shown } from '../option-checks.ts'
 import { elementsPerSample, outputNamed, parameterPrefix } from '../graph/graph.ts'
 import { arrayConstructor, type F32, type NumericArray } from '../memory/dtype.ts'
-import { compile } from '../runtime/compile.ts'
 import type { Bound, Executable } from '../runtime/executable.ts'
 import type { TableRows } from '../preprocessing/table.ts'
+import { upTo } from '../up-to.ts'
+import { compileByLength } from './compile-by-length.ts'
 import type { Model } from './model.ts'
 import { requireTokens, tokenRanges, type TokenRanges } from './token-range.ts'
 import { inferenceGraph } from './training-graph.ts'
 
 /** Options of {@link Predictor.open}. */
 export interface PredictorOptions {
-  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64). */
+  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64, and 16 for a pretrained model). */
   readonly batchSize?: number
   /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
@@ -41,6 +43,10 @@ export interface RowForm {
   /** Converts rows to numbers. Returns rows in an unknown form unchanged. */
   read(rows: InputRows | TableRows): InputRows
   answer(predictions: Predictions): Predictions
+  /** For a model with one output for each text: the token that fills its rows. Texts of similar length are then computed together. */
+  readonly padding?: number
+  /** Whether the model is pretrained, and thus large. It then runs on the faster backend, and its parameters are not copied. */
+  readonly isPretrained?: boolean
 }
 
 /**
@@ -95,15 +101,23 @@ export class Predictor implements AsyncDisposable {
     form: RowForm = { read: (rows) => rows as InputRows, answer: (predictions) => predictions },
   ): Promise<Predictor> {
     requireOptions('predictor', options, { batchSize: kinds.count, intraOpThreads: kinds.count })
-    const { batchSize = 64, intraOpThreads = 1 } = options
+    const { padding, isPretrained = false } = form
+    const { batchSize = isPretrained ? 16 : 64, intraOpThreads = 1 } = options
     const graph = inferenceGraph(model)
-    const executable = await compile(graph, { batchSize, intraOpThreads })
+    const executable = await compileByLength(model, inferenceGraph, padding, {
+      batchSize,
+      intraOpThreads,
+      ...(isPretrained && { driver: 'auto' }),
+    })
     try {
       const inputs: Record<string, NumericArray> = {}
       const parameters: Record<string, NumericArray> = {}
       for (const { name, dtype, length } of executable.inputs) {
         if (!name.startsWith(parameterPrefix)) inputs[name] = new (arrayConstructor(dtype))(length)
-        else parameters[name] = new Float32Array(requireValues(values, name.slice(parameterPrefix.length), length))
+        else {
+          const given = requireValues(values, name.slice(parameterPrefix.length), length) as F32
+          parameters[name] = isPretrained ? given : new Float32Array(given)
+        }
       }
       const outputs = Object.fromEntries(executable.outputs.map(({ name, dtype, length }) => [name, new (arrayConstructor(dtype))(length)]))
       const bound = executable.bind({ ...inputs, ...parameters, ...outputs })
@@ -149,20 +163,24 @@ export class Predictor implements AsyncDisposable {
   /** Whether the predictor was opened with exactly these parameter values. */
   holds(values: Readonly<Record<string, Float32Array>>): boolean {
     const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer => Buffer.from(buffer, byteOffset, byteLength)
-    return Object.entries(this.#parameters).every(([name, own]) =>
-      bytesOf(own).equals(bytesOf(values[name.slice(parameterPrefix.length)]!)),
-    )
+    return Object.entries(this.#parameters).every(([name, own]) => {
+      const given = values[name.slice(parameterPrefix.length)]!
+      return this.#form.isPretrained ? own === given : bytesOf(own).equals(bytesOf(given))
+    })
   }
 
   async #compute(named: Readonly<Record<string, ArrayLike<number>>>, count: number): Promise<Predictions> {
     const width = this.#output.length / this.#batchSize
     const values = new Float32Array(count * width)
     for (const [name, array] of Object.entries(this.#inputs)) if (!(name in named)) array.fill(0)
+    const order = orderOf(named, count, this.#form.padding)
     for (let first = 0; first < count; first += this.#batchSize) {
       const size = Math.min(this.#batchSize, count - first)
-      for (const [name, given] of Object.entries(named)) fillRows(this.#inputs[name] as NumericArray, given, first, size, this.#batchSize)
+      const rowAt = (i: number): number => (order ? order[first + i]! : first + i)
+      for (const [name, given] of Object.entries(named)) fillRows(this.#inputs[name] as NumericArray, given, rowAt, size, this.#batchSize)
       await this.#bound.run()
-      values.set(this.#output.subarray(0, size * width), first * width)
+      if (order) for (let i = 0; i < size; i++) values.set(this.#output.subarray(i * width, (i + 1) * width), rowAt(i) * width)
+      else values.set(this.#output.subarray(0, size * width), first * width)
     }
     return { shape: [count, ...this.shape], values }
   }
@@ -246,11 +264,19 @@ function requireValues(values: Readonly<Record<string, Float32Array>>, name: str
   throw new ConfigError(`predict: the values of ${name} do not fit — expected ${length} elements, got ${array?.length ?? 'none'}`)
 }
 
-/** Copies rows `[first, first + size)` of `given`. Pads the batch with the first of them, so that all ids are valid. */
-function fillRows(into: NumericArray, given: ArrayLike<number>, first: number, size: number, batchSize: number): void {
+/** The rows of texts, with the longest first. Undefined for other rows, which keep their order. */
+function orderOf(named: Readonly<Record<string, ArrayLike<number>>>, count: number, padding: number | undefined): number[] | undefined {
+  const [tokens] = Object.values(named)
+  if (padding === undefined || tokens === undefined || count === 0) return undefined
+  const lengths = textLengths(tokens, tokens.length / count, padding)
+  return upTo(count).sort((a, b) => lengths[b]! - lengths[a]!)
+}
+
+/** Copies `size` rows of `given`. Pads the batch with the first of them, so that all ids are valid. */
+function fillRows(into: NumericArray, given: ArrayLike<number>, rowAt: (i: number) => number, size: number, batchSize: number): void {
   const width = into.length / batchSize
   for (let i = 0; i < batchSize; i++) {
-    const row = first + (i < size ? i : 0)
+    const row = rowAt(i < size ? i : 0)
     for (let j = 0; j < width; j++) into[i * width + j] = given[row * width + j] as number
   }
 }

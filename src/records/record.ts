@@ -16,6 +16,8 @@ export interface RunConfig {
   readonly system: string
   /** `lenet-5/mnist`, `kmeans/mnist`, or `model/data` for the user's own model and dataset. */
   readonly workload: string
+  /** The pretrained model that the run began with: `hf:NAME` or the name of a folder, its commit on the hub, and its licence. */
+  readonly origin?: { readonly name: string; readonly commit?: string; readonly licence?: string }
   readonly fabric: FabricName
   /** Where the workers run: solo (1 worker), parallel (threads), distributed (processes), hybrid or virtual. */
   readonly paradigm: 'solo' | 'parallel' | 'distributed' | 'hybrid' | 'virtual'

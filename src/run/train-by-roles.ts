@@ -134,6 +134,7 @@ export async function describeTrainingByRoles(
       metric: { name: metric, better },
       steps: maxSteps,
       bytesPerStep: 0,
+      ...(plan.table.origin && { origin: plan.table.origin }),
       ...memory,
       options: { optimizer, schedule, loss, partition, until: spec.until, ...(network && { network }), ...(faults && { faults }) },
     },
@@ -148,7 +149,7 @@ export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options:
   const { record } = await runJob(job, described, spec, options, ([first], hasFailed) => {
     if (hasFailed) return {}
     const values = Object.entries(first?.state ?? {}).map(([name, tensor]) => [name, tensor.values as Float32Array])
-    trained = new TrainedModel(plan.model, Object.fromEntries(values), plan.table)
+    trained = new TrainedModel(plan.whole, Object.fromEntries(values), plan.table)
     return { 'model.onnx': trained }
   })
   return {

@@ -33,7 +33,7 @@ export function assembleModel(plan: TrainPlan, results: Results, parametersOf: (
 
 /** The layout may also contain parameters of the system, which do not belong to the model. */
 function modelWith(
-  { job, model, table }: TrainPlan,
+  { job, whole: model, table }: TrainPlan,
   valuesOf: (range: TrainJob['layout']['ranges'][number]) => Float32Array,
 ): TrainedModel {
   const names = new Set(model.parameters.map(({ name }) => name))

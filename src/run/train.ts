@@ -107,6 +107,7 @@ export async function describeTraining(
       expectedSeconds: expectedSeconds(job.steps, 3 * model.flopsPerSample * job.globalBatchSize, spread, availableParallelism()),
       bytesPerStep: await expectedBytesPerStep(job, spread.workers),
       ...memory,
+      ...(plan.table.origin && { origin: plan.table.origin }),
       options: recordedOptions(spec, job),
     },
   }

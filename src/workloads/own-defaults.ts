@@ -32,4 +32,20 @@ export const ownDefaults = {
     steps: 3000,
     epochs: { least: 10, most: 400 },
   },
+  /** The training of a model that is already trained, with AdamW. */
+  fineTuning: {
+    /** For all parameters of a small or a large model, for adapters, and for a head alone. */
+    learningRates: { small: 1e-4, large: 3e-5, adapters: 1e-3, head: 1e-2 },
+    /** A model with more parameters is large. */
+    largeModel: 50e6,
+    weightDecay: 0.01,
+    /** The rate rises for this fraction of the steps, and then falls linearly to 0. */
+    warmup: 0.1,
+    batches: 20,
+    /** A language model always has the smallest batch, because it needs a score for every token of its vocabulary at every position. */
+    batchRows: { least: 8, most: 32 },
+    epochs: 3,
+    /** Scoring a large model takes long, so a run has few evaluations. */
+    evaluations: 3,
+  },
 } as const

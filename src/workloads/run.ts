@@ -55,17 +55,11 @@ export function tableWorkload(
   rows: Dataset,
   { id, model, seed }: { readonly id: string; readonly model: TrainSpec['model'] | undefined; readonly seed: number },
 ): { readonly workload: OwnWorkload; readonly data: Dataset } {
-  if (rows.target === undefined)
-    throw new ConfigError(`run: ${rows.name} has no target — expected a column to predict (choose one with --target)`)
+  requireTarget(rows)
   const isClassification = rows.classes !== undefined
-  if (isClassification && rows.rows >= fewRows && rows.classes.length > rows.rows / 2)
-    throw new ConfigError(
-      `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target)`,
-    )
-  const { testShare, network, given } = ownDefaults
+  const { network, given } = ownDefaults
   const { learningRate, batches, batchRows, steps, epochs } = model ? given : network
-  const stratify = isClassification && rows.target.shape.length === 1
-  const [data] = rows.test || rows.rows < 5 ? [rows] : split(rows, { test: testShare, stratify, seed })
+  const data = withTestShare(rows, seed)
   const globalBatchSize = Math.min(batchRows.most, data.rows, Math.max(batchRows.least, Math.round(data.rows / batches)))
   const { features } = data
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && !isSparse(features)
@@ -85,6 +79,22 @@ export function tableWorkload(
     epochs: Math.min(epochs.most, Math.max(epochs.least, Math.ceil((steps * globalBatchSize) / data.rows))),
   }
   return { workload, data }
+}
+
+/** @throws {ConfigError} if the user's rows have no target, or one that cannot be learned */
+export function requireTarget(rows: Dataset): void {
+  if (rows.target === undefined)
+    throw new ConfigError(`run: ${rows.name} has no target — expected a column to predict (choose one with --target)`)
+  if (rows.classes && rows.rows >= fewRows && rows.classes.length > rows.rows / 2)
+    throw new ConfigError(
+      `run: the target of ${rows.name} looks like an ID — expected classes that repeat, got ${rows.classes.length} in ${rows.rows} rows (choose another column with --target)`,
+    )
+}
+
+/** Holds out test rows, unless the dataset has some. */
+export function withTestShare(rows: Dataset, seed: number): Dataset {
+  const stratify = rows.classes !== undefined && rows.target?.shape.length === 1
+  return rows.test || rows.rows < 5 ? rows : split(rows, { test: ownDefaults.testShare, stratify, seed })[0]
 }
 
 /** The record of a run, with the learned arrays by name. */
@@ -188,7 +198,7 @@ export function trainSpec(workload: DeepWorkload | OwnWorkload, options: Workloa
   // run is scored only at its end, unless a stopping rule or `keepBest` needs the scores.
   const needsScores = budget?.metric !== undefined || overrides?.earlyStopping !== undefined || overrides?.keepBest === true
   const isShort = until?.steps !== undefined && steps < stepsPerEpoch && !needsScores
-  const scores = isShort ? 1 : Math.min(40, Math.max(10, (4 * steps) / stepsPerEpoch))
+  const scores = isShort ? 1 : (workload.evaluations ?? Math.min(40, Math.max(10, (4 * steps) / stepsPerEpoch)))
   const evaluateEvery = Math.max(1, Math.ceil(steps / scores))
   const spec = {
     ...spread,

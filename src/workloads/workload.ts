@@ -41,6 +41,8 @@ export interface DeepWorkload extends WorkloadBase {
   /** Options for those systems that have them. */
   readonly systemOptions?: Readonly<Record<string, unknown>>
   readonly epochs: number
+  /** The number of evaluations in a run (default: 10 to 40, depending on its length). */
+  readonly evaluations?: number
 }
 
 /** A network for the user's dataset. Its model may be a function of the columns that remain after preprocessing. */

@@ -9,6 +9,7 @@ import { fabricNames } from '../../fabric/launch.ts'
 import { compareSpec, ending, trainSpec } from '../../run/options/option-table.ts'
 import type { Ending, TrainSpec } from '../../run/options/spec.ts'
 import { ownDefaults } from '../../workloads/own-defaults.ts'
+import { fineTuning } from './fine-tuning-options.ts'
 import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
 import {
@@ -94,7 +95,7 @@ const rows = {
   },
   model: {
     value: 'model',
-    doc: `hidden layer sizes, such as mlp:64,32, cnn for images, or a file that exports a model (default: ${ownDefaults.network.name})`,
+    doc: `hidden layer sizes, such as mlp:64,32, cnn for images, a file that exports a model, or one to fine-tune: hf:NAME, a folder or an .onnx file (default: ${ownDefaults.network.name})`,
     parse: String,
   },
   rows: { value: 'n', doc: 'use only the first n training rows (500, 10k, 1M)', parse: parseSize },
@@ -220,7 +221,7 @@ const training = ofTrain({
 type ValuesOf<T> = { readonly [K in keyof T]?: ValueOf<T[K]> }
 
 /** The settings of `tutti run`. */
-export type RunSettings = ValuesOf<typeof rows & typeof reading & typeof spreading & typeof budget & typeof training>
+export type RunSettings = ValuesOf<typeof rows & typeof fineTuning & typeof reading & typeof spreading & typeof budget & typeof training>
 
 /** The settings for training and stopping, which `run` and `compare` share. */
 export type TrainingSettings = ValuesOf<typeof budget & typeof training>
@@ -256,6 +257,7 @@ export function refuseForListed(where: string, settings: Settings, options = rea
 /** Options of `tutti run`. */
 export const runOptions: readonly RunOption[] = [
   ...tableOf('What to run:', rows),
+  ...tableOf('Fine-tuning:', fineTuning),
   ...readingOptions,
   ...tableOf('Workers and fabric:', spreading),
   ...tableOf('When to stop:', budget),

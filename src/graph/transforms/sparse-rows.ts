@@ -28,8 +28,9 @@ export interface SparseRows {
  * least as many rows as the table has. This works on any training graph or subgraph, so apply it after the transforms that cut.
  *
  * @param batchSize - The batch size for which the graph will be compiled
+ * @param among - The only tables that may become sparse (default: all)
  */
-export function sparseRows(graph: Graph, batchSize: number): SparseRows {
+export function sparseRows(graph: Graph, batchSize: number, among?: readonly string[]): SparseRows {
   const byId = new Map(graph.nodes.map((node) => [node.id, node]))
   const uses: RowUse[] = []
   const outputs = graph.outputs.flatMap((output): GraphOutput[] => {
@@ -37,6 +38,7 @@ export function sparseRows(graph: Graph, batchSize: number): SparseRows {
     const count = (part: NodeOf<'embeddingGradient'>): number => elementCount(bindShape(upstreamOf(part).shape, batchSize))
     if (parts === undefined || parts.reduce((sum, part) => sum + count(part), 0) >= elementCount(output.shape.map(Number))) return [output]
     const parameter = output.name.slice(gradientPrefix.length)
+    if (among?.includes(parameter) === false) return [output]
     return parts.flatMap((part, k) => {
       const use = { parameter, rows: `${rowsPrefix}${k}:${parameter}`, gradient: `${rowGradientPrefix}${k}:${parameter}` }
       uses.push(use)

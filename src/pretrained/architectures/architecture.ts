@@ -10,6 +10,8 @@ import type { Weights } from '../weights.ts'
 export interface InputOptions {
   /** Texts are cut after this many tokens (default: as many as the model was trained for). */
   readonly maxTokens?: Count
+  /** The column of a table that has the texts (default: the one with the longest). */
+  readonly textColumn?: string
 }
 
 /** What an architecture builds its model from. */

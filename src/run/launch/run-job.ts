@@ -46,6 +46,7 @@ export interface Described extends MemoryPlan {
   readonly bytesPerStep: number
   /** The estimated training time, in seconds. It is absent if the work of a step is unknown. */
   readonly expectedSeconds?: number
+  readonly origin?: NonNullable<RunConfig['origin']>
   /** Further settings for the record, under the names of the library's options. */
   readonly options: Readonly<Record<string, unknown>>
 }
@@ -323,6 +324,7 @@ export function runConfig(job: Job, described: Described, startedAt: Date, versi
     id: `${stamp}-${described.system}-${slugOf(described.workload)}-${spread.fabric}-${spread.workers}-s${job.seed}`,
     system: described.system,
     workload: described.workload,
+    ...(described.origin && { origin: described.origin }),
     fabric: spread.fabric,
     paradigm: spread.paradigm,
     workers: spread.workers,

@@ -18,6 +18,9 @@ import { partWidths } from '../../preprocessing/fitted.ts'
 import { tableOf } from '../../preprocessing/table.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../inference/model-rows.ts'
+import { predictsTokens } from '../../nn/shorten.ts'
+import { areTokens } from '../../pretrained/text-rows.ts'
+import { tokenise } from './tokenise.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { TrainedModel } from '../../inference/trained-model.ts'
 
@@ -34,14 +37,27 @@ export interface PreparedSpec extends Omit<TrainSpec, 'prepare' | 'model' | 'val
 export function preprocess({ prepare, model: given, data: rowsAsGiven, validation: scored, ...others }: TrainSpec): {
   readonly spec: PreparedSpec
   readonly table: ModelTable
+  /** The model that the run returns, if the workers train a shortened one. */
+  readonly whole?: Model
 } {
   const learned = given instanceof TrainedModel ? given.table : {}
   const known = learned.preparation
   const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes })
   const [raw, validation] = heldOut(all, scored, others.seed)
   const spec = { ...others, data: raw }
+  const { origin, text } = learned
+  const pretrained = { ...(origin && { origin }), ...(text && { text }) }
+  if (text && !areTokens(raw)) {
+    if (prepare !== undefined && prepare !== 'auto')
+      throw new ConfigError('train: a text model has its own tokenizer — expected no prepare (leave the option out)')
+    const { model } = given as TrainedModel
+    const { text: read, ...tokens } = tokenise(given as TrainedModel, text, scoredAlike({ data: raw, validation }))
+    const { classes } = tokens.data
+    const defaults = predictsTokens(model) && ({ loss: spec.loss ?? 'cross-entropy', metric: spec.metric ?? 'perplexity' } as const)
+    return { spec: { ...spec, ...defaults, ...tokens }, table: { ...pretrained, text: read, ...(classes && { classes }) }, whole: model }
+  }
   if (prepare === undefined && known === undefined) {
-    const table = tableOfRows(raw)
+    const table = { ...tableOfRows(raw), ...pretrained }
     const { columns, scaled } = table
     const alike = (rows: Dataset): Dataset => asScaled(columns ? alignColumns(rows, columns) : rows, scaled)
     return { spec: { ...spec, ...scoredAlike({ data: raw, validation }, alike), model: modelFor(given, spec, raw) }, table }
@@ -59,7 +75,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
       ...groupsByName(spec, raw),
       model: prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy' ? inUnitsOf(model, data) : model,
     },
-    table: { preparation, ...(classes ? { classes } : {}) },
+    table: { preparation, ...pretrained, ...(classes ? { classes } : {}) },
   }
 }
 
@@ -126,20 +142,23 @@ function modelFor(
   return joinInputs(made)
 }
 
+/** The layer that {@link inUnitsOf} adds. */
+export const unitsLayer = 'units'
+
 /**
  * Scales the output of a regression model by the mean and standard deviation of the target, so that targets near 200,000 are as easy to
  * learn as 0.2.
  */
-function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
+export function inUnitsOf(model: Model, { target, classes }: Dataset): Model {
   if (!target || classes || target.dtype === 'int32') return model
   const { mean, std } = columnMoments({ features: target, normalize: { scale: 1, shift: 0 } })
   const builder = GraphBuilder.from(model.graph)
   const output = builder.value(outputNamed(model.graph, 'output').value)
   const width = output.shape.slice(1).map(Number)
   if (width.reduce((a, b) => a * b, 1) !== mean.length) return model
-  const row = (values: Float64Array) => builder.add('constant', [], { values: [...values], shape: width, dtype: 'float32' }, 'units')
-  const scaled = builder.add('mul', [output, row(std.map((value) => value || 1))], {}, 'units')
+  const row = (values: Float64Array) => builder.add('constant', [], { values: [...values], shape: width, dtype: 'float32' }, unitsLayer)
+  const scaled = builder.add('mul', [output, row(std.map((value) => value || 1))], {}, unitsLayer)
   for (const { name, value } of model.graph.outputs)
-    builder.output(name, name === 'output' ? builder.add('add', [scaled, row(mean)], {}, 'units') : builder.value(value))
+    builder.output(name, name === 'output' ? builder.add('add', [scaled, row(mean)], {}, unitsLayer) : builder.value(value))
   return new Model({ ...model.toJSON(), inputs: model.inputs, graph: builder.build() })
 }

@@ -51,7 +51,10 @@ export interface TrainPlan {
   /** The options of the system, with their defaults. */
   readonly options: Readonly<Record<string, unknown>>
   readonly spread: Spread
+  /** The model that the workers train. */
   readonly model: Model
+  /** The model that the run returns. It differs only for texts, because it also accepts longer ones than those of the run. */
+  readonly whole: Model
   /** The training rows, after preprocessing. */
   readonly data: Dataset
   /** All datasets that the workers read. The caller must keep them alive during the run. */
@@ -63,7 +66,8 @@ export interface TrainPlan {
 /** Checks the options, preprocesses the rows and builds the job. @throws {ConfigError} if the options are invalid */
 export function planTraining(given: TrainSpec): TrainPlan {
   checkTrainSpec(given)
-  const { spec, table } = preprocess(given)
+  const { spec, table, whole } = preprocess(given)
+  if (table.origin) requireHead(spec)
   const training = resolveTraining(spec)
   checkBatch(training)
   const rows = assignRows(training)
@@ -87,7 +91,27 @@ export function planTraining(given: TrainSpec): TrainPlan {
     ...optionalFields(spec),
   }
   const { data, validation } = spec
-  return { job, system, options, spread, model, data, table, rows: [data, validation, data.test].filter((set) => set !== undefined) }
+  return {
+    job,
+    system,
+    options,
+    spread,
+    model,
+    whole: whole ?? model,
+    data,
+    table,
+    rows: [data, validation, data.test].filter((set) => set !== undefined),
+  }
+}
+
+/** A pretrained model has embeddings or its old classes as outputs. Training would silently use the first few as scores. */
+function requireHead({ model: given, data, loss }: PreparedSpec): void {
+  const { model } = given as TrainedModel
+  const [outputs, classes] = [outputNamed(model.graph, 'output').shape.at(-1), data.classes?.length]
+  if (classes === undefined || outputs === classes || loss === 'binary-cross-entropy') return
+  throw new ConfigError(
+    `train: ${model.name} has no head for ${data.name} — expected ${classes} outputs, one for each class, got ${outputs} (call replaceHead(${classes}))`,
+  )
 }
 
 /** Finds the system and fills in the defaults. */

@@ -2,17 +2,21 @@
  * The compiled subgraphs of one rank. Each is compiled once per batch size and bound once per frame, so a step passes no new buffers to the
  * backend.
  */
+import { paddingOf } from '../../data/dataset.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import { gradientPrefix, parameterPrefix } from '../../graph/graph.ts'
 import { summedPrefix } from '../../graph/transforms/micro.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { NumericArray, F32 } from '../../memory/dtype.ts'
+import { compileByLength } from '../../nn/compile-by-length.ts'
+import { type Model, modelFromJSON } from '../../nn/model.ts'
+import { trainingGraph } from '../../nn/training-graph.ts'
 import { flopsPerSample } from '../../nn/summary.ts'
-import { compile } from '../../runtime/compile.ts'
+import { compile, type CompileOptions } from '../../runtime/compile.ts'
 import type { Executable } from '../../runtime/executable.ts'
 import type { BatchBuffers } from './buffers.ts'
 import type { CarriedState } from './carried-state.ts'
-import { type FrameMemory, partOf, type PieceRun, runsOf } from '../program/frames.ts'
+import { type FrameMemory, partOf, pieceOf, type PieceRun, runsOf } from '../program/frames.ts'
 import type { Run } from '../program/instructions/batches.ts'
 import type { TrainJob } from '../job/job.ts'
 import { tail, viewsByName } from '../parameters/layout.ts'
@@ -64,7 +68,7 @@ export class Pieces {
       const batchSize = run.end - run.start
       const key = `${run.instruction.piece} ${batchSize} ${run.instruction.adds === true}`
       const known = executables.get(key)
-      const executable = known ?? ((yield compile(run.graph, { batchSize, intraOpThreads, plan, arena })) as Executable)
+      const executable = known ?? ((yield compilePiece(job, run, { batchSize, intraOpThreads, plan, arena })) as Executable)
       executables.set(key, executable)
       pieces.#flops.set(run, batchSize * flopsPerSample(run.whole))
       for (const [frame, bound] of pieces.#runs.entries()) bound.set(run, pieces.#bind(run, executable, frame))
@@ -125,6 +129,18 @@ export class Pieces {
       if (update === 'statistic') views[parameterPrefix + name] = parameters.subarray(offset, offset + length)
     return views
   }
+}
+
+/** On texts, the whole training graph runs only up to the longest text of its batch. Subgraphs of a cut model always compute all tokens. */
+function compilePiece(job: TrainJob, run: PieceRun, options: CompileOptions): Promise<Executable> {
+  const padding = paddingOf(job.rows.visits)
+  if (padding === undefined) return compile(run.graph, options)
+  const model = modelFromJSON(job.model)
+  if (JSON.stringify(trainingGraph(model, job.loss)) !== JSON.stringify(run.whole)) return compile(run.graph, options)
+  const tables = run.uses.map(({ parameter }) => parameter)
+  const graphOf = (each: Model) =>
+    (each === model ? run : pieceOf(trainingGraph(each, job.loss), options.batchSize, run.instruction.adds === true, tables)).graph
+  return compileByLength(model, graphOf, padding, options)
 }
 
 /** Views of the values between subgraphs, cut to the batch size of this executable. */

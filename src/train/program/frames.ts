@@ -76,8 +76,9 @@ export function runsOf(program: Program, rank: number, rows: number): ReadonlyMa
   return runs
 }
 
-function pieceOf(whole: Graph, rows: number, adds: boolean): Pick<PieceRun, 'graph' | 'uses'> {
-  const { graph, uses } = sparseRows(whole, rows)
+/** The graph that is compiled for a piece. @param tables - The only tables whose gradients may be returned as rows (default: all) */
+export function pieceOf(whole: Graph, rows: number, adds: boolean, tables?: readonly string[]): Pick<PieceRun, 'graph' | 'uses'> {
+  const { graph, uses } = sparseRows(whole, rows, tables)
   return { graph: adds ? addingUp(graph) : graph, uses }
 }
 

@@ -28,7 +28,7 @@ export function batchSources(
   const placeOf = placesOfRows(job, rank, data)
   let like: Batches | undefined
   const sources = batchParts(job.program, rank.rank, rank.worldSize).map(([part, of]) => {
-    const batches = new Batches({ ...how, worldSize: of, rank: part, like })
+    const batches = new Batches({ ...how, lengths: plan.lengths, worldSize: of, rank: part, like })
     like ??= batches
     return [`${part}/${of}`, new BatchSource(kernels, data, batches, placeOf, augmentation)] as const
   })

@@ -6,7 +6,7 @@
  *     order                  1 4 6 │ 0 3 │ 2 5      with a partition, the blocks refer to this order
  *     blocks                 [0, 3) [3, 5) [5, 7)
  */
-import type { Dataset, DatasetSource, FeatureDType, RowOrder, TargetDType } from '../../data/dataset.ts'
+import { type Dataset, type DatasetSource, type FeatureDType, paddingOf, type RowOrder, type TargetDType } from '../../data/dataset.ts'
 import { sparseBlocks } from '../../data/disk/blocks.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
 import { generators } from '../../data/generators/index.ts'
@@ -15,6 +15,7 @@ import type { KnownRows } from '../../data/disk/recipe.ts'
 import { checksumOfRows } from '../../data/row-checksum.ts'
 import { joined, type RowNumbers, type RowRange } from '../../data/row-numbers.ts'
 import { isSparse, widthOf } from '../../data/sparse.ts'
+import { textLengths } from '../../data/text-length.ts'
 import { ConfigError } from '../../errors.ts'
 import { blockRange } from '../../fabric/communicator.ts'
 import { bytesPerElement } from '../../memory/dtype.ts'
@@ -55,6 +56,8 @@ export interface RowPlan extends KnownRows {
   readonly units?: number | Int32Array
   /** The order in which training visits the rows (default: random). */
   readonly visits?: RowOrder
+  /** For texts: the number of tokens in each row, in the order of the dataset. */
+  readonly lengths?: Int32Array
   /** The number of nonzero values in each block, if the ranks take sparse rows. */
   readonly entries?: readonly number[]
   /** The largest number of nonzero values in one row. */
@@ -102,6 +105,7 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
   const order = parts && parts.length > 1 ? joined(parts) : undefined
   const weight = sampleWeight && Float64Array.from({ length: rows }, (_, i) => sampleWeight[order ? order[i]! : i]!)
   const sparse = isSparse(features)
+  const padding = paddingOf(data.order)
   let start = 0
   const blocks = Array.from({ length: workers }, (_, rank): RowBlock => {
     const end =
@@ -129,6 +133,7 @@ export function planRows(data: Dataset, options: RowPlanOptions): RowPlan {
     ...(weight && { weight }),
     ...(positions > 1 && { units: countedPositions(data, positions, order) }),
     ...(data.order && { visits: data.order }),
+    ...(padding !== undefined && { lengths: textLengths(features.values, widthOf(data), padding) }),
     ...(sparse && { isSparse: true }),
     ...(sparse && takesSparse && entriesOf(features, blocks.map(numbersOf))),
     ...(isReadAgain && { checksums: blocks.map((block) => checksumOfRows(data, numbersOf(block), sparse)) }),

@@ -1,7 +1,9 @@
+import { paddingOf } from '../../data/dataset.ts'
 import type { RankTask } from '../../fabric/launch.ts'
 import { parameterPrefix } from '../../graph/graph.ts'
 import type { NumericArray, F32 } from '../../memory/dtype.ts'
-import { modelFromJSON } from '../../nn/model.ts'
+import { compileByLength } from '../../nn/compile-by-length.ts'
+import { type Model, modelFromJSON } from '../../nn/model.ts'
 import { evaluationGraph } from '../../nn/training-graph.ts'
 import { compile } from '../../runtime/compile.ts'
 import type { Bound, Executable } from '../../runtime/executable.ts'
@@ -25,6 +27,8 @@ export interface ScoringMemory {
   readonly handedOn: readonly Readonly<Record<string, NumericArray>>[]
 }
 
+type Placed = Pick<ScoringUnit, 'places'>
+
 /** The evaluation graph, or one unit of it. It is bound to this rank's parameters and to those in `scored`. */
 class Scorer {
   /** The positions of its parameters in `scored`. */
@@ -33,7 +37,7 @@ class Scorer {
   /** One binding per batch in flight. */
   readonly #copies: readonly Bound[]
 
-  constructor({ places }: ScoringUnit, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
+  constructor({ places }: Placed, executable: Executable, memory: ScoringMemory, shared: Readonly<Record<string, NumericArray>>) {
     const { buffers, isWhole, handedOn } = memory
     const bind = (flat: F32, values: Readonly<Record<string, NumericArray>>): Bound =>
       executable.bind({ ...viewsByName({ ranges: places }, flat, parameterPrefix), ...shared, ...valuesFor(executable, values) })
@@ -57,7 +61,7 @@ export class Scoring {
   /** Σ w·ℓ of the last batch. */
   readonly loss: F32
 
-  private constructor(memory: ScoringMemory, units: readonly ScoringUnit[], executables: readonly Executable[], input: string) {
+  private constructor(memory: ScoringMemory, units: readonly Placed[], executables: readonly Executable[], input: string) {
     const { buffers, batch, carried, handedOn } = memory
     const { features, target, weight, rows } = batch
     this.loss = buffers.scalars.subarray(1, 2)
@@ -75,15 +79,16 @@ export class Scoring {
 
   static *open(job: TrainJob, memory: ScoringMemory): RankTask<Scoring> {
     const { model, loss, metric, intraOpThreads, driverPlan: plan } = job
-    const whole = (): ScoringUnit => ({
-      graph: evaluationGraph(modelFromJSON(model), loss, metric),
-      places: memory.layout.ranges,
-    })
-    const units = job.scoringUnits ?? [whole()]
-    const batchSize = memory.batch.rows.length
-    const arena = units.length > 1 ? 'shared' : 'own'
+    const options = { batchSize: memory.batch.rows.length, intraOpThreads, plan }
+    const input = Object.keys(model.inputs)[0] as string
+    const units = job.scoringUnits
+    if (units === undefined) {
+      const graphOf = (each: Model) => evaluationGraph(each, loss, metric)
+      const whole = (yield compileByLength(modelFromJSON(model), graphOf, paddingOf(job.rows.visits), options)) as Executable
+      return new Scoring(memory, [{ places: memory.layout.ranges }], [whole], input)
+    }
     const executables: Executable[] = []
-    for (const { graph } of units) executables.push((yield compile(graph, { batchSize, intraOpThreads, plan, arena })) as Executable)
-    return new Scoring(memory, units, executables, Object.keys(model.inputs)[0] as string)
+    for (const { graph } of units) executables.push((yield compile(graph, { ...options, arena: 'shared' })) as Executable)
+    return new Scoring(memory, units, executables, input)
   }
 }

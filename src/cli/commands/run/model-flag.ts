@@ -26,7 +26,7 @@ export function defaultModelFor({ system, optimizer }: RunSettings): string {
 /** The name of the workload that `--model` and `--data` define, such as `mlp-64-32/adult`. */
 export function workloadName({ data = '', model = defaultModel }: RunSettings): string {
   const slug = (text: string): string => text.replaceAll(/[^\p{L}\p{N}.]+/gu, '-').replaceAll(/^-+|-+$/g, '')
-  return `${slug(basename(model).replace(/\.[mc]?[jt]s$/, ''))}/${slug(nameOfData(data))}`
+  return `${slug(basename(model.replace(/^hf:([^@]*).*/, '$1')).replace(/\.([mc]?[jt]s|onnx)$/, ''))}/${slug(nameOfData(data))}`
 }
 
 /** The model of `--model cnn`, which depends on the size of the images. @throws {ConfigError} unless the rows are images with classes */
@@ -55,7 +55,7 @@ export async function modelOf(text: string = defaultModel): Promise<TrainSpec['m
   }
   if (!/\.[mc]?[jt]s$/.test(text))
     throw new ConfigError(
-      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${defaultModel}, ${imageModel}, or your own file such as ./my-model.ts`,
+      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${defaultModel}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json`,
     )
   const { importUserModule } = await import('../../../user-code/user-module.ts')
   const exported = await importUserModule(text)

@@ -22,6 +22,7 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { showLoading, checkEarly, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
+import { isTrained, openFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { defaultModelFor, imageModel, imageModelFor, modelOf, plainModel, workloadName } from './model-flag.ts'
 import { requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
@@ -41,7 +42,8 @@ import { sharedCores } from '../../options/shared-cores.ts'
 import { isSystemFile, systemNamed } from '../../options/user-system.ts'
 import { workloadOptions } from '../../options/workload-options.ts'
 
-const { testShare, network, given } = ownDefaults
+const { testShare, network, given, fineTuning } = ownDefaults
+const rates = fineTuning.learningRates
 
 const trainingText = ({ learningRate, batches, batchRows, steps, epochs }: typeof network | typeof given): string =>
   `learning rate ${learningRate}; about ${steps} steps, but ${epochs.least} to ${epochs.most} epochs;
@@ -54,6 +56,7 @@ Examples:
   tutti run --system ./my-system.ts --workload mlp/waveform --workers 2
   tutti run --system km-lloyd --workload kmeans/mnist --fabric threads --workers 2 --json
   tutti run --data people.csv --target income
+  tutti run --model hf:sentence-transformers/all-MiniLM-L6-v2 --data reviews.csv --target label --workers 2
   tutti run --environment cart-pole --system rl-ppo --workers 2 --until return=475
   tutti run --resume runs/2026-01-31T10-00-00-bsp-lenet-5-mnist
 
@@ -61,6 +64,9 @@ With --data, ${100 * testShare} % of the rows are held out for scoring. The defa
 and also gets each numeric column as up to ${network.bins} bins. The learning rate follows a cosine schedule. Change these with the training flags:
   ${network.name}      adamW with a weight decay of ${network.weightDecay}, ${trainingText(network)}
   other models  adam, ${trainingText(given)}
+
+A pretrained model gets a new head for the target. It is trained with adamW for ${fineTuning.epochs} epochs, with a warm-up and then a falling learning rate:
+${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
 
 A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
 Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
@@ -95,6 +101,8 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   using stop = interrupts()
   const api = await apiLayer()
   const settings = await gatherSettings(flags)
+  const isFineTuning = settings.data !== undefined && isTrained(settings.model)
+  if (!isFineTuning) refuseFineTuning(settings)
   const isAutomatic = settings.system === automatic
   const system = settings.system === undefined || isAutomatic ? undefined : await systemNamed(settings.system)
   const listed = settings.data === undefined ? await namedWorkload(api, settings, system) : undefined
@@ -110,9 +118,11 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
-  const { workload, data } = listed
+  const { workload, data, model } = listed
     ? await loadListed(api, listed, settings, output, checkRoom)
-    : await loadTable(api, settings, output, checkRoom)
+    : isFineTuning
+      ? await loadFineTuning(settings, system?.kind === 'roles', output)
+      : await loadTable(api, settings, output, checkRoom)
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
   const resumedAt = flags.resume === undefined ? -1 : stepIn(join(flags.resume, 'checkpoint'))
@@ -136,7 +146,9 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     // A resumed run may reject its checkpoint, or have nothing left to do. So the saved settings are replaced only after a new step.
     const hasBegun = goesOn ? 'step' in event && event.step > resumedAt : event.type !== 'lost'
     if (hasBegun && !isRemembered) {
-      const unwritten = writeFailure(() => rememberSettings(dir, isAutomatic ? { ...settings, system: known.id } : settings))
+      const unwritten = writeFailure(() =>
+        rememberSettings(dir, { ...settings, ...(isAutomatic && { system: known.id }), ...(model && { model }) }),
+      )
       // A resumed run still has the settings of its first part, so this failure is not fatal.
       if (unwritten && goesOn) output.note(unwritten.message)
       else if (unwritten) throw new ConfigError(unwritten.message, { ...unwritten.details })
@@ -155,7 +167,7 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
   })
   display.close()
-  if (!listed && existsSync(join(dir, 'model.onnx'))) await describeRows(dir, data, output)
+  if (!listed && !isFineTuning && existsSync(join(dir, 'model.onnx'))) await describeRows(dir, data, output)
   const row = summarizeRun(record)
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
@@ -192,7 +204,8 @@ async function describeRows(dir: string, data: Dataset, output: Output): Promise
 }
 
 type Api = Awaited<ReturnType<typeof apiLayer>>
-type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset }
+/** `model` replaces `--model` in the saved settings. */
+type Loaded = { readonly workload: AnyWorkload; readonly data: Dataset; readonly model?: string }
 
 /** Checks whether a workload fits into memory with `factor` times the rows of `sample`. @throws {MemoryError} if not */
 type WorkloadCheck = (workload: AnyWorkload, sample: Dataset, factor: number) => Promise<void>
@@ -233,6 +246,15 @@ async function loadTable(api: Api, settings: RunSettings, output: Output, check:
   const { workload, data } = await workloadOf(await withTestRows(read, settings))
   await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
   return { workload, data }
+}
+
+/** Reads the file of `--data` for a model that is already trained. */
+async function loadFineTuning(settings: RunSettings, hasRounds: boolean, output: Output): Promise<Loaded> {
+  const tuning = await openFineTuning(settings, hasRounds, output)
+  const read = await readUserFile(settings.data ?? '', { ...settings, ...tuning.reading }, output)
+  await noteAssumptions(read, settings.task, output)
+  tuning.noteColumn(read)
+  return { ...tuning.workloadOf(await withTestRows(read, settings)), model: tuning.pinned }
 }
 
 /** Applies `--split`. Without it, the workload holds out random rows. */
@@ -283,7 +305,7 @@ function rememberSettings(dir: string, settings: RunSettings): void {
     ...settings,
     ...(system !== undefined && isSystemFile(system) ? { system: resolve(system) } : {}),
     ...(data === undefined ? {} : { data: resolve(data) }),
-    ...(model !== undefined && isSystemFile(model) ? { model: resolve(model) } : {}),
+    ...(model !== undefined && !model.startsWith('hf:') && (isSystemFile(model) || isTrained(model)) ? { model: resolve(model) } : {}),
     ...(environment !== undefined && /\.[mc]?[jt]sx?$/.test(environment) ? { environment: resolve(environment) } : {}),
   }
   const text = JSON.stringify(absolute, (_, value: unknown) => (typeof value === 'string' ? withoutLogin(value) : value), 2)

@@ -1,0 +1,16 @@
+import { parseInteger } from '../terminal/parse.ts'
+
+const positive = (text: string): number => parseInteger(text, { min: 1 })
+
+/** The flags of `tutti run` for a model that is already trained. */
+export const fineTuning = {
+  adapt: { value: 'rank', doc: 'train only low-rank adapters (LoRA) of this rank, such as 8, and the head', parse: positive },
+  freeze: {
+    value: 'pattern',
+    doc: 'parameters that are not trained: body for all but the head, or names such as "block0.*"; may be repeated',
+    parse: String,
+    repeatable: true,
+  },
+  text: { value: 'column', doc: 'column with the texts (default: the one with the longest)', parse: String },
+  maxTokens: { value: 'n', doc: 'cut texts after n tokens; fewer are faster (default: set by the model)', parse: positive },
+} as const
