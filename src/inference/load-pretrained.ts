@@ -5,7 +5,14 @@ import { TrainedModel } from './trained-model.ts'
 
 export type { PretrainedOptions }
 
-const known = { maxTokens: kinds.count, textColumn: kinds.text, offline: kinds.flag, signal: true, onProgress: true } as const
+const known = {
+  maxTokens: kinds.count,
+  textColumn: kinds.text,
+  imageSize: kinds.count,
+  offline: kinds.flag,
+  signal: true,
+  onProgress: true,
+} as const
 
 /**
  * Loads a pretrained model from the Hugging Face hub, or from a folder with `config.json` and `model.safetensors`. It never reads pickles or

@@ -1,7 +1,7 @@
 /** Reads a pretrained model: finds its files, builds its architecture from tutti's layers, and reads the weights. */
 import { faultText } from '../data/fault-text.ts'
 import type { ReadContext } from '../data/read-context.ts'
-import { DataError } from '../errors.ts'
+import { ConfigError, DataError } from '../errors.ts'
 import type { Weighted } from '../nn/replace-head.ts'
 import { shown } from '../option-checks.ts'
 import type { Built, InputOptions } from './architectures/architecture.ts'
@@ -44,6 +44,8 @@ export async function readPretrained(from: string, options: PretrainedOptions): 
   }
   const name = origin.name.replace(/.*[/:]/, '') || 'pretrained'
   const built = await architectures[type]!({ name, config, folder, weights, options })
+  if (options.imageSize !== undefined && !built.table.image)
+    throw new ConfigError(`${origin.name} reads no images — expected no imageSize, got ${options.imageSize} (leave it out)`)
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
   return { model: built.model, values, table: { ...built.table, origin } }
 }

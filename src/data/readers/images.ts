@@ -1,34 +1,37 @@
 import { type Dirent, readdirSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { ConfigError } from '../../errors.ts'
 import { type Kind, kinds, oneOf } from '../../option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { listed } from '../fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { imageFile } from '../files/part-files.ts'
+import { type ImageResize, resizeKind } from '../image-resize.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
 import { type ReadContext, throwIfAborted } from '../read-context.ts'
 import { unlabelled } from '../unlabelled.ts'
+import { type ColourImage, imageFormats, resizedPixels, storedPixels } from './image-file.ts'
 import { type Reader, type ReadOptions, readOptions } from './reader.ts'
-import { loadSharp } from '../../memory/optional-packages.ts'
 
 /** Options for reading a folder of images. */
 export interface ImagesOptions extends ReadOptions {
   /** Resize all images to this side length or `[height, width]`, in pixels (default: no resizing; all must have the same size). */
   readonly size?: number | readonly [height: number, width: number]
+  /**
+   * Resize and crop all images for a pretrained model: pass its `table.image`. Photos are then also turned upright by their EXIF
+   * orientation, and transparent pixels are white.
+   */
+  readonly resize?: ImageResize | undefined
   /** 3 for red, green and blue, or 1 for grey (default: 3). */
   readonly channels?: 1 | 3
   /** With `keep`, images in a folder `unlabelled` or next to the class folders get the class −1 (default: `drop`, which ignores the latter). */
   readonly unlabelled?: 'drop' | 'keep'
 }
 
-/** Files that may be CMYK images. */
-const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
 const unlabelledFolder = /^unlabell?ed$/i
 /** Number of images that are decoded concurrently, each on a thread of the decoder. */
 const atOnce = 8
-
-const formats = 'PNG, JPEG, WebP, TIFF or GIF'
 
 const isSide = (value: unknown): boolean => kinds.count.fits(value)
 const size: Kind = {
@@ -37,9 +40,9 @@ const size: Kind = {
 }
 
 /**
- * Reads images as uint8 with shape `[rows, channels, height, width]`. The pixels equal those of Pillow and torchvision: transparency,
- * colour profiles and the EXIF orientation are ignored. The folder of an image is its class. If the class folders are inside `train` and
- * `test` (or `val`), the latter provides the test rows.
+ * Reads images as uint8 with shape `[rows, channels, height, width]`. Without `resize`, the pixels equal those of Pillow and
+ * torchvision: transparency, colour profiles and the EXIF orientation are ignored. The folder of an image is its class. If the class
+ * folders are inside `train` and `test` (or `val`), the latter provides the test rows.
  */
 export const images: Reader<ImagesOptions> = {
   id: 'images',
@@ -48,6 +51,7 @@ export const images: Reader<ImagesOptions> = {
   options: {
     ...readOptions,
     size,
+    resize: resizeKind,
     channels: { expected: '1 or 3', fits: (value) => value === 1 || value === 3 },
     unlabelled: oneOf('drop', 'keep'),
   },
@@ -56,6 +60,8 @@ export const images: Reader<ImagesOptions> = {
 }
 
 async function readImages(path: string, options: ImagesOptions = {}, context: ReadContext = {}): Promise<Dataset> {
+  if (options.resize && (options.size !== undefined || options.channels === 1))
+    throw new ConfigError('images: resize sets the size and the channels — expected neither size nor channels with it (leave them out)')
   const folders = entriesOf(path).filter((entry) => entry.isDirectory())
   const named = (...names: readonly string[]): string | undefined => folders.find(({ name }) => names.includes(name.toLowerCase()))?.name
   const [train, test] = [named('train', 'training'), named('test', 'testing', 'val', 'valid', 'validation')]
@@ -93,7 +99,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   const skip = options.skipRows ?? 0
   const some = all.slice(skip, skip + (options.rows ?? all.length))
   if (some.length === 0) {
-    const expected = `${formats} files, in a folder for each class`
+    const expected = `${imageFormats} files, in a folder for each class`
     const file = entries.find((entry) => entry.isFile() && !entry.name.startsWith('_'))?.name
     throw fileFault({
       area: 'images',
@@ -122,35 +128,11 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
 /** Decodes all images, each as consecutive channel planes. */
 async function decodeAll(
   files: readonly string[],
-  { size: asked, channels = 3 }: ImagesOptions,
+  { size: asked, resize, channels = 3 }: ImagesOptions,
   { signal, onProgress }: ReadContext,
 ): Promise<Tensor<'uint8'>> {
-  // sharp is loaded on demand, because other formats do not need it.
-  const sharp = await loadSharp()
-  const fault = (path: string, what: string, expected: string, got: string, mend: string, cause?: unknown): Error =>
-    fileFault({ area: 'images', path, what, expected, got, mend }, cause)
-  const decode = async (file: string): Promise<{ data: Uint8Array; height: number; width: number }> => {
-    try {
-      const isPrint = mayBePrint.test(file) && (await sharp(file).metadata()).space === 'cmyk'
-      const image = sharp(file, { ignoreIcc: true }).removeAlpha()
-      if (isPrint) image.pipelineColourspace('cmyk')
-      const sized =
-        typeof asked === 'number'
-          ? image.resize(asked, asked, { fit: 'fill' })
-          : asked
-            ? image.resize(asked[1], asked[0], { fit: 'fill' })
-            : image
-      const { data, info } = await sized
-        .toColourspace(isPrint ? 'cmyk' : 'srgb')
-        .raw({ depth: 'uchar' })
-        .toBuffer({ resolveWithObject: true })
-      return { data: isPrint ? screenColours(data) : data, height: info.height, width: info.width }
-    } catch (error) {
-      const got = error instanceof Error ? error.message : String(error)
-      const mend = /\.(bmp|p[bgp]m)$/i.test(file) ? 'save it as PNG' : 'fetch it again, or remove it'
-      throw fault(file, 'the image cannot be read', `a complete ${formats} image`, got, mend, error)
-    }
-  }
+  const decode = (file: string): Promise<ColourImage> =>
+    resize ? resizedPixels(file, resize) : storedPixels(file, typeof asked === 'number' ? [asked, asked] : asked)
   const { height, width } = await decode(files[0])
   const pixels = height * width
   requireRoomToStore(files.length, channels * pixels, `${files.length.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
@@ -164,18 +146,20 @@ async function decodeAll(
       throwIfAborted(signal, 'reading images')
       const image = await decode(files[row])
       if (image.height !== height || image.width !== width) {
-        const mend = `resize all of them with size: [${height}, ${width}]`
-        throw fault(
-          files[row],
-          'the images have different sizes',
-          `${height} × ${width}, like the first image`,
-          `${image.height} × ${image.width}`,
-          mend,
-        )
+        throw fileFault({
+          area: 'images',
+          path: files[row],
+          what: 'the images have different sizes',
+          expected: `${height} × ${width}, like the first image`,
+          got: `${image.height} × ${image.width}`,
+          mend: `resize all of them with size: [${height}, ${width}]`,
+        })
       }
       const { data } = image
       let at = (row % blockRows) * channels * pixels
-      if (channels === 1) for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from], data[from + 1], data[from + 2])
+      if (resize) values.set(data, at)
+      else if (channels === 1)
+        for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from], data[from + 1], data[from + 2])
       else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) values[at++] = data[from]
       onProgress?.({ phase: 'read', name: 'images', done: row + 1, total: files.length, unit: 'rows' })
     }
@@ -188,19 +172,6 @@ async function decodeAll(
   return writer.finish([channels, height, width])
 }
 
-/** Converts CMYK to RGB, rounded as in Pillow. */
-function screenColours(inks: Uint8Array): Uint8Array {
-  const colours = new Uint8Array((inks.length / 4) * 3)
-  for (let from = 0, at = 0; from < inks.length; from += 4) {
-    const light = 255 - inks[from + 3]
-    for (let ink = from; ink < from + 3; ink++) {
-      const product = inks[ink] * light + 128
-      colours[at++] = light - (((product >> 8) + product) >> 8)
-    }
-  }
-  return colours
-}
-
 /** The brightness of a colour by ITU-R BT.601, rounded as in Pillow. */
 function luma(red: number, green: number, blue: number): number {
   return (19_595 * red + 38_470 * green + 7471 * blue + 32_768) >> 16
@@ -210,6 +181,12 @@ function luma(red: number, green: number, blue: number): number {
 function unlabelledIn(folder: string): readonly string[] {
   const below = entriesOf(folder).filter((entry) => entry.isDirectory() && unlabelledFolder.test(entry.name))
   return [folder, ...below.map(({ name }) => join(folder, name))].flatMap(filesIn)
+}
+
+/** The images in a folder and in all folders below it, sorted by name. */
+export function imagesBelow(folder: string): readonly string[] {
+  const below = entriesOf(folder).filter((entry) => entry.isDirectory())
+  return [...filesIn(folder), ...below.flatMap(({ name }) => imagesBelow(join(folder, name)))]
 }
 
 function filesIn(folder: string): readonly string[] {

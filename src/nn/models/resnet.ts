@@ -42,18 +42,33 @@ export function resnet(depth: keyof typeof depths, options: ResnetOptions = {}):
       `resnet: unknown depth ${String(depth)} — expected one of ${Object.keys(depths).join(', ')} (use resnetCifar for 6n + 2)`,
     )
   }
-  return model(`resnet-${depth}`, { image: [3, size, size] }, ({ image }) => {
-    let h = convNorm(image, 64, 7, { name: 'conv1', normName: 'bn1', stride: 2, padding: 3 })
-    h = maxPool(h, 3, { stride: 2, padding: 1 })
-    plan.blocks.forEach((count, stage) => {
-      const width = 64 * 2 ** stage
-      for (let k = 0; k < count; k++) {
-        const block = { name: `layer${stage + 1}.${k}`, width, stride: k === 0 && stage > 0 ? 2 : 1 }
-        h = plan.isBottleneck ? bottleneck(h, block) : basicBlock(h, block)
-      }
-    })
-    return dense(globalAvgPool(h), classes, { name: 'fc' })
-  })
+  const channels = plan.blocks.map((_, stage) => (plan.isBottleneck ? 256 : 64) * 2 ** stage)
+  return model(`resnet-${depth}`, { image: [3, size, size] }, ({ image }) =>
+    dense(resnetFeatures(image, { ...plan, stem: 64, channels }), classes, { name: 'fc' }),
+  )
+}
+
+/** The sizes of a residual network. */
+export interface ResnetPlan {
+  /** Output channels of the first convolution. */
+  readonly stem: number
+  /** Number of blocks in each stage. */
+  readonly blocks: readonly number[]
+  /** Output channels of each stage. */
+  readonly channels: readonly number[]
+  readonly isBottleneck: boolean
+}
+
+/** All layers before the classifier: `[batch, 3, height, width]` → `[batch, channels]`. */
+export function resnetFeatures(image: Tensor, { stem, blocks, channels, isBottleneck }: ResnetPlan): Tensor {
+  let h = convNorm(image, stem, 7, { name: 'conv1', normName: 'bn1', stride: 2, padding: 3 })
+  h = maxPool(h, 3, { stride: 2, padding: 1 })
+  for (const [stage, width] of channels.entries())
+    for (let k = 0; k < blocks[stage]!; k++) {
+      const block = { name: `layer${stage + 1}.${k}`, width, stride: k === 0 && stage > 0 ? 2 : 1 }
+      h = isBottleneck ? bottleneck(h, block) : basicBlock(h, block)
+    }
+  return globalAvgPool(h)
 }
 
 /** One residual block. */
@@ -70,12 +85,13 @@ export function basicBlock(x: Tensor, { name, width, stride }: Block): Tensor {
   return relu(add(h, projection(x, name, width, stride)))
 }
 
-/** 1 × 1, 3 × 3 and 1 × 1 convolutions, the last four times as wide. */
+/** 1 × 1, 3 × 3 and 1 × 1 convolutions. The first two have a quarter of the width. */
 function bottleneck(x: Tensor, { name, width, stride }: Block): Tensor {
-  let h = convNorm(x, width, 1, { name: `${name}.conv1`, normName: `${name}.bn1` })
-  h = convNorm(h, width, 3, { name: `${name}.conv2`, normName: `${name}.bn2`, stride, padding: 1 })
-  h = convNorm(h, 4 * width, 1, { name: `${name}.conv3`, normName: `${name}.bn3`, activation: 'none' })
-  return relu(add(h, projection(x, name, 4 * width, stride)))
+  const inner = Math.floor(width / 4)
+  let h = convNorm(x, inner, 1, { name: `${name}.conv1`, normName: `${name}.bn1` })
+  h = convNorm(h, inner, 3, { name: `${name}.conv2`, normName: `${name}.bn2`, stride, padding: 1 })
+  h = convNorm(h, width, 1, { name: `${name}.conv3`, normName: `${name}.bn3`, activation: 'none' })
+  return relu(add(h, projection(x, name, width, stride)))
 }
 
 /** The shortcut: x itself, or a 1 × 1 convolution where the shape changes ("option B"). */

@@ -1,4 +1,5 @@
 /** The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training. */
+import type { ImageResize } from '../../data/image-resize.ts'
 import type { ColumnInfo } from '../../preprocessing/table.ts'
 import type { TransformerJSON } from '../../preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../runtime/onnx.ts'
@@ -32,6 +33,8 @@ export interface TableJSON {
   readonly origin?: Origin
   /** Set if the model reads texts. */
   readonly text?: TextJSON
+  /** Set if the model reads images of any size. Its graph takes the resized pixels, from 0 to 1. */
+  readonly image?: ImageResize
 }
 
 /** Where a pretrained model comes from. */

@@ -12,6 +12,8 @@ export interface InputOptions {
   readonly maxTokens?: Count
   /** The column of a table that has the texts (default: the one with the longest). */
   readonly textColumn?: string
+  /** Side of the images, in pixels. Half the side is about four times as fast (default: the size that the model was trained for). */
+  readonly imageSize?: Count
 }
 
 /** What an architecture builds its model from. */

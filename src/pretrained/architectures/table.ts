@@ -2,8 +2,12 @@ import type { Architecture } from './architecture.ts'
 import { bert } from './bert.ts'
 import { distilbert } from './distilbert.ts'
 import { gpt2 } from './gpt2.ts'
+import { dinov2 } from './dinov2.ts'
 import { mpnet } from './mpnet.ts'
+import { resnet } from './resnet.ts'
 import { roberta } from './roberta.ts'
+import { timmResnet } from './timm-resnet.ts'
+import { vit } from './vit.ts'
 
 /** The architectures that tutti builds from its own layers, by the `model_type` of `config.json`. */
 export const architectures: Readonly<Record<string, Architecture>> = {
@@ -13,4 +17,8 @@ export const architectures: Readonly<Record<string, Architecture>> = {
   mpnet,
   roberta,
   'xlm-roberta': roberta,
+  resnet,
+  'timm-resnet': timmResnet,
+  vit,
+  dinov2,
 }

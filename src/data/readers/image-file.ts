@@ -1,0 +1,107 @@
+/** Decodes one image file with sharp, which is loaded on demand because other formats do not need it. */
+import { readFile, stat } from 'node:fs/promises'
+import { loadSharp } from '../../memory/optional-packages.ts'
+import { fileFault, openFault } from '../files/file-fault.ts'
+import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
+
+/** The formats that can be read, for errors. */
+export const imageFormats = 'PNG, JPEG, WebP, TIFF or GIF'
+
+/** The bytes of an image with red, green and blue. */
+export interface ColourImage {
+  readonly data: Uint8Array
+  readonly height: number
+  readonly width: number
+}
+
+type Image = ReturnType<Awaited<ReturnType<typeof loadSharp>>>
+
+/** Files that may be CMYK images. */
+const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
+
+/**
+ * The stored pixels, with the channels of each pixel next to each other. Transparency and the EXIF orientation are ignored.
+ * @param size - Stretches the image to this height and width
+ */
+export async function storedPixels(file: string, size?: readonly [height: number, width: number]): Promise<ColourImage> {
+  const sharp = await loadSharp()
+  try {
+    const isPrint = mayBePrint.test(file) && (await sharp(file).metadata()).space === 'cmyk'
+    const image = sharp(file, { ignoreIcc: true }).removeAlpha()
+    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, isPrint)
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/**
+ * The decoder first shrinks a photo with more pixels than this to `mostDetail` times the size of the result. This is many times faster,
+ * and changes the result by about one level of 255.
+ */
+const mostExactPixels = 2 ** 20
+const mostDetail = 3
+
+/** The image as a viewer shows it, upright and on a white background, resized for a model. The result has three planes. */
+export async function resizedPixels(file: string, resize: ImageResize): Promise<ColourImage> {
+  const sharp = await loadSharp()
+  const bytes = await bytesOf(file)
+  try {
+    const image = sharp(bytes, { ignoreIcc: true, autoOrient: true })
+    const { space, hasAlpha, autoOrient: upright } = await image.metadata()
+    const scaled = scaledSize(upright.height, upright.width, resize)
+    const [height, width] = [Math.min(upright.height, mostDetail * scaled[0]), Math.min(upright.width, mostDetail * scaled[1])]
+    if (upright.height * upright.width > mostExactPixels) image.resize(width, height, { fit: 'fill' })
+    if (hasAlpha) image.flatten({ background: 'white' })
+    const whole = await pixelsOf(image, space === 'cmyk')
+    const data = new Uint8Array(3 * resize.size[0] * resize.size[1])
+    imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaled)(whole.data, data)
+    return { data, height: resize.size[0], width: resize.size[1] }
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+/** sharp gets the bytes instead of the name, because it would remember an earlier file of that name. */
+async function bytesOf(path: string): Promise<Uint8Array> {
+  try {
+    const found = await stat(path)
+    if (found.isFile()) return await readFile(path)
+    const [got, mend] = found.isDirectory()
+      ? ['a folder', 'read it with data.readFile(folder, { resize: model.table.image })']
+      : ['a pipe or a device', 'save the image first']
+    throw fileFault({ area: 'images', path, what: 'cannot be opened', expected: 'an image file', got, mend })
+  } catch (error) {
+    throw openFault(path, error)
+  }
+}
+
+async function pixelsOf(image: Image, isPrint: boolean): Promise<ColourImage> {
+  if (isPrint) image.pipelineColourspace('cmyk')
+  const { data, info } = await image
+    .toColourspace(isPrint ? 'cmyk' : 'srgb')
+    .raw({ depth: 'uchar' })
+    .toBuffer({ resolveWithObject: true })
+  return { data: isPrint ? screenColours(data) : data, height: info.height, width: info.width }
+}
+
+function unreadable(path: string, error: unknown): Error {
+  const got = error instanceof Error ? error.message : String(error)
+  const mend = /\.(bmp|p[bgp]m)$/i.test(path) ? 'save it as PNG' : 'fetch it again, or remove it'
+  return fileFault(
+    { area: 'images', path, what: 'the image cannot be read', expected: `a complete ${imageFormats} image`, got, mend },
+    error,
+  )
+}
+
+/** Converts CMYK to RGB, rounded as in Pillow. */
+function screenColours(inks: Uint8Array): Uint8Array {
+  const colours = new Uint8Array((inks.length / 4) * 3)
+  for (let from = 0, at = 0; from < inks.length; from += 4) {
+    const light = 255 - inks[from + 3]
+    for (let ink = from; ink < from + 3; ink++) {
+      const product = inks[ink] * light + 128
+      colours[at++] = light - (((product >> 8) + product) >> 8)
+    }
+  }
+  return colours
+}

@@ -1,0 +1,94 @@
+/** What ViT and DINOv2 have in common: patches, a class token, a table of positions, and blocks with the norm first. */
+import { faultText } from '../../data/fault-text.ts'
+import { DataError } from '../../errors.ts'
+import * as nn from '../../nn/layers/index.ts'
+import type { ParameterSpec } from '../../nn/parameter.ts'
+import type { Tensor } from '../../nn/trace.ts'
+import { resizedPositions } from '../image-positions.ts'
+import { type ImageSettings, requireValue, withImageSize } from '../image-settings.ts'
+import type { Built, LayerNames, Source } from './architecture.ts'
+import { imageNetwork } from './image-network.ts'
+import { firstToken } from './pooling.ts'
+
+/** The ways in which the models differ. */
+export interface VisionTransformer {
+  /** The prefix of the body in a file that also has a head, such as `vit.`. */
+  readonly prefix: string
+  readonly settings: ImageSettings
+  readonly feedForward: number
+  readonly epsilon: number
+  /** Whether each sublayer multiplies its output by a learned vector, `<block>.scale1` or `<block>.scale2`. */
+  readonly hasLayerScale: boolean
+  /** The input of a classifier, from all tokens (default: the class token). */
+  pooledForHead?(tokens: Tensor): Tensor
+  /** The layers of the blocks in the file, without the prefix. */
+  readonly names: LayerNames
+}
+
+const sharedNames: LayerNames = [
+  ['embeddings.patches', 'embeddings.patch_embeddings.projection'],
+  ['block*.attention.query', 'encoder.layer.*.attention.attention.query'],
+  ['block*.attention.key', 'encoder.layer.*.attention.attention.key'],
+  ['block*.attention.value', 'encoder.layer.*.attention.attention.value'],
+  ['block*.attention.out', 'encoder.layer.*.attention.output.dense'],
+  ['norm', 'layernorm'],
+]
+
+const [classToken, positions] = ['embeddings.classToken', 'embeddings.positions']
+
+/** Without a classifier, the embedding of an image is its class token after the last norm. */
+export function visionTransformer(source: Source, form: VisionTransformer): Built {
+  const { config, weights } = source
+  config.choice('hidden_act', 'gelu')
+  requireValue(config, 'qkv_bias', true)
+  const [width, patch, prefix] = [config.count('hidden_size'), config.count('patch_size'), weights.prefix(form.prefix)]
+  const settings = withImageSize(form.settings, source, patch)
+  const [rows, columns] = settings.resize.size.map((side) => Math.floor(side / patch)) as [number, number]
+  const side = Math.floor(config.count('image_size') / patch)
+  if (Math.min(rows, columns, side) < 1)
+    throw new DataError(
+      faultText(`${config.where}: patch_size cannot be used`, 'at most the size of the images', patch, 'use a complete copy of the model'),
+    )
+
+  const built = imageNetwork(source, {
+    settings,
+    features(images, hasHead) {
+      const patches = nn.conv2d(images, width, patch, { stride: patch, name: 'embeddings.patches' })
+      const tokens = encoded(source, form, nn.transpose(nn.reshape(patches, [width, rows * columns]), [0, 2, 1]))
+      return hasHead && form.pooledForHead ? form.pooledForHead(tokens) : firstToken(tokens)
+    },
+    names: [...sharedNames, ...form.names].map(([ours, theirs]) => [ours, prefix + theirs] as const),
+    head: 'classifier',
+  })
+  const valuesOf = (spec: ParameterSpec): Float32Array => {
+    if (spec.name === classToken) return weights.read(`${prefix}embeddings.cls_token`, [1, 1, width])
+    if (spec.name !== positions) return built.valuesOf(spec)
+    return resizedPositions(weights.read(`${prefix}embeddings.position_embeddings`, [1, 1 + side * side, width]), side, rows, columns)
+  }
+  return { ...built, valuesOf }
+}
+
+/** `[batch, patches, width]` → `[batch, 1 + patches, width]` */
+function encoded({ config }: Source, { feedForward, epsilon, hasLayerScale }: VisionTransformer, patches: Tensor): Tensor {
+  const [count, width] = patches.shape.slice(1) as [number, number]
+  const [heads, rate] = [config.count('num_attention_heads'), config.number('hidden_dropout_prob', 0)]
+  const dropped = (x: Tensor, name: string): Tensor => (rate > 0 ? nn.dropout(x, rate, { name }) : x)
+  const learned = (name: string, shape: readonly number[]): Tensor => nn.parameter(patches, name, shape, { decay: false })
+  const zeros = patches.builder.add('fill', [], { value: 0, shape: [patches.shape[0]!, 1, width] }, 'embeddings')
+  const tokens = nn.concat([nn.add(zeros, learned(classToken, [1, width])), patches], 1)
+  let x = dropped(nn.add(tokens, learned(positions, [1 + count, width])), 'embeddings.dropout')
+  for (let layer = 0; layer < config.count('num_hidden_layers'); layer++) {
+    const block = `block${layer}`
+    const sublayers = [
+      (h: Tensor) => nn.multiHeadAttention(h, heads, { name: `${block}.attention` }),
+      (h: Tensor) => nn.dense(nn.gelu(nn.dense(h, feedForward, { name: `${block}.ffn1` })), width, { name: `${block}.ffn2` }),
+    ]
+    for (const [at, sublayer] of sublayers.entries()) {
+      const named = (part: string): string => `${block}.${part}${at + 1}`
+      const made = dropped(sublayer(nn.layerNorm(x, { name: named('norm'), epsilon })), named('dropout'))
+      const scaled = hasLayerScale ? nn.mul(made, learned(`${named('scale')}.gain`, [width]), { name: named('scale') }) : made
+      x = nn.add(x, scaled, { name: named('add') })
+    }
+  }
+  return nn.layerNorm(x, { name: 'norm', epsilon })
+}
