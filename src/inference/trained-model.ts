@@ -14,7 +14,10 @@ import { replaceFile } from '../records/replace-file.ts'
 import { ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import type { TableRows } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
+import { areTokens, textsOf } from '../pretrained/text-rows.ts'
 import { smallBatchFor } from './few-rows.ts'
+import { generates } from './generation/generates.ts'
+import type { GenerationOptions } from './generation/generation-options.ts'
 import { estimatorCall } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
@@ -62,16 +65,24 @@ export class TrainedModel implements AsyncDisposable {
    * For a dataset or a list of objects, columns and categories are matched by name. A model with preprocessing accepts raw rows, and the
    * preprocessing handles missing values and unknown categories. Without preprocessing, a dataset is normalised by its `normalize`, and
    * plain arrays must already be normalised. A pretrained text model accepts texts: `await trained.predict(['a quiet, moving film'])`.
+   * A language model continues them, and returns `texts`: `await trained.predict(['Once upon a time'], { tokens: 40 })`.
    * @param rows - A dataset, a list of rows, or one flat array. For a model with several inputs, an object with one array per input.
    * @returns the output values; for a classifier, also the predicted class names and the probabilities
    * @throws {ShapeError} if the values do not form complete rows
    * @throws {DataError} for a missing column, text in a numeric column, or a missing value that no preprocessing fills
    */
-  predict(rows: TableRows | InputRows, options: PredictorOptions = {}): Promise<Predictions> {
+  predict(rows: TableRows | InputRows, options: PredictorOptions & GenerationOptions = {}): Promise<Predictions> {
+    if (generates(this) && (!areTokens(rows) || (Array.isArray(rows) && rows.length === 0))) return this.#generate(rows, options)
     const isFree = kinds.object.fits(options) && options.batchSize === undefined
     const batchSize = isFree ? smallBatchFor(rows, this.model, this.origin !== undefined) : undefined
     if (batchSize === undefined) return this.#kept.predict(rows, options, this.values, () => this.predictor(options))
     return this.#keptForFew.predict(rows, options, this.values, () => this.predictor({ ...options, batchSize }))
+  }
+
+  async #generate(rows: unknown, options: PredictorOptions & GenerationOptions): Promise<Predictions> {
+    const text = this.table.text!
+    const { texts } = textsOf(rows, text.column)
+    return (await import('./generation/generate.ts')).generate(this, text, texts, options)
   }
 
   /** Releases the native memory that {@link predict} keeps, after its pending calls. The model can still be used. */

@@ -30,6 +30,8 @@ export interface Predictions {
   readonly labels?: readonly string[]
   /** The probability of each class, row by row, in the order of the model's `classes`. Only for classifiers with named classes. */
   readonly probabilities?: F32
+  /** The continuation of each prompt. Only for language models; `values` then has its tokens, followed by the end token. */
+  readonly texts?: readonly string[]
 }
 
 /** Rows of numbers, either in one flat array or as a list of rows. */

@@ -1,11 +1,14 @@
-import { extname, resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { extname, join, resolve } from 'node:path'
 import { Option } from 'commander'
 import { ConfigError } from '../../errors.ts'
+import type { TrainedModel } from '../../inference/trained-model.ts'
 import type { TensorNaming } from '../../nn/tensor-names.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatBytes, formatCount } from '../terminal/format.ts'
 import { replaceFile } from '../../records/replace-file.ts'
 import { findModelFile, requireOtherFile } from '../files/model-file.ts'
+import { isPretrained, openPretrained } from '../files/pretrained-model.ts'
 
 interface ExportOptions {
   readonly output: string
@@ -24,7 +27,7 @@ export const addExport: AddCommand = (program, { output }) => {
       'Saves the network of a finished run or of an .onnx file. The extension of --output selects the format: .onnx (standard operators of ' +
         'opset 17, any batch size, for any ONNX runtime) or .safetensors (parameters by name, readable by PyTorch).',
     )
-    .argument('<from>', 'a run folder, such as runs/2026-01-31-lenet-5, or an .onnx file')
+    .argument('<from>', 'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a pretrained model: hf:NAME or its folder')
     .requiredOption('-o, --output <file>', 'file to write: .onnx or .safetensors')
     .addOption(
       new Option('--names <naming>', "tensor names in safetensors: those of tutti, or those of PyTorch's modules")
@@ -38,11 +41,14 @@ export const addExport: AddCommand = (program, { output }) => {
     )
     .action(async (from: string, { output: target, names }: ExportOptions) => {
       const format = requireFormat(target)
-      const source = await findModelFile('export', from)
+      const isFile = !isPretrained(from)
+      const source = isFile ? await findModelFile('export', from) : from
       if (format === '.onnx' && names !== 'tutti')
         throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file, got ${names}`)
-      requireOtherFile('export', source, target)
-      const { bytes, parameters } = await convert(source, format, names)
+      const read = isFile ? source : join(from, 'model.safetensors')
+      if (existsSync(read)) requireOtherFile('export', read, target)
+      const { loadModel } = await import('../../inference/trained-model.ts')
+      const { bytes, parameters } = await convert(isFile ? loadModel(source) : await openPretrained(from, {}, output), format, names)
       replaceFile(target, bytes)
       const result = { source, file: resolve(target), bytes: bytes.byteLength, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes.byteLength)}`)
@@ -57,10 +63,12 @@ function requireFormat(target: string): Format {
   return format
 }
 
-async function convert(source: string, format: Format, names: TensorNaming): Promise<{ bytes: Uint8Array; parameters: number }> {
-  const { loadModel } = await import('../../inference/trained-model.ts')
+async function convert(
+  { model, values, table }: TrainedModel,
+  format: Format,
+  names: TensorNaming,
+): Promise<{ bytes: Uint8Array; parameters: number }> {
   const { exportOnnx } = await import('../../nn/onnx/write.ts')
-  const { model, values, table } = loadModel(source)
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
   if (format === '.onnx') return { bytes: exportOnnx(model, values, table), parameters }
   const { encodeSafetensors } = await import('../../train/checkpoint/safetensors.ts')

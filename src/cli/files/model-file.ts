@@ -1,9 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { faultText } from '../../data/fault-text.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { readSummary } from '../../records/run-folder.ts'
 import { fitStateFile } from './fit-state.ts'
+import { isPretrained } from './pretrained-model.ts'
 import { settingsFile } from './record-folder.ts'
 
 /**
@@ -13,6 +15,10 @@ import { settingsFile } from './record-folder.ts'
  * @throws {ConfigError} if the path does not exist; {@link DataError} if the folder contains no model
  */
 export async function findModelFile(command: string, from: string, names: readonly string[] = ['model.onnx']): Promise<string> {
+  if (isPretrained(from)) {
+    const fix = `save it as one first: tutti import ${from} -o model.onnx`
+    throw new ConfigError(faultText(`${command}: ${from} cannot be used`, 'a run folder or an .onnx file', 'a pretrained model', fix))
+  }
   const found = await stat(from).catch(() => undefined)
   if (found === undefined) throw new ConfigError(`${command}: ${from} does not exist — expected a run folder or an .onnx file`)
   if (found.isFile()) return resolve(from)

@@ -13,7 +13,9 @@ const ofRuns = ['command.json', 'metrics.jsonl', 'summary.json']
 
 /** Whether a name is `hf:NAME`, or a folder with the `config.json` of a pretrained model. */
 export function isPretrained(name: string): boolean {
-  return name.startsWith('hf:') || (existsSync(join(name, 'config.json')) && !ofRuns.some((file) => existsSync(join(name, file))))
+  const has = (file: string): boolean => existsSync(join(name, file))
+  const isExported = has('model.onnx') && !has('model.safetensors')
+  return name.startsWith('hf:') || (has('config.json') && !ofRuns.some(has) && !isExported)
 }
 
 /** Loads a pretrained model with a progress bar, and prints its licence. */

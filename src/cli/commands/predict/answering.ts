@@ -1,11 +1,15 @@
 import type { ModelTable } from '../../../inference/model-rows.ts'
-import type { Dataset } from '../../../data/dataset.ts'
+import type { ReadContext } from '../../../data/read-context.ts'
 import type { Explainable } from '../../../explain/model-outputs.ts'
 import type { Answer } from './answers.ts'
-import type { InputWidth } from './row-blocks.ts'
+import type { ReadingFlags } from './reading-flags.ts'
+import type { AnyRows, InputWidth } from './row-blocks.ts'
+import type { TextFlags } from './text-flags.ts'
 
 /** The flags that control the predictions. */
-export interface Asked {
+export interface Asked extends TextFlags {
+  /** The flags that the user typed, as opposed to those that have their default. */
+  readonly typed?: readonly string[]
   /** The number of rows that are computed at once. */
   readonly batchSize: number
   /** The number of most likely classes per row. */
@@ -22,11 +26,13 @@ export interface Predicting extends AsyncDisposable {
   /** False if the model does not list its categories (default: true). */
   readonly knowsWords?: boolean
   readonly input: InputWidth
+  /** Set if the model reads files in its own way. Its progress counts rows, and its blocks have the columns of `--keep`. */
+  readRows?(file: string, flags: ReadingFlags, context: ReadContext, note: (line: string) => void): AsyncGenerator<AnyRows>
   /**
-   * @param rows - Raw rows, or their elements in row-major order
+   * @param rows - Raw rows, texts, or their elements in row-major order
    * @throws {DataError} naming the invalid row
    */
-  answer(rows: Dataset | ArrayLike<number>, count: number): Promise<readonly Answer[]>
+  answer(rows: AnyRows['values'], count: number, signal?: AbortSignal): Promise<readonly Answer[]>
 }
 
 /** An open network or estimator, which can also be explained. */

@@ -5,11 +5,13 @@ import type { KeptRow } from './kept-columns.ts'
 export { cellText }
 
 /**
- * The prediction for one row: the most likely classes with their probabilities, or the output values. `kept` has the columns of `--keep`.
+ * The prediction for one row: the most likely classes with their probabilities, the output values, or generated text. `kept` has the
+ * columns of `--keep`.
  */
 export type Answer = { readonly kept?: KeptRow } & (
   | { readonly classes: readonly { readonly class: number | string; readonly probability?: number }[] }
   | { readonly values: readonly number[] }
+  | { readonly text: string }
 )
 
 /** The `top` most likely classes for a row of scores, by name if there are names. Ties go to the first class. */
@@ -21,26 +23,31 @@ export function mostLikely(row: ArrayLike<number>, scores: Scores, top: number, 
 
 /** Formats a prediction as one CSV line, such as `7,0.998231` or `0.25,-1.5`. */
 export function answerText(answer: Answer): string {
-  const cells =
-    'values' in answer
-      ? answer.values
-      : answer.classes.flatMap(({ class: k, probability }) => [
-          cellText(k),
-          ...(probability === undefined ? [] : [Number(probability.toPrecision(6))]),
-        ])
-  return [...Object.values(answer.kept ?? {}).map(cellText), ...cells].join(',')
+  return [...Object.values(answer.kept ?? {}).map(cellText), ...cellsOf(answer)].join(',')
+}
+
+function cellsOf(answer: Answer): readonly (number | string)[] {
+  if ('values' in answer) return answer.values
+  // Without quotes, readers would skip an empty text as a blank line, and trim the spaces around a text.
+  if ('text' in answer) return [cellText(answer.text).replace(/^(?!").*/s, '"$&"')]
+  return answer.classes.flatMap(({ class: k, probability }) => [
+    cellText(k),
+    ...(probability === undefined ? [] : [Number(probability.toPrecision(6))]),
+  ])
 }
 
 /** Names of the columns of {@link answerText}. */
 export function answerColumns(answer: Answer): string {
-  const cells =
-    'values' in answer
-      ? answer.values.map((_, k) => (answer.values.length === 1 ? 'value' : `value${k}`))
-      : answer.classes.map(({ probability }, k) => {
-          const place = k === 0 ? '' : k + 1
-          return probability === undefined ? `class${place}` : `class${place},probability${place}`
-        })
-  return [...Object.keys(answer.kept ?? {}).map(cellText), ...cells].join(',')
+  return [...Object.keys(answer.kept ?? {}).map(cellText), ...columnsOf(answer)].join(',')
+}
+
+function columnsOf(answer: Answer): readonly string[] {
+  if ('values' in answer) return answer.values.map((_, k) => (answer.values.length === 1 ? 'value' : `value${k}`))
+  if ('text' in answer) return ['continuation']
+  return answer.classes.map(({ probability }, k) => {
+    const place = k === 0 ? '' : k + 1
+    return probability === undefined ? `class${place}` : `class${place},probability${place}`
+  })
 }
 
 /** Rounds each value to the shortest decimal, of 6 to 9 digits, that converts back to the same float32. */

@@ -25,7 +25,10 @@ export function fileRows(
 export function inFile(error: unknown, file: string, rowsBefore: number): unknown {
   if (!(error instanceof DataError) || typeof error.details['row'] !== 'number') return error
   const row = rowsBefore + error.details['row']
-  const inRow = error.message.replace(/ in row \d+/, ` in row ${row}`)
+  // If advice follows the row, the file goes before it.
+  const inRow = error.message
+    .replace(/ in row \d+/, ` in row ${row}`)
+    .replace(/ in row \d+(?= \(set )/, (at) => `${at} of ${basename(file)}`)
   const message = inRow.includes(basename(file)) ? inRow : `${inRow} of ${basename(file)} (rows and columns count from 0)`
   return new DataError(message, { ...error.details, row, file })
 }

@@ -1,15 +1,16 @@
+import type { FileFault } from '../../../data/files/file-fault.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { csvRecords } from '../../../data/readers/csv-records.ts'
 import type { CsvOptions } from '../../../data/readers/csv-options.ts'
 import { findReader, readFile } from '../../../data/readers/read-file.ts'
 import { columnIndex } from '../../../data/readers/table-columns.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, DataError } from '../../../errors.ts'
 import type { Fitted } from '../../../preprocessing/fitted.ts'
 import { isSeparatedText, type RowOptions } from './row-blocks.ts'
 
 /** The number of rows whose texts are in memory at once. */
-const windowRows = 2 ** 19
+const usualWindow = 2 ** 19
 
 /** The unchanged text of the kept columns of one row: `{ customer_id: '0017' }`. */
 export type KeptRow = Readonly<Record<string, string>>
@@ -24,8 +25,9 @@ export async function* keptRows(
   keep: readonly string[],
   { header, delimiter }: RowOptions,
   context: ReadContext,
+  windowRows = usualWindow,
 ): AsyncGenerator<KeptRow> {
-  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context)
+  if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context, windowRows)
   const options = { label: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
   for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, { keepsEmpty: true })) {
     const { names, roles } = columns
@@ -52,11 +54,23 @@ export async function idColumn(path: string, { columns, parts }: Fitted, { label
   return (await csvColumns(path, { ...options, label: 'none' })).find(({ name }) => name !== undefined && unused.has(name))?.name
 }
 
-async function* keptOfFile(path: string, keep: readonly string[], context: ReadContext): AsyncGenerator<KeptRow> {
+const all: CsvOptions = { label: 'none', dtype: 'float64' }
+
+/** The columns of a table that is not separated text. Those of lists and objects, which cannot be read, come last. */
+export async function columnNames(path: string, context: ReadContext, ignore: readonly string[] = []): Promise<readonly string[]> {
+  try {
+    return [...((await readFile(path, { ...all, rows: 1, ignore }, context)).featureNames ?? []), ...ignore]
+  } catch (error) {
+    const unreadable = error instanceof DataError ? (error.details as Partial<FileFault>).unreadable?.map(String) : undefined
+    if (!unreadable?.some((name) => !ignore.includes(name))) throw error
+    return columnNames(path, context, [...ignore, ...unreadable])
+  }
+}
+
+async function* keptOfFile(path: string, keep: readonly string[], context: ReadContext, windowRows: number): AsyncGenerator<KeptRow> {
   const { options } = await findReader(path)
   if (!('ignore' in options)) throw new ConfigError(`--keep: ${path} has no columns — expected a table, or no --keep`)
-  const all: CsvOptions = { label: 'none', dtype: 'float64' }
-  const { featureNames: names = [] } = await readFile(path, { ...all, rows: 1 }, context)
+  const names = await columnNames(path, context)
   const kept = new Set(keep.map((column) => names[columnIndex('--keep', column, names.length, names)]!))
   // Every text is kept as it is, even one that usually means a missing value.
   const asText = { ...all, categorical: [...kept], ignore: names.filter((name) => !kept.has(name)), missingValues: [] }

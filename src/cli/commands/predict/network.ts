@@ -1,17 +1,18 @@
-import { loadModel, type TrainedModel } from '../../../inference/trained-model.ts'
+import type { TrainedModel } from '../../../inference/trained-model.ts'
 import { ConfigError } from '../../../errors.ts'
+import { elementsPerSample, outputNamed } from '../../../graph/graph.ts'
 import { inputType, type Model } from '../../../nn/model.ts'
-import type { Predictor } from '../../../nn/predictor.ts'
 import { scoresOf } from '../../../nn/scores.ts'
 import type { Answering, Asked } from './answering.ts'
 import { type Answer, mostLikely, valuesOf } from './answers.ts'
+import { refuseFlags } from './refuse-flags.ts'
 
-/** Opens the file of a trained network. */
-export async function openNetwork(path: string, asked: Asked): Promise<Answering> {
-  const trained = loadModel(path)
+/** Opens a network that reads numbers. */
+export async function openNetwork(trained: TrainedModel, asked: Asked): Promise<Answering> {
   const input = onlyInput(trained.model)
-  const predictor = await trained.predictor({ batchSize: asked.batchSize })
-  const answer = answererOf(trained, predictor, asked)
+  const answer = answererOf(trained, asked)
+  // A pretrained model is too large for the usual batch.
+  const predictor = await trained.predictor(trained.origin && !asked.typed?.includes('batchSize') ? {} : { batchSize: asked.batchSize })
   return {
     name: trained.model.name,
     model: trained,
@@ -23,13 +24,15 @@ export async function openNetwork(path: string, asked: Asked): Promise<Answering
 }
 
 /** Returns a function that converts rows of scores to the requested predictions. */
-function answererOf(
-  { model, classes }: TrainedModel,
-  { shape }: Predictor,
-  { values: asValues, top }: Asked,
-): (scores: Float32Array, count: number) => Answer[] {
-  const width = shape.reduce((product, extent) => product * extent, 1)
-  const isClassifier = asValues !== true && shape.length === 1 && width > 1
+export function answererOf({ model, classes, origin }: TrainedModel, asked: Asked): (scores: Float32Array, count: number) => Answer[] {
+  const { values: asValues, top } = asked
+  const { shape } = outputNamed(model.graph, 'output')
+  const width = elementsPerSample(shape)
+  // A pretrained model without classes returns embeddings, or scores that do not exclude each other.
+  const hasNoClasses = origin !== undefined && classes === undefined
+  if (hasNoClasses) refuseFlags(asked, ['top'], model.name, 'a classifier', 'a model without classes')
+  const dims = shape.length - Number(elementsPerSample(shape.slice(0, 1)) === 1)
+  const isClassifier = asValues !== true && !hasNoClasses && dims === 1 && width > 1
   if (isClassifier && top > width)
     throw new ConfigError(`predict: --top is larger than the number of classes — expected --top up to ${width}, got ${top}`)
   const scores = scoresOf(model)

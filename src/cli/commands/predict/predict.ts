@@ -2,21 +2,24 @@ import { basename, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { isDataset } from '../../../data/dataset.ts'
 import type { DataProgress } from '../../../data/read-context.ts'
-import { DataError } from '../../../errors.ts'
+import { ConfigError, DataError } from '../../../errors.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { formatCount } from '../../terminal/format.ts'
 import { findModelToUse } from '../../files/model-file.ts'
+import { isPretrained } from '../../files/pretrained-model.ts'
+import { shownLines } from '../../terminal/output.ts'
 import { argument, parseInteger, repeatable } from '../../terminal/parse.ts'
+import type { Asked } from './answering.ts'
 import type { Answer } from './answers.ts'
 import { openPredicting } from './open-model.ts'
 import { addReadingFlags, type ReadingFlags } from './reading-flags.ts'
+import { refuseFlags } from './refuse-flags.ts'
+import type { AnyRows } from './row-blocks.ts'
+import { addTextFlags, textFlags } from './text-flags.ts'
 import { createProgress } from '../../terminal/progress.ts'
 
-interface PredictOptions extends ReadingFlags {
+interface PredictOptions extends ReadingFlags, Asked {
   readonly output?: string
-  readonly batchSize: number
-  readonly top: number
-  readonly values?: boolean
 }
 
 /** `tutti predict` predicts the rows of files with a trained model. */
@@ -27,13 +30,14 @@ export const addPredict: AddCommand = (program, context) => {
     .description(
       'Prints one prediction per row: the most likely class with its probability, or the predicted values. ' +
         'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
-        'A model that was trained on a table finds its columns by name, and accepts raw values.',
+        'A model that was trained on a table finds its columns by name, and accepts raw values. ' +
+        'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text.',
     )
     .argument(
       '<model>',
-      'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, or a .safetensors file of tutti fit or tutti stream',
+      'a run folder, such as runs/2026-01-31-lenet-5, an .onnx file, a .safetensors file of tutti fit or tutti stream, or a pretrained model: hf:NAME or its folder',
     )
-    .argument('<files...>', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
+    .argument('[files...]', "files with rows of features, folders of parts, or patterns such as 'new/*.parquet'")
     .option('-o, --output <file>', 'write the predictions to this file, as CSV with a header')
     .option(
       '--keep <column>',
@@ -42,7 +46,7 @@ export const addPredict: AddCommand = (program, context) => {
     )
     .option(
       '--batch-size <n>',
-      'rows to compute at once',
+      'rows to compute at once; a pretrained model takes 16 unless this is set',
       argument((text) => parseInteger(text, { min: 1 })),
       256,
     )
@@ -53,15 +57,23 @@ export const addPredict: AddCommand = (program, context) => {
       1,
     )
     .option('--values', 'print the raw outputs, even for a classifier')
-  addReadingFlags(command)
+  addReadingFlags(addTextFlags(command))
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
       '\nExamples:\n  tutti predict runs/my-run data/mnist/t10k-images-idx3-ubyte.gz --top 3\n' +
         '  tutti predict runs/my-run new-people.csv --keep id -o answers.csv\n' +
-        '  tutti predict iris.onnx measured.csv --label species -o classes.csv',
+        '  tutti predict iris.onnx measured.csv --label species -o classes.csv\n' +
+        '  tutti predict hf:sentence-transformers/all-MiniLM-L6-v2 reviews.csv --text text -o vectors.csv\n' +
+        '  tutti predict hf:distilbert/distilgpt2 --input "Once upon a time" --tokens 20',
     )
-    .action((from: string, files: string[], options: PredictOptions) => run(from, files, options, context))
+    .action((from: string, files: string[], options: PredictOptions) => {
+      if (files.length === 0 && !options.input) command.error("missing required argument 'files'", { code: 'commander.missingArgument' })
+      if (options.input && (files.length > 0 || (options.keep ?? options.text) !== undefined))
+        throw new ConfigError('predict: --input replaces the files — expected no files, --text or --keep beside it (leave out one of them)')
+      const typed = Object.keys(options).filter((name) => command.getOptionValueSource(name) === 'cli')
+      return run(from, files, { ...options, typed }, context)
+    })
 }
 
 /** These modules are imported late, so that `--help` is fast. */
@@ -76,29 +88,38 @@ const parts = {
 async function run(from: string, files: readonly string[], options: PredictOptions, { output, interrupts }: CommandContext): Promise<void> {
   const { fileRows, inFile, rowOptions } = await parts.rows()
   const { answerColumns, answerText } = await parts.answers()
-  const source = await findModelToUse('predict', from)
-  await using model = await openPredicting(source, options)
+  const source = isPretrained(from) ? undefined : await findModelToUse('predict', from)
+  await using model = await openPredicting(source ?? from, options, output)
   const { table } = model
+  if (!table.text) refuseFlags(options, textFlags, model.name, 'a pretrained text model', 'another model')
   using stop = interrupts()
   // Ctrl-C must leave no incomplete file.
   if (options.output !== undefined) stop.listen()
   await using sink = options.output === undefined ? undefined : await (await parts.file()).openAnswerFile(options.output)
   const predictions: Answer[] = []
-  const { keep } = options
+  const { keep, input } = options
   const { idColumn, keptRows, nextRows } = await parts.kept()
   const checks = new (await parts.warnings()).RowWarnings(source, model, output)
   let rows = 0
-  for (const file of files) {
+  // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
+  const isShown = output.stdout.isTTY === true && (options.output?.startsWith('/dev/') ?? true)
+  const harmless = (answer: Answer): Answer => (isShown && 'text' in answer ? { text: shownLines(answer.text) } : answer)
+  for (const file of input ? ['--input'] : files) {
     let rowsBefore = 0
-    using progress = createProgress(output, { title: 'predict', total: 0, unit: 'bytes' })
-    const onProgress = ({ done, total }: DataProgress): void => progress.update(done, `${formatCount(rows)} rows`, total)
-    const blocks = fileRows(file, model, options, { onProgress, signal: stop.signal })
+    using progress = input ? undefined : createProgress(output, { title: 'predict', total: 0, unit: model.readRows ? 'rows' : 'bytes' })
+    const onProgress = ({ done, total }: DataProgress): void =>
+      progress?.update(done, model.readRows ? '' : `${formatCount(rows)} rows`, total)
+    const context = { onProgress, signal: stop.signal }
+    const blocks: AsyncIterable<AnyRows> | AnyRows[] = input
+      ? [{ count: input.length, values: input }]
+      : (model.readRows?.(file, options, context, (line) => progress?.note(line)) ?? fileRows(file, model, options, context))
     const kept = keep && keptRows(file, keep, rowOptions(options), {})
-    for await (const { count, values } of blocks) {
-      const plain = await model.answer(values, count).catch((error: unknown) => {
+    for await (const { count, values, kept: own } of blocks) {
+      const made = await model.answer(values, count, stop.signal).catch((error: unknown) => {
         throw inFile(error, file, rowsBefore)
       })
-      const answers = kept ? (await nextRows(kept, count)).map((row, i) => ({ kept: row, ...plain[i]! })) : plain
+      const plain = made.map(harmless)
+      const answers = kept ? (own ?? (await nextRows(kept, count))).map((row, i) => ({ kept: row, ...plain[i]! })) : plain
       if (isDataset(values)) checks.add(values, rowsBefore === 0 ? file : undefined)
       if (sink !== undefined) {
         if (rows === 0) await sink.write(`${answerColumns(answers[0] as Answer)}\n`)

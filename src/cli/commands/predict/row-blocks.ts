@@ -9,14 +9,20 @@ import type { ReadContext } from '../../../data/read-context.ts'
 import { isSparse } from '../../../data/sparse.ts'
 import { ShapeError } from '../../../errors.ts'
 import { commandFault } from './command-fault.ts'
+import type { KeptRow } from './kept-columns.ts'
 import { readForModel } from './read-libsvm.ts'
 
 /** One block of input rows for the model. */
-export interface Rows {
+export interface Rows<Values = ArrayLike<number> | Dataset> {
   readonly count: number
-  /** Elements in row-major order, in an array that the next block reuses. Or a dataset, whose rows may be sparse. */
-  readonly values: ArrayLike<number> | Dataset
+  /** Elements in row-major order, in an array that the next block reuses. Or a dataset, whose rows may be sparse, or texts. */
+  readonly values: Values
+  /** The columns of `--keep`, if they were read together with the rows. */
+  readonly kept?: readonly KeptRow[]
 }
+
+/** A block of any model, including one that reads texts. */
+export type AnyRows = Rows | Rows<readonly string[]>
 
 /** How files are read. */
 export interface RowOptions extends CsvRowOptions {

@@ -14,9 +14,9 @@ export class RowWarnings {
   readonly #drift: DriftCheck | undefined
   readonly #output: Output
 
-  /** @param source - The file of the model */
-  constructor(source: string, { table, knowsWords }: Predicting, output: Output) {
-    const profile = readProfile(source)
+  /** @param source - The file of the model; undefined for a pretrained one */
+  constructor(source: string | undefined, { table, knowsWords }: Predicting, output: Output) {
+    const profile = source === undefined ? undefined : readProfile(source)
     this.#unseen = table.preparation && knowsWords !== false ? new UnseenWords(table.preparation.fitted) : undefined
     this.#drift = profile && new DriftCheck(profile)
     this.#output = output

@@ -1,0 +1,115 @@
+/** Reads the texts of a file: the lines of a .txt file, or one column of a table. */
+import { basename } from 'node:path'
+import { faultText, listed } from '../../../data/fault-text.ts'
+import { openByteStream, readHead } from '../../../data/files/byte-stream.ts'
+import { partFiles } from '../../../data/files/part-files.ts'
+import { markedEncoding, textBytes } from '../../../data/files/text-bytes.ts'
+import type { ReadContext } from '../../../data/read-context.ts'
+import { csvColumns } from '../../../data/readers/csv-blocks.ts'
+import { findReader } from '../../../data/readers/read-file.ts'
+import { columnIndex } from '../../../data/readers/table-columns.ts'
+import { textLines } from '../../../data/readers/text-lines.ts'
+import { ConfigError, DataError } from '../../../errors.ts'
+import { rowOptions } from './file-rows.ts'
+import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
+import type { ReadingFlags } from './reading-flags.ts'
+import { isSeparatedText, type RowOptions, type Rows } from './row-blocks.ts'
+
+/** How the texts of a file are found and grouped. */
+export interface TextReading extends ReadingFlags {
+  /** The column that the user chose. */
+  readonly text?: string | undefined
+  /** The column that the model was trained on. */
+  readonly trainedOn: string | undefined
+  readonly blockRows: number
+  /** Tells the user about a guess. */
+  note(line: string): void
+}
+
+interface TextRow {
+  readonly text: string
+  readonly kept?: KeptRow
+}
+
+/**
+ * Reads a file twice. The first pass counts the rows for the progress, and finds a damaged line before the model has worked for hours.
+ * @throws {DataError} if the file has no texts {@link ConfigError} if it is not clear which column has them
+ */
+export async function* textBlocks(path: string, reading: TextReading, context: ReadContext): AsyncGenerator<Rows<readonly string[]>> {
+  const { onProgress, ...silent } = context
+  const rowsOf = await openTexts(path, reading)
+  let [done, total] = [0, 0]
+  for await (const _ of rowsOf(silent)) total++
+  const report = (): void => onProgress?.({ phase: 'read', name: basename(path), done, total, unit: 'rows' })
+  const block: TextRow[] = []
+  for await (const row of rowsOf(silent)) {
+    if (block.length === 0) report()
+    block.push(row)
+    if (++done < total && block.length < reading.blockRows) continue
+    const rows = block.splice(0)
+    yield { count: rows.length, values: rows.map(({ text }) => text), ...(reading.keep && { kept: rows.map(({ kept }) => kept!) }) }
+  }
+  report()
+}
+
+async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext) => AsyncGenerator<TextRow>> {
+  const { text, keep, label, delimiter } = reading
+  const files = partFiles(path) ?? [path]
+  if (files.every((file) => /\.txt(\.(gz|zst|zip))?$/i.test(file)) && delimiter === undefined) {
+    if ((text ?? keep ?? label) === undefined) return (context) => linesOf(files, context)
+    const fix = 'leave out --text, --keep and --label, or read it as a table with --delimiter'
+    throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
+  }
+  const { names, options } = await openTable(path, files[0]!, reading)
+  const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
+  const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
+  const others = label === undefined || label === 'none' ? keptNames : [...keptNames, nameOf('--label', label)]
+  const name = text === undefined ? usualColumn(path, names, others, reading.trainedOn) : nameOf('--text', text)
+  const read = [...new Set([name, ...keptNames])].map((each) => (options.header === false ? String(names.indexOf(each)) : each))
+  return async function* (context) {
+    for await (const row of keptRows(path, read, options, context, windowRows))
+      yield { text: row[name] ?? '', kept: Object.fromEntries(keptNames.map((each) => [each, row[each] ?? ''])) }
+  }
+}
+
+/** The number of rows of a Parquet or JSON file whose texts are in memory at once. */
+const windowRows = 2 ** 16
+
+/** An empty line is a text too, so that the predictions match the lines. */
+async function* linesOf(files: readonly string[], context: ReadContext): AsyncGenerator<TextRow> {
+  for (const file of files)
+    for await (const { lines } of textLines(textBytes(await openByteStream(file, context), file, 'predict'), file))
+      for (const text of lines) yield { text }
+}
+
+/** The names of the columns, and the options with which every pass finds the same ones. */
+async function openTable(path: string, first: string, reading: TextReading): Promise<{ names: readonly string[]; options: RowOptions }> {
+  if (!(await isSeparatedText(path))) {
+    const { id, options } = await findReader(path)
+    if ('ignore' in options) return { names: await columnNames(path, {}), options: {} }
+    throw new DataError(faultText(`predict: ${basename(path)} has no texts`, 'a table or a .txt file', id, 'this model reads texts'))
+  }
+  const head = await readHead(first, 2 ** 16)
+  const [line = ''] = new TextDecoder(markedEncoding(head) ?? 'utf-8').decode(head).split(/[\r\n]/)
+  // Under a header with one name, commas and spaces belong to the texts. Detection could take them for delimiters.
+  const isSingle = !/[,;\t|]/.test(line.replaceAll(/"[^"]*"/g, '')) && reading.delimiter === undefined
+  const isNamed = isSingle || (reading.text !== undefined && !/^(-?\d+|first|last)$/.test(reading.text))
+  const given = { ...(isSingle && { delimiter: '\t' }), ...(isNamed && { header: true }), ...rowOptions(reading), label: 'none' }
+  const columns = await csvColumns(path, given)
+  const header = columns.some(({ name }) => name !== undefined)
+  const names = columns.map(({ column, name }) => name ?? `column${column}`)
+  if (header && reading.text === undefined && names.some((name) => /\s.*\s/.test(name)))
+    reading.note(`${basename(path)}: the first line is read as the header; --no-header reads it as a text`)
+  return { names, options: { ...given, header } }
+}
+
+/** @param others - The columns that other flags name */
+function usualColumn(path: string, names: readonly string[], others: readonly string[], trainedOn: string | undefined): string {
+  const left = names.length === 1 ? names : names.filter((name) => !others.includes(name))
+  const found = [trainedOn, left.length === 1 ? left[0] : undefined, 'text'].find((name) => name !== undefined && names.includes(name))
+  if (found !== undefined) return found
+  const expected = trainedOn === undefined ? 'one column' : `the column ${trainedOn}, as in training`
+  throw new ConfigError(
+    faultText(`predict: cannot tell where the texts of ${basename(path)} are`, expected, listed(names), 'name it with --text'),
+  )
+}
