@@ -1,4 +1,5 @@
 import { exitNow } from '../launchers/native-exit.ts'
+import { removeSegments } from './leftovers.ts'
 
 /**
  * Ends a process that cannot take part in the run, and all others too, because they would wait for it.
@@ -6,6 +7,8 @@ import { exitNow } from '../launchers/native-exit.ts'
  * process.
  */
 export function abandonStart(reason?: string): never {
+  // If the driver has ended, mpirun can die of its broken pipes before it cleans up.
+  removeSegments()
   if (reason !== undefined) process.stderr.write(`tutti: ${reason}\n`)
   if (process.env['PRTE_LAUNCHED'] !== undefined) process.kill(process.ppid, 'SIGTERM')
   return exitNow(1)

@@ -30,26 +30,34 @@ export function segmentsOf(maps: string): ReadonlySet<string> {
   return new Set(process.platform === 'linux' ? readFileSync(maps, 'utf8').match(segment) : [])
 }
 
+/** Removes the shared-memory files that a process has mapped (default: this one). Processes that have them open can still use them. */
+export function removeSegments(maps = '/proc/self/maps'): void {
+  for (const path of segmentsOf(maps)) rmSync(path, { force: true })
+}
+
 /**
  * Kills mpirun and all processes that it has started on this machine, such as ranks, or the ssh to a host that no longer responds. Also
  * removes their shared memory and temporary files. The daemons on other hosts end when they lose their connection to mpirun.
  * @param session - The process id of mpirun, which leads its own session.
  */
 export function endSession(session: number): void {
-  const left = new Set(segmentsOf('/proc/self/maps'))
-  endWhere((folder) => {
+  const members = processesWhere((folder) => {
     // The program name is in parentheses. State, parent, group and session follow it.
     const [, , , own] = readFileSync(`${folder}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ')
-    if (Number(own) !== session) return false
-    for (const path of segmentsOf(`${folder}/maps`)) left.add(path)
-    return true
-  }, 'SIGKILL')
+    return Number(own) === session
+  })
+  // All files go before the first process, because MPI ends the others, and this one, as soon as one has died.
+  removeSegments()
+  for (const pid of members) ifAlive(() => removeSegments(`/proc/${pid}/maps`))
+  for (const pid of members) ifAlive(() => process.kill(pid, 'SIGKILL'))
+  // Another thread of this process may have started MPI meanwhile.
+  const left = [...segmentsOf('/proc/self/maps')]
   // Open MPI 5 has a folder for each mpirun, Open MPI 4 one for each host and user with a folder for each mpirun.
   for (const name of readdirSync(tmpdir())) {
-    if (name === `ompi.${session}`) left.add(join(tmpdir(), name))
-    else if (name.startsWith('ompi.')) left.add(join(tmpdir(), name, `pid.${session}`))
+    if (name === `ompi.${session}`) left.push(join(tmpdir(), name))
+    else if (name.startsWith('ompi.')) left.push(join(tmpdir(), name, `pid.${session}`))
   }
   for (const path of left) rmSync(path, { recursive: true, force: true })
 }
@@ -57,29 +65,33 @@ export function endSession(session: number): void {
 /**
  * Ends mpirun and the other ranks of this machine after the driver has ended, because mpirun itself would take up to four seconds. Only one
  * process does this, because two could kill each other before they have removed the files. On other hosts, the parent is a daemon of Open
- * MPI, which ends with mpirun.
+ * MPI, which ends with mpirun. The others remove their shared memory, because their exit can make mpirun kill the first one.
  */
 export function endOrphans(): void {
   if (process.env['OMPI_COMM_WORLD_LOCAL_RANK'] === '0') endSession(process.ppid)
+  else removeSegments()
 }
 
 /** Ends the daemons of Open MPI on this machine that have `mark` on their command line ({@link daemonMark}). */
 export function endMarked(mark: string): void {
-  endWhere((folder) => readFileSync(`${folder}/cmdline`, 'utf8').includes(`${daemonMark}\0${mark}`), 'SIGTERM')
+  const marked = processesWhere((folder) => readFileSync(`${folder}/cmdline`, 'utf8').includes(`${daemonMark}\0${mark}`))
+  for (const pid of marked) ifAlive(() => process.kill(pid, 'SIGTERM'))
 }
 
 /** A parameter that Open MPI does not know. It passes parameters of this form on to its daemons, which identifies them. */
 export const daemonMark = 'oob_tutti_run'
 
-/** @param test - Receives the `/proc` folder of each process */
-function endWhere(test: (folder: string) => boolean, signal: NodeJS.Signals): void {
-  if (process.platform !== 'linux') return
-  for (const pid of readdirSync('/proc')) {
-    if (!/^\d+$/.test(pid) || Number(pid) === process.pid) continue
-    try {
-      if (test(`/proc/${pid}`)) process.kill(Number(pid), signal)
-    } catch {
-      // The process has ended meanwhile.
-    }
+/** The ids of the other processes that pass a test. @param test - Receives the `/proc` folder of each process */
+function processesWhere(test: (folder: string) => boolean): number[] {
+  const pids = process.platform === 'linux' ? readdirSync('/proc').map(Number) : []
+  return pids.filter((pid) => pid > 0 && pid !== process.pid && ifAlive(() => test(`/proc/${pid}`)))
+}
+
+/** Returns undefined if the action fails, because its process has ended meanwhile. */
+function ifAlive<T>(action: () => T): T | undefined {
+  try {
+    return action()
+  } catch {
+    return undefined
   }
 }
