@@ -28,7 +28,8 @@ type Results = readonly (RankResult | undefined)[]
 export function assembleModel(plan: TrainPlan, results: Results, parametersOf: (result: RankResult) => F32 | undefined): TrainedModel {
   const parts = results.map((result) => result && parametersOf(result))
   const flat = putTogether(plan.job, parts)
-  return modelWith(plan, ({ offset, length }) => flat.slice(offset, offset + length))
+  // A pretrained model is large, so its arrays are views instead of copies.
+  return modelWith(plan, ({ offset, length }) => flat[plan.table.origin ? 'subarray' : 'slice'](offset, offset + length))
 }
 
 /** The layout may also contain parameters of the system, which do not belong to the model. */

@@ -1,8 +1,9 @@
-import { deserialize, serialize } from 'node:v8'
+import { serialize } from 'node:v8'
 import { type ErrorJSON, errorToJSON } from '../../errors.ts'
 import type { ControlBlock } from '../control/control-block.ts'
 import type { LostProcess, RankModule } from '../launch.ts'
 import type { UpMessage } from './messages.ts'
+import { type Packed, unpack } from './packed.ts'
 
 /** Maximum time for `onPeerLost`, in ms. */
 const savingMs = 1000
@@ -10,7 +11,7 @@ const savingMs = 1000
 /** The state of a process after the loss of a worker. */
 export interface Remains {
   readonly module: RankModule
-  readonly job: Uint8Array
+  readonly job: Packed
   readonly control: ControlBlock
   readonly process: Omit<LostProcess, 'steps'>
   readonly up: (message: UpMessage) => void
@@ -28,7 +29,7 @@ export async function lastSave({ module, job, control, process: own, up }: Remai
     timer = setTimeout(resolve, savingMs)
   })
   try {
-    await Promise.race([module.onPeerLost?.(deserialize(job), { ...own, ranks, emit, steps }, error), tooLong])
+    await Promise.race([module.onPeerLost?.(unpack(job), { ...own, ranks, emit, steps }, error), tooLong])
   } catch (failed) {
     emit({ type: 'peerLostFailed', error: errorToJSON(failed) })
   }

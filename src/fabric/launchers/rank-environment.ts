@@ -7,6 +7,7 @@ import type { ControlBlock } from '../control/control-block.ts'
 import type { RankEnvironment, Transfer } from '../launch.ts'
 import type { BeginMessage, FromThread } from './messages.ts'
 import { answerFor } from './open-questions.ts'
+import { unpack } from './packed.ts'
 
 /** The parts of an environment that differ between fabrics. */
 export interface EnvironmentParts {
@@ -46,7 +47,7 @@ export function rankEnvironment(
     localRank,
     life: begin.life ?? 0,
     host: begin.process.host,
-    job: deserialize(begin.run.job),
+    job: unpack(begin.run.job),
     info: deserialize(begin.info),
     comm: parts.comm,
     mailbox: parts.mailbox,

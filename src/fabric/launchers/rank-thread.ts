@@ -15,7 +15,8 @@ const port = parentPort
 if (port === null) throw new Error('this file is the entry of a worker thread')
 /** Whether this thread has started MPI. */
 let isLeader = false
-const post = (message: FromThread): void => port.postMessage(message)
+const post = (message: FromThread): void =>
+  port.postMessage(message, message.type === 'done' ? message.result.arrays.map(({ buffer }) => buffer as ArrayBuffer) : [])
 
 port.on('message', (message: ToThread) => {
   handle(message).catch((error: unknown) => {

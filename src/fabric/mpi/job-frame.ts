@@ -1,6 +1,6 @@
-import { serialize } from 'node:v8'
 import type { LaunchOptions } from '../launch.ts'
 import type { RunSpec } from '../launchers/messages.ts'
+import { pack } from '../launchers/packed.ts'
 
 /** How ranks find their processes and the driver. */
 export interface JobPlace {
@@ -27,7 +27,7 @@ export function jobFrame(options: LaunchOptions<unknown>, place: JobPlace): JobF
   const { workers, timeoutMs = 60_000, shape, faults, replaces, fabric, module } = options
   return {
     ...place,
-    run: { worldSize: workers, timeoutMs, job: serialize(options.job), shape, faults, replaces },
+    run: { worldSize: workers, timeoutMs, job: pack(options.job), shape, faults, replaces },
     transport: fabric === 'hybrid' ? 'hybrid' : 'mpi',
     moduleUrl: module.href,
   }
