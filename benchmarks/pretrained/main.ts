@@ -1,0 +1,161 @@
+import { execFile } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { promisify } from 'node:util'
+import { loadPretrained } from 'tutti'
+import { type BenchContext, type BenchRow, cacheFolder, mean, median, relativeSpread } from 'tutti/bench'
+
+const execute = promisify(execFile)
+
+export const threads = '1 each'
+
+const found: Record<string, string> = {}
+export const versions = () => found
+
+const python = process.env['TUTTI_PYTHON'] || 'python3'
+const install = 'pip install torch==2.13.0 transformers peft'
+const miniLm = 'sentence-transformers/all-MiniLM-L6-v2'
+
+/** The numbers that a script prints, by name. */
+type Numbers = Readonly<Record<string, number>>
+
+interface Bench extends BenchContext {
+  readonly hasPeer: boolean
+}
+
+/** Measures fine-tuning and generation with real models. Every round is a new process. */
+export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
+  const hasPeer = await execute(python, ['-c', 'import torch, transformers, peft']).then(
+    () => true,
+    () => false,
+  )
+  const bench = { ...context, hasPeer }
+  yield* stepRows(bench, 'minilm', miniLm, 'MiniLM, 32 × 64 tokens')
+  if (context.quick) return
+  yield* stepRows(bench, 'resnet', 'timm/resnet18.a1_in1k', 'ResNet-18, 16 × 224² pixels')
+  yield* startRows(bench, miniLm, 'MiniLM (91 MB)')
+  yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
+  yield* accuracyRows(bench)
+}
+
+const trained = { all: 'all parameters', adapters: 'adapters', head: 'frozen body' } as const
+
+async function* stepRows(bench: Bench, name: string, model: string, title: string): AsyncGenerator<BenchRow> {
+  const steps = bench.quick ? '2' : '4'
+  for (const [kind, what] of Object.entries(trained)) {
+    const rows: Measure[] = [
+      { case: `step of ${title}, ${what}`, unit: 's CPU', of: (numbers) => numbers['stepSeconds']! },
+      { case: `memory of ${title}, ${what}`, unit: 'MiB', of: (numbers) => numbers['peakBytes']! / 2 ** 20 },
+    ]
+    yield* compared(bench, model, rows, ['steps.mjs', name, kind, steps], ['peers/steps.py', name, kind, steps], 'PyTorch')
+    if (bench.quick) return
+  }
+  const frozen = {
+    case: `step of ${title}, frozen body against a prediction`,
+    unit: 's CPU',
+    of: (numbers: Numbers) => numbers['stepSeconds']!,
+  }
+  yield* compared(bench, model, [frozen], ['steps.mjs', name, 'head', steps], ['steps.mjs', name, 'forward', steps], "tutti's forward pass")
+}
+
+async function* startRows(bench: Bench, model: string, title: string): AsyncGenerator<BenchRow> {
+  const file = dataFile(bench, 'movie-reviews-mr/mr-train.tsv.gz')
+  if (file === undefined) return
+  const rows: Measure[] = [
+    { case: `loading ${title} and its tokenizer`, unit: 's', of: (numbers) => numbers['loadSeconds']! },
+    { case: `from the start of the process to the first step of ${title}`, unit: 's', of: (numbers) => numbers['startSeconds']! },
+  ]
+  yield* compared(bench, model, rows, ['first-step.mjs', model, file], ['peers/first_step.py', model, file], 'transformers')
+}
+
+/** The accuracy of transformers does not depend on the machine and takes half an hour, so it is measured only if this file lacks it. */
+const peerAccuracies = 'results/transformers-accuracy.json'
+
+/** Compares the mean accuracy of three seeds. */
+export async function* accuracyRows(bench: Bench): AsyncGenerator<BenchRow> {
+  const kept = join(bench.dir, peerAccuracies)
+  const known = (existsSync(kept) ? JSON.parse(readFileSync(kept, 'utf8')) : {}) as Record<string, Numbers>
+  for (const [dataset, prefix] of Object.entries({ 'movie-reviews-mr': 'mr', 'reuters-r8': 'r8' })) {
+    const title = `accuracy of MiniLM on ${dataset} after one epoch`
+    const earlier = bench.kept.find((row) => row.case === title)
+    if (earlier) yield earlier
+    const [train, test] = ['train', 'test'].map((part) => dataFile(bench, `${dataset}/${prefix}-${part}.tsv.gz`))
+    if (earlier || train === undefined || test === undefined) continue
+    const [ours, theirs]: [number[], number[]] = [[], []]
+    for (const seed of [1, 2, 3]) {
+      bench.log(`pretrained: ${title}, seed ${seed}`)
+      const job = JSON.stringify({ model: miniLm, train, test, seed, maxTokens: 64, batchSize: 32, learningRate: 1e-4 })
+      ours.push(100 * (await numbersOf(bench, ['accuracy.mjs', job]))['accuracy']!)
+      const key = `${dataset}, seed ${seed}`
+      if (bench.hasPeer && known[key] === undefined) {
+        known[key] = await numbersOf(bench, ['peers/accuracy.py', job])
+        writeFileSync(kept, `${JSON.stringify(known, undefined, 2)}\n`)
+      }
+      if (known[key]) theirs.push(100 * known[key]['accuracy']!)
+    }
+    const peer = theirs.length > 0 ? mean(theirs) : null
+    const list = (scores: number[]): string => scores.map((score) => score.toFixed(2)).join(', ')
+    const note = `seeds: ${list(ours)} against ${list(theirs) || `nothing (${install})`}`
+    yield {
+      case: title,
+      unit: '%',
+      ours: mean(ours),
+      peer,
+      peerName: 'transformers',
+      ratio: peer && mean(ours) / peer,
+      spread: relativeSpread(ours),
+      note,
+    }
+  }
+}
+
+/** One row, and how it is read from the output of the scripts. Lower is better. */
+interface Measure extends Pick<BenchRow, 'case' | 'unit'> {
+  of(numbers: Numbers): number
+}
+
+/** A script and its arguments. */
+type Script = readonly [string, ...string[]]
+
+/** Runs both scripts in turn. Each round gives a value for all rows. */
+async function* compared(
+  bench: Bench,
+  model: string,
+  rows: readonly Measure[],
+  own: Script,
+  other: Script,
+  peerName: string,
+): AsyncGenerator<BenchRow> {
+  const kept = bench.kept.filter((row) => rows.some((each) => each.case === row.case))
+  if (kept.length === rows.length) return yield* kept
+  // The download is not measured.
+  await loadPretrained(`hf:${model}`, { signal: bench.signal })
+  const hasPeer = bench.hasPeer || !other[0].endsWith('.py')
+  const [ours, theirs]: [Numbers[], Numbers[]] = [[], []]
+  for (let round = 0; round < (bench.rounds ?? 3); round++) {
+    bench.log(`pretrained: ${rows[0]!.case}, round ${round + 1}`)
+    ours.push(await numbersOf(bench, own))
+    if (hasPeer) theirs.push(await numbersOf(bench, other))
+  }
+  for (const { of, ...row } of rows) {
+    const ratios = theirs.map((numbers, round) => of(numbers) / of(ours[round]!))
+    const peer = hasPeer ? { peer: median(theirs.map(of)), ratio: median(ratios) } : { peer: null, ratio: null, note: install }
+    yield { ...row, ours: median(ours.map(of)), peerName, ...peer, spread: relativeSpread(hasPeer ? ratios : ours.map(of)) }
+  }
+}
+
+async function numbersOf({ dir, signal }: Bench, [script, ...args]: Script): Promise<Numbers> {
+  // Without this, transformers asks the hub for newer files, which is not what is measured.
+  const env = { ...process.env, ...(script.endsWith('first_step.py') && { HF_HUB_OFFLINE: '1' }) }
+  const { stdout } = await execute(script.endsWith('.py') ? python : process.execPath, [join(dir, script), ...args], { signal, env })
+  const { versions: used, ...numbers } = JSON.parse(stdout) as Readonly<Record<string, unknown>>
+  Object.assign(found, used)
+  return numbers as Numbers
+}
+
+function dataFile(bench: Bench, name: string): string | undefined {
+  const roots = [...(process.env['TUTTI_DATA'] ?? '').split(delimiter), 'data', '../shared/data', cacheFolder()]
+  const path = roots.map((root) => join(root, name)).find(existsSync)
+  if (path === undefined) bench.log(`pretrained: the rows that need ${name} are left out (put it below a folder of TUTTI_DATA)`)
+  return path
+}
