@@ -1,8 +1,17 @@
-/** Whether the Hugging Face hub serves a model here. Tests that need it are skipped otherwise, and say so. */
+import { loadPretrained } from '../dist/index.js'
+
+/**
+ * Whether a model of the Hugging Face hub is here. This downloads it if necessary, so the tests themselves can stay offline. Skip a test
+ * without it; the tests with small written models still run.
+ */
 export async function hasHubModel(name: string): Promise<boolean> {
-  const url = `${process.env['HF_ENDPOINT'] ?? 'https://huggingface.co'}/${name}/resolve/main/config.json`
-  const answer = await fetch(url, { method: 'HEAD', signal: AbortSignal.timeout(10_000) }).catch(() => undefined)
-  if (!answer?.ok)
-    process.stderr.write(`skipped: tests that need ${name} from the Hugging Face hub; only small written models are tested\n`)
-  return answer?.ok === true
+  try {
+    await loadPretrained(`hf:${name}`, { offline: false, signal: AbortSignal.timeout(60_000) })
+    return true
+  } catch (error) {
+    const { message } = error as Error
+    if (!/not in the cache|could not be downloaded|HTTP \d|was stopped/.test(message)) throw error
+    process.stderr.write(`skipped: tests that need hf:${name}; only small written models are tested (${message})\n`)
+    return false
+  }
 }

@@ -155,3 +155,15 @@ describe('Batches, datasets with their own order', () => {
     expect(new Batches({ rows: 23, globalBatchSize: 6, units: 35 }).next().globalUnits).toBe(210)
   })
 })
+
+it('puts texts of similar length into one batch, and drops random ones instead of the longest', () => {
+  const lengths = new Int32Array(103).map((_, row) => (row * 37) % 103)
+  const batches = new Batches({ rows: 103, globalBatchSize: 10, lengths, order: { kind: 'bucketed', block: 2048, padding: 0 } })
+  const seen = new Set<number>()
+  for (let batch = 0; batch < 50; batch++) {
+    const own = Array.from(batches.next().rows, (row) => lengths[row]!)
+    expect(Math.max(...own) - Math.min(...own)).toBeLessThan(13)
+    for (const length of own) seen.add(length)
+  }
+  expect(seen.size).toBe(103)
+})

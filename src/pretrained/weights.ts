@@ -57,20 +57,29 @@ export class Weights implements Disposable {
     return [...this.#places.keys()].some((name) => name.startsWith(prefix)) ? prefix : ''
   }
 
-  /** @throws {DataError} if the tensor is missing, has another shape, or does not contain floating-point numbers */
+  /** @throws {DataError} if the tensor is missing or has another shape */
+  require(name: string, shape: readonly number[]): void {
+    const found = this.shapeOf(name)
+    if (found === undefined || !sameShape(found, shape)) throw this.#misfit(name, formatShape(shape), found ? formatShape(found) : 'none')
+  }
+
+  #misfit(name: string, expected: string, got: string): DataError {
+    return new DataError(faultText(`${this.#model}: the tensor ${name} does not fit config.json`, expected, got, whole))
+  }
+
+  /** @throws {DataError} as {@link require}, or if the tensor does not contain floating-point numbers */
   read(name: string, shape: readonly number[]): Float32Array {
-    const fault = (expected: string, got: string): DataError =>
-      new DataError(faultText(`${this.#model}: the tensor ${name} does not fit config.json`, expected, got, whole))
-    const place = this.#places.get(name)
-    if (place === undefined || !sameShape(place.shape, shape)) throw fault(formatShape(shape), place ? formatShape(place.shape) : 'none')
-    const { code, source, at, sizeBytes } = place
-    if (code !== 'F32' && code !== 'F16' && code !== 'BF16') throw fault('the type F32, F16 or BF16', code)
-    const Stored = code === 'F32' ? Float32Array : Uint16Array
-    const expected = elementCount(shape) * Stored.BYTES_PER_ELEMENT
-    if (sizeBytes !== expected) throw fault(`${expected} bytes`, String(sizeBytes))
-    const stored = new Stored(elementCount(shape))
+    this.require(name, shape)
+    const { code, source, at, sizeBytes } = this.#places.get(name)!
+    if (code !== 'F32' && code !== 'F16' && code !== 'BF16') throw this.#misfit(name, 'the type F32, F16 or BF16', code)
+    const expected = elementCount(shape) * (code === 'F32' ? 4 : 2)
+    if (sizeBytes !== expected) throw this.#misfit(name, `${expected} bytes`, String(sizeBytes))
+    // The threads of a run read shared memory in place.
+    const values = new Float32Array(new SharedArrayBuffer(4 * elementCount(shape)))
+    const stored = code === 'F32' ? values : new Uint16Array(values.length)
     source.copy(at, new Uint8Array(stored.buffer))
-    return stored instanceof Float32Array ? stored : widened(stored, code === 'F16' ? halfValue : brainValue)
+    if (stored instanceof Uint16Array) widen(stored, code === 'F16' ? halfValue : brainValue, values)
+    return values
   }
 
   [Symbol.dispose](): void {
@@ -94,15 +103,14 @@ function modernName(name: string): string {
   return name.replace(/LayerNorm\.gamma$/, 'LayerNorm.weight').replace(/LayerNorm\.beta$/, 'LayerNorm.bias')
 }
 
-function widened(stored: Uint16Array, decode: (bits: number) => number): Float32Array {
+function widen(stored: Uint16Array, decode: (bits: number) => number, values: Float32Array): void {
   if (!tables.has(decode))
     tables.set(
       decode,
       new Float32Array(2 ** 16).map((_, bits) => decode(bits)),
     )
-  const [table, values] = [tables.get(decode)!, new Float32Array(stored.length)]
+  const table = tables.get(decode)!
   for (let i = 0; i < stored.length; i++) values[i] = table[stored[i]!]!
-  return values
 }
 
 /** For each 16-bit format, the value of every bit pattern. */

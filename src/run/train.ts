@@ -104,13 +104,23 @@ export async function describeTraining(
       globalBatchSize: job.globalBatchSize,
       metric: { name: job.metric, better: metricOf(job.metric).better },
       steps: job.steps,
-      expectedSeconds: expectedSeconds(job.steps, 3 * model.flopsPerSample * job.globalBatchSize, spread, availableParallelism()),
+      expectedSeconds: expectedSeconds(
+        job.steps,
+        3 * model.flopsPerSample * job.globalBatchSize * textShare(job),
+        spread,
+        availableParallelism(),
+      ),
       bytesPerStep: await expectedBytesPerStep(job, spread.workers),
       ...memory,
       ...(plan.table.origin && { origin: plan.table.origin }),
       options: recordedOptions(spec, job),
     },
   }
+}
+
+/** The part of a row that a batch of texts computes on average. */
+function textShare({ rows: { lengths, width } }: TrainJob): number {
+  return lengths ? lengths.reduce((sum, length) => sum + length, 0) / lengths.length / width : 1
 }
 
 /** A worker sorts its rows for every epoch, with four int32 for each row. */

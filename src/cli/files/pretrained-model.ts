@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { shownText } from '../../data/fault-text.ts'
 import type { PretrainedOptions } from '../../inference/load-pretrained.ts'
 import type { TrainedModel } from '../../inference/trained-model.ts'
-import type { Origin } from '../../nn/onnx/metadata.ts'
+import { originText } from '../../records/origin-text.ts'
+import { asTyped } from '../options/as-typed.ts'
 import type { Output } from '../terminal/output.ts'
 import { showLoading } from './load-data.ts'
 
@@ -21,13 +22,11 @@ export function isPretrained(name: string): boolean {
 /** Loads a pretrained model with a progress bar, and prints its licence. */
 export async function openPretrained(name: string, options: PretrainedOptions, output: Output): Promise<TrainedModel> {
   const { loadPretrained } = await import('../../inference/load-pretrained.ts')
-  const trained = await showLoading(output, shownText(name), (onProgress) => loadPretrained(name, { ...options, onProgress }))
-  output.note(originLine(trained.origin!))
+  const trained = await showLoading(output, shownText(name), (onProgress) => loadPretrained(name, { ...options, onProgress })).catch(
+    (error: unknown) => {
+      throw asTyped(error)
+    },
+  )
+  output.note(`model ${originText(trained.origin!)}`)
   return trained
-}
-
-/** `model hf:owner/name, commit 1110a24, licence apache-2.0` */
-export function originLine({ name, commit, licence }: Origin): string {
-  const terms = licence === undefined ? 'no licence named (check its terms before you use it)' : `licence ${licence}`
-  return shownText(`model ${name}, ${commit === undefined ? '' : `commit ${commit.slice(0, 7)}, `}${terms}`)
 }

@@ -41,7 +41,13 @@ const embeddingNames: LayerNames = [
 export async function textEncoder(source: Source, encoder: Encoder): Promise<Built> {
   const { name, config, weights, folder } = source
   const { width, heads, feedForward, activation, epsilon, firstPosition, types, classifier } = encoder
+  const prefix = weights.prefix(encoder.prefix)
+  const body = [...embeddingNames, ...encoder.names].map(([ours, theirs]) => [ours, prefix + theirs] as const)
+  const names: LayerNames = [...body, ['pooler', classifier.pooler], ['head', classifier.head]]
   const positions = config.count('max_position_embeddings')
+  // Building a model of an absurd size would take for ever, so the sizes are compared with the file first.
+  weights.require(nameInFile(`block${encoder.layers - 1}.norm2.bias`, names), [width])
+  weights.require(nameInFile('embeddings.positions.weight', names), [positions, width])
   const steps = await maxTokensOf(source, positions - firstPosition)
   const text = await readTokenizer(folder, config.get('pad_token_id', kinds.wholeNumber, 0))
   const outputs = config.isClass('ForSequenceClassification') ? (weights.shapeOf(`${classifier.head}.weight`)?.[0] ?? 1) : undefined
@@ -64,9 +70,6 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
     return dense(dropped(features, 'pooler.dropout'), outputs!, { name: 'head' })
   })
 
-  const prefix = weights.prefix(encoder.prefix)
-  const body = [...embeddingNames, ...encoder.names].map(([ours, theirs]) => [ours, prefix + theirs] as const)
-  const names: LayerNames = [...body, ['pooler', classifier.pooler], ['head', classifier.head]]
   const classes = outputs === undefined ? undefined : config.classes(outputs)
   return {
     model: built,

@@ -5,9 +5,10 @@ import type { Dataset } from '../../../data/dataset.ts'
 import { shownText } from '../../../data/fault-text.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { TrainedModel } from '../../../inference/trained-model.ts'
+import { originText } from '../../../records/origin-text.ts'
 import type { FileSettings } from '../../files/load-data.ts'
 import { findModelFile } from '../../files/model-file.ts'
-import { isPretrained, openPretrained, originLine } from '../../files/pretrained-model.ts'
+import { isPretrained, openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 import { present } from '../../options/workload-options.ts'
@@ -58,7 +59,7 @@ async function openTrained({ model: name = '', maxTokens, text: column }: RunSet
   if (isPretrained(name)) return openPretrained(name, present({ maxTokens, textColumn: column }), output)
   const { loadModel, TrainedModel } = await import('../../../inference/trained-model.ts')
   const { model, values, table } = loadModel(await findModelFile('run', name))
-  if (table.origin) output.note(originLine(table.origin))
+  if (table.origin) output.note(`model ${originText(table.origin)}`)
   if (maxTokens !== undefined || (column !== undefined && !table.text))
     throw new ConfigError(`${maxTokens === undefined ? '--text' : '--max-tokens'}: does not apply — the input of ${name} is already fixed`)
   return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)

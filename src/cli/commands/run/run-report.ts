@@ -1,5 +1,6 @@
 import type { RunRow } from '../../../records/summary.ts'
 import type { PrivacySpent, RunRecord } from '../../../records/record.ts'
+import { originText } from '../../../records/origin-text.ts'
 import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../terminal/format.ts'
 import { formatFacts } from '../../terminal/table.ts'
 
@@ -12,11 +13,12 @@ interface Details {
   readonly animation?: string | undefined
   /** The options in the record. */
   readonly options?: RunRecord['config']['options']
+  readonly origin?: RunRecord['config']['origin']
 }
 
 /** Formats the result and the cost of a run. */
 export function formatRun(row: RunRow, dir: string | undefined, details: Details = {}): string {
-  const { mostSteps = row.steps, best, animation, options = {} } = details
+  const { mostSteps = row.steps, best, animation, options = {}, origin } = details
   const { metricName, finalMetric, finalLoss } = row
   // Classical systems have no batches, and no loss besides their score.
   const score =
@@ -31,6 +33,7 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
   const waiting = row.workers === 1 ? '' : `, waiting ${(row.waitShare * 100).toFixed(0)} % of the time`
   const facts: readonly (readonly [string, string | undefined])[] = [
     ['run', `${row.system} on ${row.workload}${row.rows === 0 ? '' : `, ${formatCount(row.rows)} rows`}`],
+    ['began with', origin && originText(origin)],
     ['workers', `${row.workers} on ${row.fabric} (${row.paradigm})`],
     ['backend', formatBackend(options)],
     [metricName, score],

@@ -171,7 +171,8 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   const row = summarizeRun(record)
   const animation = record.animation === undefined ? undefined : join(dir, animationFile)
   const files = { dir: resolve(dir), ...(animation !== undefined && { animation: resolve(animation) }) }
-  const details = { mostSteps: record.config.preflight.steps, best: record.best, animation, options: record.config.options }
+  const { preflight, options: recorded, origin } = record.config
+  const details = { mostSteps: preflight.steps, best: record.best, animation, options: recorded, origin }
   output.result({ ...files, ...row }, () => formatRun(row, dir, details))
   const lost = record.summary.status === 'done' ? noteOfLostWorkers(record) : undefined
   if (lost !== undefined) output.note(lost)

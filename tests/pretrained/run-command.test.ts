@@ -1,0 +1,72 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { data, loadModel, readRun } from '../../dist/index.js'
+import { runCommand } from '../cli/start-command.ts'
+import { hasData } from '../has-data.ts'
+import { hasHubModel } from '../hub.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { reviews, tinyEncoder } from './tiny-encoders.ts'
+import { tinyGpt2 } from './tiny-gpt2.ts'
+
+const folder = tempFolder('run-pretrained')
+const lines = reviews(200).map(({ id, text, label }) => [id, text, label === 'good' ? 2000 : 1000, label])
+writeFileSync(join(folder, 'reviews.csv'), `id,text,price,label\n${lines.join('\n')}\n`)
+const tutti = (...args: string[]) => runCommand(args, folder)
+const run = (out: string, ...flags: string[]) => tutti('run', '--model', tinyEncoder(), '--data', 'reviews.csv', '--out', out, ...flags)
+const trainedOf = (out: string): string[] =>
+  loadModel(join(folder, out)).model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : name))
+
+it('fine-tunes adapters, prints the licence first, resumes, and merges them', async () => {
+  const first = await run('adapted', '--target', 'label', '--adapt', '2', '--steps', '6', '--workers', '2')
+  expect(first.exitCode, first.stderr).toBe(0)
+  expect(first.stderr).toMatch(/^model bert, licence apache-2.0\n(.*\n)*the model reads only the column text /)
+  expect(first.stdout).toMatch(/^began with +bert, licence apache-2.0$/m)
+  expect(trainedOf('adapted').filter((name) => !name.includes('.adapter.'))).toEqual(['head.weight', 'head.bias'])
+  const resumed = await tutti('run', '--resume', 'adapted', '--steps', '9')
+  expect(readRun(join(folder, 'adapted')).summary.steps, resumed.stderr).toBe(9)
+  await tutti('import', 'adapted', '-o', 'merged.onnx', '--merge')
+  expect(trainedOf('merged.onnx')).toContain('block0.ffn1.weight')
+  expect(loadModel(join(folder, 'merged.onnx')).classes).toEqual(['bad', 'good'])
+})
+
+it('predicts values in their own units with a frozen body, and continues from the run', slow, async () => {
+  const first = await run('values', '--target', 'price', '--task', 'values', '--text', 'text', '--freeze', 'body', '--epochs', '1')
+  expect(first.exitCode, first.stderr).toBe(0)
+  expect(trainedOf('values')).toEqual(['head.weight', 'head.bias'])
+  const again = await tutti(...'run --model values --data reviews.csv --target price --task values --steps 2 --out again'.split(' '))
+  expect(again.stderr).toContain('licence apache-2.0')
+  const [value] = (await loadModel(join(folder, 'again')).predict(['good film'])).values
+  expect(Math.abs(value! - 1500)).toBeLessThan(1000)
+})
+
+it('teaches a language model the texts of a file without a target', slow, async () => {
+  const { stdout, stderr } = await tutti('run', '--model', tinyGpt2, ...'--data reviews.csv --steps 3 --out continued'.split(' '))
+  expect(stdout, stderr).toMatch(/^perplexity /m)
+  expect(stderr).toContain('no licence named')
+})
+
+it.each([
+  [['--data', 'reviews.csv', '--adapt', '8'], /--adapt: needs a trained model/],
+  [['--data', 'reviews.csv', '--model', tinyEncoder(), '--text', 'review'], /expected the column review, got id, text, price/],
+  [['--data', 'reviews.csv', '--model', tinyEncoder(), '--max-tokens', '99'], /--max-tokens is out of range — expected 3 to 40/],
+])('refuses %j in one line', slow, async (flags, message) => {
+  const { exitCode, stderr } = await tutti('run', ...flags)
+  expect(exitCode).toBeGreaterThan(0)
+  expect(stderr.trim().split('\n').at(-1)).toMatch(message)
+})
+
+it('fine-tunes MiniLM on real news stories', slow, async ({ skip }) => {
+  const name = 'sentence-transformers/all-MiniLM-L6-v2'
+  if (!(await hasData('r8')) || !(await hasHubModel(name))) skip()
+  const [file] = (await data.whereIs('r8')).paths
+  const flags = '--target 0 --rows 400 --max-tokens 16 --epochs 2 --learning-rate 0.0002 --workers 2 --out news'.split(' ')
+  const { exitCode, stderr } = await tutti('run', '--model', `hf:${name}`, '--data', file!, ...flags)
+  expect(exitCode, stderr).toBe(0)
+  expect(stderr).toMatch(/^model hf:sentence-transformers\/all-MiniLM-L6-v2, commit [0-9a-f]{7}, licence apache-2.0$/m)
+  const { summary, config } = readRun(join(folder, 'news'))
+  // The largest class has half of the rows.
+  expect(summary.finalMetric).toBeGreaterThan(0.7)
+  expect(readFileSync(join(folder, 'news', 'command.json'), 'utf8')).toContain(`${name}@${config.origin!.commit}`)
+})

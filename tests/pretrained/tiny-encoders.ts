@@ -1,0 +1,37 @@
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** The folder of an encoder with random weights, 40 positions and a vocabulary of a few words. */
+export const tinyEncoder = (name = 'bert'): string => join(import.meta.dirname, '..', 'golden', 'pretrained', name)
+
+/** The results of transformers, from tests/golden/pretrained_encoders.py. */
+export const expected = JSON.parse(readFileSync(tinyEncoder('encoders.json'), 'utf8')) as {
+  readonly texts: string[]
+  readonly tiny: Record<string, number[]>
+  readonly losses: number[]
+  readonly realTexts: string[]
+  readonly real: Record<string, number[]>
+}
+
+/** Copies the tiny BERT into a new folder below `parent`, with other values in its `config.json`. */
+export function changedBert(parent: string, changes: object = {}): string {
+  const folder = mkdtempSync(join(parent, 'bert-'))
+  cpSync(tinyEncoder(), folder, { recursive: true })
+  const file = join(folder, 'config.json')
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...changes }))
+  return folder
+}
+
+/** Reviews of 2 to 31 words, whose first word gives their label. */
+export function reviews(count: number): { id: string; text: string; label: string }[] {
+  const filler = 'the film story cast is was and very'.split(' ')
+  return Array.from({ length: count }, (_, row) => {
+    const label = row % 2 === 0 ? 'good' : 'bad'
+    const words = Array.from({ length: 1 + ((row * 7) % 30) }, (_, at) => (at % 2 ? label : filler[(row + at * at) % filler.length]))
+    return { id: `r${row}`, text: [label, ...words].join(' '), label }
+  })
+}
+
+/** The largest absolute difference of two arrays. */
+export const farthest = (a: ArrayLike<number>, b: ArrayLike<number>): number =>
+  a.length === b.length ? Math.max(...Array.from(a, (value, at) => Math.abs(value - b[at]!))) : Number.NaN
