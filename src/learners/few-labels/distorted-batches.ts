@@ -10,7 +10,7 @@ import type { Bound } from '../../runtime/executable.ts'
 import { hasLibrary } from '../../runtime/onednn/library.ts'
 import { fillMasks } from '../../train/buffers/masks.ts'
 import { type Learning, type LearningMemory, layOutLearning } from '../../train/roles/local-training.ts'
-import type { Network } from '../../train/roles/network.ts'
+import { type Network, trainedLength } from '../../train/roles/network.ts'
 import type { Site, Task } from '../../train/roles/role.ts'
 import { ImageDistortion, type ImageShape, numDraws, type Strength } from './distort-image.ts'
 
@@ -49,7 +49,7 @@ function imageShapeOf(who: string, { model, loss, rowShape = [] }: Learning): Im
 export function layOutDistorted(who: string, learning: Learning, allocate: Allocate): DistortedMemory {
   imageShapeOf(who, learning)
   const memory = layOutLearning(learning, allocate)
-  return { ...memory, total: allocate('float32', memory.layout.wholeLength, 'sum of gradients') }
+  return { ...memory, total: allocate('float32', trainedLength(memory.layout), 'sum of gradients') }
 }
 
 /** Runs a network on any number of distorted images, in micro-batches. */

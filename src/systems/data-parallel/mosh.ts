@@ -3,6 +3,7 @@ import { learningRateAt } from '../../nn/schedule.ts'
 import { GridAverage } from '../../train/roles/grid-average.ts'
 import { goOn, learned } from '../../train/roles/learned.ts'
 import { learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../train/roles/local-training.ts'
+import { trainedPart } from '../../train/roles/network.ts'
 import type { RoleShape, Site, Task } from '../../train/roles/role.ts'
 import { runSeconds } from '../../train/job/virtual-costs.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -64,7 +65,7 @@ export const mosh = defineRoleSystem({
       const { training, step: train, epochOf } = localSteps(site)
       const { network } = training
       goOn(network, site.resumed)
-      const { parameters, slots } = network.memory
+      const averaged = [trainedPart(network.memory), ...network.memory.slots]
       const n = site.range.end - site.range.start
       const group = new GridAverage(site, axes, Math.ceil((maxSteps - firstStep) / tau))
       for (let t = 0; t <= group.last; t++) {
@@ -72,7 +73,7 @@ export const mosh = defineRoleSystem({
         const end = Math.min(start + tau, maxSteps)
         const loss = new Float32Array(1)
         for (let step = start; step < end; step++) loss[0] = loss[0] + (yield* train(step)) / (end - start)
-        yield* group.average(t, [parameters, ...slots, loss], n)
+        yield* group.average(t, [...averaged, loss], n)
         if (rank !== 0) continue
         const isJudged = t === group.last || epochOf(end) > epochOf(start)
         site.report(end, loss[0], isJudged ? yield* training.score() : 'later')

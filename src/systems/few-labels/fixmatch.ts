@@ -7,15 +7,15 @@ import { hideLabels } from '../../learners/few-labels/hide-labels.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import { word } from '../../rng.ts'
-import { viewsByName } from '../../train/parameters/layout.ts'
 import { goOn, learned } from '../../train/roles/learned.ts'
 import { learningIn, LocalTraining } from '../../train/roles/local-training.ts'
+import { trainedLength, trainedPart } from '../../train/roles/network.ts'
 import type { Judged, RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { labelsPerClass } from './labels-option.ts'
 
 interface Memory extends DistortedMemory {
-  /** The moving average of the parameters. */
+  /** The moving average of the trained parameters. */
   readonly average: F32
 }
 
@@ -82,7 +82,7 @@ export const fixmatch = defineRoleSystem({
   epochsPerStep: (options, rows) => (options.ratio * learningIn(options).batchSize) / rows,
   layOut(shape, allocate): Memory {
     const memory = layOutDistorted(id, ownLearning(shape), allocate)
-    return { ...memory, average: allocate('float32', memory.layout.wholeLength, 'moving average') }
+    return { ...memory, average: allocate('float32', trainedLength(memory.layout), 'moving average') }
   },
   roles: {
     *site(site) {
@@ -96,9 +96,10 @@ export const fixmatch = defineRoleSystem({
       const training = new LocalTraining(site, memory, learning)
       const { network } = training
       const batches = new DistortedBatches(site, network, learning, options.flip)
-      const { parameters: w, gradients, average } = memory
+      const { gradients, average } = memory
+      const w = trainedPart(memory)
       goOn(network, site.resumed)
-      average.set(site.resumed?.[averageName].values ?? w)
+      average.set(site.resumed?.[averageName].values.subarray(0, w.length) ?? w)
       const saved = (): State => ({ ...learned(network), [averageName]: { shape: [average.length], values: average } })
 
       const x = ownSamples(site, 0, B, options.labelled, 1 / B)
@@ -125,8 +126,8 @@ export const fixmatch = defineRoleSystem({
         const isDue = (step + 1) % Math.ceil(maxSteps / evaluations) === 0 || step + 1 === maxSteps
         if (!(yield* site.step(loss, saved, isDue && site.rank === 0 ? yield* scoreAverage(training, memory) : 'later'))) break
       }
-      const views = viewsByName(memory.layout, average)
-      return { state: Object.fromEntries(memory.layout.ranges.map(({ name, shape }) => [name, { shape, values: views[name] as F32 }])) }
+      w.set(average)
+      return { state: network.state }
     },
   },
 })
@@ -144,7 +145,9 @@ function ownSamples({ worldSize, rank }: Site, first: number, count: number, str
 }
 
 /** Evaluates the moving average. `total` is free between steps, so it keeps the parameters meanwhile. */
-function* scoreAverage(training: LocalTraining, { parameters, average, total }: Memory): Task<Judged | undefined> {
+function* scoreAverage(training: LocalTraining, memory: Memory): Task<Judged | undefined> {
+  const { average, total } = memory
+  const parameters = trainedPart(memory)
   total.set(parameters)
   parameters.set(average)
   const judged = yield* training.score()

@@ -16,7 +16,6 @@ import { type BatchBuffers, tallyLength } from '../buffers/buffers.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
 import type { PartitionSpec } from '../job/job.ts'
-import { viewsByName } from '../parameters/layout.ts'
 import { layOutNetwork, Network, type NetworkMemory } from './network.ts'
 import type { Judged, Site, Task } from './role.ts'
 import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
@@ -68,7 +67,7 @@ export function layOutLearning({ model, loss, optimizer, batchSize: B }: Learnin
     throw new ConfigError(`${model.name}: carries a state from batch to batch — expected a network that computes each row independently`)
   if (usesBatchStatistics(model))
     throw new ConfigError(
-      `${model.name}: normalises by statistics of its batches — expected a network that computes each row independently`,
+      `${model.name}: normalises by statistics of its batches — expected a network that computes each row independently (freeze its batch norms, or train adapters with adapt)`,
     )
   if (optimizer.kind === 'lbfgs')
     throw new ConfigError(
@@ -118,8 +117,7 @@ export class LocalTraining {
     this.#memory = memory
     this.#learning = learning
     this.#tally = new Float32Array(tallyLength({ ...learning, model: learning.model.toJSON() }))
-    this.network = new Network(learning.model, memory, site.kernels, site.seed)
-    for (const [name, view] of Object.entries(viewsByName(memory.layout, memory.parameters))) view.set(learning.initial?.[name] ?? view)
+    this.network = new Network(learning.model, memory, site.kernels, site.seed, learning.initial)
   }
 
   /** Trains on `rows` in batches, starting from the current parameters of `network`. @returns the mean loss of the last epoch */

@@ -4,7 +4,7 @@
 import { gradientPrefix, type Graph, parameterPrefix } from '../../graph/graph.ts'
 import type { Kernels } from '../../kernels/kernels.ts'
 import type { NumericArray, F32 } from '../../memory/dtype.ts'
-import { initialise } from '../../nn/initialise.ts'
+import { initialiseOne } from '../../nn/initialise.ts'
 import type { Model } from '../../nn/model.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import { inferenceGraph } from '../../nn/training-graph.ts'
@@ -13,11 +13,11 @@ import type { Bound, Executable } from '../../runtime/executable.ts'
 import { hasLibrary } from '../../runtime/onednn/library.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import { clipGradient, type ClipLimits } from '../parameters/clip-gradient.ts'
-import { layoutParameters, type ParameterLayout, viewsByName } from '../parameters/layout.ts'
+import { layoutParameters, type ParameterLayout, tailLength, viewsByName } from '../parameters/layout.ts'
 import type { State, Task } from './role.ts'
 import { applyRule, makeSlots } from '../parameters/update-rule.ts'
 
-/** The flat arrays of a model. They all have the same layout. */
+/** The flat arrays of a model. They all have the same layout, but only `parameters` includes the frozen parameters. */
 export interface NetworkMemory {
   readonly layout: ParameterLayout
   readonly parameters: F32
@@ -28,15 +28,29 @@ export interface NetworkMemory {
 /** The result of {@link Network.snapshot}. */
 export interface Snapshot {
   readonly updates: number
-  /** Parameters, then the slots of the optimiser. */
+  /** The trained parameters, then the slots of the optimiser. */
   readonly arrays: readonly F32[]
+}
+
+/** The layout of the arrays of a {@link Network}. */
+export function layoutOf({ parameters }: Model): ParameterLayout {
+  return layoutParameters(parameters, [parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))])
+}
+
+/** The length of a flat array without the frozen parameters, such as the gradients. */
+export const trainedLength = (layout: ParameterLayout): number => layout.length + tailLength
+
+/** The part of the parameters that training changes. */
+export function trainedPart({ parameters, layout }: NetworkMemory): F32 {
+  return parameters.subarray(0, trainedLength(layout))
 }
 
 /** Allocates the arrays of a {@link Network}. Call it in the system's `layOut`. @param optimizer - Undefined if the model only predicts */
 export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined, allocate: Allocate): NetworkMemory {
-  const layout = layoutParameters(model.parameters, [model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))])
-  const flat = (label: string): F32 => allocate('float32', layout.wholeLength, label)
-  return { layout, parameters: flat('parameters'), gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
+  const layout = layoutOf(model)
+  const parameters = allocate('float32', layout.wholeLength, 'parameters')
+  const flat = (label: string): F32 => allocate('float32', trainedLength(layout), label)
+  return { layout, parameters, gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
 }
 
 /** oneDNN is about twice as fast for convolutions. The choice is not measured, so that a seed gives the same result in every run. */
@@ -52,11 +66,17 @@ export class Network {
   /** The number of optimiser steps so far. It is part of the optimiser state. */
   updates = 0
 
-  constructor(model: Model, memory: NetworkMemory, kernels: Kernels, seed: number) {
+  /** @param initial - Values of parameters, by name. The other parameters are initialised from the seed. */
+  constructor(model: Model, memory: NetworkMemory, kernels: Kernels, seed: number, initial: Readonly<Record<string, Float32Array>> = {}) {
     this.model = model
     this.memory = memory
     this.#kernels = kernels
-    initialise(model.parameters, seed, viewsByName(memory.layout, memory.parameters))
+    const views = viewsByName(memory.layout, memory.parameters)
+    for (const [row, spec] of model.parameters.entries()) {
+      const [given, own] = [initial[spec.name], views[spec.name] as F32]
+      if (given) own.set(given)
+      else initialiseOne(spec, row, seed, own)
+    }
   }
 
   /** The forward pass for batches of one size: reads `inputs` in place, writes `output`. */
@@ -97,10 +117,9 @@ export class Network {
     for (const [name, view] of Object.entries(views)) view.set(state[name]?.values ?? [])
   }
 
-  /** Copies the parameters and the optimiser state, as plain data. */
+  /** Copies the trained parameters and the optimiser state, as plain data. */
   snapshot(): Snapshot {
-    const { parameters, slots } = this.memory
-    return { updates: this.updates, arrays: [parameters, ...slots].map((array) => array.slice()) }
+    return { updates: this.updates, arrays: [trainedPart(this.memory), ...this.memory.slots].map((array) => array.slice()) }
   }
 
   /** Restores a {@link snapshot}. */

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../errors.ts'
-import type { Graph } from '../../graph/graph.ts'
+import { type Graph, parameterPrefix } from '../../graph/graph.ts'
 import { apartFromTables } from '../../graph/transforms/tables.ts'
 import type { BuildContext } from '../program/parts.ts'
 import type { Instruction } from '../program/program.ts'
@@ -12,12 +12,13 @@ export const denseBucket = 1
 /**
  * Shards the embedding tables over all ranks. Each batch fetches its rows and sends their gradients back. The other parameters, including
  * tables that are read in two places, are in bucket {@link denseBucket} and need an all-reduce.
- * @throws {ConfigError} if the model has embeddings but none can be sharded
+ * @throws {ConfigError} if the model trains embeddings but none can be sharded
  */
 export function dealTables({ graph: given, tables: read = [], backwardOrder, worldSize }: BuildContext): SharedStep {
   const graph = given as Graph
   const tables = read.filter((name) => read.indexOf(name) === read.lastIndexOf(name))
-  if (tables.length === 0 && graph.nodes.some(({ op }) => op === 'embedding'))
+  const trained = new Set(backwardOrder.map((name) => parameterPrefix + name))
+  if (tables.length === 0 && graph.nodes.some(({ op, inputs }) => op === 'embedding' && trained.has(inputs[0] as string)))
     throw new ConfigError(
       'tables: no embedding of this model can be sharded — expected one that is read in one place, and only a few rows per batch (use bsp, which sums whole tables)',
     )

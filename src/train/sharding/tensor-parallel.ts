@@ -136,6 +136,8 @@ function partOf(
   // If no trainable layer comes before the split ones, every rank simply reads all rows.
   const learns = before.some(({ inputs }) => inputs.some((id) => id.startsWith(parameterPrefix)))
   const ofOwnRows = new Set(learns ? before.map(({ id }) => id) : [])
+  const isOwnProduct = ({ id, op, layer }: Node, sum: Node): boolean =>
+    learns && op === 'matmul' && id === sum.inputs[0] && layer === sum.layer
   for (const node of graph.nodes) {
     const operands = node.inputs.map((id) => made.get(id) as Value)
     const [x, weight, bias] = operands as [Value, Value, Value?]
@@ -157,6 +159,11 @@ function partOf(
       const aligned =
         bias && node.shape.length > 2 ? add('reshape', [bias], { shape: [...bias.shape, ...node.shape.slice(2).map(() => 1)] }) : bias
       made.set(node.id, aligned === undefined ? sum : add('add', [sum, aligned]))
+    } else if (node.op === 'add' && !ofOwnRows.has(node.id) && before.some((each) => isOwnProduct(each, node))) {
+      // The first split layer is an adapter, whose frozen product ran on own rows. The gradient of a gather is summed over the ranks, so
+      // each rank contributes its share of the gathered rows.
+      const share = add('scale', [add('gatherRows', [x])], { factor: 1 / ranks })
+      made.set(node.id, add('add', [add('sumOfRanks', [share]), weight]))
     } else {
       made.set(node.id, add(node.op, operands, attrsOf(node)))
     }
