@@ -1,12 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { metadataKeys } from '../nn/onnx/metadata.ts'
-import { decodeModel } from '../nn/onnx/proto.ts'
+import { decodeFile } from '../nn/onnx/decode-file.ts'
 import { openSafetensors } from '../train/checkpoint/safetensors.ts'
 
 /** Whether an ONNX file is an exported estimator. Some could also be read as a network, but a network rounds float64 and has one input. */
 export function isEstimator(path: string): boolean {
   try {
-    const { producerName, metadataProps } = decodeModel(readFileSync(path))
+    const { producerName, metadataProps } = decodeFile(path, 'head')
     return producerName === 'tutti' && !metadataProps?.some(({ key }) => key === metadataKeys.model)
   } catch {
     // The network reader reports later why the file is invalid.

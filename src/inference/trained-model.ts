@@ -1,16 +1,17 @@
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { basename, extname, join } from 'node:path'
 import { ConfigError, DataError, errorFromJSON, TuttiError } from '../errors.ts'
 import { adapt, type AdaptOptions, merge } from '../nn/adapt.ts'
 import type { Origin } from '../nn/onnx/metadata.ts'
 import { freeze } from '../nn/freeze.ts'
 import type { Model } from '../nn/model.ts'
-import { importOnnx, type ImportOptions } from '../nn/onnx/read.ts'
-import { exportOnnx } from '../nn/onnx/write.ts'
+import { decodeFile } from '../nn/onnx/decode-file.ts'
+import { readBeside } from '../nn/onnx/read-beside.ts'
+import { importDecoded, type ImportedModel, importOnnx, type ImportOptions } from '../nn/onnx/read.ts'
+import { saveOnnx } from '../nn/onnx/save.ts'
 import { type InputRows, type Predictions, Predictor, type PredictorOptions } from '../nn/predictor.ts'
 import { replaceHead } from '../nn/replace-head.ts'
 import { kinds, requireKind, requireOptions, shown } from '../option-checks.ts'
-import { replaceFile } from '../records/replace-file.ts'
 import { ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import type { TableRows } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
@@ -21,7 +22,6 @@ import type { GenerationOptions } from './generation/generation-options.ts'
 import { estimatorCall } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
-import { readBeside } from './read-beside.ts'
 
 /** Options of {@link loadModel}. */
 const importOptions = { name: kinds.text, dims: kinds.object, output: kinds.text }
@@ -161,7 +161,7 @@ export class TrainedModel implements AsyncDisposable {
       const fix = extension === '.safetensors' ? 'tutti export writes safetensors' : 'tutti export writes other formats'
       throw new ConfigError(`save: a model is written as ONNX — expected a path that ends in .onnx, got ${shown(path)} (${fix})`, { path })
     }
-    replaceFile(path, exportOnnx(this.model, this.values, this.table))
+    saveOnnx(path, this.model, this.values, this.table)
   }
 }
 
@@ -175,17 +175,14 @@ export function loadModel(from: string, options: Omit<ImportOptions, 'external'>
   requireKind('loadModel', 'path', kinds.text, from)
   requireOptions('loadModel', options, importOptions)
   const path = statSync(from, { throwIfNoEntry: false })?.isDirectory() ? join(from, 'model.onnx') : from
-  let bytes: Uint8Array
-  try {
-    bytes = readFileSync(path)
-  } catch (cause) {
-    refuseEstimator(join(from, 'model.safetensors'), cause)
-    throw new DataError(`model: cannot read ${path} — expected an ONNX file, or the folder of a finished run`, { path }, cause)
-  }
   const name = basename(path).replace(/\.onnx$/, '')
   try {
-    return networkFromBytes(bytes, { name, ...options, external: readBeside(path) })
+    return networkOf(importDecoded(decodeFile(path), { name, ...options, external: readBeside(path) }))
   } catch (error) {
+    if (error instanceof Error && 'syscall' in error) {
+      refuseEstimator(join(from, 'model.safetensors'), error)
+      throw new DataError(`model: cannot read ${path} — expected an ONNX file, or the folder of a finished run`, { path }, error)
+    }
     if (error instanceof DataError) refuseEstimator(path, error)
     throw error instanceof TuttiError ? inFile(path, error) : error
   }
@@ -193,7 +190,10 @@ export function loadModel(from: string, options: Omit<ImportOptions, 'external'>
 
 /** Reads the content of an ONNX file, as {@link loadModel} does. */
 export function networkFromBytes(bytes: Uint8Array, options: ImportOptions = {}): TrainedModel {
-  const { model, values, table: { preparation, ...known } = {} } = importOnnx(bytes, options)
+  return networkOf(importOnnx(bytes, options))
+}
+
+function networkOf({ model, values, table: { preparation, ...known } = {} }: ImportedModel): TrainedModel {
   const table = preparation ? { ...known, preparation: new ColumnTransformer([]).fromJSON(preparation) } : known
   return new TrainedModel(model, values, table)
 }

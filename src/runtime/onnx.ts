@@ -46,6 +46,12 @@ interface OnnxNode {
 
 type ValueInfo = InstanceType<typeof onnx.ValueInfoProto>
 
+/** An ONNX file and its external data file, each as parts in order. */
+export interface EncodedOnnx {
+  readonly parts: readonly Uint8Array[]
+  readonly external: readonly Uint8Array[]
+}
+
 /** Collects nodes, inputs, outputs and initialisers of one ONNX graph. */
 export class OnnxBuilder {
   readonly #nodes: OnnxNode[] = []
@@ -133,8 +139,17 @@ export class OnnxBuilder {
     return name
   }
 
-  /** Encodes the file. @param metadata - Computes further metadata from the finished graph */
-  finish(name: string, metadata: (graph: object) => Readonly<Record<string, string>> = () => ({})): Uint8Array {
+  /** Encodes the file. @throws {ConfigError} if it is too large for ONNX */
+  finish(name: string): Uint8Array {
+    return joinOnnx(name, this.encode(name))
+  }
+
+  /**
+   * Encodes the file in parts, without copying the stored tensors.
+   * @param metadata - Computes further metadata from the finished graph
+   * @param location - The name of a file beside this one, which then gets all but the smallest tensors
+   */
+  encode(name: string, metadata: (graph: object) => Readonly<Record<string, string>> = () => ({}), location?: string): EncodedOnnx {
     const domains = new Set(['', ...this.#nodes.map((node) => node.domain)])
     const graph = {
       name,
@@ -144,27 +159,56 @@ export class OnnxBuilder {
       initializer: [...this.#initializers.values()],
     }
     // Fields are written in order. The nodes are encoded one by one, because long lists are not part of `graph`.
-    const writer = onnx.ModelProto.encode({ irVersion: 8, producerName: 'tutti' })
-    writer.uint32(messageTag(7)).fork()
+    const writer = onnx.GraphProto.encode({})
     for (const [at, node] of graph.node.entries()) {
       onnx.NodeProto.encode(node, writer.uint32(messageTag(1)).fork())
       for (const [key, value] of Object.entries(this.#nodes[at]!.attributes))
         if (value instanceof OnnxList) writer.uint32(messageTag(5)).bytes(value.encode(key))
       writer.ldelim()
     }
-    onnx.GraphProto.encode({ ...graph, node: [] }, writer).ldelim()
-    onnx.ModelProto.encode(
-      {
-        opsetImport: [...domains].map((domain) => ({ domain, version: versions[domain] ?? 1 })),
-        metadataProps: [...this.#metadata, ...Object.entries(metadata(graph))].map(([key, value]) => ({ key, value })),
-      },
-      writer,
-    )
-    if (writer.len <= maximumOnnxBytes) return writer.finish()
-    throw new ConfigError(
-      `onnx: ${name} does not fit in an ONNX file — expected at most ${formatBytes(maximumOnnxBytes)}, got ${formatBytes(writer.len)} (use a smaller model, or save it as .safetensors)`,
-    )
+    const tensors = encodeTensors(graph.initializer, location)
+    const ends = onnx.GraphProto.encode({ input: graph.input, output: graph.output }).finish()
+    const head = onnx.ModelProto.encode({ irVersion: 8, producerName: 'tutti' }).finish()
+    const tail = onnx.ModelProto.encode({
+      opsetImport: [...domains].map((domain) => ({ domain, version: versions[domain] ?? 1 })),
+      metadataProps: [...this.#metadata, ...Object.entries(metadata(graph))].map(([key, value]) => ({ key, value })),
+    }).finish()
+    const whole = field(7, [onnx.GraphProto.encode({ name }, writer).finish(), ...tensors.parts, ends])
+    return { parts: [head, ...whole, tail], external: tensors.external }
   }
+}
+
+/** The bytes of a file without external data. @throws {ConfigError} if it is too large for ONNX */
+export function joinOnnx(name: string, { parts }: EncodedOnnx): Uint8Array {
+  if (sizeOf(parts) <= maximumOnnxBytes) return Buffer.concat(parts)
+  throw new ConfigError(
+    `onnx: ${name} does not fit in an ONNX file — expected at most ${formatBytes(maximumOnnxBytes)}, got ${formatBytes(sizeOf(parts))} (use a smaller model, or save it as .safetensors)`,
+  )
+}
+
+/** Smaller tensors are never external, because runtimes need shapes and indices when they load the graph. */
+const leastExternalBytes = 1024
+
+function encodeTensors(tensors: readonly InstanceType<typeof onnx.TensorProto>[], location: string | undefined): EncodedOnnx {
+  const external: Uint8Array[] = []
+  let offset = 0
+  const parts = tensors.flatMap(({ name, dims, dataType, rawData }) => {
+    if (location === undefined || rawData.length < leastExternalBytes)
+      return field(5, [onnx.TensorProto.encode({ name, dims, dataType }).finish(), ...field(9, [rawData])])
+    const externalData = Object.entries({ location, offset, length: rawData.length }).map(([key, value]) => ({ key, value: String(value) }))
+    external.push(rawData)
+    offset += rawData.length
+    const dataLocation = onnx.TensorProto.DataLocation.EXTERNAL
+    return field(5, [onnx.TensorProto.encode({ name, dims, dataType, externalData, dataLocation }).finish()])
+  })
+  return { parts, external }
+}
+
+const sizeOf = (parts: readonly Uint8Array[]): number => parts.reduce((sum, { length }) => sum + length, 0)
+
+/** A protobuf field whose content is `parts`. */
+function field(number: number, parts: readonly Uint8Array[]): Uint8Array[] {
+  return [onnx.GraphProto.encode({}).uint32(messageTag(number)).uint64(sizeOf(parts)).finish(), ...parts]
 }
 
 /** The tag of a field that holds a message. */

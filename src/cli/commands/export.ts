@@ -48,10 +48,9 @@ export const addExport: AddCommand = (program, { output }) => {
       const read = isFile ? source : join(from, 'model.safetensors')
       if (existsSync(read)) requireOtherFile('export', read, target)
       const { loadModel } = await import('../../inference/trained-model.ts')
-      const { bytes, parameters } = await convert(isFile ? loadModel(source) : await openPretrained(from, {}, output), format, names)
-      replaceFile(target, bytes)
-      const result = { source, file: resolve(target), bytes: bytes.byteLength, parameters }
-      output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes.byteLength)}`)
+      const { bytes, parameters } = await convert(isFile ? loadModel(source) : await openPretrained(from, {}, output), target, format, names)
+      const result = { source, file: resolve(target), bytes, parameters }
+      output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
 }
 
@@ -63,17 +62,21 @@ function requireFormat(target: string): Format {
   return format
 }
 
+/** Writes `target`, and returns its size. */
 async function convert(
   { model, values, table }: TrainedModel,
+  target: string,
   format: Format,
   names: TensorNaming,
-): Promise<{ bytes: Uint8Array; parameters: number }> {
-  const { exportOnnx } = await import('../../nn/onnx/write.ts')
+): Promise<{ bytes: number; parameters: number }> {
+  const { saveOnnx } = await import('../../nn/onnx/save.ts')
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
-  if (format === '.onnx') return { bytes: exportOnnx(model, values, table), parameters }
+  if (format === '.onnx') return { bytes: saveOnnx(target, model, values, table), parameters }
   const { encodeSafetensors } = await import('../../train/checkpoint/safetensors.ts')
   const { namedTensors } = await import('../../nn/tensor-names.ts')
   const tensors = namedTensors(model, values, names) as Parameters<typeof encodeSafetensors>[0]
   // PyTorch's loader requires the field `format`. Its tensors have the same layout as tutti's.
-  return { bytes: encodeSafetensors(tensors, { format: 'pt', model: model.name }), parameters }
+  const bytes = encodeSafetensors(tensors, { format: 'pt', model: model.name })
+  replaceFile(target, bytes)
+  return { bytes: bytes.byteLength, parameters }
 }

@@ -241,7 +241,7 @@ function spread(source: Static, shape: readonly number[]): Static {
 }
 
 /** Permutes the dimensions of a tensor. */
-export function transposed(source: Static, permutation: readonly number[]): Static {
+function transposed(source: Static, permutation: readonly number[]): Static {
   const strides = source.shape.map((_, d) => elementCount(source.shape.slice(d + 1)))
   const shape = permutation.map((dim) => source.shape[dim] as number)
   const data = source.data instanceof Float32Array ? new Float32Array(source.data.length) : new Array<Element>(source.data.length)

@@ -3,9 +3,9 @@ import { GraphBuilder, type Value } from '../../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { init, type Initializer, type ParameterSpec } from '../parameter.ts'
-import { transposed } from './fold.ts'
+import { isSameMatrix, transposedMatrix } from './matrices.ts'
 import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from './names.ts'
-import type { Operand, Static } from './operand.ts'
+import { floatsOf, type Operand, type Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
 
 /** How an operator uses a stored tensor. */
@@ -53,6 +53,9 @@ export class Network {
   readonly #users = new Map<string, FileNode[]>()
   readonly #results: ReadonlySet<string>
   readonly #declared = new Map<string | Static, Declared>()
+  /** The arrays of the parameters. One tensor of the file can become several parameters, which must not share an array. */
+  readonly #arrays = new Set<F32>()
+  readonly #tables: { readonly tensor: Static; readonly value: Value }[] = []
   readonly #constants = new Map<Static, Value>()
   /** For each stored tensor, the first layer that reads it. */
   readonly #firstUser = new Map<string, string>()
@@ -111,15 +114,17 @@ export class Network {
     const declared = this.#declared.get(key)
     if (declared !== undefined) return this.#inForm(declared, tensor, form, layer)
     const name = this.#nameOf(tensor, role, layer, form.name)
-    const stored = form.transposed === true ? transposed(tensor, [1, 0]) : tensor
     const { init: first, decay, update } = roles[role]
-    const shape = form.shape ?? stored.shape
+    const shape = form.shape ?? (form.transposed === true ? tensor.shape.toReversed() : tensor.shape)
     const isWeight = shape.length >= 2
     const start = !isWeight && first.kind === 'he-normal' ? init.zeros() : first
     this.parameters.push({ name, shape, init: start, decay: decay && isWeight, ...(update === undefined ? {} : { update }) })
-    this.values[name] = Float32Array.from(stored.data as ArrayLike<number>)
+    const values = form.transposed === true ? transposedMatrix(tensor) : floatsOf(tensor)
+    this.values[name] = this.#arrays.has(values) ? values.slice() : values
+    this.#arrays.add(values)
     const value = this.builder.input(parameterPrefix + name, shape, 'float32')
     this.#declared.set(key, { value, form })
+    if (role === 'table' && shape.length === 2) this.#tables.push({ tensor, value })
     return value
   }
 
@@ -147,6 +152,15 @@ export class Network {
     const turned = isTransposed ? this.builder.add('transpose', [value], { permutation: [1, 0] }, layer) : value
     const shape = form.shape ?? (form.transposed === true ? [...tensor.shape].reverse() : tensor.shape)
     return sameShape(turned.shape, shape) ? turned : this.builder.add('reshape', [turned], { shape }, layer)
+  }
+
+  /**
+   * The embedding table that a weight is tied to. Exporters store a transposed copy of a tied table under a generated name.
+   * @param isTransposed - Whether the tensor is `[in, out]`
+   */
+  tiedTable(tensor: Static, isTransposed: boolean): Value | undefined {
+    if (!isAutomatic(tensor.weight ?? '')) return undefined
+    return this.#tables.find((table) => isSameMatrix(table.tensor, tensor, isTransposed))?.value
   }
 
   /** Whether an earlier node stored the matrix transposed. Undefined if it is not stored yet. */
@@ -182,7 +196,13 @@ export class Network {
 
 /** Marks a stored tensor as trainable, unless it is a mask or a scalar constant that the exporter generated. */
 function asWeight(name: string, tensor: Static): Static {
-  const isWhole = (): boolean => Array.from(tensor.data, Number).every((element) => Number.isFinite(element))
   const isNamed = elementCount(tensor.shape) > 1 || (tensor.shape.length > 0 && !isAutomatic(name))
-  return tensor.dtype === 'float32' && isNamed && isWhole() ? { ...tensor, weight: name } : tensor
+  return tensor.dtype === 'float32' && isNamed && !isMask(tensor) ? { ...tensor, weight: name } : tensor
+}
+
+/** A mask has infinite elements in its first or last rows, so the middle of a large tensor is not read. */
+function isMask({ data }: Static): boolean {
+  for (let i = 0; i < Math.min(data.length, 2 ** 16); i++)
+    if (!Number.isFinite(data[i]) || !Number.isFinite(data[data.length - 1 - i])) return true
+  return false
 }

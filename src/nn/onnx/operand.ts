@@ -1,5 +1,6 @@
 import type { Value } from '../../graph/builder.ts'
 import { type BatchDim, elementCount } from '../../graph/graph.ts'
+import type { F32 } from '../../memory/dtype.ts'
 
 /** One element of a static tensor: a number, or a multiple of the batch size. */
 export type Element = number | BatchDim
@@ -31,6 +32,11 @@ export function known(dtype: Static['dtype'], shape: readonly number[], data: Ar
 /** A constant list of integers or dimension sizes. */
 export function knownList(data: readonly Element[]): Static {
   return known('int64', [data.length], data)
+}
+
+/** The elements as float32. They are copied only if they have another type. */
+export function floatsOf({ data }: Static): F32 {
+  return data instanceof Float32Array ? (data as F32) : Float32Array.from(data as ArrayLike<number>)
 }
 
 /** A value of the graph. */

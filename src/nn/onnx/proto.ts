@@ -48,12 +48,17 @@ export function decodeModel(bytes: Uint8Array): ModelProto {
   try {
     return onnx.ModelProto.decode(bytes)
   } catch (cause) {
-    throw new DataError(
-      `import: ${bytes.byteLength} bytes are not an ONNX file — expected a complete ONNX model (check whether the file is truncated or has another format)`,
-      {},
-      cause,
-    )
+    throw notOnnx(bytes.byteLength, cause)
   }
+}
+
+/** The error for a file that cannot be decoded. */
+export function notOnnx(bytes: number, cause: unknown): DataError {
+  return new DataError(
+    `import: ${bytes} bytes are not an ONNX file — expected a complete ONNX model (check whether the file is truncated or has another format)`,
+    {},
+    cause,
+  )
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { ReadExternal } from './options.ts'
 import { DataError } from '../../errors.ts'
 import { elementCount } from '../../graph/graph.ts'
+import type { F32 } from '../../memory/dtype.ts'
 import { type messages, onnx } from '../../runtime/onnx-proto.ts'
 import type { Static } from './operand.ts'
 
@@ -44,6 +45,7 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
   if (got !== count) {
     throw new DataError(`import: the tensor ${name} is damaged — expected ${count} elements for [${shape.join(', ')}], got ${got}`)
   }
+  if (type === kinds.FLOAT && bytes !== undefined) return { kind: 'static', dtype: 'float32', shape, data: floatsIn(bytes) }
   const isFloat = floats.has(type)
   const data = isFloat ? new Float32Array(count) : new Float64Array(count)
   if (bytes !== undefined) {
@@ -53,6 +55,11 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
     for (let i = 0; i < count; i++) data[i] = given?.[i] as number
   }
   return { kind: 'static', dtype: isFloat ? 'float32' : type === kinds.BOOL ? 'bool' : 'int64', shape, data }
+}
+
+/** Raw float32 data as an array. A part of a larger buffer is copied, because it can start at any byte and would keep that buffer alive. */
+export function floatsIn(bytes: Uint8Array): F32 {
+  return new Float32Array((bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer)
 }
 
 const kindNames = new Map(Object.entries(kinds).map(([name, number]) => [Number(number), name.toLowerCase()]))

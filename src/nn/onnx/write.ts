@@ -3,7 +3,7 @@ import { outputNamed, parameterPrefix } from '../../graph/graph.ts'
 import { lowerPreparation } from '../../preprocessing/lower.ts'
 import type { Transformer } from '../../preprocessing/transformer.ts'
 import { lowerGraph, type LowerOptions } from '../../runtime/lower.ts'
-import { OnnxBuilder } from '../../runtime/onnx.ts'
+import { type EncodedOnnx, joinOnnx, OnnxBuilder } from '../../runtime/onnx.ts'
 import type { Model } from '../model.ts'
 import { parameterLength } from '../parameter.ts'
 import { scoresClasses, scoresOf } from '../scores.ts'
@@ -28,6 +28,16 @@ export interface ExportOptions extends Omit<TableJSON, 'preparation'> {
  * @throws {ShapeError} SHAPE if an array has the wrong length
  */
 export function exportOnnx(model: Model, values: Readonly<Record<string, Float32Array>>, options: ExportOptions = {}): Uint8Array {
+  return joinOnnx(model.name, encodeOnnx(model, values, options))
+}
+
+/** The file of {@link exportOnnx} in parts. @param location - The name of an external data file for the weights */
+export function encodeOnnx(
+  model: Model,
+  values: Readonly<Record<string, Float32Array>>,
+  options: ExportOptions,
+  location?: string,
+): EncodedOnnx {
   const initializers = Object.fromEntries(
     model.parameters.map((spec) => {
       const array = values[spec.name]
@@ -44,11 +54,12 @@ export function exportOnnx(model: Model, values: Readonly<Record<string, Float32
   const onnx = preparation ? withPreparation(model, preparation, lowering, options.classes) : lowerGraph(inferenceGraph(model), lowering)
   const known: TableJSON = preparation ? { ...table, preparation: preparation.toJSON() } : table
   const parameters = new Set(model.parameters.map(({ name }) => name))
-  return onnx.finish(model.name, (graph) => ({
+  const metadata = (graph: object): Record<string, string> => ({
     [metadataKeys.model]: JSON.stringify(model),
     ...(Object.keys(known).length === 0 ? {} : { [metadataKeys.table]: JSON.stringify(known) }),
     [metadataKeys.graph]: fingerprint(graph, parameters),
-  }))
+  })
+  return onnx.encode(model.name, metadata, location)
 }
 
 /** Builds the graph from raw columns through the preprocessing and the model to the named predictions. */

@@ -15,6 +15,8 @@ function weightOf(
   isTransposed: boolean,
   name?: string,
 ): { readonly value: Value; readonly transposeB: boolean } {
+  const table = step.network.tiedTable(tensor, !isTransposed)
+  if (table !== undefined) return { value: table, transposeB: true }
   const stored = step.network.isTransposed(tensor) ?? !isTransposed
   return {
     value: step.network.parameter(tensor, 'weight', step.layer, { transposed: stored, ...(name === undefined ? {} : { name }) }),
