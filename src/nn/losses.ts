@@ -4,14 +4,14 @@
  */
 import { ConfigError, ShapeError } from '../errors.ts'
 import type { GraphBuilder, Value } from '../graph/builder.ts'
-import { elementsPerSample, formatShape, isBatchDim, perSample, type Shape, type TensorType } from '../graph/graph.ts'
+import { elementsPerSample, formatShape, isBatchDim, perSample, type Shape, type TensorType, timesBatch } from '../graph/graph.ts'
 
 /**
  * The available losses.
  *
- * - `cross-entropy`: −log softmax(output)[target] for each row of logits. The output is `[batch, classes]`, or `[batch*positions, classes]`
- *   if a sample has several positions, such as tokens or pixels. The target is int32 `[batch]` or `[batch, positions]`. Positions with
- *   target −1 are ignored. The divisor counts positions.
+ * - `cross-entropy`: −log softmax(output)[target] for each row of logits. The output is `[batch, classes]`. If a sample has several
+ *   positions, such as tokens or pixels, it is `[batch*positions, classes]` or `[batch, positions, classes]`. The target is int32 `[batch]`
+ *   or `[batch, positions]`. Positions with target −1 are ignored. The divisor counts positions.
  * - `binary-cross-entropy`: −log σ(output) for target 1, −log(1 − σ(output)) for target 0. The output is `[batch]` or `[batch, 1]`, and
  *   the target is float32.
  * - `mean-squared-error`: the mean of (output − target)² over the outputs. The target is float32 with the shape of the output.
@@ -28,9 +28,15 @@ export function requireLoss(name: string): LossName {
   return found
 }
 
+/** The shape in which cross-entropy reads an output: a sequence becomes one row for each position. */
+export function rowsOfLogits(output: Shape): Shape {
+  const [rows, positions, classes] = output
+  return output.length === 3 && rows === 'batch' ? [timesBatch(Number(positions)), classes!] : output
+}
+
 /** The number of loss terms per sample: the rows of logits for cross-entropy, otherwise 1. */
 export function positionsPerSample(loss: LossName, output: Shape): number {
-  const [rows] = output
+  const [rows] = rowsOfLogits(output)
   return loss === 'cross-entropy' && rows !== undefined ? perSample(rows) : 1
 }
 
@@ -47,12 +53,13 @@ export function targetType(model: string, loss: LossName, output: Shape): Tensor
       `${model}: binary-cross-entropy takes one logit per sample — expected [batch] or [batch, 1], got ${formatShape(output)}`,
     )
   }
-  if (output.length !== 2 || !isBatchDim(output[0])) {
+  const logits = rowsOfLogits(output)
+  if (logits.length !== 2 || !isBatchDim(logits[0])) {
     throw new ShapeError(
-      `${model}: cross-entropy takes rows of logits — expected [batch, classes], or [batch*positions, classes], got ${formatShape(output)}`,
+      `${model}: cross-entropy takes rows of logits — expected [batch, classes], [batch, positions, classes] or [batch*positions, classes], got ${formatShape(output)}`,
     )
   }
-  const positions = perSample(output[0])
+  const positions = perSample(logits[0])
   return { shape: positions === 1 ? ['batch'] : ['batch', positions], dtype: 'int32' }
 }
 

@@ -7,7 +7,7 @@ import { grad } from '../graph/grad.ts'
 import { gradientPrefix, type Graph, type GraphOutput, outputNamed, parameterPrefix } from '../graph/graph.ts'
 import { addStatisticSteps } from './batch-norm-form.ts'
 import { inferenceForm, trainingForm } from './forms.ts'
-import { addLoss, type LossName, targetType } from './losses.ts'
+import { addLoss, type LossName, rowsOfLogits, targetType } from './losses.ts'
 import { defaultMetric, type MetricName, metricOf } from './metrics.ts'
 import type { Model } from './model.ts'
 
@@ -65,7 +65,11 @@ export function inferenceGraph(model: Model): Graph {
 }
 
 function lossInputs(builder: GraphBuilder, forward: Graph, name: string, loss: LossName): Record<'output' | 'target' | 'weight', Value> {
-  const output = scoresOf(builder, builder.value(outputNamed(forward, 'output').value), loss)
+  const scores = scoresOf(builder, builder.value(outputNamed(forward, 'output').value), loss)
+  const isSequence = loss === 'cross-entropy' && rowsOfLogits(scores.shape).length < scores.shape.length
+  const output = isSequence
+    ? builder.add('reshape', [scores], { shape: rowsOfLogits(scores.shape) }, builder.node(scores.id)?.layer)
+    : scores
   const { shape, dtype } = targetType(name, loss, output.shape)
   return { output, target: builder.input('target', shape, dtype), weight: builder.input('weight', ['batch'], 'float32') }
 }

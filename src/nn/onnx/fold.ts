@@ -2,6 +2,7 @@
 import { elementCount } from '../../graph/graph.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../../graph/ops/broadcast.ts'
 import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'
+import { gatherings } from './gatherings.ts'
 import { type Element, known, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
@@ -81,6 +82,8 @@ export const folds: Readonly<Record<string, Fold>> = {
     )
     return { ...chosen, shape: [...source.shape.slice(0, dim), ...at.shape, ...source.shape.slice(dim + 1)] }
   },
+  GatherElements: gathered('GatherElements'),
+  GatherND: gathered('GatherND'),
   Expand: ([x, to]) => {
     const source = need(x)
     return spread(source, broadcastShapes(source.shape, listOf(to), 'Expand').map(Number))
@@ -199,6 +202,18 @@ function resolve(shape: readonly number[], to: readonly number[]): number[] {
 
 function reshaped(source: Static, shape: readonly number[]): Static {
   return known(source.dtype, shape, source.data)
+}
+
+function gathered(op: string): Fold {
+  return ([x, indices], attributes) => {
+    const { dtype, shape: from, data } = need(x)
+    const { shape, places: chosen } = gatherings[op]!(from, need(indices), attributes)
+    return known(
+      dtype,
+      shape,
+      chosen.map((place) => data[place] as Element),
+    )
+  }
 }
 
 function elementwise(compute: (x: number) => number): Fold {

@@ -2,20 +2,28 @@
 import type { F32 } from '../../memory/dtype.ts'
 import { floatsOf, type Static } from './operand.ts'
 
-/** Floats per cache line. */
-const band = 16
+/** The number of rows that are compared together. */
+const band = 128
 
 /** The elements of a matrix, column by column. */
 export function transposedMatrix(matrix: Static): F32 {
   const [rows, columns] = matrix.shape as [number, number]
   const [from, to] = [floatsOf(matrix), new Float32Array(rows * columns)]
-  for (let first = 0; first < rows; first += band) {
-    const count = Math.min(band, rows - first)
-    for (let column = 0; column < columns; column++) {
-      const start = column * rows + first
-      for (let i = 0, at = first * columns + column; i < count; i++, at += columns) to[start + i] = from[at]!
+  let row = 0
+  // Writing out eight rows halves the time.
+  for (; row + 8 <= rows; row += 8) {
+    for (let at = row * columns, start = row; start < to.length; at++, start += rows) {
+      to[start] = from[at]!
+      to[start + 1] = from[at + columns]!
+      to[start + 2] = from[at + 2 * columns]!
+      to[start + 3] = from[at + 3 * columns]!
+      to[start + 4] = from[at + 4 * columns]!
+      to[start + 5] = from[at + 5 * columns]!
+      to[start + 6] = from[at + 6 * columns]!
+      to[start + 7] = from[at + 7 * columns]!
     }
   }
+  for (; row < rows; row++) for (let column = 0; column < columns; column++) to[column * rows + row] = from[row * columns + column]!
   return to
 }
 

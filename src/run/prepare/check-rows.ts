@@ -20,7 +20,7 @@ export function checkRows(model: Model, data: Dataset, loss: LossName): void {
   const [name, input] = Object.entries(model.inputs)[0] as [string, InputSpec]
   const isTokens = inputType(input).dtype === 'int32'
   const ranges = isTokens ? tokenRanges(model.graph, name) : []
-  const classes = outputNamed(model.graph, 'output').shape[1]
+  const classes = outputNamed(model.graph, 'output').shape.at(-1)
   const key = JSON.stringify([ranges, loss, classes])
   if (known.get(data) === key) return
   for (const { first, block } of isTokens ? tensorBlocks(data.features) : [])
@@ -71,7 +71,7 @@ function checkShapes(model: Model, data: Dataset, loss: LossName): void {
     const hint = given === 1 && data.target?.dtype !== 'int32' ? ` (task: 'classification' reads its numbers as classes)` : ''
     throw new ConfigError(`${model.name}: ${loss} needs ${target} target values per row — ${data.name} has ${given}${hint}`)
   }
-  const outputs = output[1]
+  const outputs = output.at(-1)
   if (loss === 'cross-entropy' && data.classes && typeof outputs === 'number' && outputs < data.classes.length) {
     throw new ConfigError(
       `${model.name}: has ${outputs} outputs per row — ${data.name} has ${data.classes.length} classes (make the last layer wider)`,

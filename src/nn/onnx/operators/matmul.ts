@@ -41,6 +41,16 @@ function asRows(step: Step, value: Value): Value {
   return step.reshape(value, [outer.some(isBatchDim) ? timesBatch(count) : count, value.shape.at(-1) as Dim])
 }
 
+/** Multiplies one dimension of a value by a constant matrix `[new size, old size]`. */
+export function alongDim(step: Step, value: Value, dim: number, matrix: Static): Value {
+  const last = value.shape.length - 1
+  const swapped = value.shape.map((_, d) => (d === dim ? last : d === last ? dim : d))
+  const turned = step.transpose(value, swapped)
+  const operands = [asRows(step, turned), step.network.materialise(matrix, step.layer)]
+  const product = step.add('matmul', operands, { transposeA: false, transposeB: true })
+  return step.transpose(step.reshape(product, [...turned.shape.slice(0, -1), matrix.shape[0]!]), swapped)
+}
+
 /** A·B. If B is a stored matrix, this becomes a dense layer, including a bias that follows. */
 export const matMul: Reader = (step) => {
   const right = step.operand(1)

@@ -2,9 +2,11 @@
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, isBatchDim } from '../../../graph/graph.ts'
 import { axisOf, splitSizes } from '../fold.ts'
+import { gatherings } from '../gatherings.ts'
 import type { Operand } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
+import { requireExact } from './integers.ts'
 
 export const concat: Reader = (step) => {
   const given = step.inputs.map((_, i) => step.value(i))
@@ -59,7 +61,7 @@ function strided(step: Step, value: Value, dim: number, start: number, end: numb
 const mostPieces = 1024
 
 /** Selects these indices along a dimension. Consecutive indices become one slice. */
-function picked(step: Step, value: Value, dim: number, places: readonly number[]): Value {
+export function picked(step: Step, value: Value, dim: number, places: readonly number[]): Value {
   const runs: [number, number][] = []
   for (const place of places) {
     const last = runs.at(-1)
@@ -125,12 +127,22 @@ export const gather: Reader = (step) => {
   return step.reshape(chosen, [...x.shape.slice(0, dim), ...indices.shape, ...x.shape.slice(dim + 1)])
 }
 
+/** GatherElements and GatherND of a value without a batch dimension, such as a parameter. `RowIndices` reads the other cases. */
+export const gatherEach: Reader = (step) => {
+  const [x, indices] = [step.value(0), step.operand(1)]
+  if (indices.kind !== 'static') throw step.fault('computes its indices at run time', 'constant indices', 'computed ones')
+  const from = step.extents(x, 0)
+  const { shape, places } = gatherings[step.node.op]!(from, indices, step.attributes)
+  return step.reshape(picked(step, step.reshape(x, [elementCount(from)]), 0, places), shape)
+}
+
 function rowsOf(step: Step, indices: Operand & { readonly kind: 'computed' }, axis: number): Value {
   const rank = step.shape(0).length
   if (axisOf(axis, rank) !== 0 || indices.value.dtype !== 'int32')
     throw step.fault('gathers along an unsupported axis', 'axis 0 with integer indices', axis)
   const table = step.parameter(0, 'table')
   const [rows, ...rest] = table.shape.map(Number) as [number, ...number[]]
+  if (rows > 2 ** 24) requireExact(step, indices.value)
   const width = elementCount(rest)
   const found = step.add('embedding', [step.reshape(table, [rows, width]), indices.value], {})
   return step.reshape(found, [...indices.value.shape, ...rest])

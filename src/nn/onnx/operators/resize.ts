@@ -2,13 +2,15 @@
 import type { Value } from '../../../graph/builder.ts'
 import { type Dim, elementCount, formatShape } from '../../../graph/graph.ts'
 import type { Reader, Step } from '../step.ts'
+import { interpolated, places } from './interpolate.ts'
 import { asImage, fromImage } from './window.ts'
 
-/** Nearest-neighbour upsampling by integer factors. */
+/** Linear or cubic interpolation, or nearest-neighbour upsampling by integer factors. */
 export const resize: Reader = (step) => {
   const x = step.value(0)
-  step.attributes.require('mode', 'nearest', ['nearest'])
+  step.attributes.require('mode', 'nearest', step.node.op === 'Resize' ? ['nearest', 'linear', 'cubic'] : ['nearest'])
   const scales = factorsOf(step, x)
+  if (step.attributes.string('mode', 'nearest') !== 'nearest') return interpolated(step, x, scales)
   if (scales.slice(0, 2).some((factor) => factor !== 1) || scales.some((factor) => !Number.isInteger(factor) || factor < 1)) {
     throw step.fault('has unsupported scales', 'integer factors for the spatial dimensions', `[${scales.join(', ')}]`)
   }
@@ -19,14 +21,6 @@ export const resize: Reader = (step) => {
   return fromImage(step, step.add('upsample', [image], { factor }), { isLine })
 }
 
-/** Maps an output pixel to a coordinate in the input, for each coordinate transformation mode of ONNX. */
-const places: Readonly<Record<string, (at: number, factor: number, size: number) => number>> = {
-  half_pixel: (at, factor) => (at + 0.5) / factor - 0.5,
-  half_pixel_symmetric: (at, factor) => (at + 0.5) / factor - 0.5,
-  pytorch_half_pixel: (at, factor, size) => (size * factor > 1 ? (at + 0.5) / factor - 0.5 : 0),
-  asymmetric: (at, factor) => at / factor,
-  align_corners: (at, factor, size) => (size * factor > 1 ? (at * (size - 1)) / (size * factor - 1) : 0),
-}
 const roundings: Readonly<Record<string, (place: number) => number>> = {
   round_prefer_floor: (place) => Math.ceil(place - 0.5),
   round_prefer_ceil: (place) => Math.floor(place + 0.5),

@@ -3,9 +3,10 @@ import * as activations from './activations.ts'
 import * as arithmetic from './arithmetic.ts'
 import * as arrange from './arrange.ts'
 import { conv, convTranspose } from './conv.ts'
+import { alsoForIntegers, cumSum } from './integers.ts'
 import { gemm, matMul } from './matmul.ts'
 import { batchNormalization, groupNormalization, instanceNormalization, layerNormalization } from './normalise.ts'
-import { concat, gather, pad, slice, split } from './pieces.ts'
+import { concat, gather, gatherEach, pad, slice, split } from './pieces.ts'
 import { averagePool, globalPool, maxPool } from './pool.ts'
 import { gru, lstm } from './recurrent.ts'
 import { reductions } from './reduce.ts'
@@ -19,9 +20,9 @@ export const readers: Readonly<Record<string, Reader>> = {
   ConvTranspose: convTranspose,
   Gemm: gemm,
   MatMul: matMul,
-  Add: arithmetic.add,
-  Sub: arithmetic.sub,
-  Mul: arithmetic.mul,
+  Add: alsoForIntegers(arithmetic.add, 2),
+  Sub: alsoForIntegers(arithmetic.sub, 2),
+  Mul: alsoForIntegers(arithmetic.mul, 2),
   Div: arithmetic.div,
   Neg: arithmetic.neg,
   Mod: arithmetic.mod,
@@ -35,6 +36,8 @@ export const readers: Readonly<Record<string, Reader>> = {
   Not: arithmetic.not,
   And: arithmetic.and,
   Where: arithmetic.where,
+  IsNaN: arithmetic.isNan,
+  CumSum: alsoForIntegers(cumSum, 1),
   Cast: arithmetic.cast,
   Sqrt: arithmetic.plain('sqrt'),
   Exp: arithmetic.plain('exp'),
@@ -76,7 +79,7 @@ export const readers: Readonly<Record<string, Reader>> = {
   Transpose: arrange.transpose,
   Unsqueeze: arrange.unsqueeze,
   Squeeze: arrange.squeeze,
-  Expand: arrange.expand,
+  Expand: alsoForIntegers(arrange.expand, 1),
   Tile: arrange.tile,
   ConstantOfShape: arrange.constantOfShape,
   Concat: concat,
@@ -84,6 +87,8 @@ export const readers: Readonly<Record<string, Reader>> = {
   Split: split,
   Pad: pad,
   Gather: gather,
+  GatherElements: gatherEach,
+  GatherND: gatherEach,
   Identity: same,
   Dropout: same,
 }

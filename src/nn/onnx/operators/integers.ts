@@ -1,0 +1,56 @@
+/**
+ * Arithmetic on computed integers, with which text models derive masks and positions from their tokens. tutti's operators compute in
+ * float32, which is exact up to 2²⁴.
+ */
+import type { Value } from '../../../graph/builder.ts'
+import { isBatchDim } from '../../../graph/graph.ts'
+import { axisOf } from '../fold.ts'
+import { computed, known, type Operand } from '../operand.ts'
+import { type Reader, Step } from '../step.ts'
+import { alongDim } from './matmul.ts'
+
+/** Converts int32 to float32. Any other value stays as it is. */
+export function asFloats(step: Step, value: Value): Value {
+  const node = step.network.builder.node(value.id)
+  if (node?.op === 'toInt') return step.network.builder.value(node.inputs[0]!)
+  return value.dtype === 'int32' ? step.add('toFloat', [value], {}) : value
+}
+
+const isInteger = (operand: Operand | undefined): boolean =>
+  operand?.kind === 'static' ? operand.dtype === 'int64' : operand?.value.dtype === 'int32'
+
+/** Extends a reader to integers. @param operands - The number of inputs that are values; the others are shapes or axes */
+export function alsoForIntegers(reader: Reader, operands: number): Reader {
+  return (step) => {
+    if (!isInteger(step.inputs[0])) return reader(step)
+    const { node, network } = step
+    const inputs = node.inputs.map((name, i) => {
+      if (i >= operands) return name
+      const [operand, own] = [step.operand(i), `${name} as floats`]
+      network.set(own, operand.kind === 'static' ? { ...operand, dtype: 'float32' } : computed(asFloats(step, operand.value)))
+      return own
+    })
+    const floats = new Step(network, { ...node, inputs })
+    return floats.add('toInt', [reader(floats) as Value], {})
+  }
+}
+
+/** @throws {DataError} if a value that may exceed 2²⁴ was computed in float32 */
+export function requireExact(step: Step, value: Value): void {
+  const { builder } = step.network
+  for (let node = builder.node(value.id); node !== undefined; node = builder.node(node.inputs[0] ?? ''))
+    if (node.op === 'toInt')
+      throw step.fault('reads the result of integer arithmetic', 'an input of the model', 'values that may be too large')
+}
+
+/** Running sums, as a product with a triangular matrix. */
+export const cumSum: Reader = (step) => {
+  step.attributes.require('reverse', 0, [0])
+  const x = step.value(0)
+  const dim = axisOf(step.numbers(1)[0] ?? 0, x.shape.length)
+  const size = x.shape[dim]!
+  if (isBatchDim(size)) throw step.fault('sums along the batch dimension', 'another axis', dim)
+  const skipped = step.attributes.int('exclusive', 0)
+  const matrix = Float32Array.from({ length: size * size }, (_, i) => Number((i % size) + skipped <= Math.floor(i / size)))
+  return alongDim(step, x, dim, known('float32', [size, size], matrix))
+}

@@ -1,0 +1,123 @@
+/**
+ * Indices that count the rows of a batch, as in `mask[arange(batch), columns]`. They are not constants, because the batch size is unknown.
+ * So they are folded for two batch sizes. If every row then selects the same elements of its own, the selection becomes slices.
+ */
+import type { Value } from '../../graph/builder.ts'
+import { bindShape, elementCount, isBatchDim, perSample, type Shape, timesBatch } from '../../graph/graph.ts'
+import { Attributes } from './attributes.ts'
+import { folds } from './fold.ts'
+import { gatherings, type Gathering } from './gatherings.ts'
+import type { Network } from './network.ts'
+import { computed, isFoldable, knownList, type Static } from './operand.ts'
+import { picked } from './operators/pieces.ts'
+import type { FileNode } from './proto.ts'
+import { rangeOf } from './slice-range.ts'
+import { Step } from './step.ts'
+
+/** A tensor that is known as soon as the batch size is. */
+type ForBatch = (batchSize: number) => Static
+
+const probes = [2, 3] as const
+
+/** The values of an import that depend on nothing but the batch size. */
+export class RowIndices {
+  readonly #network: Network
+  readonly #known = new Map<string, ForBatch>()
+
+  constructor(network: Network) {
+    this.#network = network
+  }
+
+  /** Reads a node that computes or uses such values. @returns false if the node needs its usual reader */
+  read(node: FileNode): boolean {
+    const { op, domain, inputs, outputs } = node
+    if (domain !== '') return false
+    const network = this.#network
+    const given = inputs.map((name) => this.#forBatch(name))
+    const output = outputs[0] ?? ''
+    if (Object.hasOwn(gatherings, op) && given[0] === undefined && given[1] !== undefined) return this.#gather(node, given[1])
+    if (!Object.hasOwn(folds, op) || outputs.length > 1 || given.some((each, i) => each === undefined && inputs[i] !== '')) return false
+    const hasBatch = (name: string): boolean => {
+      const operand = network.get(name)
+      return operand?.kind === 'static' && Array.from(operand.data).some(isBatchDim)
+    }
+    // These have no value in the graph, so this class must read all nodes that use them.
+    const isOnlyHere = inputs.some((name) => this.#known.has(name) && !network.get(name)) || (op === 'Range' && inputs.some(hasBatch))
+    // A constant that is repeated for every row is a value of the graph as well.
+    const isRepeated = op === 'Expand' ? hasBatch(inputs[1] ?? '') : op !== 'Shape' && inputs.some((name) => this.#known.has(name))
+    if (!isOnlyHere && !isRepeated) return false
+    const attributes = new Attributes(node)
+    const results = new Map<number, Static>()
+    const result: ForBatch = (rows) => {
+      if (!results.has(rows))
+        results.set(
+          rows,
+          folds[op]!(
+            given.map((each) => each?.(rows)),
+            attributes,
+            1,
+          ) as Static,
+        )
+      return results.get(rows)!
+    }
+    if (op !== 'Shape') this.#known.set(output, result)
+    else {
+      const shape = shapeOf(given[0]!)
+      network.set(output, knownList(shape.slice(...rangeOf(attributes.int('start', 0), attributes.int('end', shape.length), shape.length))))
+    }
+    return isOnlyHere
+  }
+
+  /** Whether a name has no value in the graph, because it counts the rows of a batch. */
+  has(name: string): boolean {
+    return this.#known.has(name) && this.#network.get(name) === undefined
+  }
+
+  #forBatch(name: string): ForBatch | undefined {
+    const operand = this.#network.get(name)
+    if (!isFoldable(operand)) return this.#known.get(name)
+    return (rows) => ({ ...operand, data: Array.from(operand.data, (each) => (isBatchDim(each) ? perSample(each) * rows : each)) })
+  }
+
+  #gather(node: FileNode, indices: ForBatch): boolean {
+    const network = this.#network
+    const [data = '', at = ''] = node.inputs
+    const source = network.get(data)
+    if (source?.kind !== 'computed' || !isBatchDim(source.value.shape[0])) return false
+    const step = new Step(network, { ...node, inputs: [data] })
+    const isFixed = !this.#known.has(at)
+    const axis = step.attributes.int('axis', 0)
+    if (isFixed && node.op === 'Gather' && (network.batchSize === undefined || axis !== 0 || indices(1).shape.length < 2)) return false
+    const sizes = isFixed ? [network.batchSize ?? probes[0]] : probes
+    const found = sizes.map((rows) =>
+      ofOneRow(gatherings[node.op]!(bindShape(source.value.shape, rows), indices(rows), step.attributes), source.value, rows),
+    )
+    const [first] = found
+    if (first === undefined || found.some((each) => JSON.stringify(each) !== JSON.stringify(first)))
+      throw step.fault('mixes the rows of a batch', 'the same indices within every row', 'others')
+    const rows = step.reshape(source.value, ['batch', elementCount(bindShape(source.value.shape, 1))])
+    const result = step.reshape(picked(step, rows, 1, first.places), [timesBatch(first.shape[0]!), ...first.shape.slice(1)])
+    if (network.masks.has(source.value.id)) network.masks.add(result.id)
+    network.set(node.outputs[0] ?? '', computed(result))
+    return true
+  }
+}
+
+/** The shape for any batch size. */
+function shapeOf(tensor: ForBatch): Shape {
+  const [small, large] = probes.map((rows) => tensor(rows).shape) as [readonly number[], readonly number[]]
+  return small.map((extent, d) => {
+    if (extent === large[d]) return extent
+    if (extent * probes[1] !== large[d]! * probes[0]) throw new RangeError('its shape is not a multiple of the batch size')
+    return timesBatch(extent / probes[0])
+  })
+}
+
+/** What the first row selects. Undefined unless all rows select the same elements of their own. */
+function ofOneRow({ shape, places }: Gathering, source: Value, rows: number): Gathering | undefined {
+  const [outer = 0, ...rest] = shape
+  if (outer === 0 || outer % rows !== 0) return undefined
+  const [width, count] = [elementCount(bindShape(source.shape, 1)), places.length / rows]
+  const isAlike = places.every((place, i) => places[i % count]! < width && place === places[i % count]! + Math.floor(i / count) * width)
+  return isAlike ? { shape: [outer / rows, ...rest], places: places.slice(0, count) } : undefined
+}
