@@ -16,6 +16,7 @@ import { kinds } from '../option-checks.ts'
 import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
 import { type TableRows, tableOf } from '../preprocessing/table.ts'
 import type { Transformer } from '../preprocessing/transformer.ts'
+import { joinRows } from './join-rows.ts'
 
 /** The columns, preprocessing and classes of the training rows, if they had any. */
 export type ModelTable = ExportOptions
@@ -35,7 +36,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
     if (preparation ?? columns) refuseOneRow(rows)
     if (preparation) return preparedRows(rows, preparation)
     if (isDataset(rows)) return featuresFor(model, asScaled(columns ? alignColumns(rows, columns) : rows, scaled))
-    if (!isList(rows)) return rows as InputRows
+    if (!isList(rows)) return joinRows(model, rows as InputRows)
     if (isListOfRows(rows)) return flatten(rows, 'the rows')
     return columns ? featuresFor(model, asScaled(datasetOf(rows, columns), scaled)) : (rows as unknown as InputRows)
   }

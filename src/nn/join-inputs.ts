@@ -35,4 +35,12 @@ export function joinInputs(model: Model): Model {
   return new Model<InputShapes>({ ...model.toJSON(), inputs: joined, graph: builder.build() })
 }
 
+/** The columns of `x` that each original input reads, if the model comes from {@link joinInputs}. Unread inputs are missing. */
+export function joinedInputs({ inputs, graph }: Model): { readonly name: string; readonly start: number; readonly end: number }[] {
+  if (Object.keys(inputs).join() !== 'x') return []
+  const readers = graph.nodes.filter((node) => node.inputs.includes('x'))
+  const slices = readers.filter((node) => node.op === 'slice').filter(({ attrs, layer }) => attrs.dim === 1 && layer !== undefined)
+  return slices.length < readers.length ? [] : slices.map(({ layer, attrs: { start, end } }) => ({ name: layer!, start, end }))
+}
+
 const widthOf = (shape: readonly number[]): number => shape.reduce((product, extent) => product * extent, 1)

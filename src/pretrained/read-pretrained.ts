@@ -7,6 +7,7 @@ import { shown } from '../option-checks.ts'
 import type { Built, InputOptions } from './architectures/architecture.ts'
 import type { Origin } from '../nn/onnx/metadata.ts'
 import { architectures } from './architectures/table.ts'
+import { fromOnnx } from './from-onnx.ts'
 import { openModelFolder } from './hub/model-folder.ts'
 import { readSettings, type Settings, useOnnx } from './settings.ts'
 import { Weights } from './weights.ts'
@@ -31,19 +32,20 @@ export async function readPretrained(from: string, options: PretrainedOptions): 
     throw new DataError(
       faultText(`${origin.name} is not a pretrained model`, 'config.json', 'no such file', 'save it with save_pretrained'),
     )
-  // This check comes first, so that no weights are downloaded in vain.
+  const source = { name: origin.name.replace(/.*[/:]/, '') || 'pretrained', config, folder, options }
   const type = typeOf(config)
-  if (!Object.hasOwn(architectures, type))
+  const isSupported = Object.hasOwn(architectures, type)
+  // The weights of an unsupported architecture are not downloaded in vain.
+  using weights = isSupported ? await Weights.open(folder) : undefined
+  const built = weights ? await architectures[type]!({ ...source, weights }) : await fromOnnx(source)
+  if (built === undefined && !isSupported)
     throw new DataError(
       faultText(`${origin.name}: its architecture is not supported`, Object.keys(architectures).join(', '), type, useOnnx),
     )
-  using weights = await Weights.open(folder)
-  if (weights === undefined) {
+  if (built === undefined) {
     const fix = 'tutti never reads pickles such as pytorch_model.bin, because they can run code; save_pretrained writes safetensors'
     throw new DataError(faultText(`${origin.name} has no weights that tutti reads`, 'model.safetensors', 'no such file', fix))
   }
-  const name = origin.name.replace(/.*[/:]/, '') || 'pretrained'
-  const built = await architectures[type]!({ name, config, folder, weights, options })
   if (options.imageSize !== undefined && !built.table.image)
     throw new ConfigError(`${origin.name} reads no images — expected no imageSize, got ${options.imageSize} (leave it out)`)
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))

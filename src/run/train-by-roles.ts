@@ -2,6 +2,7 @@
  * `train` for systems with roles, such as federated learning. The model, the data and the metric are checked as in any training, but the
  * system decides how it runs. Roles find these settings in their option `learning`, and return the parameters by name.
  */
+import { paddingOf } from '../data/dataset.ts'
 import { ConfigError } from '../errors.ts'
 import { outputNamed } from '../graph/graph.ts'
 import { positionsPerSample } from '../nn/losses.ts'
@@ -75,7 +76,11 @@ export async function describeTrainingByRoles(
     gradClipNorm: spec.gradClipNorm,
     gradClipValue: spec.gradClipValue,
   }
-  const roleOptions = { ...systemOptions, learning: { ...learning, initial: job.initial, rowShape: data.features.shape.slice(1) } }
+  const ofRows = { rowShape: data.features.shape.slice(1), padding: paddingOf(data.order) }
+  const roleOptions = {
+    ...systemOptions,
+    learning: { ...learning, ...ofRows, initial: job.initial, isPretrained: plan.table.origin !== undefined },
+  }
   const epochsPerStep = code.epochsPerStep?.(roleOptions, data.rows) ?? 1
   const maxSteps = spec.until.steps ?? Math.max(1, Math.round((spec.until.epochs as number) / epochsPerStep))
   const { better } = metricOf(metric)

@@ -148,3 +148,65 @@ test('the error for an unsupported node names what is supported', async () => {
   )
   expect(nn.importOnnx(classifier, { output: 'probabilities' }).model.inputs).toEqual({ x: [4] })
 })
+
+test.each([
+  ['cubic', 'half_pixel', 0],
+  ['cubic', 'half_pixel', 1],
+  ['cubic', 'align_corners', 0],
+  ['cubic', 'asymmetric', 0],
+  ['linear', 'pytorch_half_pixel', 0],
+  ['linear', 'align_corners', 0],
+  ['linear', 'half_pixel_symmetric', 0],
+])('a %s Resize with %s and exclude_outside %i enlarges one dimension and shrinks the other', async (mode, coordinates, outside) => {
+  const attributes = { mode, coordinate_transformation_mode: coordinates, exclude_outside: outside }
+  const weights: File['weights'] = { s: [[4], [1, 1, 2.5, 0.75]] }
+  await expectSame({ nodes: [['Resize', ['x', '', 's'], ['y'], attributes]], weights, opset: 19 }, [1, 3, 4])
+})
+
+const rowCount: readonly FileNode[] = [
+  ['Shape', ['x'], ['rows'], { end: 1 }],
+  ['Concat', ['rows', 'one'], ['column'], { axis: 0 }],
+]
+const rowNumbers: readonly FileNode[] = [
+  ...rowCount,
+  ['Squeeze', ['rows'], ['count']],
+  ['Squeeze', ['zero'], ['start']],
+  ['Squeeze', ['one'], ['step']],
+  ['Range', ['start', 'count', 'step'], ['numbers']],
+]
+
+test.each<[string, readonly FileNode[]]>([
+  [
+    'GatherElements with the same indices for all rows',
+    [...rowCount, ['Expand', ['some', 'column'], ['at']], ['GatherElements', ['x', 'at'], ['y'], { axis: 1 }]],
+  ],
+  [
+    'GatherElements of a parameter',
+    [
+      ['GatherElements', ['w', 'some'], ['g']],
+      ['Mul', ['x', 'g'], ['y']],
+    ],
+  ],
+  ['Gather by the numbers of the rows', [...rowNumbers, ['Gather', ['x', 'numbers'], ['y']]]],
+  [
+    'running sums',
+    [
+      ['Squeeze', ['one'], ['axis']],
+      ['CumSum', ['x', 'axis'], ['y'], { exclusive: 1 }],
+    ],
+  ],
+])('%s', async (_, nodes) => {
+  await expectSame({ nodes, integers: { zero: [0], one: [1], some: [3, 0, -2, 3] }, weights: { w: [[4], [1, 2, 3, 5]] } }, [4])
+})
+
+test('indices that mix rows, other uses of row numbers, and other searches for NaN are rejected', () => {
+  const refused = (...nodes: FileNode[]) => expect(() => nn.importOnnx(file({ nodes, integers: { zero: [0], one: [1] } })))
+  refused(...rowNumbers, ['Mul', ['numbers', 'zero'], ['first']], ['Gather', ['x', 'first'], ['y']]).toThrow('mixes the rows of a batch')
+  refused(...rowNumbers, ['Cast', ['numbers'], ['f'], { to: 1 }], ['Add', ['x', 'f'], ['y']]).toThrow('the numbers of the rows in a batch')
+  refused(['IsNaN', ['x'], ['m']], ['Where', ['m', 'x', 'x'], ['y']]).toThrow('IsNaN m looks for missing values')
+})
+
+test('a remainder of integer products is rejected, because float32 might have rounded them', () => {
+  const nodes: FileNode[] = [['Mul', ['x', 'k'], ['p']], ['Mod', ['p', 'k'], ['r']], toFloat('r')]
+  expect(() => nn.importOnnx(file({ nodes, inputType: 7, integers: { k: [65_537] } }))).toThrow('reads the result of integer arithmetic')
+})

@@ -1,8 +1,10 @@
 /** Trains a network on one worker, without communication. Federated clients and the trials of a search use it. */
+import { textLength } from '../../data/text-length.ts'
 import { ConfigError } from '../../errors.ts'
 import { elementsPerSample, type Graph, outputNamed } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { usesBatchStatistics } from '../../nn/batch-norm-form.ts'
+import { compileByLength } from '../../nn/compile-by-length.ts'
 import { type LossName, targetType } from '../../nn/losses.ts'
 import { type MetricName, metricOf } from '../../nn/metrics.ts'
 import { inputType, type Model, modelFromJSON, type ModelJSON } from '../../nn/model.ts'
@@ -10,13 +12,13 @@ import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
 import type { ScheduleSpec } from '../../nn/schedule.ts'
 import { evaluationGraph, trainingGraph } from '../../nn/training-graph.ts'
 import type { Rng } from '../../rng.ts'
-import type { Bound } from '../../runtime/executable.ts'
+import type { Bound, Executable } from '../../runtime/executable.ts'
 import { gatherRows, type PlacedRows, unitsOf } from '../rows/batch-source.ts'
 import { type BatchBuffers, tallyLength } from '../buffers/buffers.ts'
 import type { Allocate } from '../../memory/allocate.ts'
 import type { ClipLimits } from '../parameters/clip-gradient.ts'
 import type { PartitionSpec } from '../job/job.ts'
-import { layOutNetwork, Network, type NetworkMemory } from './network.ts'
+import { driverFor, layOutNetwork, Network, type NetworkMemory } from './network.ts'
 import type { Judged, Site, Task } from './role.ts'
 import { fillMasks, type MaskBuffer, maskBuffers } from '../buffers/masks.ts'
 
@@ -32,6 +34,10 @@ export interface Learning extends ClipLimits {
   readonly initial?: Readonly<Record<string, Float32Array>> | undefined
   /** The shape of one row of the dataset, such as `[3, 32, 32]`. */
   readonly rowShape?: readonly number[]
+  /** For texts: the token that fills a row. A batch then has texts of similar length, and is computed only up to the longest. */
+  readonly padding?: number | undefined
+  /** Pretrained models run on oneDNN if it is installed, because it is faster for their large products. */
+  readonly isPretrained?: boolean
 }
 
 /** A {@link Learning} as plain data. `train` passes it to the roles as the option `learning`. */
@@ -130,6 +136,7 @@ export class LocalTraining {
     let mean = 0
     for (let epoch = 0; epoch < epochs; epoch++) {
       rng.shuffle(order)
+      if (this.#learning.padding !== undefined) this.#groupByLength(order, this.#learning.padding, rng)
       mean = 0
       for (let from = 0; from < order.length; from += batchSize) {
         const count = Math.min(batchSize, order.length - from)
@@ -155,12 +162,12 @@ export class LocalTraining {
 
   /** Computes the loss and the metric on rows of `source`. */
   *judge(source: PlacedRows, rows: Int32Array): Task<{ readonly loss: number; readonly metric: number }> {
-    const { batchSize, metric, model, loss } = this.#learning
+    const { batchSize, metric, loss } = this.#learning
     const tallies = new Float64Array(this.#tally.length)
     let [sum, weight] = [0, 0]
     for (let from = 0; from < rows.length; from += batchSize) {
       weight += this.#fill(source, rows, from, Math.min(batchSize, rows.length - from))
-      this.#judge ??= yield* this.#bind(evaluationGraph(model, loss, metric), false)
+      this.#judge ??= yield* this.#bind((each) => evaluationGraph(each, loss, metric), false)
       yield this.#judge.run()
       sum += this.#loss[0] as number
       for (const [i, value] of this.#tally.entries()) tallies[i] = (tallies[i] as number) + value
@@ -178,20 +185,38 @@ export class LocalTraining {
 
   /** Loss and gradient of the batch. */
   *#differentiate(): Task<number> {
-    this.#step ??= yield* this.#bind(trainingGraph(this.#learning.model, this.#learning.loss), true)
+    this.#step ??= yield* this.#bind((each) => trainingGraph(each, this.#learning.loss), true)
     yield this.#step.run()
     return this.#loss[0] as number
   }
 
-  *#bind(graph: Graph, isTraining: boolean): Task<Bound> {
+  *#bind(graphOf: (model: Model) => Graph, isTraining: boolean): Task<Bound> {
     const { batch, masks } = this.#memory
     const { features, target, weight } = batch
-    const [input = ''] = Object.keys(this.#learning.model.inputs)
+    const { model, batchSize, padding, isPretrained } = this.#learning
+    const [input = ''] = Object.keys(model.inputs)
     const named = { [input]: features, target, weight, loss: this.#loss }
     const others = isTraining
       ? { divisor: this.#divisor, ...Object.fromEntries(masks.map(({ name, values }) => [name, values])) }
       : { tally: this.#tally }
-    return yield* this.network.bind(graph, this.#learning.batchSize, { ...named, ...others })
+    const driver = driverFor(model.graph, isPretrained)
+    const executable = (yield compileByLength(model, graphOf, padding, { batchSize, driver })) as Executable
+    return this.network.bindCompiled(executable, { ...named, ...others })
+  }
+
+  /** Reorders shuffled rows so that each full batch has texts of similar length. The batches stay in random order. */
+  #groupByLength(order: Int32Array, padding: number, rng: Rng): void {
+    const { batchSize } = this.#learning
+    const { features, width } = this.#site.data
+    const batches = Int32Array.from({ length: Math.floor(order.length / batchSize) }, (_, batch) => batch)
+    const sorted = Array.from(order.subarray(0, batches.length * batchSize), (row) => ({
+      row,
+      length: textLength(features, row, width, padding),
+    }))
+      .sort((a, b) => a.length - b.length)
+      .map(({ row }) => row)
+    rng.shuffle(batches)
+    for (const [at, batch] of batches.entries()) order.set(sorted.slice(batch * batchSize, (batch + 1) * batchSize), at * batchSize)
   }
 
   /** Gathers a batch and pads it with rows of weight 0. @returns the number of positions that count in the loss */

@@ -54,8 +54,8 @@ export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined
 }
 
 /** oneDNN is about twice as fast for convolutions. The choice is not measured, so that a seed gives the same result in every run. */
-function driverFor({ nodes }: Graph): DriverName {
-  return nodes.some(({ op }) => op === 'conv') && hasLibrary() ? 'onednn' : 'onnxruntime'
+export function driverFor({ nodes }: Graph, isPretrained = false): DriverName {
+  return (isPretrained || nodes.some(({ op }) => op === 'conv')) && hasLibrary() ? 'onednn' : 'onnxruntime'
 }
 
 /** A model with its parameters and optimiser state. A role creates one for each of its models. */
@@ -89,7 +89,11 @@ export class Network {
    * @param driver - The backend (default: oneDNN for convolutions if it is installed, and otherwise ONNX Runtime)
    */
   *bind(graph: Graph, batchSize: number, arrays: Readonly<Record<string, NumericArray>>, driver = driverFor(graph)): Task<Bound> {
-    const executable = (yield compile(graph, { batchSize, driver })) as Executable
+    return this.bindCompiled((yield compile(graph, { batchSize, driver })) as Executable, arrays)
+  }
+
+  /** Like {@link bind}, for a graph that is already compiled. */
+  bindCompiled(executable: Executable, arrays: Readonly<Record<string, NumericArray>>): Bound {
     const { layout, parameters, gradients } = this.memory
     return executable.bind({
       ...viewsByName(layout, parameters, parameterPrefix),

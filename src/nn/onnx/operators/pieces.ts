@@ -6,7 +6,7 @@ import { gatherings } from '../gatherings.ts'
 import type { Operand } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
-import { requireExact } from './integers.ts'
+import { asFloats, requireExact } from './integers.ts'
 
 export const concat: Reader = (step) => {
   const given = step.inputs.map((_, i) => step.value(i))
@@ -130,10 +130,24 @@ export const gather: Reader = (step) => {
 /** GatherElements and GatherND of a value without a batch dimension, such as a parameter. `RowIndices` reads the other cases. */
 export const gatherEach: Reader = (step) => {
   const [x, indices] = [step.value(0), step.operand(1)]
-  if (indices.kind !== 'static') throw step.fault('computes its indices at run time', 'constant indices', 'computed ones')
+  if (indices.kind === 'computed') return lookedUp(step, x, indices.value)
   const from = step.extents(x, 0)
   const { shape, places } = gatherings[step.node.op]!(from, indices, step.attributes)
   return step.reshape(picked(step, step.reshape(x, [elementCount(from)]), 0, places), shape)
+}
+
+/** GatherElements with computed indices is an embedding if every row reads the same vector, such as the token types of RoBERTa. */
+function lookedUp(step: Step, x: Value, indices: Value): Value {
+  const { builder } = step.network
+  const floats = asFloats(step, x)
+  const node = builder.node(floats.id)
+  const vector = node?.op === 'broadcastTo' ? builder.value(node.inputs[0]!) : floats
+  const length = x.shape.at(-1)
+  const isAlongVector = step.node.op === 'GatherElements' && axisOf(step.attributes.int('axis', 0), x.shape.length) === x.shape.length - 1
+  if (!isAlongVector || typeof length !== 'number' || vector.shape.at(-1) !== length || vector.shape.slice(0, -1).some((extent) => extent !== 1))
+    throw step.fault('computes its indices at run time', 'constant indices, or the same vector for all rows', 'computed ones')
+  const found = step.reshape(step.add('embedding', [step.reshape(vector, [length, 1]), indices], {}), indices.shape)
+  return x.dtype === 'int32' ? step.add('toInt', [found], {}) : found
 }
 
 function rowsOf(step: Step, indices: Operand & { readonly kind: 'computed' }, axis: number): Value {
