@@ -32,7 +32,7 @@ const arrangeCases: readonly Case[] = [
   use('constant', { values: [1, 2, 3, 4, 5, 6], shape: [2, 3], dtype: 'float32' }, []),
   use('equals', { value: 2 }, [{ classes: 4, shape: ['batch', 9] }]),
   use('toFloat', {}, [{ classes: 4, shape: ['batch', 9] }]),
-  use('toInt', {}, [['batch', 9]], [-4, 4], []),
+  use('toInt', {}, [['batch', 9]], [-4, 4]),
   use('reduceMean', { dims: [1] }, [['batch', 5, 2]]),
   use('reduceMean', { dims: [0, 2] }, [[4, 'batch', 5]]),
   use('reduceMax', { dims: [1] }, [['batch', 5, 2]]),

@@ -144,7 +144,12 @@ function lookedUp(step: Step, x: Value, indices: Value): Value {
   const vector = node?.op === 'broadcastTo' ? builder.value(node.inputs[0]!) : floats
   const length = x.shape.at(-1)
   const isAlongVector = step.node.op === 'GatherElements' && axisOf(step.attributes.int('axis', 0), x.shape.length) === x.shape.length - 1
-  if (!isAlongVector || typeof length !== 'number' || vector.shape.at(-1) !== length || vector.shape.slice(0, -1).some((extent) => extent !== 1))
+  if (
+    !isAlongVector ||
+    typeof length !== 'number' ||
+    vector.shape.at(-1) !== length ||
+    vector.shape.slice(0, -1).some((extent) => extent !== 1)
+  )
     throw step.fault('computes its indices at run time', 'constant indices, or the same vector for all rows', 'computed ones')
   const found = step.reshape(step.add('embedding', [step.reshape(vector, [length, 1]), indices], {}), indices.shape)
   return x.dtype === 'int32' ? step.add('toInt', [found], {}) : found
