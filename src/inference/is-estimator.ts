@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { metadataKeys } from '../nn/onnx/metadata.ts'
-import { decodeFile } from '../nn/onnx/decode-file.ts'
+import { decodeFile } from '../pretrained/onnx-file/decode-file.ts'
 import { openSafetensors } from '../train/checkpoint/safetensors.ts'
 
 /** Whether an ONNX file is an exported estimator. Some could also be read as a network, but a network rounds float64 and has one input. */

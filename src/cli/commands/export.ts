@@ -48,7 +48,12 @@ export const addExport: AddCommand = (program, { output }) => {
       const read = isFile ? source : join(from, 'model.safetensors')
       if (existsSync(read)) requireOtherFile('export', read, target)
       const { loadModel } = await import('../../inference/trained-model.ts')
-      const { bytes, parameters } = await convert(isFile ? loadModel(source) : await openPretrained(from, {}, output), target, format, names)
+      const { bytes, parameters } = await convert(
+        isFile ? loadModel(source) : await openPretrained(from, {}, output),
+        target,
+        format,
+        names,
+      )
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
@@ -69,7 +74,7 @@ async function convert(
   format: Format,
   names: TensorNaming,
 ): Promise<{ bytes: number; parameters: number }> {
-  const { saveOnnx } = await import('../../nn/onnx/save.ts')
+  const { saveOnnx } = await import('../../inference/save-onnx.ts')
   const parameters = Object.values(values).reduce((sum, array) => sum + array.length, 0)
   if (format === '.onnx') return { bytes: saveOnnx(target, model, values, table), parameters }
   const { encodeSafetensors } = await import('../../train/checkpoint/safetensors.ts')

@@ -113,7 +113,7 @@ function shapeOf(tensor: ForBatch): Shape {
   })
 }
 
-/** What the first row selects. Undefined unless all rows select the same elements of their own. */
+/** The selection of the first row. Undefined unless all rows select the same elements of their own. */
 function ofOneRow({ shape, places }: Gathering, source: Value, rows: number): Gathering | undefined {
   const [outer = 0, ...rest] = shape
   if (outer === 0 || outer % rows !== 0) return undefined

@@ -1,10 +1,10 @@
 /**
- * Decodes an ONNX file without holding it in memory. The bytes of each stored tensor are read straight into a buffer of their own, which
+ * Decodes an ONNX file without holding it in memory. The bytes of each stored tensor are read straight into a separate buffer, which
  * then becomes the array of a parameter. So the weights are never copied.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { onnx } from '../../runtime/onnx-proto.ts'
-import { type ModelProto, notOnnx } from './proto.ts'
+import { type ModelProto, notOnnx } from '../../nn/onnx/proto.ts'
 
 /** The numbers of the protobuf fields that lead to the weights: `ModelProto.graph`, `GraphProto.initializer` and `TensorProto.raw_data`. */
 const [graphField, initializerField, rawDataField] = [7, 5, 9]

@@ -1,8 +1,8 @@
 import { basename } from 'node:path'
-import { replaceFile } from '../../records/replace-file.ts'
-import { maximumOnnxBytes } from '../../runtime/onnx.ts'
-import type { Model } from '../model.ts'
-import { encodeOnnx, type ExportOptions } from './write.ts'
+import { replaceFile } from '../records/replace-file.ts'
+import { maximumOnnxBytes } from '../runtime/onnx.ts'
+import type { Model } from '../nn/model.ts'
+import { encodeOnnx, type ExportOptions } from '../nn/onnx/write.ts'
 
 /**
  * Writes the file of `exportOnnx` straight from the arrays of the parameters, without a copy. If the file would be too large for ONNX, the

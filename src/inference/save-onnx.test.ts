@@ -2,10 +2,10 @@ import { existsSync, readFileSync, rmSync, statSync, truncateSync } from 'node:f
 import { join } from 'node:path'
 import * as ort from 'onnxruntime-node'
 import { expect, test } from 'vitest'
-import { tempFolder } from '../../../tests/temp-folder.ts'
-import { loadModel } from '../../inference/trained-model.ts'
-import * as nn from '../index.ts'
-import { saveOnnx } from './save.ts'
+import { tempFolder } from '../../tests/temp-folder.ts'
+import { loadModel } from './trained-model.ts'
+import * as nn from '../nn/index.ts'
+import { saveOnnx } from './save-onnx.ts'
 
 const folder = tempFolder('save')
 const model = nn.mlp([30, 40, 20])

@@ -1,7 +1,7 @@
 import { dirname, join, relative } from 'node:path'
 import { DataError } from '../../errors.ts'
 import { RangeFile } from './decode-file.ts'
-import type { ReadExternal } from './options.ts'
+import type { ReadExternal } from '../../nn/onnx/options.ts'
 
 /**
  * Returns a reader for byte ranges of files in or below the folder of a model. Large models store their weights in such files.
