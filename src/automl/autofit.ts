@@ -7,6 +7,9 @@ import type { Pipeline, RawRows } from '../estimators/pipeline.ts'
 import { type Explanation, type ExplainOptions, explain } from '../explain/explain.ts'
 import { type HoldOutOptions, holdOut } from '../model-selection/hold-out.ts'
 import { type KnownOptions, kinds, requireOptions, shown } from '../option-checks.ts'
+import type { Embedded } from '../preprocessing/automatic.ts'
+import { embedAhead, embeddedColumns } from '../preprocessing/embedding/embed-ahead.ts'
+import { Encoder } from '../preprocessing/embedding/encoder.ts'
 import type { FitRun } from '../run/fit.ts'
 import { run as runOptions, spreadOptions } from '../run/options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../run/options/spec.ts'
@@ -17,14 +20,19 @@ import { scoresOn } from './search-metrics.ts'
 import { type Found, type SearchOptions, searchModels, searchWorkers } from './search-models.ts'
 
 /** Options of {@link autofit}. `workers` is the number of trials that run at once (default: one per core). */
-export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'seed'>, SpreadOptions, RunOptions {}
+export interface AutofitOptions extends SearchOptions, Omit<HoldOutOptions, 'seed'>, SpreadOptions, RunOptions {
+  /** A pretrained encoder, `hf:NAME` or a folder, whose embeddings of free text are used instead of TF-IDF weights (default: none). */
+  readonly embed?: string | undefined
+  /** The names of the columns to embed (default: all columns of free text). */
+  readonly embedColumns?: readonly string[] | undefined
+}
 
 /** The last step of the best model. Its predictions are promises if it contains neighbours, so always await them. */
 export type BestEstimator = AnyEstimator & { predictProba(x: Rows): Float64Array | Promise<Float64Array> }
 
 /** The result of {@link autofit}. */
 export interface AutofitResult extends Pick<Found, 'skipped' | 'tried'> {
-  /** The best model, fitted on all rows. It accepts raw rows, and can be saved as safetensors or as ONNX. */
+  /** The best model, fitted on all rows. It accepts raw rows, and can be saved as safetensors or, without `embed`, as ONNX. */
   readonly model: Pipeline<BestEstimator>
   /** All models that were scored on every fold, from the best to the worst, including a baseline. */
   readonly leaderboard: readonly LeaderboardRow[]
@@ -49,6 +57,8 @@ const known: KnownOptions = {
   set: kinds.object,
   metric: kinds.text,
   ensemble: kinds.flag,
+  embed: kinds.text,
+  embedColumns: { expected: 'a list of column names', fits: (names) => Array.isArray(names) && names.length > 0 },
   onProgress: true,
   split: true,
   test: true,
@@ -71,11 +81,11 @@ export async function autofit(table: Dataset, options: AutofitOptions = {}): Pro
       `autofit: the table cannot be read — expected a dataset, got ${shown(table)} (use data.readFile or data.fromRecords)`,
     )
   requireOptions('autofit', options, known)
-  const { split, test, ...how } = options
+  const { split, test, embed: _, embedColumns: __, ...how } = options
   const { signal, seed } = how
   signal?.throwIfAborted()
   const parts = holdOut(table, { split, test, seed })
-  const found = await searchModels(parts, how)
+  const found = await searchModels(parts, how, await embedded(table, options))
   signal?.throwIfAborted()
   const fitOn = (rows: Dataset): Promise<Pipeline> => fitChosen(found.chosen, found.encoder, rows, { workers: searchWorkers(how), signal })
   const scored = await fitOn(parts.train)
@@ -89,4 +99,15 @@ export async function autofit(table: Dataset, options: AutofitOptions = {}): Pro
     ...(testScores && { testScores }),
     explain: (rows, more) => explain(model, rows, { background: parts.all, ...more }),
   }
+}
+
+/** Embeds the texts that the options ask for. */
+async function embedded(table: Dataset, { embed: model, embedColumns, workers, signal }: AutofitOptions): Promise<Embedded | undefined> {
+  if (model === undefined) {
+    if (embedColumns) throw new ConfigError('autofit: embedColumns has no encoder — expected embed, too (name one, such as hf:OWNER/MODEL)')
+    return undefined
+  }
+  const columns = embeddedColumns(table, embedColumns, 'embedColumns')
+  await embedAhead(Encoder.of(model, undefined), table, columns, { threads: workers, signal })
+  return { model, columns }
 }

@@ -3,7 +3,7 @@ import { storedValues } from '../data/disk/blocks.ts'
 import { isTable } from '../data/is-table.ts'
 import { widthOf } from '../data/sparse.ts'
 import { DataError } from '../errors.ts'
-import { idColumns, isFreeText, preparationSteps } from '../preprocessing/automatic.ts'
+import { type Embedded, embeddingSteps, idColumns, isFreeText, preparationSteps } from '../preprocessing/automatic.ts'
 import { type ColumnSteps, ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import { tableOf } from '../preprocessing/table.ts'
 import { TfidfVectorizer } from '../preprocessing/tfidf-vectorizer.ts'
@@ -24,10 +24,10 @@ const mostCategories = 255
 const mostWords = 4000
 
 /**
- * Turns a table into numbers: it drops ids, replaces categories with codes, and free text with TF-IDF weights. This uses no target, so it
+ * Turns a table into numbers: it drops ids, replaces categories with codes, and free text with TF-IDF weights or embeddings. This uses no target, so it
  * may see all folds.
  */
-export function encodeTable(data: Dataset): Encoding {
+export function encodeTable(data: Dataset, embedded?: Embedded): Encoding {
   if (!isTable(data))
     return {
       encoder: undefined,
@@ -35,15 +35,20 @@ export function encodeTable(data: Dataset): Encoding {
       columns: { numbers: [], codes: [], fewCodes: [], unscaled: upTo(widthOf(data)), variance: rowVariance(data) },
     }
   const table = tableOf(data)
-  const texts = upTo(table.columns.length).filter((at) => isFreeText(table, at))
+  const plain = upTo(table.columns.length).filter((at) => !embedded?.columns.includes(at))
+  const texts = plain.filter((at) => isFreeText(table, at))
   const ids = new Set(idColumns(table))
-  const others = upTo(table.columns.length).filter((at) => !ids.has(table.columns[at].name) && !texts.includes(at))
+  const others = plain.filter((at) => !ids.has(table.columns[at].name) && !texts.includes(at))
   const [numbers, words] = [others.filter((at) => !table.columns[at].words), others.filter((at) => table.columns[at].words)]
-  if (others.length + texts.length === 0)
+  if (others.length + texts.length === 0 && !embedded)
     throw new DataError(`autofit: ${data.name} has no column to learn from — expected at least one that is not an id`)
   const weighting = (): TfidfVectorizer => new TfidfVectorizer({ maxFeatures: Math.floor(mostWords / texts.length), sublinearTf: true })
   const ofTexts = texts.map((at): ColumnSteps => [`text ${at}`, weighting(), [at]])
-  const encoder = new ColumnTransformer([...preparationSteps('codes and gaps', numbers, words), ...ofTexts])
+  const encoder = new ColumnTransformer([
+    ...preparationSteps('codes and gaps', numbers, words),
+    ...ofTexts,
+    ...embeddingSteps('codes and gaps', embedded),
+  ])
   const rows = encoder.clone().fitTransform(data)
   const codes = words.map((_, at) => numbers.length + at)
   const fewCodes = codes.filter((_, at) => table.columns[words[at]].words!.length <= mostCategories)

@@ -14,6 +14,7 @@ import { type HeldOut, holdOut } from '../model-selection/hold-out.ts'
 import { searchRanks } from '../model-selection/search/search-on-workers.ts'
 import { rowNamesOf } from '../model-selection/site-rows.ts'
 import { didYouMean } from '../nearest-name.ts'
+import type { Embedded } from '../preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../preprocessing/column-transformer.ts'
 import { anySteps } from '../records/record.ts'
 import { u } from '../rng.ts'
@@ -76,15 +77,20 @@ const sampleStream = 32
 
 /**
  * Searches the best model for the training rows. If `signal` is aborted, it resolves with the models that were scored until then.
+ * @param embedded - Their embeddings are computed here, so the workers get only numbers
  * @throws {ConfigError} for invalid options; {@link DataError} if the rows cannot be learned, or no estimator works
  */
-export async function searchModels(parts: HeldOut, options: SearchOptions & SpreadOptions & RunOptions): Promise<Found> {
+export async function searchModels(
+  parts: HeldOut,
+  options: SearchOptions & SpreadOptions & RunOptions,
+  embedded?: Embedded,
+): Promise<Found> {
   const { minutes, trials, estimators: _, set, metric: __, ensemble = true, onProgress, onEvent, ...how } = options
   const { train, all } = parts
   const seed = how.seed ?? 1
   const request = requestOf(train, options)
   const { data, folds } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
-  const { encoder, rows, columns } = encodeTable(data)
+  const { encoder, rows, columns } = encodeTable(data, embedded)
   const limits = limitsOf({ minutes, trials })
   const { name, better } = searchMetrics[request.metric]
   const extra = { ...request, folds, columns, names: rowNamesOf(rows), refitRows: train === all ? [all.rows] : [train.rows, all.rows] }

@@ -1,5 +1,6 @@
 import { isRowId } from '../data/row-id.ts'
 import { type ColumnSteps, ColumnTransformer } from './column-transformer.ts'
+import { TextEmbedder } from './embedding/text-embedder.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
 import { OneHotEncoder } from './one-hot-encoder.ts'
 import { OrdinalEncoder } from './ordinal-encoder.ts'
@@ -16,16 +17,31 @@ const mostCategories = 100
  */
 export type Taken = 'scaled' | 'shares' | 'codes' | 'codes and gaps'
 
+/** The text columns that become embeddings, by their positions, and the name of the encoder. */
+export interface Embedded {
+  readonly model: string
+  readonly columns: readonly number[]
+}
+
 /**
  * Returns unfitted default preprocessing for a table. It drops {@link idColumns}. By default, it fills and scales numbers, and one-hot
  * encodes categories into at most 100 columns each, where the rarest categories share one column.
  */
-export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled'): ColumnTransformer {
+export function automaticPreparation(rows: TableRows, takes: Taken = 'scaled', embedded?: Embedded): ColumnTransformer {
   const table = tableOf(rows)
   const ids = new Set(idColumns(table))
   const places = (holdsWords: boolean): number[] =>
-    table.columns.flatMap(({ name, words }, at) => ((words !== undefined) === holdsWords && !ids.has(name) ? [at] : []))
-  return new ColumnTransformer(preparationSteps(takes, places(false), places(true)))
+    table.columns.flatMap(({ name, words }, at) =>
+      (words !== undefined) === holdsWords && !ids.has(name) && !embedded?.columns.includes(at) ? [at] : [],
+    )
+  return new ColumnTransformer([...preparationSteps(takes, places(false), places(true)), ...embeddingSteps(takes, embedded)])
+}
+
+/** The steps for embedded columns. An embedding is not standardised, because that would give its noise as much weight as its signal. */
+export function embeddingSteps(takes: Taken, embedded: Embedded | undefined): ColumnSteps[] {
+  if (!embedded) return []
+  const embedder = new TextEmbedder({ model: embedded.model })
+  return [['embeddings', takes === 'shares' ? [embedder, new MinMaxScaler({ clip: true })] : embedder, embedded.columns]]
 }
 
 /** The steps of {@link automaticPreparation} for the numeric and the categorical columns at these positions. */

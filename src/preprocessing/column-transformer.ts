@@ -3,6 +3,7 @@ import { ConfigError } from '../errors.ts'
 import { nearestName } from '../nearest-name.ts'
 import { type Kind, kinds, oneOf, requireKind, requireOptions } from '../option-checks.ts'
 import { CountVectorizer } from './count-vectorizer.ts'
+import { TextEmbedder } from './embedding/text-embedder.ts'
 import { KBinsDiscretizer } from './k-bins-discretizer.ts'
 import { KNNImputer } from './knn-imputer.ts'
 import { MinMaxScaler } from './min-max-scaler.ts'
@@ -103,6 +104,7 @@ const transformers: readonly (new (options?: object) => Transformer)[] = [
   PolynomialFeatures,
   KNNImputer,
   SelectKBest,
+  TextEmbedder,
 ]
 
 /** Restores any saved transformer with its steps, so that it can transform or be fitted again. @throws {CheckpointError} for other JSON */

@@ -53,7 +53,15 @@ const judgedValues = 2 ** 20
 /** The number of rows in a block of about {@link judgedValues} values, at the widest point of the parts. */
 export function rowsPerBlock(parts: readonly Part[], numUsed: number): number {
   const widths = parts.flatMap(({ steps }) => steps.filter(({ rule }) => isRowRule(rule)).map((step) => namesAfter(step).length))
-  return Math.max(1, Math.floor(judgedValues / Math.max(numUsed, ...widths)))
+  return Math.max(1, Math.floor(judgedValues / Math.max(numUsed, costlyColumns(parts), ...widths)))
+}
+
+/** The number of columns that costly steps compute, such as text embeddings. */
+export function costlyColumns(parts: readonly Part[]): number {
+  let columns = 0
+  for (const { steps } of parts)
+    for (const { rule, facts } of steps) if (rule.costlyWidth) for (const fact of facts!) columns += rule.costlyWidth(fact)
+  return columns
 }
 
 /** The facts about a fitted state that every {@link Transformation} needs. `needed` is undefined if the parts use all columns. */

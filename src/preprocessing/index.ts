@@ -1,6 +1,7 @@
 /** Transformers, which preprocess rows for a model. */
 export { type ColumnSelection, type ColumnSteps, ColumnTransformer, type ColumnTransformerOptions } from './column-transformer.ts'
 export { CountVectorizer, type CountVectorizerOptions } from './count-vectorizer.ts'
+export { TextEmbedder, type TextEmbedderOptions } from './embedding/text-embedder.ts'
 export { KBinsDiscretizer, type KBinsDiscretizerOptions } from './k-bins-discretizer.ts'
 export { KNNImputer, type KNNImputerOptions } from './knn-imputer.ts'
 export { LabelEncoder } from './label-encoder.ts'

@@ -35,6 +35,7 @@ export interface RowRule<Options = object, Fact extends RowFact = RowFact> {
   /** Adds ONNX nodes that apply the step to `[batch, columns]`. Returns the name of the output. */
   lower(x: string, step: Lowered<Options, Fact>): string
   readonly takesTexts?: never
+  readonly costlyWidth?: never
   readonly scaling?: never
   readonly places?: never
   readonly sparse?: never

@@ -42,6 +42,8 @@ export interface Rule<Options = object, Fact = unknown> {
   readonly kind: string
   /** Whether the step reads the text of each value instead of its category code. */
   readonly takesTexts?: true
+  /** The number of output columns, for a step that is too slow to repeat whenever rows are read. Its output is always kept in memory. */
+  costlyWidth?(fact: Fact): number
   /** @param place - Position of the column among the input columns of the step */
   learn(column: LearnedColumn, options: Options, place: number): Learning<Fact>
   /** Transforms one column into its output columns. For a column without rows, this gives only their names. */

@@ -50,7 +50,7 @@ export function termsIn(text: string, { ngramRange: [fewest, most] = [1, 1], sto
 }
 
 /** @throws {DataError} for a numeric column */
-export function textsOf(who: string, { name, words }: Column): readonly string[] {
+export function textsOf(who: string, { name, words }: Pick<Column, 'name' | 'words'>): readonly string[] {
   if (words) return words
   throw new DataError(`${who}: column ${name} contains numbers — expected texts (select the text columns with a ColumnTransformer)`)
 }

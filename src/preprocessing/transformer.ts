@@ -5,7 +5,7 @@ import { CheckpointError, NotFittedError } from '../errors.ts'
 import { type KnownOptions, kinds, requireKind, requireOptions } from '../option-checks.ts'
 import { replaceFile } from '../records/replace-file.ts'
 import { type FitTarget, targetOf } from './fit-target.ts'
-import { type Fitted, outputNames, Transformation } from './fitted.ts'
+import { costlyColumns, type Fitted, outputNames, Transformation } from './fitted.ts'
 import { invert, type TransformedRows } from './invert.ts'
 import { learn } from './learn.ts'
 import { readSavedJson } from './read-saved-json.ts'
@@ -103,7 +103,7 @@ export abstract class Transformer {
   #features(rows: TableRows): Dataset['features'] {
     const transformation = new Transformation(rows, this.fitted)
     const raw = isDataset(rows) ? lazyOf(rows.features) : undefined
-    if (!raw) return transformation.all(this.sparseThreshold)
+    if (!raw || costlyColumns(this.fitted.parts) > 0) return transformation.all(this.sparseThreshold)
     const isSparse = transformation.isSparse(this.sparseThreshold)
     const lazy = transformation.lazy(isSparse)
     const { name, featureNames, categories, dates, amounts, missingTexts, decimal, normalize } = rows as Dataset

@@ -27,6 +27,7 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   // A search tries two models.
   [/ --minutes \S+/, ''],
   [/^(fit (?!.*--estimator [\w-]+( |$))(?!--resume).*)/, '$1 --trials 2'],
+  [/--embed hf:\S+/, '--embed encoder'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|multi30k|density|ctr|cifar10)) /, '$1 --rows 1k '],
   // One page of a system runs the network of images, the others a small one.

@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib'
 import sharp from 'sharp'
 import { HistGradientBoostingClassifier, Pipeline } from '../../dist/estimators/index.js'
 import { data, nn, TrainedModel } from '../../dist/index.js'
+import { reviewsCsv, writeEncoder } from '../pretrained/embedding-rows.ts'
 import { root } from './pages.ts'
 
 /** Recreates the folder and enters it. It is inside the package, so that its code can import `tutti`. */
@@ -19,6 +20,8 @@ export async function enterSandbox(name: string): Promise<string> {
   for (const file of ['my-system.ts', 'my-statistic.ts', 'my-roles.ts', 'my-gossip.ts', 'my-environment.ts', 'customers.csv'])
     copyFileSync(join('examples', file), file)
   writeTables()
+  writeFileSync('reviews.csv', reviewsCsv(60))
+  writeEncoder('encoder')
   writeImages()
   await writePictures()
   writeModels()

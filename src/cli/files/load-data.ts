@@ -91,6 +91,7 @@ export async function readUserFile(path: string, settings: FileSettings, output:
  * Prints what the reader assumed about the file.
  * @param preprocessed - The rows that get the automatic preprocessing, which drops ID columns
  * @param usesText - Whether columns of free text become features, although all their values differ
+ * @param embedded - The positions of the columns that become embeddings
  */
 export async function noteAssumptions(
   read: Dataset,
@@ -98,13 +99,14 @@ export async function noteAssumptions(
   output: Output,
   preprocessed?: Dataset,
   usesText = false,
+  embedded: readonly number[] = [],
 ): Promise<void> {
   const { assumptions, leftOut, numbersAsClasses } = await import('./column-facts.ts')
   const { idColumns, isFreeText } = await import('../../preprocessing/automatic.ts')
   const { tableOf } = await import('../../preprocessing/table.ts')
   for (const text of [...assumptions(read), ...numbersAsClasses(read, task)]) output.note(text)
   const table = preprocessed && tableOf(preprocessed)
-  const texts = table && usesText ? table.columns.filter((_, at) => isFreeText(table, at)).map(({ name }) => name) : []
+  const texts = table?.columns.filter((_, at) => embedded.includes(at) || (usesText && isFreeText(table, at))).map(({ name }) => name) ?? []
   const ids = table ? idColumns(table).filter((name) => !texts.includes(name)) : []
   const omitted = leftOut(ids, read)
   if (omitted !== undefined) output.note(omitted)

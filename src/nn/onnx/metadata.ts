@@ -1,4 +1,5 @@
 /** The metadata that tutti adds to an ONNX file. Other programs run the graph; tutti uses the metadata to continue training. */
+import type { Origin } from '../../data/origin.ts'
 import type { ImageResize } from '../../data/image-resize.ts'
 import type { ColumnInfo } from '../../preprocessing/table.ts'
 import type { TransformerJSON } from '../../preprocessing/transformer.ts'
@@ -37,15 +38,7 @@ export interface TableJSON {
   readonly image?: ImageResize
 }
 
-/** Where a pretrained model comes from. */
-export interface Origin {
-  /** `hf:owner/model`, or the name of the folder. */
-  readonly name: string
-  /** The commit on the hub. */
-  readonly commit?: string
-  /** The licence that the model's README names, such as `apache-2.0`. */
-  readonly licence?: string
-}
+export type { Origin }
 
 /** How texts become the tokens of a model. */
 export interface TextJSON {

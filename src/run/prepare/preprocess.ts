@@ -14,7 +14,7 @@ import { Model } from '../../nn/model.ts'
 import { shown } from '../../option-checks.ts'
 import { alignColumns } from '../../preprocessing/align-columns.ts'
 import { automaticPreparation } from '../../preprocessing/automatic.ts'
-import { partWidths } from '../../preprocessing/fitted.ts'
+import { costlyColumns, partWidths } from '../../preprocessing/fitted.ts'
 import { tableOf } from '../../preprocessing/table.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../inference/model-rows.ts'
@@ -64,6 +64,10 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
   }
   const chosen = prepare === 'auto' ? automaticPreparation(raw) : (prepare ?? known!)
   const preparation = chosen.isFitted ? chosen : chosen.clone().fit(raw)
+  if (costlyColumns(preparation.fitted.parts) > 0)
+    throw new ConfigError(
+      'train: a network cannot be saved with a TextEmbedder — expected other steps in prepare (transform the rows first)',
+    )
   const rows = scoredAlike({ data: preparation.transform(raw), validation: validation && preparation.transform(validation) })
   const { data } = rows
   const model = modelFor(given, spec, data, partWidths(preparation.fitted))

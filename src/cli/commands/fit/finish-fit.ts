@@ -8,6 +8,7 @@ import { saveBackground } from '../../../explain/background.ts'
 import { permutationImportance } from '../../../explain/permutation-importance.ts'
 import type { Task } from '../../../estimators/matrix.ts'
 import type { HeldOut } from '../../../model-selection/hold-out.ts'
+import type { Origin } from '../../../nn/onnx/metadata.ts'
 import { writeFailure } from '../../../records/replace-file.ts'
 import { readSummary, RunFolder } from '../../../records/run-folder.ts'
 import { fitWarnings } from '../../../trust/fit-warnings.ts'
@@ -43,6 +44,8 @@ export interface ScoredFit {
   readonly refit?: () => Promise<Pipeline>
   /** The file of `--save`. */
   readonly save?: string | undefined
+  /** The encoder of `--embed`. */
+  readonly encoder?: Origin | undefined
   /** The leaderboard for the report, if several models were compared. */
   readonly search?: Search
   /** What a search adds: keys of the JSON result, text before the scores, and files, whose paths it returns by name. */
@@ -55,7 +58,7 @@ export interface ScoredFit {
 
 /** Scores a model on the held-out rows, fits it again on all rows, writes the files of the run folder, and prints the result. */
 export async function finishFit(fit: ScoredFit, output: Output): Promise<void> {
-  const { dir, task, model, parts, seconds, file, extra } = fit
+  const { dir, task, model, parts, seconds, file, encoder, extra } = fit
   const { train, test, all } = parts
   // Scores and warnings need labels.
   const known = { ...parts, train: labelledRows(train), all: labelledRows(all) }
@@ -79,7 +82,7 @@ export async function finishFit(fit: ScoredFit, output: Output): Promise<void> {
   const modelRows = learned.rows
   const unwritten = [
     // The rest of the record describes the fit that was scored.
-    writeFailure(() => new RunFolder(dir).addOptions({ modelRows })),
+    writeFailure(() => new RunFolder(dir).addOptions({ modelRows, ...(encoder && { encoder }) })),
     writeFailure(() => saveProfile(dir, profileOf(learned))),
     writeFailure(() => saveBackground(dir, learned)),
   ]
@@ -98,17 +101,19 @@ export async function finishFit(fit: ScoredFit, output: Output): Promise<void> {
     ...(report === undefined ? [] : [`report    ${report}`]),
     ...(pictures.length > 0 ? [`pictures  ${pictures.join(', ')}`] : []),
   ]
-  output.result({ estimator: fit.id, task, ...counts, ...found.facts, importances, warnings, privacy, ...files, ...extra?.facts }, () =>
-    [
-      extra?.text,
-      heading(name, fit, known.train.rows),
-      found.text,
-      importanceText(shown, task),
-      ...warnings.map(warningText),
-      fileLines.join('\n'),
-    ]
-      .filter(Boolean)
-      .join('\n\n'),
+  output.result(
+    { estimator: fit.id, task, ...counts, ...found.facts, importances, warnings, privacy, encoder, ...files, ...extra?.facts },
+    () =>
+      [
+        extra?.text,
+        heading(name, fit, known.train.rows),
+        found.text,
+        importanceText(shown, task),
+        ...warnings.map(warningText),
+        fileLines.join('\n'),
+      ]
+        .filter(Boolean)
+        .join('\n\n'),
   )
   // This comes last, because some estimators cannot be saved as ONNX, and the scores should be printed anyway.
   const copy = fit.save === undefined ? undefined : new FittedFile(fit.save)

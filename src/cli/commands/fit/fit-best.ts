@@ -7,6 +7,7 @@ import type { Dataset } from '../../../data/dataset.ts'
 import { AbortError, TuttiError } from '../../../errors.ts'
 import type { Pipeline } from '../../../estimators/pipeline.ts'
 import { type HeldOut, holdOut } from '../../../model-selection/hold-out.ts'
+import type { Embedded } from '../../../preprocessing/automatic.ts'
 import { replaceFile, writeFailure } from '../../../records/replace-file.ts'
 import { type RunEvent, unsavedText } from '../../../run/options/events.ts'
 import { continueIn, type FitState, writeFitState } from '../../files/fit-state.ts'
@@ -19,6 +20,7 @@ import { camelCase } from '../../terminal/parse.ts'
 import { createProgress, type Progress, showLongWork } from '../../terminal/progress.ts'
 import { finishFit } from './finish-fit.ts'
 import { loadForFit } from './fit-data.ts'
+import { chooseEmbedded, embedTexts } from './fit-embed.ts'
 import { estimatorClasses } from './fit-estimator.ts'
 import { type FitFlags, portable, shared } from './fit-flags.ts'
 import { chooseFolder, withResumeHint } from './fit-folder.ts'
@@ -32,10 +34,12 @@ export async function fitBest({ flags }: FitState<FitFlags>, context: CommandCon
   const estimators = flags.estimator?.split(',').map((id) => id.trim())
   for (const id of estimators ?? []) estimatorClasses(id)
   const dir = chooseFolder(flags, 'best', output)
-  const data = await loadForFit(flags.data, { ...settings, usesText: true }, false, output, async () => {})
+  const data = await loadForFit(flags.data, { ...settings, usesText: true, flags }, false, output, async () => {})
   const parts = holdOut(data, { split: flags.split, test: flags.test, seed: settings.seed })
+  const embedded = chooseEmbedded(data, flags)
+  const origin = embedded && (await embedTexts(data, embedded, settings.workers, output))
   const started = performance.now()
-  const found = await search(parts, { ...flags, out: dir }, { estimators }, context)
+  const found = await search(parts, { ...flags, out: dir }, { estimators, embedded }, context)
   const searched = performance.now()
   const { leaderboard, metric, skipped, tried, folds, chosen, encoder } = found
   const facts = { metric, leaderboard, skipped, tried, folds, searchSeconds: (searched - started) / 1000 }
@@ -63,6 +67,7 @@ export async function fitBest({ flags }: FitState<FitFlags>, context: CommandCon
       ...scored,
       task: data.classes ? 'classes' : 'values',
       search: found,
+      encoder: origin,
       ...(flags.refit && parts.train !== parts.all && { refit: () => fitOn(parts.all) }),
       extra: {
         facts,
@@ -80,7 +85,7 @@ export async function fitBest({ flags }: FitState<FitFlags>, context: CommandCon
 async function search(
   parts: HeldOut,
   flags: FitFlags & { readonly out: string },
-  options: SearchOptions,
+  { embedded, ...options }: SearchOptions & { readonly embedded: Embedded | undefined },
   { output, interrupts, endWith }: CommandContext,
 ): Promise<Found> {
   using stop = interrupts()
@@ -97,27 +102,31 @@ async function search(
     if (event.what === 'record') endWith(exitCodes.failed)
   }
   try {
-    return await searchModels(parts, {
-      ...{
-        ...options,
-        minutes,
-        trials,
-        ensemble,
-        metric: flags.metric === undefined ? undefined : (camelCase(flags.metric) as MetricId),
-        set: Object.fromEntries(flags.set ?? []),
+    return await searchModels(
+      parts,
+      {
+        ...{
+          ...options,
+          minutes,
+          trials,
+          ensemble,
+          metric: flags.metric === undefined ? undefined : (camelCase(flags.metric) as MetricId),
+          set: Object.fromEntries(flags.set ?? []),
+        },
+        ...spreadOf(settings),
+        ...(settings.workers !== undefined && { workers: settings.workers }),
+        ...(settings.seed !== undefined && { seed: settings.seed }),
+        ...(flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : continueIn(dir)),
+        signal: stop.signal,
+        onEvent,
+        onProgress({ fits, seconds, metric, best }) {
+          progress ??= createProgress(output, { title: `search ×${searchWorkers(settings)}`, total, unit: isTimed ? 's' : 'fits' })
+          const score = best === undefined ? '' : `best ${metric} ${formatScore(metric, best)}`
+          progress.update(isTimed ? Math.min(total, Math.floor(seconds)) : fits, isTimed ? `${formatCount(fits)} fits, ${score}` : score)
+        },
       },
-      ...spreadOf(settings),
-      ...(settings.workers !== undefined && { workers: settings.workers }),
-      ...(settings.seed !== undefined && { seed: settings.seed }),
-      ...(flags.resume === undefined ? { out: dir, overwrite: flags.force === true } : continueIn(dir)),
-      signal: stop.signal,
-      onEvent,
-      onProgress({ fits, seconds, metric, best }) {
-        progress ??= createProgress(output, { title: `search ×${searchWorkers(settings)}`, total, unit: isTimed ? 's' : 'fits' })
-        const score = best === undefined ? '' : `best ${metric} ${formatScore(metric, best)}`
-        progress.update(isTimed ? Math.min(total, Math.floor(seconds)) : fits, isTimed ? `${formatCount(fits)} fits, ${score}` : score)
-      },
-    })
+      embedded,
+    )
   } catch (error) {
     throw withResumeHint(error, dir)
   } finally {

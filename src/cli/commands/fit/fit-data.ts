@@ -6,11 +6,13 @@ import { ConfigError } from '../../../errors.ts'
 import { showLoading, checkEarly, type FileSettings, type RoomCheck, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import type { Output } from '../../terminal/output.ts'
 import { refuseForListed, type RunSettings } from '../../options/run-options.ts'
+import { chooseEmbedded } from './fit-embed.ts'
+import type { FitFlags } from './fit-flags.ts'
 
 /** Loads the dataset of `tutti fit`. @param needsNoTarget - If true, all columns of a file are features unless `--target` is given */
 export async function loadForFit(
   from: string,
-  settings: RunSettings & Pick<FileSettings, 'unlabelled'> & { readonly usesText?: boolean },
+  settings: RunSettings & Pick<FileSettings, 'unlabelled'> & { readonly usesText?: boolean; readonly flags: FitFlags },
   needsNoTarget: boolean,
   output: Output,
   check: RoomCheck,
@@ -30,7 +32,14 @@ export async function loadForFit(
     return listed
   }
   const data = await readUserFile(from, needsNoTarget ? { target: 'none', ...settings } : settings, output, check)
-  await noteAssumptions(data, settings.task, output, isTable(data) ? data : undefined, settings.usesText)
+  await noteAssumptions(
+    data,
+    settings.task,
+    output,
+    isTable(data) ? data : undefined,
+    settings.usesText,
+    chooseEmbedded(data, settings.flags)?.columns,
+  )
   if (isSparse(data.features) && !isTable(data)) output.note('the rows stay sparse, so their columns are neither scaled nor ranked')
   return data
 }

@@ -11,6 +11,8 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly trials?: number
   readonly metric?: string
   readonly ensemble?: boolean
+  readonly embed?: string
+  readonly embedColumns?: readonly string[]
   readonly data: string
   /** The fraction of the rows to hold out. It agrees with `split`. */
   readonly test: number
@@ -38,11 +40,12 @@ export const shared = [...runOptions.filter(({ name }) => ['target', 'task', 'sp
 
 /** The flags with absolute paths, so that a fit can be resumed from any folder. */
 export function portable(flags: FitFlags): FitFlags {
-  const { data = '', save, system } = flags
+  const { data = '', save, system, embed } = flags
   const isPath = existsSync(data) || /[*?[{]/.test(data)
   return {
     ...flags,
     ...(isPath && { data: resolve(data) }),
+    ...(embed !== undefined && !embed.startsWith('hf:') && { embed: resolve(embed) }),
     ...(save !== undefined && { save: resolve(save) }),
     ...(system !== undefined && isSystemFile(system) && { system: resolve(system) }),
   }

@@ -20,6 +20,7 @@ import { formatCount } from '../../terminal/format.ts'
 import { RunDisplay } from '../run/run-display.ts'
 import { finishFit } from './finish-fit.ts'
 import { loadForFit } from './fit-data.ts'
+import { chooseEmbedded, embedTexts } from './fit-embed.ts'
 import { chooseEstimator, estimatorClasses } from './fit-estimator.ts'
 import { type FitFlags, portable, shared } from './fit-flags.ts'
 import { chooseFolder, withResumeHint } from './fit-folder.ts'
@@ -43,14 +44,13 @@ export async function fitOne({ flags, fitted }: FitState<FitFlags>, { output, in
     workers,
   }
   const unlabelled = classes.classes && takesUnlabelled(classes.classes.prototype as object) ? 'keep' : 'drop'
-  const data = await loadForFit(flags.data, { ...settings, unlabelled }, 'nothing' in classes, output, async (first, factor) => {
+  const data = await loadForFit(flags.data, { ...settings, unlabelled, flags }, 'nothing' in classes, output, async (first, factor) => {
     const sample = holdOut(first, { split: flags.split }).all
     const { estimator, task } = chooseEstimator(id, sample, flags.set, settings.seed)
     const prepared = isTable(sample, factor) ? automaticPreparation(sample, estimator.takes).fitTransform(sample) : sample
     await estimator.requireRoom(prepared, flags.refit || task === 'nothing' ? factor : factor * (1 - flags.test), spread)
   })
   const { estimator, task } = chooseEstimator(id, data, flags.set, settings.seed)
-  const pipeline = new Pipeline<AnyEstimator>(isTable(data) ? ['auto', estimator] : [estimator])
   // With large data, the command reports its phases, and waits for a checkpoint after Ctrl-C.
   const isLarge = lazyOf(data.features) !== undefined
   if (isLarge && !output.json) output.note(`preparing ${formatCount(data.rows)} rows`)
@@ -60,6 +60,10 @@ export async function fitOne({ flags, fitted }: FitState<FitFlags>, { output, in
     throw new CheckpointError(
       `resume: the data has changed since ${dir} was written — expected the same rows, got others (start a new fit)`,
     )
+  const embedded = chooseEmbedded(data, flags)
+  const encoder = embedded && (await embedTexts(data, embedded, settings.workers, output))
+  const preparation = embedded ? automaticPreparation(data, estimator.takes, embedded) : 'auto'
+  const pipeline = new Pipeline<AnyEstimator>(isTable(data) ? [preparation, estimator] : [estimator])
   // If the dataset has its own test rows, the model is never fitted on them, so they can score the saved model, too.
   const refits = flags.refit && rows !== all
   const title = `${id} ×${workers}`
@@ -124,5 +128,5 @@ export async function fitOne({ flags, fitted }: FitState<FitFlags>, { output, in
     }
   }
   if (!refits) rmSync(refitDir, { recursive: true, force: true })
-  await finishFit({ id, dir, task, model, parts, seconds, file, save: flags.save, ...(refits && { refit }) }, output)
+  await finishFit({ id, dir, task, model, parts, seconds, file, save: flags.save, encoder, ...(refits && { refit }) }, output)
 }

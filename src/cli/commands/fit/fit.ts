@@ -16,6 +16,7 @@ Examples:
   tutti fit --estimator random-forest --data adult.csv --target income
   tutti fit --estimator gradient-boosting --data prices.parquet --target price --set n-estimators=300
   tutti fit --estimator random-forest --data customers.csv --target stays --split by:region
+  tutti fit --data reviews.csv --target label --embed hf:sentence-transformers/all-MiniLM-L6-v2
   tutti fit --estimator k-means --data customers.csv --set n-clusters=5
   tutti fit --estimator logistic-regression --data "sales/*.csv.gz" --target sold --memory 2GB
   tutti predict runs/2026-01-31T10-00-00-random-forest-adult new-people.csv
@@ -44,6 +45,10 @@ export const addFit: AddCommand = (program, context) => {
       argument((text) => parseNumber(text, { min: 0, max: 0.9 })),
       0.2,
     )
+    .option('--embed <model>', 'turn free text into features with a pretrained encoder: hf:NAME or a folder')
+    .option('--embed-columns <a,b>', 'columns for --embed (default: all columns of free text)', (text) =>
+      text.split(',').map((name) => name.trim()),
+    )
     .option('--no-refit', 'save the model that was scored, instead of fitting it again on all rows')
   addOptions(command, shared)
     .optionsGroup('Search:')
@@ -69,6 +74,8 @@ export const addFit: AddCommand = (program, context) => {
       const state = startOf(flags, command)
       if (asksForSearch(state.flags) && (state.flags.system !== undefined || state.flags.systemSet?.length))
         throw new ConfigError('--system: a search chooses its own systems — expected one --estimator, and no flag of the search')
+      if (state.flags.embedColumns && state.flags.embed === undefined)
+        throw new ConfigError('--embed-columns: there is no encoder — expected --embed, too (name one, such as hf:OWNER/MODEL)')
       // These modules are imported late, so that `--help` is fast.
       const fit = asksForSearch(state.flags) ? (await import('./fit-best.ts')).fitBest : (await import('./fit-one.ts')).fitOne
       await fit(state, context)
