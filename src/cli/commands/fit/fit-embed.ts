@@ -7,7 +7,7 @@ import { Encoder } from '../../../preprocessing/embedding/encoder.ts'
 import { tableOf } from '../../../preprocessing/table.ts'
 import { namesInFile } from '../../files/column-facts.ts'
 import { showLoading } from '../../files/load-data.ts'
-import { originLine } from '../../files/pretrained-model.ts'
+import { originText } from '../../../records/origin-text.ts'
 import type { Output } from '../../terminal/output.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import type { FitFlags } from './fit-flags.ts'
@@ -33,7 +33,7 @@ export async function embedTexts(
   const encoder = await showLoading(output, shownText(model), async (onProgress) => Encoder.of(model, undefined, onProgress))
   const { origin, width } = encoder.facts
   const names = columns.map((at) => namesInFile(data)(tableOf(data).columns[at]!.name))
-  output.note(originLine(origin))
+  output.note(`model ${originText(origin)}`)
   output.note(shownText(`embedding ${names.join(', ')} as ${width} features${names.length > 1 ? ' each' : ''}`))
   await showLongWork(output, { title: 'embedding', unit: 'texts' }, (onProgress) =>
     embedAhead(encoder, data, columns, { threads: workers, onProgress }),
