@@ -63,7 +63,15 @@ export { meetSigners, Signers } from '../train/privacy/signers.ts'
 // Networks in roles
 export { goOn as restoreLearned, learned as learnedState } from '../train/roles/learned.ts'
 export { layOutLearning, type Learning, learningIn, type LearningMemory, LocalTraining } from '../train/roles/local-training.ts'
-export { layOutNetwork, Network, type NetworkMemory, type Snapshot } from '../train/roles/network.ts'
+export {
+  layOutNetwork,
+  Network,
+  networkLayout,
+  type NetworkMemory,
+  type Snapshot,
+  trainedLength,
+  trainedPart,
+} from '../train/roles/network.ts'
 export { activationNames, perceptron, type PerceptronShape } from '../nn/models/perceptron.ts'
 export * as rl from '../rl/index.ts'
 

@@ -5,7 +5,7 @@ import { type LbfgsSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import { unitsOf } from '../../train/rows/batch-source.ts'
 import { lbfgsAccepted, lbfgsHasMoved, lbfgsUpdate } from '../../train/parameters/lbfgs.ts'
 import { type Learning, learningIn, type LearningMemory, layOutLearning, LocalTraining } from '../../train/roles/local-training.ts'
-import { layoutOf } from '../../train/roles/network.ts'
+import { networkLayout } from '../../train/roles/network.ts'
 import { Portions, type PortionWork, workOnPortions } from '../../train/roles/portions.ts'
 import type { Judged, RoleShape, Site, State, Task } from '../../train/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -65,7 +65,7 @@ export const sblast = defineRoleSystem({
   layOut: (shape: Shape, allocate): LearningMemory => layOutLearning(learningOf(shape), allocate),
   /** The vectors of the coordinator: w, g and the L-BFGS history. */
   layOutShared({ options }: Shape, allocate): F64 {
-    const { length } = layoutOf(learningIn(options).model)
+    const { length } = networkLayout(learningIn(options).model)
     return allocate('float64', (2 + slotsOf(ruleOf(options)).length) * length, 'search')
   },
   roleOf: (rank) => (rank === 0 ? 'coordinator' : 'replica'),

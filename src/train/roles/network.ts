@@ -33,7 +33,7 @@ export interface Snapshot {
 }
 
 /** The layout of the arrays of a {@link Network}. */
-export function layoutOf({ parameters }: Model): ParameterLayout {
+export function networkLayout({ parameters }: Model): ParameterLayout {
   return layoutParameters(parameters, [parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))])
 }
 
@@ -47,7 +47,7 @@ export function trainedPart({ parameters, layout }: NetworkMemory): F32 {
 
 /** Allocates the arrays of a {@link Network}. Call it in the system's `layOut`. @param optimizer - Undefined if the model only predicts */
 export function layOutNetwork(model: Model, optimizer: OptimizerSpec | undefined, allocate: Allocate): NetworkMemory {
-  const layout = layoutOf(model)
+  const layout = networkLayout(model)
   const parameters = allocate('float32', layout.wholeLength, 'parameters')
   const flat = (label: string): F32 => allocate('float32', trainedLength(layout), label)
   return { layout, parameters, gradients: flat('gradients'), slots: optimizer ? makeSlots(optimizer, flat) : [] }
