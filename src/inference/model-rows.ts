@@ -11,6 +11,7 @@ import type { ExportOptions } from '../nn/onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../nn/predictor.ts'
 import { probabilitiesOf, type Scores, scoresClasses, scoresOf } from '../nn/scores.ts'
 import { predictsTokens, stepsOf } from '../nn/shorten.ts'
+import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
 import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../option-checks.ts'
 import { alignColumns, alignedValues } from '../preprocessing/align-columns.ts'
@@ -29,7 +30,7 @@ export function tableOfRows(data: Dataset): ModelTable {
 }
 
 /** The conversions of input rows and of predictions for a model with this table. */
-export function rowForm(model: Model, { classes, columns, preparation, scaled, origin, text }: ModelTable): RowForm {
+export function rowForm(model: Model, { classes, columns, preparation, scaled, origin, text, image }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
   const elementsOf = (rows: InputRows | TableRows): InputRows => {
@@ -43,6 +44,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
   return {
     isPretrained: origin !== undefined,
     ...(text && !predictsTokens(model) && { padding: text.padding }),
+    ...(image && { batchSize: imageBatchSize, batches: (rows, batchSize) => imageBatches(rows, image, batchSize) }),
     read(rows) {
       if (text && !areTokens(rows))
         return paddedRows(tokensOf(textsOf(rows, text.column).texts, text, stepsOf(model)), stepsOf(model), text.padding)

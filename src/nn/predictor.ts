@@ -1,3 +1,4 @@
+import { GrowableArray } from '../data/growable-array.ts'
 import { flatten, isListOfRows, type Numbers } from '../data/numbers.ts'
 import { textLengths } from '../data/text-length.ts'
 import { ConfigError, DataError, ShapeError } from '../errors.ts'
@@ -14,7 +15,7 @@ import { inferenceGraph } from './training-graph.ts'
 
 /** Options of {@link Predictor.open}. */
 export interface PredictorOptions {
-  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64, and 16 for a pretrained model). */
+  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64; for a pretrained model 16 texts or 4 images). */
   readonly batchSize?: number
   /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number
@@ -44,11 +45,15 @@ export type InputRows = RowsOfInput | Readonly<Record<string, RowsOfInput>>
 export interface RowForm {
   /** Converts rows to numbers. Returns rows in an unknown form unchanged. */
   read(rows: InputRows | TableRows): InputRows
+  /** Takes the place of `read` for rows that are converted one batch at a time, such as images. Undefined for rows in another form. */
+  batches?(rows: InputRows | TableRows, batchSize: number): AsyncIterable<Float32Array> | undefined
   answer(predictions: Predictions): Predictions
   /** For a model with one output for each text: the token that fills its rows. Texts of similar length are then computed together. */
   readonly padding?: number
   /** Whether the model is pretrained, and thus large. It then runs on the faster backend, and its parameters are not copied. */
   readonly isPretrained?: boolean
+  /** The default of the option `batchSize`, if the rows need another one. */
+  readonly batchSize?: number
 }
 
 /**
@@ -104,7 +109,7 @@ export class Predictor implements AsyncDisposable {
   ): Promise<Predictor> {
     requireOptions('predictor', options, { batchSize: kinds.count, intraOpThreads: kinds.count })
     const { padding, isPretrained = false } = form
-    const { batchSize = isPretrained ? 16 : 64, intraOpThreads = 1 } = options
+    const { batchSize = form.batchSize ?? (isPretrained ? 16 : 64), intraOpThreads = 1 } = options
     const graph = inferenceGraph(model)
     const executable = await compileByLength(model, inferenceGraph, padding, {
       batchSize,
@@ -146,6 +151,8 @@ export class Predictor implements AsyncDisposable {
    * @throws {DataError} DATA if an id is not an integer or is outside its embedding table, or if a number is too large for float32
    */
   async predict(rows: InputRows | TableRows): Promise<Predictions> {
+    const batches = this.#form.batches?.(rows, this.#batchSize)
+    if (batches) return this.#inTurn(() => this.#computeBatches(batches))
     const named = this.#named(this.#form.read(rows))
     for (const [name, given] of Object.entries(named)) {
       if (!(this.#inputs[name] instanceof Float32Array) || !(given instanceof Uint8Array)) continue
@@ -157,7 +164,11 @@ export class Predictor implements AsyncDisposable {
     for (const [name, given] of Object.entries(named))
       if (this.#inputs[name] instanceof Float32Array) requireFloats(given, given.length / count, `predict: ${name} cannot be used`)
     for (const [name, ranges] of this.#ranges) requireTokens(named[name] ?? [], ranges, `predict: ${name} cannot be used`)
-    const result = this.#pending.then(() => this.#compute(named, count))
+    return this.#inTurn(() => this.#compute(named, count))
+  }
+
+  async #inTurn(compute: () => Promise<Predictions>): Promise<Predictions> {
+    const result = this.#pending.then(compute)
     this.#pending = result.catch(() => undefined)
     return this.#form.answer(await result)
   }
@@ -169,6 +180,15 @@ export class Predictor implements AsyncDisposable {
       const given = values[name.slice(parameterPrefix.length)]!
       return this.#form.isPretrained ? own === given : bytesOf(own).equals(bytesOf(given))
     })
+  }
+
+  async #computeBatches(batches: AsyncIterable<Float32Array>): Promise<Predictions> {
+    const values = new GrowableArray('float32')
+    for await (const batch of batches) {
+      const named = this.#named(batch)
+      values.append((await this.#compute(named, this.#countRows(named))).values)
+    }
+    return { shape: [values.length / (this.#output.length / this.#batchSize), ...this.shape], values: values.toArray() }
   }
 
   async #compute(named: Readonly<Record<string, ArrayLike<number>>>, count: number): Promise<Predictions> {

@@ -1,7 +1,6 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { resizedPixels } from '../../src/data/readers/image-file.ts'
 import { loadPretrained, type PretrainedOptions } from '../../src/inference/load-pretrained.ts'
 import type { Predictions } from '../../src/nn/predictor.ts'
 import { imagenetClasses } from '../../src/pretrained/architectures/imagenet-classes.ts'
@@ -12,8 +11,7 @@ import { changedModel, expectedOutputs, largestDifference, picture, tinyModel } 
 
 async function predicted(from: string, options?: PretrainedOptions): Promise<Predictions> {
   await using model = await loadPretrained(from, options)
-  const { data } = await resizedPixels(picture, model.table.image!)
-  return await model.predict(Float32Array.from(data, (value) => value / 255))
+  return await model.predict([picture])
 }
 
 describe('pretrained models for images', () => {
@@ -103,7 +101,7 @@ describe('pretrained models for images', () => {
     { ...slow, timeout: 300_000 },
     async (name, { skip }) => {
       if (!(await hasHubModel(name))) skip()
-      const { values, labels } = await predicted(`hf:${name}`)
+      const { values, labels } = await predicted(`hf:${name}`, { offline: false })
       expect(largestDifference(values, expectedOutputs[`hf:${name}`]!)).toBeLessThan(2e-3)
       expect(labels).toEqual(name.includes('resnet') ? ['prayer rug, prayer mat'] : undefined)
     },

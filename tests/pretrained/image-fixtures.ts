@@ -1,7 +1,8 @@
 /** The tiny image models that tests/golden/pretrained_images.py wrote, and their outputs in transformers and timm. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import sharp from 'sharp'
 
 const golden = fileURLToPath(new URL('../golden/pretrained', import.meta.url))
 
@@ -24,4 +25,16 @@ export function changedModel(name: string, folder: string, file: string, changes
 /** The largest difference between the expected numbers and the first ones of `got`. */
 export function largestDifference(got: ArrayLike<number>, expected: ArrayLike<number>): number {
   return Array.from(expected).reduce((largest, value, at) => Math.max(largest, Math.abs(got[at]! - value)), 0)
+}
+
+/** Writes the folders `blue` and `red`, each with the images `0.png` to `8.png` in different sizes and shades. */
+export async function writePets(folder: string): Promise<void> {
+  for (const name of ['blue', 'red']) {
+    mkdirSync(join(folder, name), { recursive: true })
+    for (let number = 0; number < 9; number++) {
+      const [strong, weak] = [255 - 8 * number, 6 * number]
+      const background = name === 'red' ? { r: strong, g: weak, b: 0 } : { r: 0, g: weak, b: strong }
+      await sharp({ create: { width: 10 + 5 * number, height: 20, channels: 3, background } }).toFile(join(folder, name, `${number}.png`))
+    }
+  }
 }

@@ -1,6 +1,7 @@
 /** Loads data for the commands, with a progress bar and an early check of the memory. */
 import { basename } from 'node:path'
 import type { Dataset } from '../../data/dataset.ts'
+import type { ImageResize } from '../../data/image-resize.ts'
 import { sourceName } from '../../data/files/part-files.ts'
 import type { Output } from '../terminal/output.ts'
 import type { ReadingSettings, RunSettings } from '../options/run-options.ts'
@@ -60,12 +61,16 @@ export interface FileSettings extends Pick<RunSettings, 'target' | 'rows'>, Read
   readonly task?: 'classes' | 'values' | undefined
   /** Whether rows without a target are kept. {@link noteAssumptions} reports the number of dropped rows (default: `drop`). */
   readonly unlabelled?: 'drop' | 'keep'
+  /** For a pretrained model: how its images are resized. */
+  readonly image?: ImageResize | undefined
 }
 
 /** Reads the user's file. */
 export async function readUserFile(path: string, settings: FileSettings, output: Output, check?: RoomCheck): Promise<Dataset> {
   const { findReader, readFile } = await import('../../data/readers/read-file.ts')
   const { target, rows, task, ignore, numeric, categorical, missingValues, decimal, dtype, dates, unlabelled = 'drop' } = settings
+  const { image } = settings
+  const known = (await findReader(path)).options
   const options = {
     ...(target === undefined ? {} : { label: target }),
     ...(rows === undefined ? {} : { rows }),
@@ -77,12 +82,16 @@ export async function readUserFile(path: string, settings: FileSettings, output:
     ...(decimal && { decimal }),
     ...(dtype && { dtype }),
     ...(dates && { dates }),
-    ...('unlabelled' in (await findReader(path)).options ? { unlabelled } : {}),
+    ...('unlabelled' in known ? { unlabelled } : {}),
+    ...(image && 'resize' in known && { resize: image }),
   }
   const { estimateRows, sourceBytes } = await import('../../data/readers/estimate-rows.ts')
   const countRows = async () => (sourceBytes(path) > quickBytes ? Math.min(rows ?? Infinity, (await estimateRows(path, options)) ?? 0) : 0)
   if (check) await checkEarly(countRows, (first) => readFile(path, { ...options, rows: first }), check)
-  return showLoading(output, basename(path), (onProgress) => readFile(path, options, { onProgress })).catch((error: unknown) => {
+  return showLoading(output, basename(path), async (onProgress) => {
+    const read = await readFile(path, options, { onProgress })
+    return image ? (await import('../../pretrained/image-rows.ts')).asModelImages(read, image, { onProgress }) : read
+  }).catch((error: unknown) => {
     throw withTableFlagsIn(error)
   })
 }

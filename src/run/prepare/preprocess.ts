@@ -19,6 +19,7 @@ import { tableOf } from '../../preprocessing/table.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
+import { asModelImages } from '../../pretrained/image-rows.ts'
 import { areTokens } from '../../pretrained/text-rows.ts'
 import { tokenise } from './tokenise.ts'
 import type { TrainSpec } from '../options/spec.ts'
@@ -45,8 +46,18 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
   const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes })
   const [raw, validation] = heldOut(all, scored, others.seed)
   const spec = { ...others, data: raw }
-  const { origin, text } = learned
+  const { origin, text, image } = learned
   const pretrained = { ...(origin && { origin }), ...(text && { text }) }
+  if (image) {
+    if (prepare !== undefined && prepare !== 'auto')
+      throw new ConfigError('train: a model for images has its own preprocessing — expected no prepare (leave the option out)')
+    const rows = scoredAlike({ data: asModelImages(raw, image), validation: validation && asModelImages(validation, image) })
+    const { classes } = rows.data
+    return {
+      spec: { ...spec, ...rows, model: modelFor(given, spec, rows.data) },
+      table: { ...pretrained, image, ...(classes && { classes }) },
+    }
+  }
   if (text && !areTokens(raw)) {
     if (prepare !== undefined && prepare !== 'auto')
       throw new ConfigError('train: a text model has its own tokenizer — expected no prepare (leave the option out)')

@@ -39,11 +39,11 @@ export async function openFineTuning(settings: RunSettings, hasRounds: boolean, 
   const given = await openTrained(settings, output)
   const { seed = 1, adapt, freeze, steps, epochs, globalBatchSize, target } = settings
   const options = { id: workloadName(settings), seed, adapt, freeze, length: present({ steps, epochs, globalBatchSize }), hasRounds }
-  const { text } = given.table
+  const { text, image } = given.table
   return {
     /** The same model in a resumed run, even if the hub has a newer one by then. */
     pinned: pinnedName(settings.model!, given),
-    reading: (text && predictsTokens(given.model) && target === undefined ? { target: 'none' } : {}) satisfies FileSettings,
+    reading: { ...(text && predictsTokens(given.model) && target === undefined && { target: 'none' }), image } satisfies FileSettings,
     workloadOf: (rows: Dataset) => fineTuningWorkload(rows, given, options),
     /** Says which column is read, if there are others. */
     noteColumn(rows: Dataset): void {
@@ -55,13 +55,13 @@ export async function openFineTuning(settings: RunSettings, hasRounds: boolean, 
   }
 }
 
-async function openTrained({ model: name = '', maxTokens, text: column }: RunSettings, output: Output): Promise<TrainedModel> {
-  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, textColumn: column }), output)
+async function openTrained({ model: name = '', maxTokens, imageSize, text: column }: RunSettings, output: Output): Promise<TrainedModel> {
+  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, textColumn: column }), output)
   const { loadModel, TrainedModel } = await import('../../../inference/trained-model.ts')
   const { model, values, table } = loadModel(await findModelFile('run', name))
   if (table.origin) output.note(`model ${originText(table.origin)}`)
-  if (maxTokens !== undefined || (column !== undefined && !table.text))
-    throw new ConfigError(`${maxTokens === undefined ? '--text' : '--max-tokens'}: does not apply — the input of ${name} is already fixed`)
+  const [fixed] = Object.keys(present({ maxTokens, imageSize, text: table.text ? undefined : column }))
+  if (fixed !== undefined) throw new ConfigError(`${flagOf(fixed)}: does not apply — the input of ${name} is already fixed`)
   return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)
 }
 
