@@ -65,6 +65,7 @@ export class TrainedModel implements AsyncDisposable {
    * For a dataset or a list of objects, columns and categories are matched by name. A model with preprocessing accepts raw rows, and the
    * preprocessing handles missing values and unknown categories. Without preprocessing, a dataset is normalised by its `normalize`, and
    * plain arrays must already be normalised. A pretrained text model accepts texts: `await trained.predict(['a quiet, moving film'])`.
+   * A pretrained image model accepts files, `await trained.predict(['cat.jpg'])`, and datasets of images of any size.
    * A language model continues them, and returns `texts`: `await trained.predict(['Once upon a time'], { tokens: 40 })`.
    * @param rows - A dataset, a list of rows, or one flat array. For a model with several inputs, an object with one array per input.
    * @returns the output values; for a classifier, also the predicted class names and the probabilities

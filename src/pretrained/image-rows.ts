@@ -55,7 +55,12 @@ export function imageBatches(rows: unknown, resize: ImageResize, batchSize: numb
   const at = rows.findIndex((row) => typeof row !== 'string')
   if (at < 0) return inBatches(fileImages(rows as string[], resize), widthOf(resize), batchSize)
   throw new ConfigError(
-    faultText('predict: the images cannot be read', 'the name of a file in every row', `${shown(rows[at])} in row ${at}`, 'remove that row'),
+    faultText(
+      'predict: the images cannot be read',
+      'the name of a file in every row',
+      `${shown(rows[at])} in row ${at}`,
+      'remove that row',
+    ),
   )
 }
 

@@ -53,7 +53,9 @@ describe('images for a pretrained model', () => {
     const table = data.fromArrays({ features: Float32Array.of(0, 1, 1, 0), shape: [2, 2], target: Int32Array.of(0, 1) })
     await expect(vit.predict(bright)).rejects.toThrow('has values that are not pixels — expected bytes, or numbers from 0 to 1, got 128')
     await expect(vit.predict(table)).rejects.toThrow('are not images — expected [channels, height, width]')
-    await expect(train({ model: vit, data: table, until: { steps: 1 } })).rejects.toThrow('are not images')
+    await expect(train({ model: vit, data: table, optimizer: nn.optim.sgd({ learningRate: 0.1 }), until: { steps: 1 } })).rejects.toThrow(
+      'are not images',
+    )
     await expect(vit.predict(picture as never)).rejects.toThrow('expected a list of files, got one string')
     await expect(vit.predict([picture, 3] as never)).rejects.toThrow('got 3 in row 1')
     await expect(vit.predict([picture, join(folder, 'none.png')])).rejects.toThrow('none.png: cannot be opened')

@@ -16,6 +16,8 @@ export interface Asked extends TextFlags {
   readonly top: number
   /** Return the raw outputs, even for a classifier. */
   readonly values?: boolean
+  /** Side of the images of a pretrained model, in pixels. */
+  readonly imageSize?: number
 }
 
 /** An open model that predicts the rows of files. */

@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../errors.ts'
 import type { Predicting } from './answering.ts'
+import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import type { ReadingFlags } from './reading-flags.ts'
 import { type RowOptions, type Rows, rowBlocks } from './row-blocks.ts'
 import { knowsTables, tableBlocks } from './table-blocks.ts'
@@ -13,6 +14,7 @@ export function fileRows(
   flags: ReadingFlags & { readonly batchSize: number },
   context: ReadContext,
 ): AsyncGenerator<Rows> {
+  if (table.image) return imageBlocks(file, table.image, imageBlockRows, context)
   const options = { ...rowOptions(flags), ...(flags.indexBase !== undefined && { indexBase: Number(flags.indexBase) as 0 | 1 }) }
   if (knowsTables(table, options))
     return tableBlocks(file, table, input, { ...options, ...notFeatures(flags), missingValues: flags.missingValues ?? [] }, context)

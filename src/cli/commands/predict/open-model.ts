@@ -10,6 +10,7 @@ const parts = {
   trained: () => import('../../../inference/trained-model.ts'),
   network: () => import('./network.ts'),
   text: () => import('./text-model.ts'),
+  image: () => import('./image-model.ts'),
   converted: () => import('./converted.ts'),
   kind: () => import('../../../inference/is-estimator.ts'),
   stream: () => import('./stream-model.ts'),
@@ -18,11 +19,15 @@ const parts = {
 
 /** Like {@link openModel}, but also opens a pretrained model, a model that reads texts, and the model of a stream. */
 export async function openPredicting(source: string, options: Asked, output: Output): Promise<Predicting> {
-  const open = async (trained: TrainedModel): Promise<Predicting> =>
-    trained.table.text ? (await parts.text()).openTextModel(trained, options) : (await parts.network()).openNetwork(trained, options)
+  const open = async (trained: TrainedModel): Promise<Predicting> => {
+    if (trained.table.text) return (await parts.text()).openTextModel(trained, options)
+    if (trained.table.image) return (await parts.image()).openImageModel(trained, options)
+    return (await parts.network()).openNetwork(trained, options)
+  }
   if (isPretrained(source)) {
-    const { maxTokens } = options
-    const trained = await openPretrained(source, maxTokens === undefined ? {} : { maxTokens }, output).catch(async (error: unknown) => {
+    const { maxTokens, imageSize } = options
+    const sizes = { ...(maxTokens && { maxTokens }), ...(imageSize && { imageSize }) }
+    const trained = await openPretrained(source, sizes, output).catch(async (error: unknown) => {
       throw (await parts.text()).withFlags(error)
     })
     return open(trained)

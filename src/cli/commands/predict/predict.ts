@@ -31,7 +31,8 @@ export const addPredict: AddCommand = (program, context) => {
       'Prints one prediction per row: the most likely class with its probability, or the predicted values. ' +
         'Reads tables (CSV, TSV, Parquet and JSON Lines of any length; Arrow, JSON), LIBSVM text, IDX images and CIFAR batches. ' +
         'A model that was trained on a table finds its columns by name, and accepts raw values. ' +
-        'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text.',
+        'A pretrained text model reads a column of a table, or the lines of a .txt file, and prints classes, embeddings or generated text. ' +
+        'A pretrained image model reads photos of any size and folders of them, and prints the name of each file first.',
     )
     .argument(
       '<model>',
@@ -46,7 +47,7 @@ export const addPredict: AddCommand = (program, context) => {
     )
     .option(
       '--batch-size <n>',
-      'rows to compute at once; a pretrained model takes 16 unless this is set',
+      'rows to compute at once; a pretrained model takes 16 texts or 4 images unless this is set',
       argument((text) => parseInteger(text, { min: 1 })),
       256,
     )
@@ -57,6 +58,11 @@ export const addPredict: AddCommand = (program, context) => {
       1,
     )
     .option('--values', 'print the raw outputs, even for a classifier')
+    .option(
+      '--image-size <pixels>',
+      'side of the images of a pretrained model; smaller is faster (default: set by the model)',
+      argument((text) => parseInteger(text, { min: 1 })),
+    )
   addReadingFlags(addTextFlags(command))
     .option('--json', 'print one JSON document')
     .addHelpText(
@@ -92,6 +98,7 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   await using model = await openPredicting(source ?? from, options, output)
   const { table } = model
   if (!table.text) refuseFlags(options, textFlags, model.name, 'a pretrained text model', 'another model')
+  if (!table.image) refuseFlags(options, ['imageSize'], model.name, 'a pretrained image model', 'another model')
   using stop = interrupts()
   // Ctrl-C must leave no incomplete file.
   if (options.output !== undefined) stop.listen()
@@ -119,7 +126,8 @@ async function run(from: string, files: readonly string[], options: PredictOptio
         throw inFile(error, file, rowsBefore)
       })
       const plain = made.map(harmless)
-      const answers = kept ? (own ?? (await nextRows(kept, count))).map((row, i) => ({ kept: row, ...plain[i]! })) : plain
+      const inFront = own ?? (kept && (await nextRows(kept, count)))
+      const answers = inFront?.map((row, i) => ({ kept: row, ...plain[i]! })) ?? plain
       if (isDataset(values)) checks.add(values, rowsBefore === 0 ? file : undefined)
       if (sink !== undefined) {
         if (rows === 0) await sink.write(`${answerColumns(answers[0] as Answer)}\n`)

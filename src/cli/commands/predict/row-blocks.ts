@@ -17,7 +17,7 @@ export interface Rows<Values = ArrayLike<number> | Dataset> {
   readonly count: number
   /** Elements in row-major order, in an array that the next block reuses. Or a dataset, whose rows may be sparse, or texts. */
   readonly values: Values
-  /** The columns of `--keep`, if they were read together with the rows. */
+  /** The columns of `--keep`, if they were read together with the rows. For images, the name of the file. */
   readonly kept?: readonly KeptRow[]
 }
 

@@ -61,6 +61,9 @@ function shortened(trained: TrainedModel, maxTokens: number | undefined): Traine
 /** Replaces the names of options in an error of the library with their flags. */
 export function withFlags(error: unknown): unknown {
   if (!(error instanceof TuttiError)) return error
-  const message = error.message.replace(/\bmaxTokens\b/, '--max-tokens').replace(/^predict: tokens /, 'predict: --tokens ')
+  const message = error.message
+    .replace(/\bmaxTokens\b/, '--max-tokens')
+    .replace(/\bimageSize\b/, '--image-size')
+    .replace(/^predict: tokens /, 'predict: --tokens ')
   return message === error.message ? error : errorFromJSON({ ...error.toJSON(), message })
 }

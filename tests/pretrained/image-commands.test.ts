@@ -1,0 +1,61 @@
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, it } from 'vitest'
+import { loadModel } from '../../dist/index.js'
+import { runCommand } from '../cli/start-command.ts'
+import { slow } from '../slow.ts'
+import { tempFolder } from '../temp-folder.ts'
+import { expectedOutputs, largestDifference, picture, tinyModel, writePets } from './image-fixtures.ts'
+
+const folder = tempFolder('image-commands')
+const tutti = (...args: string[]) => runCommand(args, folder)
+const run = (flags: string) => tutti('run', '--model', tinyModel('resnet'), '--data', 'pets', ...flags.split(' '))
+
+beforeAll(async () => {
+  await writePets(join(folder, 'pets'))
+  copyFileSync(picture, join(folder, 'a, b.png'))
+})
+
+it('fine-tunes on a folder of mixed sizes, and predicts files, folders and patterns by name', async () => {
+  const trained = await run('--image-size 20 --freeze body --steps 40 --learning-rate 0.1 --out run')
+  expect(trained.exitCode, trained.stderr).toBe(0)
+  expect(loadModel(join(folder, 'run')).table).toMatchObject({ classes: ['blue', 'red'], image: { size: [20, 20] } })
+  const { stdout, stderr } = await tutti('predict', 'run', 'pets/red/2.png', 'pets', 'pets/blue/[12].png', '--top', '2')
+  const lines = stdout.trim().split('\n')
+  expect(lines, stderr).toHaveLength(1 + 18 + 2)
+  for (const line of lines) expect(line).toMatch(/^pets\/(red|blue)\/\d\.png,\1,[\d.]+,(red|blue),[\d.e-]+$/)
+})
+
+it('writes embeddings with the name of each file', async () => {
+  await tutti('predict', tinyModel('dinov2'), 'a, b.png', '-o', 'vectors.csv')
+  const [header, line] = readFileSync(join(folder, 'vectors.csv'), 'utf8').split('\n')
+  expect(header).toMatch(/^file,value0,.*,value7$/)
+  const values = line!.replace('"a, b.png",', '').split(',').map(Number)
+  expect(largestDifference(values, expectedOutputs['dinov2']!)).toBeLessThan(1e-4)
+})
+
+it('trains adapters with federated averaging, and predicts a CIFAR batch', slow, async () => {
+  const trained = await run('--adapt 2 --system fl-fedavg --set clients=4 --workers 2 --steps 2 --out federated')
+  expect(trained.exitCode, trained.stderr).toBe(0)
+  writeFileSync(join(folder, 'test_batch.bin'), new Uint8Array(3 * 3073).fill(7))
+  const { stdout, stderr } = await tutti('predict', 'federated', 'test_batch.bin', 'a, b.png')
+  expect(stdout, stderr).toMatch(/^(test_batch\.bin,(red|blue),.*\n){3}"a, b\.png",(red|blue),.*\n$/)
+})
+
+it('explains each wrong input in one line', slow, async () => {
+  mkdirSync(join(folder, 'empty'))
+  writeFileSync(join(folder, 'cut.png'), readFileSync(picture).subarray(0, 500))
+  writeFileSync(join(folder, 'table.csv'), 'a,b,label\n1,2,x\n3,4,y\n')
+  for (const [args, message] of [
+    ['empty', 'there are no images'],
+    ['cut.png', 'cut.png: the image cannot be read'],
+    ['none.jpg', 'none.jpg: cannot be opened'],
+    ['table.csv', 'are not images'],
+    ['pets --scale 2', '--scale does not apply'],
+    ['pets --image-size 2', '--image-size is out of range'],
+  ] as const) {
+    const { exitCode, stderr } = await tutti('predict', tinyModel('vit'), ...args.split(' '))
+    expect(exitCode).not.toBe(0)
+    expect(stderr.trim().split('\n').at(-1)).toContain(message)
+  }
+})
