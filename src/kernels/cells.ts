@@ -150,14 +150,21 @@ export class CellParser implements Disposable {
   restart({ delimiter, newline, quote = '"', point }: CellSyntax): void {
     const pass = this.#pass
     this.#newline = newline.charCodeAt(0)
-    this.#table.fill(0, 0, pass[field.mask] + 1)
-    for (const name of ['at', 'end', 'numEntries', 'textBytes'] as const) pass[field[name]] = 0
+    this.forgetTexts()
+    pass[field.at] = pass[field.end] = 0
     pass[field.delimiter] = delimiter.charCodeAt(0)
     pass[field.newline] = this.#newline
     pass[field.quote] = quote.charCodeAt(0)
     pass[field.point] = point.charCodeAt(0)
     pass[field.line] = this.#line = 1
     this.#wantedBytes = 0
+  }
+
+  /** Frees the texts, and numbers the next ones from 1 again. The second thread must not be parsing. */
+  forgetTexts(): void {
+    const pass = this.#pass
+    this.#table.fill(0, 0, pass[field.mask] + 1)
+    pass[field.numEntries] = pass[field.textBytes] = 0
   }
 
   /** Cells of the current block, record after record. */

@@ -35,6 +35,8 @@ export interface RecordBlock {
 export interface RecordSource {
   /** Whether rows without any value count, so that predictions match the rows. Those at the end of a file never do. */
   readonly keepsEmpty?: boolean
+  /** Whether each block numbers its `texts` anew, so that a file of long, distinct texts needs little memory. */
+  readonly forgetsTexts?: boolean
   /** The text to parse instead of the content of the file. */
   readonly content?: Uint8Array | undefined
   /** The files to read (default: those that the path matches). */
@@ -52,11 +54,16 @@ export async function* csvRecords(
   path: string,
   options: CsvOptions,
   context: ReadContext,
-  { keepsEmpty = false, content, parts: { files, settled } = new Parts(partFiles(path) ?? [path]) }: RecordSource = {},
+  {
+    keepsEmpty = false,
+    forgetsTexts = false,
+    content,
+    parts: { files, settled } = new Parts(partFiles(path) ?? [path]),
+  }: RecordSource = {},
 ): AsyncGenerator<RecordBlock> {
   const allBytes = content?.length ?? totalBytes(files)
   const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
-  using thread = isLong && availableParallelism() > 1 ? CellParser.startThread() : undefined
+  using thread = isLong && !forgetsTexts && availableParallelism() > 1 ? CellParser.startThread() : undefined
   const letters = new Letters(path, options.encoding !== undefined)
   const heads = new CsvHeads(options, letters)
   const { onProgress: _, ...silent } = context
@@ -90,8 +97,12 @@ export async function* csvRecords(
       for (const [column, kind] of kinds.entries()) setKind(column, kind)
       const readAsNumbers = (column: number): void => setKind(column, cellKinds.number)
       const same = { path: name, layout, columns, parser, texts: new Texts(parser, letters), readAsNumbers }
-      for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start))
+      for await (const { doneBytes, ...block } of recordsOf(file, parser, width, start)) {
         yield { ...same, ...block, share: Math.min(1, (before + doneBytes) / allBytes) }
+        if (!forgetsTexts) continue
+        parser.forgetTexts()
+        same.texts = new Texts(parser, letters)
+      }
     }
   } finally {
     parser?.close()

@@ -29,7 +29,8 @@ export async function* keptRows(
 ): AsyncGenerator<KeptRow> {
   if (!(await isSeparatedText(path))) return yield* keptOfFile(path, keep, context, windowRows)
   const options = { label: 'none', categorical: keep, ...(header === undefined ? {} : { header }), ...(delimiter && { delimiter }) }
-  for await (const { layout, columns, parser, texts, first, end, at } of csvRecords(path, options, context, { keepsEmpty: true })) {
+  const records = csvRecords(path, options, context, { keepsEmpty: true, forgetsTexts: true })
+  for await (const { layout, columns, parser, texts, first, end, at } of records) {
     const { names, roles } = columns
     const places = keep.map((column) => columnIndex('--keep', column, roles.length, names))
     for (let row = at; row < at + (end - first) * layout.width; row += layout.width)

@@ -53,18 +53,17 @@ export async function* textBlocks(path: string, reading: TextReading, context: R
 }
 
 async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext) => AsyncGenerator<TextRow>> {
-  const { text, keep, label, delimiter } = reading
+  const { text, keep, delimiter } = reading
   const files = partFiles(path) ?? [path]
   if (files.every((file) => /\.txt(\.(gz|zst|zip))?$/i.test(file)) && delimiter === undefined) {
-    if ((text ?? keep ?? label) === undefined) return (context) => linesOf(files, context)
-    const fix = 'leave out --text, --keep and --label, or read it as a table with --delimiter'
+    if ((text ?? keep) === undefined) return (context) => linesOf(files, context)
+    const fix = 'leave out --text and --keep, or read it as a table with --delimiter'
     throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
   }
   const { names, options } = await openTable(path, files[0]!, reading)
   const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
   const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
-  const others = label === undefined || label === 'none' ? keptNames : [...keptNames, nameOf('--label', label)]
-  const name = text === undefined ? usualColumn(path, names, others, reading.trainedOn) : nameOf('--text', text)
+  const name = text === undefined ? usualColumn(path, names, reading.trainedOn) : nameOf('--text', text)
   const read = [...new Set([name, ...keptNames])].map((each) => (options.header === false ? String(names.indexOf(each)) : each))
   return async function* (context) {
     for await (const row of keptRows(path, read, options, context, windowRows))
@@ -103,10 +102,8 @@ async function openTable(path: string, first: string, reading: TextReading): Pro
   return { names, options: { ...given, header } }
 }
 
-/** @param others - The columns that other flags name */
-function usualColumn(path: string, names: readonly string[], others: readonly string[], trainedOn: string | undefined): string {
-  const left = names.length === 1 ? names : names.filter((name) => !others.includes(name))
-  const found = [trainedOn, left.length === 1 ? left[0] : undefined, 'text'].find((name) => name !== undefined && names.includes(name))
+function usualColumn(path: string, names: readonly string[], trainedOn: string | undefined): string {
+  const found = [trainedOn, names.length === 1 ? names[0] : undefined, 'text'].find((name) => name !== undefined && names.includes(name))
   if (found !== undefined) return found
   const expected = trainedOn === undefined ? 'one column' : `the column ${trainedOn}, as in training`
   throw new ConfigError(
