@@ -76,6 +76,8 @@ function requirePlain(config: Settings): void {
 /** The file stores the dense layers of a block as `[in, out]`, with the query, the key and the value side by side in one tensor. */
 function readerOf(weights: Weights, names: LayerNames): (parameter: ParameterSpec) => Float32Array {
   const joined = new Map<string, Float32Array>()
+  // New memory costs as much as the transposition, so a tensor that was read becomes the next result of its length.
+  const spare = new Map<number, Float32Array>()
   return ({ name, shape }) => {
     const inFile = nameInFile(name, names)
     if (!/^block\d+\.(attention|ffn)/.test(name)) return weights.read(inFile, shape)
@@ -85,22 +87,33 @@ function readerOf(weights: Weights, names: LayerNames): (parameter: ParameterSpe
     const stored = joined.get(inFile) ?? weights.read(inFile, features === undefined ? [columns] : [features, columns])
     if (part === 0) joined.set(inFile, stored)
     if (part === 2) joined.delete(inFile)
-    return transposedColumns(stored, columns, Math.max(part, 0) * units, units)
+    const length = units * (features ?? 1)
+    const result = spare.get(length) ?? new Float32Array(length)
+    if (part < 0) spare.set(length, stored)
+    else spare.delete(length)
+    return transposeColumns(stored, columns, Math.max(part, 0) * units, result)
   }
 }
 
-/** The rows that are transposed together. They fill one cache line of the result. */
-const bandRows = 16
+/** This many columns are transposed together, so that their rows of the result stay in the processor's cache. */
+const bandColumns = 64
 
-/** Returns `count` columns of a matrix, starting at `first`, as rows. */
-function transposedColumns(matrix: Float32Array, columns: number, first: number, count: number): Float32Array {
+/** Writes columns of a matrix, starting at `first`, as the rows of `result`. */
+function transposeColumns(matrix: Float32Array, columns: number, first: number, result: Float32Array): Float32Array {
   const height = matrix.length / columns
-  const result = new Float32Array(count * height)
-  for (let top = 0; top < height; top += bandRows) {
-    const band = Math.min(bandRows, height - top)
-    for (let column = 0; column < count; column++) {
-      const [from, to] = [top * columns + first + column, column * height + top]
-      for (let row = 0; row < band; row++) result[to + row] = matrix[from + row * columns]!
+  const count = result.length / height
+  for (let left = 0; left < count; left += bandColumns) {
+    const right = Math.min(count, left + bandColumns)
+    for (let top = 0; top < height; top += 4) {
+      const rest = height - top
+      for (let column = left; column < right; column++) {
+        const from = top * columns + first + column
+        const to = column * height + top
+        result[to] = matrix[from]!
+        if (rest > 1) result[to + 1] = matrix[from + columns]!
+        if (rest > 2) result[to + 2] = matrix[from + 2 * columns]!
+        if (rest > 3) result[to + 3] = matrix[from + 3 * columns]!
+      }
     }
   }
   return result
