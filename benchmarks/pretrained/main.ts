@@ -4,6 +4,7 @@ import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { loadPretrained } from 'tutti'
 import { type BenchContext, type BenchRow, cacheFolder, mean, median, relativeSpread } from 'tutti/bench'
+import { generationRows } from './generation.ts'
 
 const execute = promisify(execFile)
 
@@ -35,6 +36,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   yield* stepRows(bench, 'resnet', 'timm/resnet18.a1_in1k', 'ResNet-18, 16 × 224² pixels')
   yield* startRows(bench, miniLm, 'MiniLM (91 MB)')
   yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
+  yield* generationRows(bench, (script) => numbersOf(bench, script))
   yield* accuracyRows(bench)
 }
 
