@@ -37,10 +37,13 @@ export function fineTuningWorkload(
   if (!continuesTexts) requireTarget(rows)
   const data = withTestShare(rows, seed)
   const headed = continuesTexts ? given : withHead(given, data, seed)
-  const frozen = freeze.length === 0 ? headed : headed.freeze(freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern)))
+  // The statistics of a few small batches are far worse than those that a batch norm has learned.
+  const statistics = headed.model.parameters.flatMap(({ name, update }) => (update === 'statistic' ? name : []))
+  const patterns = [...statistics, ...freeze.flatMap((pattern) => (pattern === 'body' ? bodyOf(headed) : pattern))]
+  const frozen = patterns.length === 0 ? headed : headed.freeze(patterns)
   const model = adapt === undefined ? frozen : frozen.adapt({ rank: adapt, seed })
 
-  const { epochs, batchRows, batches, warmup, weightDecay, evaluations } = ownDefaults.fineTuning
+  const { epochs, batchRows, batches, warmup, weightDecay, evaluations, rounds } = ownDefaults.fineTuning
   const most = continuesTexts ? batchRows.least : batchRows.most
   const globalBatchSize = Math.min(most, data.rows, Math.max(batchRows.least, Math.round(data.rows / batches)))
   const steps = length.steps ?? ((length.epochs ?? epochs) * data.rows) / (length.globalBatchSize ?? globalBatchSize)
@@ -57,7 +60,8 @@ export function fineTuningWorkload(
       schedule: hasRounds ? schedule.constant() : schedule.warmup(Math.max(1, Math.round(warmup * steps)), schedule.polynomial()),
       globalBatchSize,
     },
-    epochs,
+    epochs: hasRounds ? rounds.epochs : epochs,
+    ...(hasRounds && { systemOptions: { epochs: rounds.epochsOfClient } }),
     evaluations,
   }
   return { workload, data }
@@ -79,10 +83,12 @@ function bodyOf({ model }: TrainedModel): string[] {
 }
 
 /** The fewer pretrained values are trained, the higher the rate can be. */
-function learningRateOf({ model }: TrainedModel): number {
+function learningRateOf({ model, table }: TrainedModel): number {
   const { learningRates: rates, largeModel } = ownDefaults.fineTuning
   const trained = model.parameters.filter(({ name, update = 'optimizer' }) => update === 'optimizer' && !isOfHead(name))
   if (trained.length === 0) return rates.head
   if (trained.every(({ name }) => name.includes('.adapter.'))) return rates.adapters
+  if (model.graph.nodes.some(({ op }) => op === 'batchNorm')) return rates.resnet
+  if (table.image) return rates.imageTransformer
   return model.numParameters > largeModel ? rates.large : rates.small
 }

@@ -34,8 +34,8 @@ export const ownDefaults = {
   },
   /** The training of a model that is already trained, with AdamW. */
   fineTuning: {
-    /** For all parameters of a small or a large model, for adapters, and for a head alone. */
-    learningRates: { small: 1e-4, large: 3e-5, adapters: 1e-3, head: 1e-2 },
+    /** For all parameters of a small or a large model, of a ResNet or a transformer for images, for adapters, and for a head alone. */
+    learningRates: { small: 1e-4, large: 3e-5, resnet: 3e-4, imageTransformer: 1e-5, adapters: 1e-3, head: 1e-2 },
     /** A model with more parameters is large. */
     largeModel: 50e6,
     weightDecay: 0.01,
@@ -45,6 +45,8 @@ export const ownDefaults = {
     /** A language model always has the smallest batch, because it needs a score for every token of its vocabulary at every position. */
     batchRows: { least: 8, most: 32 },
     epochs: 3,
+    /** Federated systems need about ten rounds, so their clients make one epoch in each. */
+    rounds: { epochs: 5, epochsOfClient: 1 },
     /** Scoring a large model takes long, so a run has few evaluations. */
     evaluations: 3,
   },

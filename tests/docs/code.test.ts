@@ -17,7 +17,7 @@ import { systems } from '../../dist/systems/index.js'
 import { slow } from '../slow.ts'
 import { type Block, blocksOf, pages } from './pages.ts'
 import { giveNames } from './reader.ts'
-import { enterSandbox } from './sandbox.ts'
+import { enterSandbox, withTinyModels } from './sandbox.ts'
 
 let folder: string
 beforeAll(async () => {
@@ -58,7 +58,7 @@ describe('code of the manual', () => {
     // Without its files a listed dataset would be downloaded: no test depends on the internet.
     if (missing.some(({ id }) => block.code.includes(`data.load('${id}'`))) return
     const file = join(folder, `${block.name.replaceAll(/[/:]/g, '-')}.ts`)
-    writeFileSync(file, `${moduleOf(block)}\nexport {}\n`)
+    writeFileSync(file, `${withTinyModels(moduleOf(block))}\nexport {}\n`)
     await import(file)
   }
   const isHowTo = ({ name }: { readonly name: string }): boolean => name.startsWith('docs/how-to/')

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { systems } from '../../dist/systems/index.js'
 import { tutti } from '../cli/run-command.ts'
 import { commandLines, commandsIn, pages } from './pages.ts'
-import { enterSandbox } from './sandbox.ts'
+import { enterSandbox, withTinyModels } from './sandbox.ts'
 
 /** Commands that this test does not run, and why. */
 const elsewhere: readonly (readonly [RegExp, string])[] = [
@@ -27,7 +27,7 @@ const lighter: readonly (readonly [RegExp, string])[] = [
   // A search tries two models.
   [/ --minutes \S+/, ''],
   [/^(fit (?!.*--estimator [\w-]+( |$))(?!--resume).*)/, '$1 --trials 2'],
-  [/--embed hf:\S+/, '--embed encoder'],
+  [/--(tokens|max-tokens|image-size) \d+/, '--$1 16'],
   [/--rows \S+/, '--rows 100,200'],
   [/^(run .*(mnist|movielens|ols\/linear|multi30k|density|ctr|cifar10)) /, '$1 --rows 1k '],
   // One page of a system runs the network of images, the others a small one.
@@ -67,7 +67,7 @@ describe('commands of the manual', () => {
   })
 
   it.each(commands)('%s', async (line) => {
-    const text = lighter.reduce((light, [from, to]) => light.replace(from, to), line.replace(/^tutti /, ''))
+    const text = lighter.reduce((light, [from, to]) => light.replace(from, to), withTinyModels(line.replace(/^tutti /, '')))
     const args = Array.from(text.matchAll(/"([^"]*)"|(\S+)/g), ([, quoted, plain]) => quoted ?? plain ?? '')
     const { exitCode, stderr } = await tutti(...args)
     expect({ exitCode, stderr: exitCode === 0 ? '' : stderr }).toEqual({ exitCode: 0, stderr: '' })

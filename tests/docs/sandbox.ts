@@ -22,11 +22,19 @@ export async function enterSandbox(name: string): Promise<string> {
   writeTables()
   writeFileSync('reviews.csv', reviewsCsv(60))
   writeEncoder('encoder')
+  for (const name of ['gpt2', 'timm-resnet', 'dinov2']) cpSync(join(root, 'tests/golden/pretrained', name), name, { recursive: true })
+  writeFileSync('sentences.csv', 'text\nthe film was good\nthe end is bad\n')
+  writeFileSync('prompts.txt', 'once upon\nthe end\n')
   writeImages()
   await writePictures()
   writeModels()
   await writePipeline()
   return folder
+}
+
+/** Replaces the models of the hub in a command or an example with tiny ones in the sandbox. */
+export function withTinyModels(text: string): string {
+  return text.replaceAll(/hf:[\w./-]+/g, (name) => ['gpt2', 'timm-resnet', 'dinov2'].find((tiny) => name.includes(tiny.replace('timm-', ''))) ?? 'encoder')
 }
 
 function writeTables(): void {

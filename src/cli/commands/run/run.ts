@@ -66,7 +66,8 @@ and also gets each numeric column as up to ${network.bins} bins. The learning ra
   other models  adam, ${trainingText(given)}
 
 A pretrained model gets a new head for the target. It is trained with adamW for ${fineTuning.epochs} epochs, with a warm-up and then a falling learning rate:
-${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
+${rates.small} (${rates.large} above ${fineTuning.largeModel / 1e6} million parameters), ${rates.resnet} for a ResNet, ${rates.imageTransformer} for a transformer of images,
+${rates.adapters} with --adapt, and ${rates.head} with --freeze body.
 
 A configuration file has the same options by name: {"workload": "lenet-5/mnist", "workers": 2, "set": {"allReduce": "ring"}}.
 Ctrl-C stops all workers at the same step, saves a checkpoint and exits with code 130. Use --resume to continue.`
