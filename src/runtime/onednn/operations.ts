@@ -33,6 +33,8 @@ interface Convolved extends Window {
   readonly src: Descriptor
   readonly weights: Descriptor
   readonly dst: Descriptor
+  /** For a gradient: prefers Winograd's algorithm. Only oneDNN 2 has it for x86. */
+  readonly winograd?: boolean
 }
 
 interface Pooled extends Window {
@@ -111,6 +113,7 @@ export const propagation = { training: 64, inference: 96, backward: 128 } as con
 /** Algorithms with the same number in both versions. */
 export const algorithms = {
   convolution: 1,
+  winograd: 2,
   maximum: 511,
   mean: 767,
   add: 131_056,

@@ -65,7 +65,16 @@ export function bindVersion2(declare: Declare, engine: Pointer): Binding {
           destroyIterator(iterator)
         }
       }
-      return created((out) => create(out, scratch, attributes, engine, 'hint' in operation ? operation.hint : null))
+      const described = (): Pointer =>
+        created((out) => create(out, scratch, attributes, engine, 'hint' in operation ? operation.hint : null))
+      try {
+        return described()
+      } catch (error) {
+        // Winograd kernels exist only for AVX-512, and only for some shapes.
+        if (!('winograd' in operation && operation.winograd)) throw error
+        fill(init, scratch, { ...operation, winograd: false })
+        return described()
+      }
     },
     appendActivation: (postOps, activation, alpha) => {
       append(postOps, 1, activations[activation], alpha, 0)
@@ -132,10 +141,10 @@ function fill(init: InitFunctions, out: Uint8Array, op: Operation): void {
       break
     }
     case 'convolution-data':
-      init.data(out, algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op))
+      init.data(out, op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.dst, ...windowOf(op))
       break
     case 'convolution-weights':
-      init.weights(out, algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op))
+      init.weights(out, op.winograd ? algorithms.winograd : algorithms.convolution, op.src, op.weights, op.bias, op.dst, ...windowOf(op))
       break
     case 'pooling': {
       const prop = op.training ? propagation.training : propagation.inference

@@ -31,6 +31,19 @@ function precisionOf(resources: Resources, { image, result }: Shapes, { groups }
   return Math.min(image[1] as number, result[1] as number) / groups >= fewestRounded ? resources.precision : 'float32'
 }
 
+/**
+ * Whether the gradients of a convolution use Winograd's algorithm, which needs a quarter of the products. Its rounding errors are larger,
+ * so the forward pass never uses it. It pays off only for many channels and pixels, and it needs several copies of the images.
+ * @see Lavin, Gray, Fast algorithms for convolutional neural networks, CVPR 2016
+ */
+function suitsWinograd({ image, filter }: Shapes, { stride, padding, dilation }: ConvAttributes): boolean {
+  if (filter.slice(2).join() !== '3,3' || [...stride, ...padding, ...dilation].some((each) => each !== 1)) return false
+  const [rows, channels, height, width] = image as readonly [number, number, number, number]
+  const [filters, pixels] = [filter[0] as number, rows * height * width]
+  const isLarge = Math.min(height, width) >= 7 && pixels >= 768 && Math.min(channels, filters) >= 64 && pixels * channels * filters >= 1e8
+  return isLarge && pixels * Math.max(channels, filters) <= 2 ** 23
+}
+
 interface ForwardOptions {
   readonly hasBias: boolean
   readonly activation?: Activation
@@ -103,6 +116,7 @@ export const convInputGradient: DnnRule<'convInputGradient'> = {
       weights: resources.any(shapes.filter, precision),
       dst: resources.any(shapes.result, precision),
       hint,
+      winograd: precision === 'float32' && suitsWinograd(shapes, node.attrs),
       ...windowOf(node.attrs),
     })
     record.run(primitive, {
@@ -135,6 +149,7 @@ export const convFilterGradient: DnnRule<'convFilterGradient'> = {
       bias: bias === undefined ? null : resources.plain([filters]),
       dst: resources.any(shapes.result, precision),
       hint,
+      winograd: precision === 'float32' && suitsWinograd(shapes, node.attrs),
       ...windowOf(node.attrs),
     })
     record.run(primitive, {
