@@ -58,4 +58,5 @@ it('explains each wrong input in one line', slow, async () => {
     expect(exitCode).not.toBe(0)
     expect(stderr.trim().split('\n').at(-1)).toContain(message)
   }
+  expect((await tutti('run', '--model', tinyModel('vit'), '--data', 'pets/red')).stderr).toContain('the images of red have no classes')
 })

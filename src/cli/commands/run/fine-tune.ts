@@ -44,7 +44,11 @@ export async function openFineTuning(settings: RunSettings, hasRounds: boolean, 
     /** The same model in a resumed run, even if the hub has a newer one by then. */
     pinned: pinnedName(settings.model!, given),
     reading: { ...(text && predictsTokens(given.model) && target === undefined && { target: 'none' }), image } satisfies FileSettings,
-    workloadOf: (rows: Dataset) => fineTuningWorkload(rows, given, options),
+    workloadOf(rows: Dataset) {
+      if (image && !rows.target)
+        throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)
+      return fineTuningWorkload(rows, given, options)
+    },
     /** Says which column is read, if there are others. */
     noteColumn(rows: Dataset): void {
       const others = (rows.featureNames?.length ?? 1) - 1
