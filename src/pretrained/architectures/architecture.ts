@@ -16,7 +16,7 @@ export interface InputOptions {
   readonly imageSize?: Count
 }
 
-/** What an architecture builds its model from. */
+/** The files and options from which an architecture builds its model. */
 export interface Source {
   /** The name of the model, without its owner. */
   readonly name: string
