@@ -6,7 +6,9 @@ import { loadPretrained } from '../dist/index.js'
  */
 export async function hasHubModel(name: string): Promise<boolean> {
   try {
-    await loadPretrained(`hf:${name}`, { offline: false, signal: AbortSignal.timeout(60_000) })
+    const { origin } = await loadPretrained(`hf:${name}`, { offline: false, signal: AbortSignal.timeout(100_000) })
+    // A model also loads without its README.
+    if (origin?.licence === undefined) throw new Error('its README could not be downloaded')
     return true
   } catch (error) {
     const { message } = error as Error

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
-import { loadPretrained } from 'tutti'
+import { data, loadPretrained, optim, summarizeRun, train } from 'tutti'
 import { type BenchContext, type BenchRow, cacheFolder, mean, median, relativeSpread } from 'tutti/bench'
 import { generationRows } from './generation.ts'
 
@@ -36,6 +36,7 @@ export async function* run(context: BenchContext): AsyncGenerator<BenchRow> {
   yield* stepRows(bench, 'resnet', 'timm/resnet18.a1_in1k', 'ResNet-18, 16 × 224² pixels')
   yield* startRows(bench, miniLm, 'MiniLM (91 MB)')
   yield* startRows(bench, 'FacebookAI/roberta-base', 'RoBERTa (499 MB)')
+  yield await trafficRow(bench)
   yield* generationRows(bench, (script) => numbersOf(bench, script))
   yield* accuracyRows(bench)
 }
@@ -70,30 +71,49 @@ async function* startRows(bench: Bench, model: string, title: string): AsyncGene
   yield* compared(bench, model, rows, ['first-step.mjs', model, file], ['peers/first_step.py', model, file], 'transformers')
 }
 
+/** The bytes that the record of a run counts, with adapters and without. */
+async function trafficRow({ signal }: Bench): Promise<BenchRow> {
+  const whole = (await loadPretrained(`hf:${miniLm}`, { signal })).replaceHead(2)
+  const rows = data.fromRecords([...'abcd'].map((text, row) => ({ text, label: row % 2 ? 'good' : 'bad' })))
+  const sent = async (model: typeof whole): Promise<number> =>
+    summarizeRun(await train({ model, data: rows, optimizer: optim.adamW(), workers: 2, until: { steps: 2 } }, { signal }))
+      .bytesPerWorkerStep / 1e6
+  const [ours, peer] = [await sent(whole.adapt({ rank: 8 })), await sent(whole)]
+  return {
+    case: 'sent by a worker in a step of MiniLM, adapters of rank 8',
+    unit: 'MB',
+    ours,
+    peer,
+    peerName: 'all parameters',
+    ratio: peer / ours,
+    spread: 0,
+  }
+}
+
 /** The accuracy of transformers does not depend on the machine and takes half an hour, so it is measured only if this file lacks it. */
 const peerAccuracies = 'results/transformers-accuracy.json'
 
 /** Compares the mean accuracy of three seeds. */
 export async function* accuracyRows(bench: Bench): AsyncGenerator<BenchRow> {
   const kept = join(bench.dir, peerAccuracies)
-  const known = (existsSync(kept) ? JSON.parse(readFileSync(kept, 'utf8')) : {}) as Record<string, Numbers>
+  const peers = (existsSync(kept) ? JSON.parse(readFileSync(kept, 'utf8')) : {}) as Record<string, Numbers>
   for (const [dataset, prefix] of Object.entries({ 'movie-reviews-mr': 'mr', 'reuters-r8': 'r8' })) {
     const title = `accuracy of MiniLM on ${dataset} after one epoch`
     const earlier = bench.kept.find((row) => row.case === title)
     if (earlier) yield earlier
-    const [train, test] = ['train', 'test'].map((part) => dataFile(bench, `${dataset}/${prefix}-${part}.tsv.gz`))
-    if (earlier || train === undefined || test === undefined) continue
+    const [known, test] = ['train', 'test'].map((part) => dataFile(bench, `${dataset}/${prefix}-${part}.tsv.gz`))
+    if (earlier || known === undefined || test === undefined) continue
     const [ours, theirs]: [number[], number[]] = [[], []]
     for (const seed of [1, 2, 3]) {
       bench.log(`pretrained: ${title}, seed ${seed}`)
-      const job = JSON.stringify({ model: miniLm, train, test, seed, maxTokens: 64, batchSize: 32, learningRate: 1e-4 })
+      const job = JSON.stringify({ model: miniLm, train: known, test, seed, maxTokens: 64, batchSize: 32, learningRate: 1e-4 })
       ours.push(100 * (await numbersOf(bench, ['accuracy.mjs', job]))['accuracy']!)
       const key = `${dataset}, seed ${seed}`
-      if (bench.hasPeer && known[key] === undefined) {
-        known[key] = await numbersOf(bench, ['peers/accuracy.py', job])
-        writeFileSync(kept, `${JSON.stringify(known, undefined, 2)}\n`)
+      if (bench.hasPeer && peers[key] === undefined) {
+        peers[key] = await numbersOf(bench, ['peers/accuracy.py', job])
+        writeFileSync(kept, `${JSON.stringify(peers, undefined, 2)}\n`)
       }
-      if (known[key]) theirs.push(100 * known[key]['accuracy']!)
+      if (peers[key]) theirs.push(100 * peers[key]['accuracy']!)
     }
     const peer = theirs.length > 0 ? mean(theirs) : null
     const list = (scores: number[]): string => scores.map((score) => score.toFixed(2)).join(', ')

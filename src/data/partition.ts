@@ -21,7 +21,7 @@ export type PartitionOptions =
   /** Splits each class by fractions from Dir(α·1), so a small α is uneven. Redraws until each worker has `minRows` rows (default: 1). */
   | { readonly kind: 'dirichlet'; readonly alpha: number; readonly minRows?: number; readonly seed?: number }
   /** Rows with the same value in `column`, such as a user id, stay together. The workers get similar numbers of rows. */
-  | { readonly kind: 'byGroup'; readonly column: number | string; readonly seed?: number }
+  | { readonly kind: 'byGroup'; readonly column: number | string; readonly seed?: number; readonly groups?: Float64Array }
 
 /** The fields of a dataset that a partition can depend on. */
 type Dealt = Pick<Dataset, 'rows' | 'target' | 'classes' | 'name'> & Partial<Pick<Dataset, 'features' | 'featureNames'>>
@@ -169,11 +169,11 @@ function dirichlet(dataset: Dealt, workers: number, options: PartitionOptions & 
 function groups(
   { name, rows, features, featureNames = [] }: Dealt,
   workers: number,
-  { column, seed = 1 }: PartitionOptions & { kind: 'byGroup' },
+  { column, seed = 1, groups: given }: PartitionOptions & { kind: 'byGroup' },
 ): I32[] {
   const width = features?.shape.slice(1).reduce((a, b) => a * b, 1) ?? 0
   const place = typeof column === 'string' && featureNames.includes(column) ? featureNames.indexOf(column) : Number(column)
-  if (!features || !(Number.isInteger(place) && place >= 0 && place < width)) {
+  if (!given && !(features && Number.isInteger(place) && place >= 0 && place < width)) {
     const expected = `0 to ${width - 1}${featureNames.length > 0 ? ` or one of ${listed(featureNames)}` : ''}`
     throw new ConfigError(
       faultText(`partition: ${name} has no column ${column}`, expected, column, 'name the column that identifies the groups'),
@@ -181,7 +181,7 @@ function groups(
   }
   const byValue = new Map<number, number[]>()
   for (let row = 0; row < rows; row++) {
-    const value = features.values[row * width + place]
+    const value = given ? given[row] : features!.values[row * width + place]
     const group = byValue.get(value)
     if (group) group.push(row)
     else byValue.set(value, [row])

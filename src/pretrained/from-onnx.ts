@@ -14,12 +14,11 @@ import { known } from '../nn/onnx/operand.ts'
 import { type FileGraph, type FileNode, readGraph } from '../nn/onnx/proto.ts'
 import { readBeside } from './onnx-file/read-beside.ts'
 import { Trace } from '../nn/trace.ts'
-import { kinds } from '../option-checks.ts'
 import { upTo } from '../up-to.ts'
 import type { Built, Source } from './architectures/architecture.ts'
 import { type Pooling, readPooling } from './architectures/pooling.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
-import { maxTokensOf, readTokenizer } from './read-tokenizer.ts'
+import { maxTokensOf, readEncoderTokenizer } from './read-tokenizer.ts'
 
 /** The places of the ONNX file in a model's folder, in the order in which they are tried. */
 const onnxFiles = ['onnx/model.onnx', 'model.onnx']
@@ -43,8 +42,8 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
   if (inputs.some((input) => !textInputs.includes(input)) || textInputs.slice(0, 2).some((input) => !inputs.includes(input)))
     throw refuse('is not a text encoder', 'the inputs input_ids and attention_mask', inputs.slice(0, 5).join(', ').slice(0, 200))
 
-  const padding = config.get<number>('pad_token_id', kinds.wholeNumber, undefined, 'add it to config.json')
-  const text = await readTokenizer(folder, padding)
+  const text = await readEncoderTokenizer(source)
+  const { padding } = text
   const steps = await stepsOf(source, graph, padding)
   const output = graph.outputs.includes('sentence_embedding') ? 'sentence_embedding' : graph.outputs[0]!
   const { model, values } = await naming(where, () => importForeign(readingTokens(graph, steps, padding), { name, output }))

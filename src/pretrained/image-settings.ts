@@ -25,18 +25,13 @@ const processors = {
 
 type Processor = keyof typeof processors
 
-/** Refuses every other value of a setting, because tutti would compute something else than the model's own library. */
-export function requireValue(settings: Settings, key: string, value: number | boolean): void {
-  settings.get(key, { expected: String(value), fits: (given) => given === value }, value, useOnnx)
-}
-
 /**
  * Reads `preprocessor_config.json`.
  * @param usual - The processor of the architecture, for a file that names none
  * @throws {DataError} if the file is missing, or describes steps that tutti does not have
  */
 export async function readProcessor({ folder, config }: Source, usual: Processor): Promise<ImageSettings> {
-  requireValue(config, 'num_channels', 3)
+  config.only('num_channels', 3)
   const file = await readSettings(folder, 'preprocessor_config.json')
   if (file === undefined) {
     const what = `${folder.origin.name} does not say how to resize images`
@@ -46,8 +41,8 @@ export async function readProcessor({ folder, config }: Source, usual: Processor
   const type = typeof named === 'string' ? named.replace(/(ImageProcessor|FeatureExtractor).*/, '') : named
   const processor = new Settings(file.where, { image_processor_type: type }).choice('image_processor_type', 'ViT', 'ConvNext', 'Bit')
   const defaults = processors[processor]
-  requireValue(file, 'do_resize', true)
-  requireValue(file, 'do_pad', false)
+  file.only('do_resize', true)
+  file.only('do_pad', false)
   const resample = file.get('resample', { expected: '2 or 3', fits: (code) => code === 2 || code === 3 }, defaults.resample, useOnnx)
   const resize = checked(file, { ...sizesOf(file, processor), filter: resample === 2 ? 'bilinear' : 'bicubic' })
   const brightest = 255 * (file.flag('do_rescale', true) ? file.get('rescale_factor', kinds.positive, 1 / 255) : 1)
@@ -61,7 +56,7 @@ function sizesOf(file: Settings, processor: Processor): Pick<ImageResize, 'size'
   const defaults = processors[processor]
   const scaleTo = sideIn(file, 'size', defaults.size, processor === 'ViT')
   if (processor === 'ConvNext' && typeof scaleTo === 'number') {
-    requireValue(file, 'do_center_crop', false)
+    file.only('do_center_crop', false)
     const size = [scaleTo, scaleTo] as const
     // From 384 pixels on, this processor stretches the whole image.
     return { size, scaleTo: scaleTo < 384 ? Math.floor(scaleTo / file.number('crop_pct', 0.875)) : size }

@@ -1,6 +1,7 @@
 import { faultText } from '../data/fault-text.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { TextJSON } from '../nn/onnx/metadata.ts'
+import { kinds } from '../option-checks.ts'
 import type { Source } from './architectures/architecture.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { readSettings, readText, type Settings } from './settings.ts'
@@ -16,6 +17,19 @@ export async function readTokenizer(folder: ModelFolder, padding: number): Promi
   const text = { tokenizer, padding }
   tokenizerOf(text, folder.origin.name)
   return text
+}
+
+/**
+ * Reads the tokenizer of an encoder, which names the padding token. Some models have the number of another token in their `config.json`.
+ * @throws {DataError} as {@link readTokenizer}, or if the padding token is also part of every text
+ */
+export async function readEncoderTokenizer({ folder, config }: Pick<Source, 'folder' | 'config'>): Promise<TextJSON> {
+  const text = await readTokenizer(folder, 0)
+  const tokenizer = tokenizerOf(text)
+  const padding = tokenizer.padding ?? config.get<number>('pad_token_id', kinds.wholeNumber, undefined, 'add it to config.json')
+  if (!tokenizer.encode('').includes(padding)) return { ...text, padding }
+  const got = `${padding}, which is part of every text`
+  throw new DataError(faultText(`${config.where}: pad_token_id cannot be used`, 'the padding token of the tokenizer', got, 'correct it'))
 }
 
 async function fromVocabulary(folder: ModelFolder): Promise<string | undefined> {

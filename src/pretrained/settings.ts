@@ -44,6 +44,11 @@ export class Settings {
     return this.get(key, oneOf(...words), words[0], useOnnx)
   }
 
+  /** Refuses every other value of a setting, because tutti would compute something else than the model's own library. */
+  only(key: string, value: number | boolean): void {
+    this.get(key, { expected: String(value), fits: (given) => given === value }, value, useOnnx)
+  }
+
   /** Whether the class that saved the model has this ending, such as `ForSequenceClassification`. */
   isClass(ending: string): boolean {
     return this.get<readonly unknown[]>('architectures', kinds.array, []).some((name) => String(name).endsWith(ending))

@@ -13,7 +13,7 @@ interface Library {
 /** The fields of `tokenizer.json` that are read here. */
 interface Description {
   readonly pre_tokenizer?: { readonly type?: string } | null
-  readonly added_tokens?: readonly { readonly content: string }[]
+  readonly added_tokens?: readonly { readonly id: number; readonly content: string }[]
 }
 
 /** Only the start of a long text is read: this many characters for each token that is needed. */
@@ -23,6 +23,8 @@ const mostWords = 200_000
 
 /** A tokenizer. Get one with {@link tokenizerOf}. */
 export class Tokenizer {
+  /** The special token for padding, if there is one. */
+  readonly padding: number | undefined
   readonly #library: Library
   /** The tokens that come before and after every text, such as `[CLS]` and `[SEP]`. */
   readonly #before: readonly number[]
@@ -39,6 +41,7 @@ export class Tokenizer {
     this.#before = all.slice(0, start)
     this.#after = all.slice(start + own.length)
     const { pre_tokenizer, added_tokens = [] } = description
+    this.padding = added_tokens.find(({ content }) => content === '[PAD]' || content === '<pad>')?.id
     const isByWord = pre_tokenizer?.type === 'BertPreTokenizer' && !added_tokens.some(({ content }) => content.includes(' '))
     this.#words = isByWord ? new Map() : undefined
   }

@@ -18,6 +18,7 @@ import { roleNeeds, shapeOf, withReplacedRanks } from '../train/roles/role-rank.
 import { rolesHash } from '../train/roles/role-saver.ts'
 import { checkTrainSpec } from './options/check-train-spec.ts'
 import { finalScore } from './launch/final-score.ts'
+import { withoutGroups } from './prepare/preprocess.ts'
 import { jobRows } from './prepare/job-rows.ts'
 import { learnerReference } from '../user-code/learner-reference.ts'
 import { planMemory } from './launch/plan-memory.ts'
@@ -141,7 +142,15 @@ export async function describeTrainingByRoles(
       bytesPerStep: 0,
       ...(plan.table.origin && { origin: plan.table.origin }),
       ...memory,
-      options: { optimizer, schedule, loss, partition, until: spec.until, ...(network && { network }), ...(faults && { faults }) },
+      options: {
+        optimizer,
+        schedule,
+        loss,
+        partition: withoutGroups(partition),
+        until: spec.until,
+        ...(network && { network }),
+        ...(faults && { faults }),
+      },
     },
   }
 }

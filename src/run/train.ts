@@ -23,6 +23,7 @@ import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { type AgentRun, type AgentSpec, isAgentSpec, trainAgent } from './train-agent.ts'
 import { roleSystemOf, trainByRoles } from './train-by-roles.ts'
 import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
+import { withoutGroups } from './prepare/preprocess.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../inference/trained-model.ts'
 import { assembleModel, bestModel, type TrainRun } from './train-result.ts'
@@ -153,6 +154,6 @@ function recordedOptions(spec: TrainSpec, job: TrainJob): Record<string, unknown
   const { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery } = job
   const intraOpThreads = job.intraOpThreads > 1 ? job.intraOpThreads : undefined
   const asked = { until, reproducible, network, faults, gradClipNorm, gradClipValue, intraOpThreads }
-  const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition, evaluateEvery }
+  const settled = { optimizer, schedule, loss, microBatches, lastBatch, partition: withoutGroups(partition), evaluateEvery }
   return Object.fromEntries(Object.entries({ ...asked, ...settled }).filter(([, value]) => value !== undefined))
 }

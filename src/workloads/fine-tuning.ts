@@ -67,13 +67,21 @@ export function fineTuningWorkload(
   return { workload, data }
 }
 
-/** A model keeps its head if that predicts the same classes, or if an earlier run made it for values. */
+/** A model keeps its head if that predicts the same classes, or if an earlier run made it for values of the same size. */
 function withHead(given: TrainedModel, data: Dataset, seed: number): TrainedModel {
   const { classes } = data
   if (classes) return classes.every((name) => given.classes?.includes(name)) ? given : given.replaceHead(classes.length, seed)
-  if (given.model.graph.nodes.some(({ layer }) => layer === unitsLayer)) return given
   const { model, values, table } = given.replaceHead(rowLength(data.target!), seed)
-  return new TrainedModel(inUnitsOf(model, data), values, table)
+  const fresh = new TrainedModel(inUnitsOf(model, data), values, table)
+  const [[oldStd, oldMean], [std = [], mean = []]] = [unitsOf(given), unitsOf(fresh)]
+  const isAlike = (each: number, at: number): boolean =>
+    Math.abs(Math.log2(each / std[at]!)) < 1 && Math.abs(oldMean![at]! - mean[at]!) < std[at]!
+  return oldStd?.length === std.length && oldStd.every(isAlike) ? given : fresh
+}
+
+/** The deviations and the means of the targets that {@link inUnitsOf} has built into a model. Empty if it has none. */
+function unitsOf({ model }: TrainedModel): (readonly number[])[] {
+  return model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
 }
 
 const isOfHead = (name: string): boolean => /^head(-\d+)?\.(weight|bias)$/.test(name)

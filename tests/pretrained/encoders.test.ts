@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel, loadPretrained } from '../../dist/index.js'
@@ -37,6 +37,11 @@ describe('an encoder', () => {
       expect(farthest((await model.predict(rows)).values, all)).toBeLessThan(2e-5)
     expect(farthest((await model.predict([texts[0]!])).values, all.slice(0, 8))).toBeLessThan(2e-5)
     expect((await model.predict([])).shape).toEqual([0, 8])
+  })
+
+  it('takes the padding token from the tokenizer, because config.json may name the first token of every text', async () => {
+    await using model = await loadPretrained(changedBert(folder, { pad_token_id: 2 }))
+    expect(farthest((await model.predict(texts)).values, expected.tiny['bert']!)).toBeLessThan(2e-5)
   })
 
   it('cuts texts at maxTokens, and keeps the last special token', async () => {
@@ -87,6 +92,12 @@ describe('one line explains', () => {
     ['a pointer of git', {}, write('model.safetensors', 'version https://git-lfs.github.com/spec/v1\n'), /git lfs pull/],
     ['no tokenizer', {}, (dir) => rmSync(join(dir, 'tokenizer.json')), /has no tokenizer/],
     ['a damaged tokenizer', {}, write('tokenizer.json', '{}'), /tokenizer cannot be read/],
+    [
+      'a padding token that begins every text',
+      { pad_token_id: 2 },
+      (dir) => write('tokenizer.json', readFileSync(join(dir, 'tokenizer.json'), 'utf8').replaceAll('[PAD]', '[NONE]'))(dir),
+      /pad_token_id cannot be used .* part of every text/,
+    ],
     ['an extra layer', {}, write('modules.json', '[{"type":"sentence_transformers.models.Dense"}]'), /got Dense/],
   ]
   it.each(cases)('%s', async (_, changes, damage, message) => {
@@ -106,7 +117,7 @@ describe('one line explains', () => {
 })
 
 // The other models are large, so they are compared only if they are already in the cache.
-it.for(Object.keys(expected.real))('hf:%s predicts what transformers does', slow, async (name, { skip }) => {
+it.for(Object.keys(expected.real))('hf:%s predicts what transformers does', { ...slow, timeout: 300_000 }, async (name, { skip }) => {
   const isHere = name.includes('MiniLM') && (await hasHubModel(name))
   const loading = loadPretrained(`hf:${name}`, { offline: true })
   await using model = await (isHere

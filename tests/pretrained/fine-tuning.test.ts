@@ -102,6 +102,36 @@ it('trains only adapters and the head, and merges them', async () => {
   expect(farthest((await merged.predict(expected.texts)).values, (await adapted.predict(expected.texts)).values)).toBeLessThan(1e-4)
 })
 
+it('keeps all classes of a classifier if the rows have only some', async () => {
+  const model = await loadPretrained(tinyEncoder('bert-classifier'))
+  const run = await train({ model, data: rows, optimizer: optim.adam(), until: { steps: 1 } })
+  expect(run.model.classes).toEqual(['bad', 'good', 'fine'])
+})
+
+it.each(['local', 'fl-fedavg'])('%s partitions texts by another column', async (system) => {
+  const ofSites = data.fromRecords(
+    reviews(48).map((row, at) => ({ site: `s${at % 2}`, ...row })),
+    { label: 'label' },
+  )
+  const model = (await loadPretrained(tinyEncoder())).replaceHead(2)
+  const partition = { kind: 'byGroup', column: 'site' } as const
+  const start = (parts: number) =>
+    train({
+      model,
+      data: ofSites,
+      optimizer: optim.adam(),
+      until: { steps: 1 },
+      globalBatchSize: 6,
+      fabric: 'virtual',
+      system,
+      partition,
+      workers: parts,
+      ...(system === 'fl-fedavg' && { systemOptions: { clients: parts } }),
+    })
+  expect((await start(2)).config.options['partition']).toEqual(partition)
+  await expect(start(3)).rejects.toThrow(/column site .* has too few groups — expected at least 3, got 2/)
+})
+
 describe('a language model', () => {
   it('learns the next token of each text, and the end', async () => {
     const model = await loadPretrained(tinyGpt2)

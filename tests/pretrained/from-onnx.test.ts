@@ -79,7 +79,6 @@ describe('a folder with only an ONNX file', () => {
   it('says why a file cannot be used', async () => {
     await expect(loadPretrained(folderOf('dinov2', {}))).rejects.toThrow(/model.onnx is not a text encoder — .* got pixel_values/)
     await expect(loadPretrained(folderOf('gpt2', {}))).rejects.toThrow(/has an unsupported output — .* got \[batch, 20, 12\]/)
-    await expect(loadPretrained(folderOf('bert', { pad_token_id: null }))).rejects.toThrow('pad_token_id cannot be used')
     await expect(loadPretrained(folderOf('bert-fixed', {}), { maxTokens: 5 })).rejects.toThrow('has a fixed length')
     const damaged = folderOf('bert', {})
     writeFileSync(join(damaged, 'model.onnx'), readFileSync(fileOf('bert')).subarray(0, 900))

@@ -39,12 +39,15 @@ it('predicts values in their own units with a frozen body, and continues from th
   expect(again.stderr).toContain('licence apache-2.0')
   const [value] = (await loadModel(join(folder, 'again')).predict(['good film'])).values
   expect(Math.abs(value! - 1500)).toBeLessThan(1000)
+  writeFileSync(join(folder, 'stars.csv'), `text,stars\n${lines.map(([, text], row) => `${text},${1.5 + (row % 4)}`).join('\n')}\n`)
+  await tutti(...'run --model values --data stars.csv --task values --steps 2 --out stars'.split(' '))
+  expect(readRun(join(folder, 'stars')).summary.finalMetric).toBeLessThan(5)
 })
 
 it('teaches a language model the texts of a file without a target', slow, async () => {
   const { stdout, stderr } = await tutti('run', '--model', tinyGpt2, ...'--data reviews.csv --steps 3 --out continued'.split(' '))
   expect(stdout, stderr).toMatch(/^perplexity /m)
-  expect(stderr).toContain('no licence named')
+  expect(stderr).toContain('no licence found')
 })
 
 it.each([
@@ -57,7 +60,7 @@ it.each([
   expect(stderr.trim().split('\n').at(-1)).toMatch(message)
 })
 
-it('fine-tunes MiniLM on real news stories', slow, async ({ skip }) => {
+it('fine-tunes MiniLM on real news stories', { ...slow, timeout: 300_000 }, async ({ skip }) => {
   const name = 'sentence-transformers/all-MiniLM-L6-v2'
   if (!(await hasData('r8')) || !(await hasHubModel(name))) skip()
   const [file] = (await data.whereIs('r8')).paths

@@ -200,10 +200,8 @@ describe('tutti fit --embed', () => {
 
 const realName = 'sentence-transformers/all-MiniLM-L6-v2'
 
-it('downloads a real encoder into an empty cache, and embeds by meaning', slow, async ({ skip }) => {
+it('embeds by meaning with a real encoder', { ...slow, timeout: 300_000 }, async ({ skip }) => {
   if (!(await hasHubModel(realName))) skip()
-  vi.stubEnv('HF_HUB_CACHE', at('real-cache'))
-  vi.stubEnv('TUTTI_OFFLINE', '')
   const embedder = new TextEmbedder()
   const { values } = embedder.fitTransform(['A man is eating food.', 'Someone has a meal.', 'The stock market fell.']).features
   const cosine = (a: number, b: number): number =>

@@ -1,6 +1,5 @@
 """Trains a pretrained model for a few steps with PyTorch, and prints the cost as JSON: `python steps.py CASE KIND STEPS`."""
 import json
-import resource
 import sys
 import time
 
@@ -76,5 +75,7 @@ for step in range(skipped + steps):
     nn.functional.cross_entropy(scores, torch.arange(len(scores)) % 2).backward()
     optimizer.step()
     optimizer.zero_grad()
-peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
+# The peak that getrusage reports can be that of the parent process.
+with open("/proc/self/status") as status:
+    peak = next(int(line.split()[1]) * 1024 for line in status if line.startswith("VmHWM"))
 print(json.dumps({"stepSeconds": (time.process_time() - started) / steps, "peakBytes": peak, "versions": {"torch": torch.__version__}}))

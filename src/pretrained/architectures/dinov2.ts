@@ -1,5 +1,5 @@
 import { concat, mean, slice } from '../../nn/layers/index.ts'
-import { readProcessor, requireValue } from '../image-settings.ts'
+import { readProcessor } from '../image-settings.ts'
 import type { Architecture } from './architecture.ts'
 import { firstToken } from './pooling.ts'
 import { visionTransformer } from './vision-transformer.ts'
@@ -10,7 +10,7 @@ import { visionTransformer } from './vision-transformer.ts'
  */
 export const dinov2: Architecture = async (source) => {
   const { config } = source
-  requireValue(config, 'use_swiglu_ffn', false)
+  config.only('use_swiglu_ffn', false)
   return visionTransformer(source, {
     prefix: 'dinov2.',
     settings: await readProcessor(source, 'Bit'),

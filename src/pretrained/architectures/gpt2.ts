@@ -67,8 +67,7 @@ export const gpt2: Architecture = async (source) => {
 /** @throws {DataError} for a variant that would otherwise load, and then compute something else than it was trained for */
 function requirePlain(config: Settings): void {
   const usual = { scale_attn_weights: true, scale_attn_by_inverse_layer_idx: false, add_cross_attention: false }
-  for (const [key, value] of Object.entries(usual))
-    config.get(key, { expected: String(value), fits: (given) => given === value }, value, useOnnx)
+  for (const [key, value] of Object.entries(usual)) config.only(key, value)
   const task = ['ForSequenceClassification', 'ForTokenClassification', 'ForQuestionAnswering'].find((ending) => config.isClass(ending))
   if (task) throw new DataError(faultText(`${config.where}: the head is not supported`, 'GPT2LMHeadModel', `GPT2${task}`, useOnnx))
 }

@@ -1,6 +1,6 @@
 import { resnetFeatures } from '../../nn/models/resnet.ts'
 import { type Kind, kinds } from '../../option-checks.ts'
-import { readProcessor, requireValue, withImageSize } from '../image-settings.ts'
+import { readProcessor, withImageSize } from '../image-settings.ts'
 import type { Architecture, LayerNames } from './architecture.ts'
 import { imageNetwork } from './image-network.ts'
 
@@ -14,8 +14,8 @@ export const smallestResnetImage = 16
 export const resnet: Architecture = async (source) => {
   const { config, weights } = source
   config.choice('hidden_act', 'relu')
-  requireValue(config, 'downsample_in_first_stage', false)
-  requireValue(config, 'downsample_in_bottleneck', false)
+  config.only('downsample_in_first_stage', false)
+  config.only('downsample_in_bottleneck', false)
   const isBottleneck = config.choice('layer_type', 'bottleneck', 'basic') === 'bottleneck'
   const blocks = config.get<readonly number[]>('depths', counts())
   const channels = config.get<readonly number[]>('hidden_sizes', counts(blocks.length))

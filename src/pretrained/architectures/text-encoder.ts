@@ -1,9 +1,8 @@
 /** What the encoders of the BERT family have in common: embeddings, blocks with the norm last, and a classifier or a pooled embedding. */
-import { kinds } from '../../option-checks.ts'
 import { add, dense, dropout, embedding, isPadding, layerNorm, parameter, slice, transformerBlock } from '../../nn/layers/index.ts'
 import { model } from '../../nn/model.ts'
 import type { Tensor } from '../../nn/trace.ts'
-import { maxTokensOf, readTokenizer } from '../read-tokenizer.ts'
+import { maxTokensOf, readEncoderTokenizer } from '../read-tokenizer.ts'
 import { type Built, type LayerNames, nameInFile, type Source } from './architecture.ts'
 import { firstToken, readPooling } from './pooling.ts'
 
@@ -49,7 +48,7 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
   weights.require(nameInFile(`block${encoder.layers - 1}.norm2.bias`, names), [width])
   weights.require(nameInFile('embeddings.positions.weight', names), [positions, width])
   const steps = await maxTokensOf(source, positions - firstPosition)
-  const text = await readTokenizer(folder, config.get('pad_token_id', kinds.wholeNumber, 0))
+  const text = await readEncoderTokenizer(source)
   const outputs = config.isClass('ForSequenceClassification') ? (weights.shapeOf(`${classifier.head}.weight`)?.[0] ?? 1) : undefined
   const pool = outputs === undefined ? await readPooling(folder) : undefined
 

@@ -5,7 +5,7 @@ import * as nn from '../../nn/layers/index.ts'
 import type { ParameterSpec } from '../../nn/parameter.ts'
 import type { Tensor } from '../../nn/trace.ts'
 import { resizedPositions } from '../image-positions.ts'
-import { type ImageSettings, requireValue, withImageSize } from '../image-settings.ts'
+import { type ImageSettings, withImageSize } from '../image-settings.ts'
 import type { Built, LayerNames, Source } from './architecture.ts'
 import { imageNetwork } from './image-network.ts'
 import { firstToken } from './pooling.ts'
@@ -40,7 +40,7 @@ const [classToken, positions] = ['embeddings.classToken', 'embeddings.positions'
 export function visionTransformer(source: Source, form: VisionTransformer): Built {
   const { config, weights } = source
   config.choice('hidden_act', 'gelu')
-  requireValue(config, 'qkv_bias', true)
+  config.only('qkv_bias', true)
   const [width, patch, prefix] = [config.count('hidden_size'), config.count('patch_size'), weights.prefix(form.prefix)]
   const settings = withImageSize(form.settings, source, patch)
   const [rows, columns] = settings.resize.size.map((side) => Math.floor(side / patch)) as [number, number]

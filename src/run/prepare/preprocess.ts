@@ -1,6 +1,8 @@
 import { alignClasses } from '../../data/align-classes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
+import { faultText, listed } from '../../data/fault-text.ts'
+import type { PartitionSpec } from '../../train/job/job.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { findSpelling } from '../../data/spellings.ts'
 import { split } from '../../data/split.ts'
@@ -43,7 +45,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
 } {
   const learned = given instanceof TrainedModel ? given.table : {}
   const known = learned.preparation
-  const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes })
+  const all = asLearned(rowsAsGiven, prepare === undefined ? learned : { classes: learned.classes, origin: learned.origin })
   const [raw, validation] = heldOut(all, scored, others.seed)
   const spec = { ...others, data: raw }
   const { origin, text, image } = learned
@@ -65,7 +67,11 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
     const { text: read, ...tokens } = tokenise(given as TrainedModel, text, scoredAlike({ data: raw, validation }))
     const { classes } = tokens.data
     const defaults = predictsTokens(model) && ({ loss: spec.loss ?? 'cross-entropy', metric: spec.metric ?? 'perplexity' } as const)
-    return { spec: { ...spec, ...defaults, ...tokens }, table: { ...pretrained, text: read, ...(classes && { classes }) }, whole: model }
+    return {
+      spec: { ...spec, ...defaults, ...tokens, ...withGroups(spec, raw) },
+      table: { ...pretrained, text: read, ...(classes && { classes }) },
+      whole: model,
+    }
   }
   if (prepare === undefined && known === undefined) {
     const table = { ...tableOfRows(raw), ...pretrained }
@@ -94,7 +100,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
   }
 }
 
-type Learned = { readonly [Name in 'classes' | 'columns' | 'scaled']?: ModelTable[Name] | undefined }
+type Learned = { readonly [Name in 'classes' | 'columns' | 'scaled' | 'origin']?: ModelTable[Name] | undefined }
 
 /**
  * Before a trained model continues, renumbers the classes, columns and categories of the data to match it. Skips classes or columns that do
@@ -104,7 +110,11 @@ function asLearned(data: Dataset, learned: Learned): Dataset {
   const { classes, columns, scaled } = learned
   const hasClasses = classes !== undefined && data.classes?.every((name) => findSpelling(name, (each) => classes.includes(each))) === true
   const hasColumns = columns?.every(({ name }) => data.featureNames?.includes(name)) === true
-  const labelled = hasClasses ? alignClasses(data, { name: 'the model', classes }) : data
+  const aligned = hasClasses ? alignClasses(data, { name: 'the model', classes }) : data
+  // Rows with only the first classes of a pretrained model need no new numbers, but the model must keep all its classes.
+  const hasFirst =
+    hasClasses && learned.origin && aligned.classes!.length < classes.length && aligned.classes!.every((name, at) => name === classes[at])
+  const labelled = hasFirst ? changeDataset(aligned, { classes, source: undefined }) : aligned
   const rows = asScaled(hasColumns ? alignColumns(labelled, columns!) : labelled, scaled)
   return rows === data || !data.test ? rows : changeDataset(rows, { test: asLearned(data.test, learned) })
 }
@@ -114,6 +124,24 @@ function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1): 
   if (typeof validation !== 'number') return [data, validation]
   const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined, seed })
   return [changeDataset(rows, { test: data.test }), changeDataset(others, { test: undefined })]
+}
+
+/** Tokens replace all columns, so `byGroup` takes the values of its column along. */
+function withGroups({ partition }: Pick<TrainSpec, 'partition'>, raw: Dataset): Pick<TrainSpec, 'partition'> {
+  if (partition?.kind !== 'byGroup') return {}
+  const { columns, rows, read } = tableOf(raw)
+  const names = columns.map(({ name }) => name)
+  const at = names.includes(partition.column as string) ? names.indexOf(partition.column as string) : Number(partition.column)
+  if (names[at] !== undefined) return { partition: { ...partition, groups: read(at, 0, rows) } }
+  const fix = 'name the column that identifies the groups'
+  throw new ConfigError(
+    faultText(`partition: ${raw.name} has no column ${partition.column}`, `one of ${listed(names)}`, partition.column, fix),
+  )
+}
+
+/** The partition as the user gave it, for the record. */
+export function withoutGroups(partition: PartitionSpec): PartitionSpec {
+  return partition.kind === 'byGroup' ? { kind: 'byGroup', column: partition.column } : partition
 }
 
 /** Preprocessing renumbers the columns, so `byGroup` must refer to its column by name. */

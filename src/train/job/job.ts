@@ -56,7 +56,8 @@ export type PartitionSpec =
   | { readonly kind: 'shared' }
   | { readonly kind: 'iid' | 'contiguous' | 'byLabel' }
   | { readonly kind: 'dirichlet'; readonly alpha: number }
-  | { readonly kind: 'byGroup'; readonly column: number | string }
+  /** `groups` has the values of the column if the workers' rows lack it, as rows of tokens do. tutti sets it. */
+  | { readonly kind: 'byGroup'; readonly column: number | string; readonly groups?: Float64Array }
 
 /** Options of `train` that the workers receive unchanged. Each needs a default. */
 export interface TrainSettings {
