@@ -31,7 +31,7 @@ export function fineTuningWorkload(
   rows: Dataset,
   given: TrainedModel,
   options: FineTuning,
-): { readonly workload: OwnWorkload; readonly data: Dataset } {
+): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { id, seed, adapt, freeze = [], length, hasRounds } = options
   const continuesTexts = rows.target === undefined && predictsTokens(given.model)
   if (!continuesTexts) requireTarget(rows)
@@ -64,7 +64,7 @@ export function fineTuningWorkload(
     ...(hasRounds && { systemOptions: { epochs: rounds.epochsOfClient } }),
     evaluations,
   }
-  return { workload, data }
+  return { workload, data, hasNewHead: headed !== given }
 }
 
 /** A model keeps its head if that predicts the same classes, or if an earlier run made it for values of the same size. */

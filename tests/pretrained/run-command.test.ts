@@ -50,9 +50,28 @@ it('teaches a language model the texts of a file without a target', slow, async 
   expect(stderr).toContain('no licence found')
 })
 
+it('reads a .txt file line by line, with its commas', slow, async () => {
+  writeFileSync(join(folder, 'lines.txt'), 'one, two\n\n12\nthree, four, five\n')
+  const { stderr } = await tutti('run', '--model', tinyGpt2, ...'--data lines.txt --steps 1 --out lines'.split(' '))
+  expect(readRun(join(folder, 'lines')).config.rows, stderr).toBe(3)
+})
+
+it('says that other classes need a new head, and finds a column of a file without a header by its number', slow, async () => {
+  writeFileSync(join(folder, 'bare.tsv'), `${lines.map(([id, text], row) => [row % 2, id, text].join('\t')).join('\n')}\n`)
+  const flags = '--data bare.tsv --target 0 --text 2 --steps 1 --out bare'.split(' ')
+  const { exitCode, stderr } = await tutti('run', '--model', tinyEncoder('distilbert'), ...flags)
+  expect(exitCode, stderr).toBe(0)
+  expect(stderr).toContain("gets a new head, because its classes are 'bad', 'good', 'fine'")
+})
+
+it('asks for the folder of a file of weights', slow, async () => {
+  expect((await tutti('predict', join(tinyEncoder(), 'model.safetensors'), 'reviews.csv')).stderr).toContain('expected its folder')
+})
+
 it.each([
   [['--data', 'reviews.csv', '--adapt', '8'], /--adapt: needs a trained model/],
-  [['--data', 'reviews.csv', '--model', tinyEncoder(), '--text', 'review'], /expected the column review, got id, text, price/],
+  [['--data', 'reviews.csv', '--model', tinyEncoder(), '--text', 'review'], /expected one of id, text, price, got review/],
+  [['--data', 'reviews.csv', '--model', 'owner/name', '--max-tokens', '9'], /write hf:owner\/name/],
   [['--data', 'reviews.csv', '--model', tinyEncoder(), '--max-tokens', '99'], /--max-tokens is out of range — expected 3 to 40/],
 ])('refuses %j in one line', slow, async (flags, message) => {
   const { exitCode, stderr } = await tutti('run', ...flags)

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { faultText } from '../../data/fault-text.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { readSummary } from '../../records/run-folder.ts'
@@ -20,7 +20,8 @@ export async function findModelFile(command: string, from: string, names: readon
     throw new ConfigError(faultText(`${command}: ${from} cannot be used`, 'a run folder or an .onnx file', 'a pretrained model', fix))
   }
   const found = await stat(from).catch(() => undefined)
-  if (found === undefined) throw new ConfigError(`${command}: ${from} does not exist — expected a run folder or an .onnx file`)
+  if (found === undefined)
+    throw new ConfigError(`${command}: ${from} does not exist — expected a run folder or an .onnx file${hubHint(from)}`)
   if (found.isFile()) return resolve(from)
   for (const name of names) {
     const model = join(resolve(from), name)
@@ -51,6 +52,13 @@ export async function findModelFile(command: string, from: string, names: readon
 export function findModelToUse(command: string, from: string): Promise<string> {
   const names = ['model.onnx', 'model.safetensors']
   return findModelFile(command, from, existsSync(join(from, 'leaderboard.json')) ? names.toReversed() : names)
+}
+
+/** The end of an error about a name that may be a model of the hub without its prefix. */
+export function hubHint(name = ''): string {
+  return /^\w[\w.-]*\/\w[\w.-]*$/.test(name) && !/\.(onnx|safetensors)$/.test(name) && !existsSync(dirname(name))
+    ? ` (for a model of the hub, write hf:${name})`
+    : ''
 }
 
 /** @throws {ConfigError} if a command would overwrite the file that it reads */

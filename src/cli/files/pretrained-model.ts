@@ -1,5 +1,5 @@
 /** Opens the pretrained model that a flag or an argument names. */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { shownText } from '../../data/fault-text.ts'
 import type { PretrainedOptions } from '../../inference/load-pretrained.ts'
@@ -16,7 +16,16 @@ const ofRuns = ['command.json', 'metrics.jsonl', 'summary.json']
 export function isPretrained(name: string): boolean {
   const has = (file: string): boolean => existsSync(join(name, file))
   const isExported = has('model.onnx') && !has('model.safetensors')
-  return name.startsWith('hf:') || (has('config.json') && !ofRuns.some(has) && !isExported)
+  return name.startsWith('hf:') || (!ofRuns.some(has) && !isExported && namesArchitecture(join(name, 'config.json')))
+}
+
+/** A folder with a saved estimator may have a `config.json` of the user's own program. */
+function namesArchitecture(config: string): boolean {
+  try {
+    return /"(model_type|architectures?)"/.test(readFileSync(config, 'utf8'))
+  } catch {
+    return false
+  }
 }
 
 /** Loads a pretrained model with a progress bar, and prints its licence. */

@@ -21,6 +21,12 @@ describe('images', () => {
     expect(await readFile(join(folder, 'few'))).toMatchObject({ classes: ['cat', 'unlabelled'], rows: 2 })
   })
 
+  it('says how many photos of other formats are left out', async () => {
+    await paint('phone/cat/a.png', 'red', 2, 2)
+    await writeFile(join(folder, 'phone/cat/b.HEIC'), '')
+    expect((await readFile(join(folder, 'phone'))).assumed).toEqual([{ kind: 'rows', text: expect.stringContaining('left out, here 1') }])
+  })
+
   beforeAll(async () => {
     await paint('pets/cat/a.png', 'red', 4, 2)
     await paint('pets/cat/b.jpg', 'blue', 4, 2)

@@ -115,6 +115,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
     options,
     context,
   )
+  const note = noteOfOtherImages([path, ...found.map((name) => join(path, name))])
   const target = labelled.length > 0 ? Int32Array.from(some, ({ label }) => label) : undefined
   return makeDataset({
     name: options.name ?? basename(path),
@@ -122,6 +123,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
     target: target && { dtype: 'int32', shape: [some.length], values: target },
     classes: target && classes,
     normalize: options.normalize ?? { scale: 1 / 255, shift: 0 },
+    assumed: note === undefined ? undefined : [{ kind: 'rows', text: note }],
   })
 }
 
@@ -185,8 +187,19 @@ function unlabelledIn(folder: string): readonly string[] {
 
 /** The images in a folder and in all folders below it, sorted by name. */
 export function imagesBelow(folder: string): readonly string[] {
+  return foldersFrom(folder).flatMap(filesIn)
+}
+
+/** A folder and all folders below it. */
+export function foldersFrom(folder: string): readonly string[] {
   const below = entriesOf(folder).filter((entry) => entry.isDirectory())
-  return [...filesIn(folder), ...below.flatMap(({ name }) => imagesBelow(join(folder, name)))]
+  return [folder, ...below.flatMap(({ name }) => foldersFrom(join(folder, name)))]
+}
+
+/** Says how many photos in these folders have a format that is not read. Undefined if there are none. */
+export function noteOfOtherImages(folders: readonly string[]): string | undefined {
+  const { length } = folders.flatMap(entriesOf).filter(({ name }) => /\.(hei[cf]|avif|jxl)$/i.test(name))
+  return length === 0 ? undefined : `HEIC, AVIF and JPEG XL files are left out, here ${length} (convert them to JPEG)`
 }
 
 function filesIn(folder: string): readonly string[] {

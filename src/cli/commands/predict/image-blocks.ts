@@ -3,7 +3,7 @@ import { shownText } from '../../../data/fault-text.ts'
 import { imageFile, isFolder, partFiles } from '../../../data/files/part-files.ts'
 import type { ImageResize } from '../../../data/image-resize.ts'
 import { type ReadContext, throwIfAborted } from '../../../data/read-context.ts'
-import { imagesBelow } from '../../../data/readers/images.ts'
+import { foldersFrom, imagesBelow, noteOfOtherImages } from '../../../data/readers/images.ts'
 import { readFile } from '../../../data/readers/read-file.ts'
 import { imageBatches } from '../../../pretrained/image-rows.ts'
 import type { Rows } from './row-blocks.ts'
@@ -15,7 +15,15 @@ export const imageBlockRows = 16
  * Reads the input of a pretrained model for images: from an image, all images below a folder, a pattern, or a dataset such as a CIFAR
  * batch. Each row keeps the name of its file.
  */
-export async function* imageBlocks(path: string, resize: ImageResize, blockRows: number, context: ReadContext): AsyncGenerator<Rows> {
+export async function* imageBlocks(
+  path: string,
+  resize: ImageResize,
+  blockRows: number,
+  context: ReadContext,
+  note?: (line: string) => void,
+): AsyncGenerator<Rows> {
+  const leftOut = isFolder(path) ? noteOfOtherImages(foldersFrom(path)) : undefined
+  if (leftOut !== undefined) note?.(leftOut)
   const { onProgress, ...silent } = context
   const files = imagesOf(path)
   const dataset = files.length === 0 ? await readFile(path, undefined, silent) : undefined

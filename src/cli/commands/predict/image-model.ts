@@ -21,7 +21,7 @@ export function openImageModel(trained: TrainedModel, asked: Asked): Predicting 
     name: model.name,
     table,
     input: { name: 'image', width: 3 * height * width },
-    readRows: (file, _, context) => imageBlocks(file, resize, batch.batchSize ?? imageBlockRows, context),
+    readRows: (file, _, context, note) => imageBlocks(file, resize, batch.batchSize ?? imageBlockRows, context, note),
     answer: async (rows, count) => answer((await trained.predict(rows, batch)).values, count),
     [Symbol.asyncDispose]: () => trained.close(),
   }

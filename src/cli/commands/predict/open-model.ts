@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path'
 import { faultText } from '../../../data/fault-text.ts'
 import { ConfigError, DataError } from '../../../errors.ts'
 import type { TrainedModel } from '../../../inference/trained-model.ts'
@@ -32,6 +33,10 @@ export async function openPredicting(source: string, options: Asked, output: Out
     })
     return open(trained)
   }
+  if (/\.safetensors$/i.test(source) && isPretrained(dirname(source)) && !(await parts.kind()).estimatorCall(source))
+    throw new ConfigError(
+      faultText(`predict: ${basename(source)} has only the weights of a model`, 'its folder', source, `pass ${dirname(source)}`),
+    )
   const isOfStream = /\.safetensors$/i.test(source) && (await parts.kind()).isStreamModel(source)
   return isOfStream ? (await parts.stream()).openStreamModel(source, options) : openFile(source, options, open)
 }

@@ -26,6 +26,11 @@ it('keeps every text, although the parser forgets them after each of its blocks'
   expect(found.progress).toEqual(['0/40000', '15000/40000', '30000/40000', '40000/40000'])
 })
 
+it('says so if empty lines are left out', async () => {
+  expect((await read('gaps.csv', 'text\ngood\n\nbad\n', 9)).notes).toEqual([expect.stringContaining('empty lines are no rows')])
+  expect((await read('quoted.csv', 'text\n"good\n\nfilm"\nbad\n\n', 9)).notes).toEqual([])
+})
+
 it('says so if the header looks like a text', async () => {
   const { texts, notes } = await read('bare.csv', 'a quiet film\nvery dull\n', 9)
   expect(texts).toEqual(['very dull'])

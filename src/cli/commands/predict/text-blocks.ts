@@ -1,15 +1,15 @@
 /** Reads the texts of a file: the lines of a .txt file, or one column of a table. */
 import { basename } from 'node:path'
 import { faultText, listed } from '../../../data/fault-text.ts'
-import { openByteStream, readHead } from '../../../data/files/byte-stream.ts'
+import { readHead } from '../../../data/files/byte-stream.ts'
 import { partFiles } from '../../../data/files/part-files.ts'
-import { markedEncoding, textBytes } from '../../../data/files/text-bytes.ts'
+import { markedEncoding } from '../../../data/files/text-bytes.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { findReader } from '../../../data/readers/read-file.ts'
 import { columnIndex } from '../../../data/readers/table-columns.ts'
-import { textLines } from '../../../data/readers/text-lines.ts'
 import { ConfigError, DataError } from '../../../errors.ts'
+import { isTextFile, linesOf } from '../../files/text-file.ts'
 import { rowOptions } from './file-rows.ts'
 import { columnNames, type KeptRow, keptRows } from './kept-columns.ts'
 import type { ReadingFlags } from './reading-flags.ts'
@@ -54,13 +54,12 @@ export async function* textBlocks(path: string, reading: TextReading, context: R
 
 async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext) => AsyncGenerator<TextRow>> {
   const { text, keep, delimiter } = reading
-  const files = partFiles(path) ?? [path]
-  if (files.every((file) => /\.txt(\.(gz|zst|zip))?$/i.test(file)) && delimiter === undefined) {
-    if ((text ?? keep) === undefined) return (context) => linesOf(files, context)
+  if (isTextFile(path) && delimiter === undefined) {
+    if ((text ?? keep) === undefined) return (context) => rowsOfLines(path, context)
     const fix = 'leave out --text and --keep, or read it as a table with --delimiter'
     throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
   }
-  const { names, options } = await openTable(path, files[0]!, reading)
+  const { names, options } = await openTable(path, partFiles(path)?.[0] ?? path, reading)
   const nameOf = (flag: string, column: string): string => names[columnIndex(flag, column, names.length, names)]!
   const keptNames = keep?.map((column) => nameOf('--keep', column)) ?? []
   const name = text === undefined ? usualColumn(path, names, reading.trainedOn) : nameOf('--text', text)
@@ -75,10 +74,8 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
 const windowRows = 2 ** 16
 
 /** An empty line is a text too, so that the predictions match the lines. */
-async function* linesOf(files: readonly string[], context: ReadContext): AsyncGenerator<TextRow> {
-  for (const file of files)
-    for await (const { lines } of textLines(textBytes(await openByteStream(file, context), file, 'predict'), file))
-      for (const text of lines) yield { text }
+async function* rowsOfLines(path: string, context: ReadContext): AsyncGenerator<TextRow> {
+  for await (const text of linesOf(path, 'predict', context)) yield { text }
 }
 
 /** The names of the columns, and the options with which every pass finds the same ones. */
@@ -89,7 +86,8 @@ async function openTable(path: string, first: string, reading: TextReading): Pro
     throw new DataError(faultText(`predict: ${basename(path)} has no texts`, 'a table or a .txt file', id, 'this model reads texts'))
   }
   const head = await readHead(first, 2 ** 16)
-  const [line = ''] = new TextDecoder(markedEncoding(head) ?? 'utf-8').decode(head).split(/[\r\n]/)
+  const start = new TextDecoder(markedEncoding(head) ?? 'utf-8').decode(head)
+  const [line = ''] = start.split(/[\r\n]/)
   // Under a header with one name, commas and spaces belong to the texts. Detection could take them for delimiters.
   const isSingle = !/[,;\t|]/.test(line.replaceAll(/"[^"]*"/g, '')) && reading.delimiter === undefined
   const isNamed = isSingle || (reading.text !== undefined && !/^(-?\d+|first|last)$/.test(reading.text))
@@ -97,8 +95,10 @@ async function openTable(path: string, first: string, reading: TextReading): Pro
   const columns = await csvColumns(path, given)
   const header = columns.some(({ name }) => name !== undefined)
   const names = columns.map(({ column, name }) => name ?? `column${column}`)
-  if (header && reading.text === undefined && names.some((name) => /\s.*\s/.test(name)))
+  if (header && reading.text === undefined && names.some((name) => (isSingle ? /\s/ : /\s.*\s/).test(name)))
     reading.note(`${basename(path)}: the first line is read as the header; --no-header reads it as a text`)
+  if (isSingle && /\n\r?\n\r?./.test(start.replaceAll(/"[^"]*"/g, 'x')))
+    reading.note(`${basename(path)}: empty lines are no rows of a table, so they get no prediction; in a .txt file they do`)
   return { names, options: { ...given, header } }
 }
 

@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Dataset } from '../../../data/dataset.ts'
-import { shownText } from '../../../data/fault-text.ts'
-import { ConfigError } from '../../../errors.ts'
+import { faultText, listed, shownText } from '../../../data/fault-text.ts'
+import { ConfigError, DataError } from '../../../errors.ts'
 import type { TrainedModel } from '../../../inference/trained-model.ts'
 import { originText } from '../../../records/origin-text.ts'
-import type { FileSettings } from '../../files/load-data.ts'
-import { findModelFile } from '../../files/model-file.ts'
+import { nameOfData, noteAssumptions, readUserFile } from '../../files/load-data.ts'
+import { findModelFile, hubHint } from '../../files/model-file.ts'
 import { isPretrained, openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
 import type { RunSettings } from '../../options/run-options.ts'
@@ -27,46 +27,86 @@ export function refuseFineTuning(settings: RunSettings): void {
   const flag = (Object.keys(fineTuning) as (keyof typeof fineTuning)[]).find((name) => settings[name] !== undefined)
   if (flag === undefined) return
   throw new ConfigError(
-    `${flagOf(flag)}: needs a trained model — expected --model hf:NAME, a folder or an .onnx file, together with --data`,
+    `${flagOf(flag)}: needs a trained model — expected --model hf:NAME, a folder or an .onnx file, together with --data${hubHint(settings.model)}`,
   )
 }
 
-/** Opens the model of `--model`, and returns the steps from the user's file to the workload. @param hasRounds - See `FineTuning` */
-export async function openFineTuning(settings: RunSettings, hasRounds: boolean, output: Output) {
+/**
+ * Opens the model of `--model`, reads the file of `--data` for it, and makes the workload.
+ * @param hasRounds - See `FineTuning`
+ * @param withTestRows - Applies `--split`
+ */
+export async function loadFineTuning(
+  settings: RunSettings,
+  hasRounds: boolean,
+  withTestRows: (rows: Dataset) => Promise<Dataset>,
+  output: Output,
+) {
   const { fineTuningWorkload } = await import('../../../workloads/fine-tuning.ts')
-  const { predictsTokens } = await import('../../../nn/shorten.ts')
-  const { areTokens, textsOf } = await import('../../../pretrained/text-rows.ts')
-  const given = await openTrained(settings, output)
-  const { seed = 1, adapt, freeze, steps, epochs, globalBatchSize, target } = settings
+  const opened = await openTrained(settings, output)
+  const rows = await readRows(opened, settings, output)
+  await noteAssumptions(rows, settings.task, output)
+  const given = await withTextColumn(opened, rows, settings.text, output)
+  const { seed = 1, adapt, freeze, steps, epochs, globalBatchSize } = settings
   const options = { id: workloadName(settings), seed, adapt, freeze, length: present({ steps, epochs, globalBatchSize }), hasRounds }
-  const { text, image } = given.table
-  return {
-    /** The same model in a resumed run, even if the hub has a newer one by then. */
-    pinned: pinnedName(settings.model!, given),
-    reading: { ...(text && predictsTokens(given.model) && target === undefined && { target: 'none' }), image } satisfies FileSettings,
-    workloadOf(rows: Dataset) {
-      if (image && !rows.target)
-        throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)
-      return fineTuningWorkload(rows, given, options)
-    },
-    /** Says which column is read, if there are others. */
-    noteColumn(rows: Dataset): void {
-      const others = (rows.featureNames?.length ?? 1) - 1
-      const column = text && others > 0 && !areTokens(rows) ? textsOf(rows, text.column).column : undefined
-      if (column !== undefined && settings.text === undefined)
-        output.note(shownText(`the model reads only the column ${column} (choose another with --text)`))
-    },
-  }
+  const made = fineTuningWorkload(await withTestRows(rows), given, options)
+  if (given.classes && made.hasNewHead)
+    output.note(
+      shownText(
+        `the model gets a new head, because its classes are ${listed(given.classes.slice(0, 4).map((name) => `'${name}'`))}${given.classes.length > 4 ? ', …' : ''}`,
+      ),
+    )
+  // A resumed run must get the same model, even if the hub has a newer one by then.
+  return { ...made, model: pinnedName(settings.model!, given) }
 }
 
-async function openTrained({ model: name = '', maxTokens, imageSize, text: column }: RunSettings, output: Output): Promise<TrainedModel> {
-  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize, textColumn: column }), output)
-  const { loadModel, TrainedModel } = await import('../../../inference/trained-model.ts')
-  const { model, values, table } = loadModel(await findModelFile('run', name))
-  if (table.origin) output.note(`model ${originText(table.origin)}`)
-  const [fixed] = Object.keys(present({ maxTokens, imageSize, text: table.text ? undefined : column }))
+async function openTrained({ model: name = '', maxTokens, imageSize }: RunSettings, output: Output): Promise<TrainedModel> {
+  if (isPretrained(name)) return openPretrained(name, present({ maxTokens, imageSize }), output)
+  const { loadModel } = await import('../../../inference/trained-model.ts')
+  const trained = loadModel(await findModelFile('run', name))
+  if (trained.origin) output.note(`model ${originText(trained.origin)}`)
+  const [fixed] = Object.keys(present({ maxTokens, imageSize }))
   if (fixed !== undefined) throw new ConfigError(`${flagOf(fixed)}: does not apply — the input of ${name} is already fixed`)
-  return new TrainedModel(model, values, table.text && column !== undefined ? { ...table, text: { ...table.text, column } } : table)
+  return trained
+}
+
+/** Without `--target`, a language model needs no target, and reads a .txt file line by line. */
+async function readRows({ model, table: { text, image } }: TrainedModel, settings: RunSettings, output: Output): Promise<Dataset> {
+  const { predictsTokens } = await import('../../../nn/shorten.ts')
+  const { isTextFile, linesOf } = await import('../../files/text-file.ts')
+  const { data: path = '', rows: most = Number.POSITIVE_INFINITY } = settings
+  const continuesTexts = text && predictsTokens(model) && settings.target === undefined
+  if (continuesTexts && isTextFile(path)) {
+    const lines: { text: string }[] = []
+    for await (const line of linesOf(path, 'run')) if (line.trim() !== '' && lines.push({ text: line }) >= most) break
+    if (lines.length === 0) throw new DataError(shownText(`run: ${path} has no texts — expected one in each line`))
+    const { fromRecords } = await import('../../../data/from-records.ts')
+    return fromRecords(lines, { name: nameOfData(path), label: 'none', categorical: ['text'], missingValues: [] })
+  }
+  const rows = await readUserFile(path, { ...settings, ...(continuesTexts && { target: 'none' }), image }, output)
+  if (!image || rows.target) return rows
+  throw new ConfigError(`run: the images of ${rows.name} have no classes — expected a folder with one subfolder of images per class`)
+}
+
+/** Applies `--text`. Without it, a note says which column is read, if there are others. */
+async function withTextColumn(given: TrainedModel, rows: Dataset, asked: string | undefined, output: Output): Promise<TrainedModel> {
+  const { areTokens, textsOf } = await import('../../../pretrained/text-rows.ts')
+  const { text } = given.table
+  if (asked === undefined) {
+    const column = text && (rows.featureNames?.length ?? 1) > 1 && !areTokens(rows) ? textsOf(rows, text.column).column : undefined
+    if (column !== undefined) output.note(shownText(`the model reads only the column ${column} (choose another with --text)`))
+    return given
+  }
+  if (!text) throw new ConfigError(`--text: does not apply — ${given.model.name} reads no texts`)
+  // The columns of a file without a header have their numbers as names.
+  const names = rows.featureNames ?? rows.columnNumbers?.map(String) ?? []
+  if (!names.includes(asked))
+    throw new ConfigError(
+      faultText(`--text: ${rows.name} has no such feature`, `one of ${listed(names)}`, asked, 'check --target and --ignore'),
+    )
+  const { TrainedModel } = await import('../../../inference/trained-model.ts')
+  const column = rows.featureNames ? asked : `x${names.indexOf(asked)}`
+  return new TrainedModel(given.model, given.values, { ...given.table, text: { ...text, column } })
 }
 
 function pinnedName(name: string, { origin }: TrainedModel): string {

@@ -4,6 +4,7 @@ import { ConfigError } from '../../../errors.ts'
 import type { TrainSpec } from '../../../run/options/spec.ts'
 import { ownDefaults } from '../../../workloads/own-defaults.ts'
 import { nameOfData } from '../../files/load-data.ts'
+import { hubHint } from '../../files/model-file.ts'
 import type { RunSettings } from '../../options/run-options.ts'
 
 const defaultModel = ownDefaults.network.name
@@ -55,7 +56,7 @@ export async function modelOf(text: string = defaultModel): Promise<TrainSpec['m
   }
   if (!/\.[mc]?[jt]s$/.test(text))
     throw new ConfigError(
-      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${defaultModel}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json`,
+      `--model: unknown model '${text}' — expected hidden layer sizes such as ${plainModel}, ${defaultModel}, ${imageModel}, your own file such as ./my-model.ts, hf:NAME, or a folder with config.json${hubHint(text)}`,
     )
   const { importUserModule } = await import('../../../user-code/user-module.ts')
   const exported = await importUserModule(text)

@@ -22,7 +22,7 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { showLoading, checkEarly, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
-import { isTrained, openFineTuning, refuseFineTuning } from './fine-tune.ts'
+import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { defaultModelFor, imageModel, imageModelFor, modelOf, plainModel, workloadName } from './model-flag.ts'
 import { requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
@@ -119,10 +119,10 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     const { described } = await api.describeWorkload(planned, { ...workloadOptions(settings, planned), system: system ?? systemId }, sample)
     described.requireRoom?.(factor)
   }
-  const { workload, data, model } = listed
+  const { workload, data, model }: Loaded = listed
     ? await loadListed(api, listed, settings, output, checkRoom)
     : isFineTuning
-      ? await loadFineTuning(settings, system?.kind === 'roles', output)
+      ? await loadFineTuning(settings, system?.kind === 'roles', (rows) => withTestRows(rows, settings), output)
       : await loadTable(api, settings, output, checkRoom)
   const options = listedOptions ?? workloadOptions(settings, workload)
   const known = isAutomatic ? await chosenSystem(workload, options, data, output) : (system ?? api.findSystem(systemId))
@@ -248,15 +248,6 @@ async function loadTable(api: Api, settings: RunSettings, output: Output, check:
   const { workload, data } = await workloadOf(await withTestRows(read, settings))
   await noteAssumptions(read, settings.task, output, workload.recipe.prepare && data)
   return { workload, data }
-}
-
-/** Reads the file of `--data` for a model that is already trained. */
-async function loadFineTuning(settings: RunSettings, hasRounds: boolean, output: Output): Promise<Loaded> {
-  const tuning = await openFineTuning(settings, hasRounds, output)
-  const read = await readUserFile(settings.data ?? '', { ...settings, ...tuning.reading }, output)
-  await noteAssumptions(read, settings.task, output)
-  tuning.noteColumn(read)
-  return { ...tuning.workloadOf(await withTestRows(read, settings)), model: tuning.pinned }
 }
 
 /** Applies `--split`. Without it, the workload holds out random rows. */
