@@ -34,7 +34,10 @@ export async function enterSandbox(name: string): Promise<string> {
 
 /** Replaces the models of the hub in a command or an example with tiny ones in the sandbox. */
 export function withTinyModels(text: string): string {
-  return text.replaceAll(/hf:[\w./-]+/g, (name) => ['gpt2', 'timm-resnet', 'dinov2'].find((tiny) => name.includes(tiny.replace('timm-', ''))) ?? 'encoder')
+  return text.replaceAll(
+    /hf:[\w./-]+/g,
+    (name) => ['gpt2', 'timm-resnet', 'dinov2'].find((tiny) => name.includes(tiny.replace('timm-', ''))) ?? 'encoder',
+  )
 }
 
 function writeTables(): void {

@@ -32,7 +32,7 @@ describe('layers reject', () => {
     [
       'other activations',
       build(sequence, (x) => nn.transformerBlock(x, given({ heads: 2, activation: 'swish' }))),
-      'expected one of "gelu", "relu", got "swish"',
+      'expected one of "gelu", "geluTanh", "relu", got "swish"',
     ],
     [
       'no options',

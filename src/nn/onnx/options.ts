@@ -1,3 +1,7 @@
+import type { F32 } from '../../memory/dtype.ts'
+import type { Model } from '../model.ts'
+import type { TableJSON } from './metadata.ts'
+
 /** Options for ONNX files from other programs. */
 export interface ForeignOptions {
   /** Name of the model (default: the name in the file). */
@@ -10,3 +14,16 @@ export interface ForeignOptions {
 
 /** Reads bytes from an external data file, in which large models store their weights. */
 export type ReadExternal = (location: string, offset: number, length: number | undefined) => Uint8Array
+
+/** Options of `importOnnx`. Files that tutti exported need none. */
+export interface ImportOptions extends ForeignOptions {
+  /** Reads the weights that a large model stores in an external data file. */
+  readonly external?: ReadExternal
+}
+
+/** A model, its parameter values, and the description of its table if the file has one. */
+export interface ImportedModel {
+  readonly model: Model
+  readonly values: Record<string, F32>
+  readonly table?: TableJSON
+}

@@ -1,0 +1,51 @@
+import { DataError } from '../../errors.ts'
+import type { F32 } from '../../memory/dtype.ts'
+import { type Model, modelFromJSON, type ModelJSON } from '../model.ts'
+import { parameterLength } from '../parameter.ts'
+import { importForeign } from './foreign.ts'
+import type { ImportedModel, ImportOptions, ReadExternal } from './options.ts'
+import { fingerprint } from './fingerprint.ts'
+import { metadataKeys, type TableJSON } from './metadata.ts'
+import { floatsOf } from './operand.ts'
+import { type ModelProto, readGraph } from './proto.ts'
+import { bytesOf, floatsIn, readTensor } from './tensor.ts'
+
+/** `importOnnx` for a decoded file. It has its own module, because the public types must not need those of protobuf. */
+export function importDecoded(file: ModelProto, options: ImportOptions): ImportedModel {
+  const metadata = new Map((file.metadataProps ?? []).map(({ key, value }) => [key ?? '', value ?? '']))
+  const { external, ...foreign } = options
+  const json = metadata.get(metadataKeys.model)
+  if (json === undefined) return importForeign(readGraph(file, external), foreign)
+  const model = modelFromJSON(JSON.parse(json) as ModelJSON)
+  const table = metadata.has(metadataKeys.table) ? (JSON.parse(metadata.get(metadataKeys.table)!) as TableJSON) : undefined
+  // Files from the first release have no fingerprint.
+  const written = metadata.get(metadataKeys.graph)
+  const names = new Set(model.parameters.map(({ name }) => name))
+  if (written !== undefined && written !== fingerprint(file.graph ?? {}, names, (tensor) => bytesOf(tensor, external))) {
+    if (table?.preparation)
+      throw new DataError(
+        'import: another program has changed the graph — expected the original file, because the preprocessing cannot be recovered from a graph',
+      )
+    return importForeign(readGraph(file, external), foreign)
+  }
+  return { model, values: valuesOf(model, file, external), ...(table ? { table } : {}) }
+}
+
+function valuesOf(model: Model, file: ModelProto, external: ReadExternal | undefined): Record<string, F32> {
+  const stored = new Map(file.graph?.initializer?.map((tensor) => [tensor.name, tensor]))
+  return Object.fromEntries(
+    model.parameters.map((spec) => {
+      const tensor = stored.get(spec.name)
+      const raw = tensor?.rawData
+      const length = parameterLength(spec)
+      // Another program may have stored the same values in another encoding.
+      if (tensor && !raw?.byteLength) return [spec.name, floatsOf(readTensor(tensor, external))]
+      if (raw === undefined || raw === null || raw.byteLength !== 4 * length) {
+        throw new DataError(
+          `import: the values of ${spec.name} are damaged — expected ${4 * length} bytes, got ${raw?.byteLength ?? 'none'}`,
+        )
+      }
+      return [spec.name, floatsIn(raw)]
+    }),
+  )
+}
