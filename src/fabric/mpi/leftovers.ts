@@ -30,9 +30,15 @@ export function segmentsOf(maps: string): ReadonlySet<string> {
   return new Set(process.platform === 'linux' ? readFileSync(maps, 'utf8').match(segment) : [])
 }
 
-/** Removes the shared-memory files that a process has mapped (default: this one). Processes that have them open can still use them. */
-export function removeSegments(maps = '/proc/self/maps'): void {
-  for (const path of segmentsOf(maps)) rmSync(path, { force: true })
+/**
+ * Removes the shared-memory files of an MPI job (default: that of this process). Processes that have them open can still use them.
+ * @param known - Some files of the job. Their names differ only in the rank at the end
+ */
+export function removeSegments(known: Iterable<string> = segmentsOf('/proc/self/maps')): void {
+  const jobOf = (path: string): string => path.replace(/\.\d+$/, '')
+  const jobs = new Set(Array.from(known, jobOf))
+  for (const name of jobs.size === 0 ? [] : readdirSync('/dev/shm'))
+    if (jobs.has(jobOf(`/dev/shm/${name}`))) rmSync(`/dev/shm/${name}`, { force: true })
 }
 
 /**
@@ -49,11 +55,12 @@ export function endSession(session: number): void {
     return Number(own) === session
   })
   // All files go before the first process, because MPI ends the others, and this one, as soon as one has died.
-  removeSegments()
-  for (const pid of members) ifAlive(() => removeSegments(`/proc/${pid}/maps`))
+  const known = [process.pid, ...members].flatMap((pid) => [...(ifAlive(() => segmentsOf(`/proc/${pid}/maps`)) ?? [])])
+  removeSegments(known)
   for (const pid of members) ifAlive(() => process.kill(pid, 'SIGKILL'))
-  // Another thread of this process may have started MPI meanwhile.
-  const left = [...segmentsOf('/proc/self/maps')]
+  // A rank that was still starting MPI may have created its file meanwhile.
+  removeSegments([...known, ...segmentsOf('/proc/self/maps')])
+  const left: string[] = []
   // Open MPI 5 has a folder for each mpirun, Open MPI 4 one for each host and user with a folder for each mpirun.
   for (const name of readdirSync(tmpdir())) {
     if (name === `ompi.${session}`) left.push(join(tmpdir(), name))
