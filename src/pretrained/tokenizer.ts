@@ -12,14 +12,25 @@ interface Library {
 
 /** The fields of `tokenizer.json` that are read here. */
 interface Description {
-  readonly pre_tokenizer?: { readonly type?: string } | null
-  readonly added_tokens?: readonly { readonly id: number; readonly content: string }[]
+  readonly pre_tokenizer?: { readonly type?: string; readonly add_prefix_space?: boolean; readonly use_regex?: boolean } | null
+  readonly normalizer?: object | null
+  readonly added_tokens?: readonly { readonly id: number; readonly content: string; readonly rstrip?: boolean }[]
 }
 
 /** Only the start of a long text is read: this many characters for each token that is needed. */
 const charactersPerToken = 32
 /** The most words whose tokens are remembered. */
 const mostWords = 200_000
+
+/** A single space between two words belongs to the second one, as in GPT-2. */
+const beforeWord = /(?<=\S)(?= \S)/
+
+/** Whether no token reaches across {@link beforeWord}. This holds for the tokenizers of BERT, and for those of GPT-2 and RoBERTa. */
+function isByWord({ pre_tokenizer: splitter, normalizer, added_tokens = [] }: Description): boolean {
+  if (added_tokens.some(({ content, rstrip }) => rstrip === true || content.includes(' '))) return false
+  const isOfGpt2 = splitter?.type === 'ByteLevel' && splitter.add_prefix_space === false && splitter.use_regex !== false && !normalizer
+  return isOfGpt2 || splitter?.type === 'BertPreTokenizer'
+}
 
 /** A tokenizer. Get one with {@link tokenizerOf}. */
 export class Tokenizer {
@@ -29,7 +40,7 @@ export class Tokenizer {
   /** The tokens that come before and after every text, such as `[CLS]` and `[SEP]`. */
   readonly #before: readonly number[]
   readonly #after: readonly number[]
-  /** The tokens of the words so far, if a word always has the same tokens. This makes BERT's tokenizer several times faster. */
+  /** The tokens of the words so far, if a word always has the same tokens. This makes tokenising several times faster. */
   readonly #words: Map<string, readonly number[]> | undefined
 
   constructor(description: Description) {
@@ -40,10 +51,9 @@ export class Tokenizer {
     const start = all.indexOf(own[0]!)
     this.#before = all.slice(0, start)
     this.#after = all.slice(start + own.length)
-    const { pre_tokenizer, added_tokens = [] } = description
+    const { added_tokens = [] } = description
     this.padding = added_tokens.find(({ content }) => content === '[PAD]' || content === '<pad>')?.id
-    const isByWord = pre_tokenizer?.type === 'BertPreTokenizer' && !added_tokens.some(({ content }) => content.includes(' '))
-    this.#words = isByWord ? new Map() : undefined
+    this.#words = isByWord(description) ? new Map() : undefined
   }
 
   /** The tokens of a text, with those that the model expects around it. A longer text loses its end (default: no limit). */
@@ -67,7 +77,7 @@ export class Tokenizer {
 
   #byWord(text: string, room: number, known: Map<string, readonly number[]>): number[] {
     const tokens: number[] = []
-    for (const word of text.split(' ')) {
+    for (const word of text.split(beforeWord)) {
       if (tokens.length >= room) break
       const own = known.get(word) ?? this.#ids(word)
       if (known.size < mostWords) known.set(word, own)
