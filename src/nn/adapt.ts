@@ -30,6 +30,9 @@ export interface AdaptOptions {
   readonly seed?: number
 }
 
+/** Whether a parameter belongs to a layer from `replaceHead`, or to the classifier of a pretrained model. */
+export const isOfHead = (name: string): boolean => /^head(-\d+)?\.(weight|bias)$/.test(name)
+
 /** A dense layer or a convolution. Its second input is the weight. */
 type Product = NodeOf<'matmul'> | NodeOf<'conv'>
 
@@ -51,7 +54,7 @@ export function adapt<I extends InputShapes>({ model, values }: Weighted<I>, opt
   requireOptions('adapt', options, { rank: required(kinds.count), alpha: kinds.positive, layers: layersKind, seed: kinds.wholeNumber })
   if (hasAdapters(model)) throw new ConfigError(`adapt: ${model.name} already has adapters — expected a plain model (merge them first)`)
   const { rank, alpha = 2 * rank, layers, seed = 1 } = options
-  const head = model.parameters.findLast(({ name }) => /^head(-\d+)?\.weight$/.test(name))?.name.replace(/\.weight$/, '')
+  const head = model.parameters.findLast(({ name }) => isOfHead(name) && name.endsWith('.weight'))?.name.replace(/\.weight$/, '')
   const targets = chosen(model.name, targetsOf(model, head), layers)
   const factors = new Map(targets.map((target) => [target.weight.name, factorsOf(target, rank)]))
   const added = [...factors.values()].flat()

@@ -2,6 +2,7 @@
 import type { Dataset } from '../data/dataset.ts'
 import { rowLength } from '../data/disk/lazy-tensor.ts'
 import { TrainedModel } from '../inference/trained-model.ts'
+import { isOfHead } from '../nn/adapt.ts'
 import { optim } from '../nn/optim.ts'
 import { schedule } from '../nn/schedule.ts'
 import { predictsTokens } from '../nn/shorten.ts'
@@ -83,8 +84,6 @@ function withHead(given: TrainedModel, data: Dataset, seed: number): TrainedMode
 function unitsOf({ model }: TrainedModel): (readonly number[])[] {
   return model.graph.nodes.flatMap((node) => (node.op === 'constant' && node.layer === unitsLayer ? [node.attrs.values] : []))
 }
-
-const isOfHead = (name: string): boolean => /^head(-\d+)?\.(weight|bias)$/.test(name)
 
 function bodyOf({ model }: TrainedModel): string[] {
   return model.parameters.map(({ name }) => name).filter((name) => !isOfHead(name))
