@@ -79,7 +79,12 @@ describe.skipIf(!hasMpi())('with MPI', slow, () => {
     [{ fabric: 'hybrid', workers: 4, threadsPerProcess: 2 }, 'half-exit'],
   ] as const)('an actor in another process is replaced: %j', async (spread, way) => {
     const run = await count({ ...spread, systemOptions: { way } })
-    expect(resultOf(run)).toMatchObject({ damaged: 0, lives: [{ numbers: [0, 1, 2] }, { numbers: [0, 1, 2, 3, 4] }] })
+    const numbers = expect.toBeOneOf([
+      [0, 1, 2],
+      // If the learner collects the pieces as fast as they are sent, the last unroll is complete before the actor fails.
+      [0, 1, 2, 3],
+    ])
+    expect(resultOf(run)).toMatchObject({ damaged: 0, lives: [{ numbers }, { numbers: [0, 1, 2, 3, 4] }] })
   })
 
   it('a killed process restarts the run from the state of the learner', async () => {
