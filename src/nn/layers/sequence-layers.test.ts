@@ -38,6 +38,13 @@ describe('sequence layers', () => {
     expect(names).toHaveLength(2 * 8 + 4 + 3 * 2)
   })
 
+  test('a layer scale gives each sublayer a vector that does not decay', () => {
+    const block = build((x) => nn.transformerBlock(x, { name: 'b', heads: 2, layerScale: 0.1 }))()
+    expect(block.parameters.filter(({ name }) => name.includes('scale'))).toMatchObject(
+      ['b.scale1.gain', 'b.scale2.gain'].map((name) => ({ name, shape: [8], decay: false, init: nn.init.constant(0.1) })),
+    )
+  })
+
   test('dropout between stacked layers has one mask per layer', () => {
     const model = build((x) => nn.lstm(x, 6, { name: 'l', layers: 3, dropout: 0.5 }).sequence)()
     expect(nn.maskInputs(model).map(({ name }) => name)).toEqual(['mask:l.0.dropout', 'mask:l.1.dropout'])

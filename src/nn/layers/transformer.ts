@@ -1,12 +1,14 @@
+import { init as initializers } from '../parameter.ts'
 import type { Tensor } from '../trace.ts'
 import { gelu, geluTanh, relu } from './activations.ts'
-import { add } from './arithmetic.ts'
+import { add, mul } from './arithmetic.ts'
 import { type AttentionMasks, maskOptions, multiHeadAttention } from './attention.ts'
 import { dense } from './dense.ts'
 import { dropout as dropoutLayer } from './dropout.ts'
 import { layerNorm } from './layer-norm.ts'
 import { type KnownOptions, kinds, oneOf, required } from '../../option-checks.ts'
 import { nameLayer, type WeightedLayerOptions, weightedOptions } from './options.ts'
+import { parameter } from './share.ts'
 
 /** Options of {@link transformerBlock}. */
 export interface TransformerBlockOptions extends WeightedLayerOptions, AttentionMasks {
@@ -30,6 +32,11 @@ export interface TransformerBlockOptions extends WeightedLayerOptions, Attention
   readonly dropout?: number
   /** The `epsilon` of the layer norms (default: 1e-5). */
   readonly epsilon?: number
+  /**
+   * Multiplies the output of each sublayer by a learned vector, `<name>.scale1.gain`, …, that starts at this value (default: none).
+   * @see Touvron et al., Going deeper with image transformers, ICCV 2021
+   */
+  readonly layerScale?: number
 }
 
 const blockOptions = {
@@ -43,6 +50,7 @@ const blockOptions = {
   contextMask: kinds.object,
   dropout: kinds.notNegative,
   epsilon: kinds.positive,
+  layerScale: kinds.notNegative,
 } as const satisfies KnownOptions
 
 /**
@@ -56,7 +64,7 @@ export function transformerBlock(x: Tensor, options: TransformerBlockOptions): T
   const layer = nameLayer(x, 'block', options, blockOptions)
   const { heads, norm = 'pre', activation = 'gelu', context, contextMask, dropout = 0, epsilon = 1e-5, ...others } = options
   const width = x.shape[2] as number
-  const { feedForward = 4 * width, name: _, causal = false, keyMask, scoreBias, ...init } = others
+  const { feedForward = 4 * width, name: _, causal = false, keyMask, scoreBias, layerScale, ...init } = others
   const masks = { causal, ...(keyMask && { keyMask }), ...(scoreBias && { scoreBias }) }
   let parts = 0
   const residual = (h: Tensor, part: (input: Tensor) => Tensor): Tensor => {
@@ -64,7 +72,8 @@ export function transformerBlock(x: Tensor, options: TransformerBlockOptions): T
     const normalise = (value: Tensor): Tensor => layerNorm(value, { name: `${layer}.norm${number}`, epsilon })
     const made = part(norm === 'pre' ? normalise(h) : h)
     const kept = dropout === 0 ? made : dropoutLayer(made, dropout, { name: `${layer}.dropout${number}` })
-    const sum = add(h, kept, { name: `${layer}.add${number}` })
+    const scaled = layerScale === undefined ? kept : scale(kept, layerScale, `${layer}.scale${number}`)
+    const sum = add(h, scaled, { name: `${layer}.add${number}` })
     return norm === 'pre' ? sum : normalise(sum)
   }
   const act = { gelu, geluTanh, relu }[activation]
@@ -77,4 +86,8 @@ export function transformerBlock(x: Tensor, options: TransformerBlockOptions): T
     const inner = act(dense(input, feedForward, { ...init, name: `${layer}.ffn1` }), { name: `${layer}.${activation}` })
     return dense(inner, width, { ...init, name: `${layer}.ffn2` })
   })
+}
+
+function scale(x: Tensor, initial: number, name: string): Tensor {
+  return mul(x, parameter(x, `${name}.gain`, [x.shape[2] as number], { init: initializers.constant(initial), decay: false }), { name })
 }

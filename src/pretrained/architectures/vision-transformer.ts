@@ -71,24 +71,13 @@ export function visionTransformer(source: Source, form: VisionTransformer): Buil
 /** `[batch, patches, width]` → `[batch, 1 + patches, width]` */
 function encoded({ config }: Source, { feedForward, epsilon, hasLayerScale }: VisionTransformer, patches: Tensor): Tensor {
   const [count, width] = patches.shape.slice(1) as [number, number]
-  const [heads, rate] = [config.count('num_attention_heads'), config.number('hidden_dropout_prob', 0)]
-  const dropped = (x: Tensor, name: string): Tensor => (rate > 0 ? nn.dropout(x, rate, { name }) : x)
+  const [heads, dropout] = [config.count('num_attention_heads'), config.number('hidden_dropout_prob', 0)]
   const learned = (name: string, shape: readonly number[]): Tensor => nn.parameter(patches, name, shape, { decay: false })
   const zeros = patches.builder.add('fill', [], { value: 0, shape: [patches.shape[0]!, 1, width] }, 'embeddings')
   const tokens = nn.concat([nn.add(zeros, learned(classToken, [1, width])), patches], 1)
-  let x = dropped(nn.add(tokens, learned(positions, [1 + count, width])), 'embeddings.dropout')
-  for (let layer = 0; layer < config.count('num_hidden_layers'); layer++) {
-    const block = `block${layer}`
-    const sublayers = [
-      (h: Tensor) => nn.multiHeadAttention(h, heads, { name: `${block}.attention` }),
-      (h: Tensor) => nn.dense(nn.gelu(nn.dense(h, feedForward, { name: `${block}.ffn1` })), width, { name: `${block}.ffn2` }),
-    ]
-    for (const [at, sublayer] of sublayers.entries()) {
-      const named = (part: string): string => `${block}.${part}${at + 1}`
-      const made = dropped(sublayer(nn.layerNorm(x, { name: named('norm'), epsilon })), named('dropout'))
-      const scaled = hasLayerScale ? nn.mul(made, learned(`${named('scale')}.gain`, [width]), { name: named('scale') }) : made
-      x = nn.add(x, scaled, { name: named('add') })
-    }
-  }
+  let x = nn.add(tokens, learned(positions, [1 + count, width]))
+  if (dropout > 0) x = nn.dropout(x, dropout, { name: 'embeddings.dropout' })
+  const block = { heads, feedForward, dropout, epsilon, ...(hasLayerScale && { layerScale: 1 }) }
+  for (let layer = 0; layer < config.count('num_hidden_layers'); layer++) x = nn.transformerBlock(x, { ...block, name: `block${layer}` })
   return nn.layerNorm(x, { name: 'norm', epsilon })
 }
