@@ -1,5 +1,4 @@
 import type { MachineInfo, RunRecord } from '../../records/record.ts'
-import { originText } from '../../records/origin-text.ts'
 import { count, formatBytes, formatRows, joinWords } from '../verdict/format-quantity.ts'
 import { type Markup, html } from '../../charts/html.ts'
 import { uniqueMachines } from './results.ts'
@@ -12,7 +11,6 @@ export function head(records: readonly RunRecord[], title: string, command: stri
     const sizes = distinct(configs.filter((config) => config.workload === workload).map((config) => config.rows)).sort((a, b) => a - b)
     return sizes.at(-1) === 0 ? workload : `${workload} (${joinWords(sizes.map(formatRows))} rows)`
   })
-  const origins = distinct(configs.flatMap(({ origin }) => (origin ? originText(origin) : [])))
   const seeds = distinct(configs.map((config) => config.seed)).sort((a, b) => a - b)
   const workers = distinct(configs.map((config) => config.workers)).sort((a, b) => a - b)
   const machines = uniqueMachines(records)
@@ -22,7 +20,6 @@ export function head(records: readonly RunRecord[], title: string, command: stri
 <h1>${title}</h1>
 <dl class="facts">
 ${fact('Workloads', workloads.join(', '), true)}
-${origins.map((origin) => fact('Began with', origin, true))}
 ${fact('Systems', distinct(configs.map((config) => config.system)).join(', '))}
 ${fact('Fabrics', distinct(configs.map((config) => config.fabric)).join(', '))}
 ${fact('Workers', `${workers.join(', ')}; ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds.join(', ')}`}`)}
