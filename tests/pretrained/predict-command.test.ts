@@ -132,6 +132,11 @@ describe('tutti predict with a model that reads texts', () => {
     expect((await tutti('explain', saved)).stderr).toMatch(/^tutti: explain: gpt2 is not supported — .* got one that reads texts.*\n$/)
   })
 
+  it('says that transformers cannot load the safetensors of a pretrained model', async () => {
+    const { exitCode, stderr } = await tutti('export', tinyGpt2, '-o', join(folder, 'gpt2.safetensors'), '--names', 'hugging-face')
+    expect([exitCode, stderr]).toEqual([0, expect.stringContaining('transformers cannot load this file')])
+  })
+
   const plain = join(folder, 'plain.onnx')
   const mlp = nn.mlp([1, 1], 'plain')
   new TrainedModel(mlp, Object.fromEntries(mlp.parameters.map(({ name }) => [name, Float32Array.of(1)]))).save(plain)

@@ -48,12 +48,12 @@ export const addExport: AddCommand = (program, { output }) => {
       const read = isFile ? source : join(from, 'model.safetensors')
       if (existsSync(read)) requireOtherFile('export', read, target)
       const { loadModel } = await import('../../inference/trained-model.ts')
-      const { bytes, parameters } = await convert(
-        isFile ? loadModel(source) : await openPretrained(from, {}, output),
-        target,
-        format,
-        names,
-      )
+      const trained = isFile ? loadModel(source) : await openPretrained(from, {}, output)
+      const { bytes, parameters } = await convert(trained, target, format, names)
+      if (names === 'hugging-face' && trained.origin)
+        output.note(
+          'the layers keep the names that they have in tutti, so transformers cannot load this file (use .onnx for other runtimes)',
+        )
       const result = { source, file: resolve(target), bytes, parameters }
       output.result(result, () => `${target}: ${formatCount(parameters)} parameters, ${formatBytes(bytes)}`)
     })
