@@ -13,7 +13,7 @@ import { formatCount } from '../../terminal/format.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { chooseEstimator } from '../fit/fit-estimator.ts'
-import { openAnswerFile } from '../predict/answer-file.ts'
+import { openCsvFile } from '../predict/answer-file.ts'
 import { cellText } from '../predict/answers.ts'
 import { type FileLines, fileLines } from './file-lines.ts'
 
@@ -39,7 +39,7 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   const { seed } = settings
   if (flags.output !== undefined && isSameFile(flags.output, flags.data))
     throw new ConfigError(`--output: ${flags.output} is the table itself — expected another file, because only the named rows are written`)
-  await using file = flags.output === undefined ? undefined : await openAnswerFile(flags.output)
+  await using file = flags.output === undefined ? undefined : await openCsvFile(flags.output, output)
   const data = await readUserFile(flags.data, { ...settings, unlabelled: 'keep' }, output)
   await noteAssumptions(data, undefined, output, isTable(data) ? data : undefined)
   if (data.target && !data.classes)

@@ -34,6 +34,13 @@ describe('the file of predict --output', () => {
     expect(files()).toEqual(['answers.csv', 'rows.csv', 'same.onnx'])
   })
 
+  it('is CSV, and a note says so if its name promises another format', async () => {
+    const other = join(home, 'answers.parquet')
+    expect((await tutti('predict', model, rows, '-o', other)).stderr).toContain('answers.parquet will be a plain CSV file')
+    expect(await readFile(other, 'utf8')).toBe('value\n1\n2\n')
+    expect((await tutti('predict', model, rows, '-o', target)).stderr).toBe('')
+  })
+
   it('is unchanged if a later row is invalid, or if there are no rows', async () => {
     for (const text of ['a\n1\n2\nthree\n', 'a\n']) {
       await writeFile(rows, text)

@@ -1,6 +1,9 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
+import { extname } from 'node:path'
+import { shownText } from '../../../data/fault-text.ts'
 import { Replacement, requireWritable, writeError } from '../../../records/replace-file.ts'
+import type { Output } from '../../terminal/output.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
 export interface AnswerFile extends AsyncDisposable {
@@ -23,6 +26,14 @@ export async function openAnswerFile(path: string): Promise<AnswerFile> {
     finish: async () => file.finish(),
     [Symbol.asyncDispose]: async () => file[Symbol.dispose](),
   }
+}
+
+/** Like {@link openAnswerFile}, for a command that writes only CSV. It says so if the name of the file promises another format. */
+export async function openCsvFile(path: string, output: Output): Promise<AnswerFile> {
+  const file = await openAnswerFile(path)
+  if (/^\.(parquet|arrow|feather|jsonl?|ndjson|tsv|xlsx?|np[yz]|gz|zip)$/i.test(extname(path)))
+    output.note(shownText(`${path} will be a plain CSV file, in spite of its name (end the name with .csv)`))
+  return file
 }
 
 async function openDevice(path: string): Promise<AnswerFile> {

@@ -102,7 +102,7 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   using stop = interrupts()
   // Ctrl-C must leave no incomplete file.
   if (options.output !== undefined) stop.listen()
-  await using sink = options.output === undefined ? undefined : await (await parts.file()).openAnswerFile(options.output)
+  await using sink = options.output === undefined ? undefined : await (await parts.file()).openCsvFile(options.output, output)
   const predictions: Answer[] = []
   const { keep, input } = options
   const { idColumn, keptRows, nextRows } = await parts.kept()

@@ -17,7 +17,7 @@ import type { CommandContext } from '../../terminal/context.ts'
 import { formatCount, formatPercent, formatRatio } from '../../terminal/format.ts'
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
-import { openAnswerFile } from '../predict/answer-file.ts'
+import { openCsvFile } from '../predict/answer-file.ts'
 import { cellText } from '../predict/answers.ts'
 
 /** The parsed flags of `tutti rules`. */
@@ -45,7 +45,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   if (out !== undefined && !flags.resume && !flags.force) requireFreeRunFolder(out)
   const given = (...names: string[]) => Object.fromEntries(Object.entries(flags).filter(([name]) => names.includes(name)))
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system)
-  await using file = flags.output === undefined ? undefined : await openAnswerFile(flags.output)
+  await using file = flags.output === undefined ? undefined : await openCsvFile(flags.output, output)
   const data = await showLoading(output, basename(path), (onProgress) =>
     readBaskets(path, given('basket', 'item', 'delimiter'), { onProgress }),
   )
