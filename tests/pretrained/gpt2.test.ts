@@ -8,9 +8,8 @@ import { compile } from '../../src/runtime/compile.ts'
 import { hasHubModel } from '../hub.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
+import { largestDifference } from './largest-difference.ts'
 import { changedGpt2, expected, tinyGpt2 } from './tiny-gpt2.ts'
-
-const distance = (a: ArrayLike<number>, b: readonly number[]): number => Math.max(...b.map((value, i) => Math.abs(value - a[i]!)))
 
 async function logitsOf(model: TrainedModel, tokens: readonly number[]): Promise<Float32Array> {
   await using predictor = await model.predictor({ batchSize: 1 })
@@ -26,7 +25,7 @@ describe('GPT-2', () => {
     const { padding, end } = model.table.text!
     expect([padding, end]).toEqual([logits.length / tokens.length - 1, padding])
     const padded = Array.from({ length: 32 }, (_, at) => tokens[at] ?? padding)
-    expect(distance(await logitsOf(model, padded), logits)).toBeLessThan(1e-4)
+    expect(largestDifference(await logitsOf(model, padded), logits)).toBeLessThan(1e-4)
   })
 
   it('has the loss and the gradient of transformers', async () => {
@@ -41,7 +40,7 @@ describe('GPT-2', () => {
     arrays['divisor']!.fill(tokens.length - 1)
     await step.bind(arrays).run()
     expect(arrays['loss']![0]).toBeCloseTo(loss, 4)
-    expect(distance(arrays['gradient:block0.ffn1.bias']!, firstBiasGradient)).toBeLessThan(1e-4)
+    expect(largestDifference(arrays['gradient:block0.ffn1.bias']!, firstBiasGradient)).toBeLessThan(1e-4)
   })
 
   it('ties the output to the embedding, and lets every dense layer of a block be adapted', async () => {
@@ -70,6 +69,6 @@ describe('GPT-2', () => {
     const { tokens: given, everyThousandthLogit } = expected.distilgpt2
     const all = await logitsOf(await loadPretrained('hf:distilbert/distilgpt2', { maxTokens: given.length }), given)
     const last = all.subarray(-50_257).filter((_, token) => token % 1000 === 0)
-    expect(distance(last, everyThousandthLogit)).toBeLessThan(2e-3)
+    expect(largestDifference(last, everyThousandthLogit)).toBeLessThan(2e-3)
   })
 })

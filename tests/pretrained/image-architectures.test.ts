@@ -7,7 +7,8 @@ import { imagenetClasses } from '../../src/pretrained/architectures/imagenet-cla
 import { hasHubModel } from '../hub.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { changedModel, expectedOutputs, largestDifference, picture, tinyModel } from './image-fixtures.ts'
+import { changedModel, expectedOutputs, picture, tinyModel } from './image-fixtures.ts'
+import { largestDifference } from './largest-difference.ts'
 
 async function predicted(from: string, options?: PretrainedOptions): Promise<Predictions> {
   await using model = await loadPretrained(from, options)

@@ -5,7 +5,8 @@ import { loadModel } from '../../dist/index.js'
 import { runCommand } from '../cli/start-command.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { expectedOutputs, largestDifference, picture, tinyModel, writePets } from './image-fixtures.ts'
+import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
+import { largestDifference } from './largest-difference.ts'
 
 const folder = tempFolder('image-commands')
 const tutti = (...args: string[]) => runCommand(args, folder)

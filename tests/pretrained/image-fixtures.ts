@@ -22,11 +22,6 @@ export function changedModel(name: string, folder: string, file: string, changes
   return folder
 }
 
-/** The largest difference between the expected numbers and the first ones of `got`. */
-export function largestDifference(got: ArrayLike<number>, expected: ArrayLike<number>): number {
-  return Array.from(expected).reduce((largest, value, at) => Math.max(largest, Math.abs(got[at]! - value)), 0)
-}
-
 /** Writes the folders `blue` and `red`, each with the images `0.png` to `8.png` in different sizes and shades. */
 export async function writePets(folder: string): Promise<void> {
   for (const name of ['blue', 'red']) {

@@ -5,7 +5,8 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { data, loadModel, loadPretrained, nn, train, type TrainedModel } from '../../dist/index.js'
 import { slowExcept } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
-import { expectedOutputs, largestDifference, picture, tinyModel, writePets } from './image-fixtures.ts'
+import { expectedOutputs, picture, tinyModel, writePets } from './image-fixtures.ts'
+import { largestDifference } from './largest-difference.ts'
 
 describe('images for a pretrained model', () => {
   const folder = tempFolder('image-rows')
