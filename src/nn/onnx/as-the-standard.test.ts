@@ -210,3 +210,14 @@ test('a remainder of integer products is rejected, because float32 might have ro
   const nodes: FileNode[] = [['Mul', ['x', 'k'], ['p']], ['Mod', ['p', 'k'], ['r']], toFloat('r')]
   expect(() => nn.importOnnx(file({ nodes, inputType: 7, integers: { k: [65_537] } }))).toThrow('reads the result of integer arithmetic')
 })
+
+test('matrices of the same size keep their values, also if several nodes read one of them', async () => {
+  const random = rng(3)
+  const weights = Object.fromEntries(
+    ['a', 'b', 'c', 'd'].map((name) => [name, [[4, 4], rows.slice(8).map(() => random.uniform() - 0.5)] as const]),
+  )
+  const products = ['a', 'b', 'c', 'd', 'copy.weight', 'c'].map(
+    (name, i): FileNode => ['MatMul', [i === 0 ? 'x' : `v${i}`, name], [`v${i + 1}`]],
+  )
+  await expectSame({ nodes: [['Identity', ['b'], ['copy.weight']], ...products, ['Identity', ['v6'], ['y']]], weights }, [4])
+})

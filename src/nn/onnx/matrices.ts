@@ -5,10 +5,9 @@ import { floatsOf, type Static } from './operand.ts'
 /** The number of rows that are compared together. */
 const band = 128
 
-/** The elements of a matrix, column by column. */
-export function transposedMatrix(matrix: Static): F32 {
-  const [rows, columns] = matrix.shape as [number, number]
-  const [from, to] = [floatsOf(matrix), new Float32Array(rows * columns)]
+/** Writes the elements of a matrix into `to`, column by column. */
+export function transposeInto(to: F32, from: F32, shape: readonly number[]): F32 {
+  const [rows, columns] = shape as [number, number]
   let row = 0
   // Writing out eight rows halves the time.
   for (; row + 8 <= rows; row += 8) {

@@ -3,7 +3,7 @@ import { GraphBuilder, type Value } from '../../graph/builder.ts'
 import { elementCount, parameterPrefix, sameShape } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { init, type Initializer, type ParameterSpec } from '../parameter.ts'
-import { isSameMatrix, transposedMatrix } from './matrices.ts'
+import { isSameMatrix, transposeInto } from './matrices.ts'
 import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from './names.ts'
 import { floatsOf, type Operand, type Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
@@ -55,6 +55,10 @@ export class Network {
   readonly #declared = new Map<string | Static, Declared>()
   /** The arrays of the parameters. One tensor of the file can become several parameters, which must not share an array. */
   readonly #arrays = new Set<F32>()
+  /** The stored tensors that only one product reads. */
+  readonly #readOnce = new Set<Operand>()
+  /** For each length, the array of such a tensor after it was transposed. */
+  readonly #spare = new Map<number, F32>()
   readonly #tables: { readonly tensor: Static; readonly value: Value }[] = []
   readonly #constants = new Map<Static, Value>()
   /** For each stored tensor, the first layer that reads it. */
@@ -74,6 +78,7 @@ export class Network {
     for (const node of nodes) {
       for (const name of node.inputs) this.#users.set(name, [...(this.#users.get(name) ?? []), node])
     }
+    for (const [name, tensor] of this.#operands) if (['MatMul', 'Gemm'].includes(this.onlyUser(name)?.op ?? '')) this.#readOnce.add(tensor)
   }
 
   get(name: string): Operand | undefined {
@@ -119,13 +124,22 @@ export class Network {
     const isWeight = shape.length >= 2
     const start = !isWeight && first.kind === 'he-normal' ? init.zeros() : first
     this.parameters.push({ name, shape, init: start, decay: decay && isWeight, ...(update === undefined ? {} : { update }) })
-    const values = form.transposed === true ? transposedMatrix(tensor) : floatsOf(tensor)
+    const values = form.transposed === true ? this.#transposed(tensor) : floatsOf(tensor)
     this.values[name] = this.#arrays.has(values) ? values.slice() : values
     this.#arrays.add(values)
     const value = this.builder.input(parameterPrefix + name, shape, 'float32')
     this.#declared.set(key, { value, form })
     if (role === 'table' && shape.length === 2) this.#tables.push({ tensor, value })
     return value
+  }
+
+  /** The elements of a matrix, column by column. New memory costs as much time as transposing, so it reuses the arrays of earlier matrices. */
+  #transposed(tensor: Static): F32 {
+    const from = floatsOf(tensor)
+    const to = this.#spare.get(from.length) ?? new Float32Array(from.length)
+    if (this.#readOnce.has(tensor)) this.#spare.set(from.length, from)
+    else this.#spare.delete(from.length)
+    return transposeInto(to, from, tensor.shape)
   }
 
   /**
