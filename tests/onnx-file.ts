@@ -4,7 +4,7 @@ import onnxProto from 'onnx-proto'
 const { onnx } = onnxProto
 
 /** A node: operator, names of inputs and outputs, attributes, domain. */
-type Attributes = Readonly<Record<string, number | string | readonly number[]>>
+type Attributes = Readonly<Record<string, number | string | readonly number[] | { readonly float: number } | { readonly int: number }>>
 export type FileNode = readonly [
   op: string,
   inputs: readonly string[],
@@ -51,6 +51,9 @@ export function file({
         attribute: Object.entries(attributes).map(([name, value]) => {
           if (typeof value === 'string') return { name, type: kinds.STRING, s: Buffer.from(value) }
           if (typeof value === 'number') return { name, type: kinds.INT, i: value }
+          // These two are tensors with one element.
+          if ('float' in value) return { name, type: kinds.TENSOR, t: { dims: [1], dataType: 1, floatData: [value.float] } }
+          if ('int' in value) return { name, type: kinds.TENSOR, t: { dims: [1], dataType: 7, int64Data: [value.int] } }
           return domain === '' ? { name, type: kinds.INTS, ints: [...value] } : { name, type: kinds.FLOATS, floats: [...value] }
         }),
       })),

@@ -221,3 +221,128 @@ test('matrices of the same size keep their values, also if several nodes read on
   )
   await expectSame({ nodes: [['Identity', ['b'], ['copy.weight']], ...products, ['Identity', ['v6'], ['y']]], weights }, [4])
 })
+
+test.each<[string, Partial<File>, string[], readonly number[] | undefined]>([
+  ['scales for axes in another order', { weights: { s: [[4], [1, 1, 2, 3]] } }, ['x', '', 's'], [0, 1, 3, 2]],
+  ['sizes for negative axes', { integers: { s: [8, 9] } }, ['x', '', '', 's'], [-1, -2]],
+  [
+    'sizes that contain the fixed batch size',
+    { integers: { s: [1, 1, 6, 8] }, inputs: { x: [1, 1, 3, 4] } },
+    ['x', '', '', 's'],
+    undefined,
+  ],
+])('Resize with %s', async (_, given, inputs, axes) => {
+  for (const mode of ['nearest', 'linear'])
+    await expectSame({ ...given, nodes: [['Resize', inputs, ['y'], { mode, ...(axes && { axes }) }]], opset: 18 }, [1, 3, 4])
+})
+
+const filled = (value: { float: number } | { int: number }): FileNode[] => [
+  ['Shape', ['x'], ['shape']],
+  ['ConstantOfShape', ['shape'], ['filled'], { value }],
+]
+const masked: File['weights'] = { mask: [[4], [0, -1e9, 1e9, Number.NEGATIVE_INFINITY]] }
+
+test.each<[string, File]>([
+  [
+    'a mask that selects from a tensor of −∞',
+    { nodes: [isMask, ...filled({ float: Number.NEGATIVE_INFINITY }), ['Where', ['m', 'x', 'filled'], ['z']], ['Softmax', ['z'], ['y']]] },
+  ],
+  [
+    'the maximum and the minimum of a mask and small numbers',
+    {
+      nodes: [
+        ['Max', ['mask', 'x'], ['z']],
+        ['Abs', ['x'], ['a']],
+        ['Min', ['z', 'a'], ['y']],
+      ],
+      weights: masked,
+    },
+  ],
+  [
+    'an embedding of constant token types',
+    {
+      nodes: [...filled({ int: 1 }), ['Gather', ['types', 'filled'], ['e']], ['Add', ['x', 'e'], ['y']]],
+      weights: { types: [[2], [3, 5]] },
+    },
+  ],
+  [
+    'a size that is computed in float32',
+    {
+      nodes: [
+        ['Mul', ['ten', 'share'], ['p']],
+        ['Floor', ['p'], ['size']],
+        ['Add', ['x', 'size'], ['y']],
+      ],
+      weights: { ten: [[], [10]], share: [[], [0.7]] },
+    },
+  ],
+  [
+    'a slice of a constant without axes',
+    {
+      nodes: [
+        ['Reshape', ['n', 'two'], ['s']],
+        ['Slice', ['s', 'start', 'end'], ['t']],
+        ['Cast', ['t'], ['f'], { to: 1 }],
+        ['Add', ['x', 'f'], ['y']],
+      ],
+      integers: { n: [1, 2, 3, 4, 5, 6, 7, 8], two: [2, 4], start: [1], end: [2] },
+    },
+  ],
+  [
+    'Gemm with a column as its bias',
+    {
+      nodes: [
+        ['Gemm', ['a', 'b', 'column'], ['w']],
+        ['MatMul', ['x', 'w'], ['y']],
+      ],
+      weights: {
+        a: [
+          [4, 1],
+          [1, 2, 3, 4],
+        ],
+        b: [
+          [1, 4],
+          [1, 0, -1, 2],
+        ],
+        column: [
+          [4, 1],
+          [1, -2, 0, 3],
+        ],
+      },
+    },
+  ],
+])('%s', async (_, given) => expectSame(given, [4]))
+
+test('a table of integers is not trained', () => {
+  const { model } = nn.importOnnx(
+    file({ nodes: [['Gather', ['ids', 'x'], ['g']], toFloat('g')], inputType: 7, integers: { ids: [3, 1, 2] } }),
+  )
+  expect(model.parameters).toEqual([])
+})
+
+test.each<[string, File]>([
+  ['divides computed integers', { nodes: [...filled({ int: 7 }), ['Div', ['filled', 'two'], ['q']], toFloat('q')] }],
+  [
+    'computes with the batch size',
+    { nodes: [rowCount[0]!, ['Cast', ['rows'], ['n'], { to: 1 }], ['Sqrt', ['n'], ['root']], ['Div', ['x', 'root'], ['y']]] },
+  ],
+  [
+    'mixes the rows of a batch',
+    {
+      nodes: [
+        ['Reshape', ['first', 'column'], ['at']],
+        ['GatherElements', ['x', 'at'], ['y'], { axis: 1 }],
+      ],
+    },
+  ],
+  [
+    'keep_aspect_ratio_policy stretch',
+    {
+      nodes: [['Resize', ['x', '', '', 'two'], ['y'], { axes: [2], keep_aspect_ratio_policy: 'not_larger' }]],
+      inputs: { x: ['N', 1, 1] },
+      opset: 18,
+    },
+  ],
+])('a file is rejected instead of being misread: %s', (message, given) => {
+  expect(() => nn.importOnnx(file({ ...given, integers: { two: [2], first: [0, 0], column: [2, 1] } }))).toThrow(message)
+})

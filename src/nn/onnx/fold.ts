@@ -1,9 +1,9 @@
 /** Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors. */
-import { elementCount } from '../../graph/graph.ts'
+import { elementCount, isBatchDim } from '../../graph/graph.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../../graph/ops/broadcast.ts'
 import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'
 import { gatherings } from './gatherings.ts'
-import { type Element, known, type Static } from './operand.ts'
+import { axisOf, type Element, floatTypes, known, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
 
@@ -19,12 +19,9 @@ export const folds: Readonly<Record<string, Fold>> = {
   ...Object.fromEntries(
     Object.entries({
       Neg: (x: number) => -x,
-      Abs: Math.abs,
       Sqrt: Math.sqrt,
       Exp: Math.exp,
       Log: Math.log,
-      Floor: Math.floor,
-      Ceil: Math.ceil,
       Reciprocal: (x: number) => 1 / x,
       Sin: Math.sin,
       Cos: Math.cos,
@@ -33,6 +30,9 @@ export const folds: Readonly<Record<string, Fold>> = {
       Sign: Math.sign,
     }).map(([op, compute]) => [op, elementwise(compute)]),
   ),
+  Abs: elementwise(Math.abs, true),
+  Floor: elementwise(Math.floor, true),
+  Ceil: elementwise(Math.ceil, true),
   Not: ([x]) =>
     known(
       'bool',
@@ -64,7 +64,7 @@ export const folds: Readonly<Record<string, Fold>> = {
   Concat: (inputs, attributes) => joined(inputs.map(need), attributes.int('axis', 0)),
   Slice: ([x, starts, ends, axes, steps]) => {
     const source = need(x)
-    const dims = axes === undefined ? source.shape.map((_, d) => d) : listOf(axes)
+    const dims = axes === undefined ? listOf(starts).map((_, d) => d) : listOf(axes)
     return dims.reduce((value: Static, axis, i) => {
       const dim = axisOf(axis, source.shape.length)
       const step = steps === undefined ? 1 : (listOf(steps)[i] as number)
@@ -165,12 +165,17 @@ function need(operand: Static | undefined): Static {
 
 /** The elements of a tensor as numbers. */
 function listOf(operand: Static | undefined): number[] {
-  return Array.from(need(operand).data, Number)
+  return Array.from(need(operand).data, numberOf)
 }
 
-/** Resolves a negative axis. */
-export function axisOf(axis: number, rank: number): number {
-  return axis < 0 ? axis + rank : axis
+function numberOf(element: Element): number {
+  if (isBatchDim(element)) throw new RangeError('it computes with the batch size')
+  return element
+}
+
+/** Rounds as a runtime does, because sizes depend on it: the floor of 10 · 0.7 is 7 in float32, but 6 with more digits. */
+function inType(dtype: Static['dtype'], element: Element): Element {
+  return dtype === 'float32' && typeof element === 'number' ? Math.fround(element) : element
 }
 
 /** The output sizes of a split: `sizes` if given, otherwise equal sizes with a smaller last one. */
@@ -216,12 +221,15 @@ function gathered(op: string): Fold {
   }
 }
 
-function elementwise(compute: (x: number) => number): Fold {
+/** @param keepsSizes - Whether positive integers stay as they are, and so the batch size does */
+function elementwise(compute: (x: number) => number, keepsSizes = false): Fold {
   return ([x]) =>
     known(
       need(x).dtype,
       need(x).shape,
-      Array.from(need(x).data, (element) => compute(Number(element))),
+      Array.from(need(x).data, (element) =>
+        keepsSizes && isBatchDim(element) ? element : inType(need(x).dtype, compute(numberOf(element))),
+      ),
     )
 }
 
@@ -243,7 +251,7 @@ function pairs(a: Static, b: Static, dtype: Static['dtype'], compute: (x: Elemen
   return known(
     dtype,
     shape,
-    Array.from(left, (element, i) => compute(element, right[i] as Element)),
+    Array.from(left, (element, i) => inType(dtype, compute(element, right[i] as Element))),
   )
 }
 
@@ -322,8 +330,7 @@ function places(extent: number, start: number, end: number, step: number): numbe
 }
 
 function cast(source: Static, to: number): Static {
-  const floats: ReadonlySet<number> = new Set([1, 10, 11, 16])
-  if (floats.has(to)) return known('float32', source.shape, source.data)
+  if (floatTypes.has(to)) return known('float32', source.shape, source.data)
   if (to === 9)
     return known(
       'bool',

@@ -1,7 +1,7 @@
 /** The elements that Gather, GatherElements and GatherND select for known indices. */
 import { elementCount } from '../../graph/graph.ts'
 import type { Attributes } from './attributes.ts'
-import type { Static } from './operand.ts'
+import { axisOf, type Static } from './operand.ts'
 
 /** The shape of a result, and for each of its elements the position in the flat source. */
 export interface Gathering {
@@ -31,10 +31,7 @@ export const gatherings: Readonly<Record<string, (from: readonly number[], indic
   },
 }
 
-function dimOf(attributes: Attributes, from: readonly number[]): number {
-  const axis = attributes.int('axis', 0)
-  return axis < 0 ? axis + from.length : axis
-}
+const dimOf = (attributes: Attributes, from: readonly number[]): number => axisOf(attributes.int('axis', 0), from.length)
 
 const indexAt = ({ shape, data }: Static, at: readonly number[]): number => Number(data[placeOf(shape, at)])
 

@@ -5,7 +5,7 @@ import type { F32 } from '../../memory/dtype.ts'
 import { init, type Initializer, type ParameterSpec } from '../parameter.ts'
 import { isSameMatrix, transposeInto } from './matrices.ts'
 import { isAutomatic, layerOfParameter, pathOf, uniqueName, usableName } from './names.ts'
-import { floatsOf, type Operand, type Static } from './operand.ts'
+import { finite, floatsOf, type Operand, type Static } from './operand.ts'
 import type { FileGraph, FileNode } from './proto.ts'
 
 /** How an operator uses a stored tensor. */
@@ -33,9 +33,6 @@ const roles: Readonly<
 
 /** Constants with at most this many elements stay in the graph. Larger ones become frozen parameters. */
 const smallConstant = 4096
-
-/** Replaces infinity in constants, so that sums stay finite. */
-const huge = 3e38
 
 interface Declared {
   readonly value: Value
@@ -197,7 +194,7 @@ export class Network {
   #constant({ dtype, shape, data }: Static, layer: string): Value {
     const numbers = Array.from(data, (element) => {
       if (typeof element !== 'number') throw new DataError(`import: ${layer} computes with the batch size — expected a fixed number`)
-      return Math.min(Math.max(element, -huge), huge)
+      return finite(element)
     })
     if (dtype === 'int64') return this.builder.add('constant', [], { values: numbers, shape, dtype: 'int32' }, layer)
     if (numbers.length <= smallConstant) return this.builder.add('constant', [], { values: numbers, shape, dtype: 'float32' }, layer)

@@ -24,6 +24,19 @@ export interface Computed {
 /** An input or output of a node in the file. */
 export type Operand = Static | Computed
 
+/** The ONNX element types that become float32: float, float16, double and bfloat16. */
+export const floatTypes: ReadonlySet<number> = new Set([1, 10, 11, 16])
+
+/** Resolves a negative axis. */
+export function axisOf(axis: number, rank: number): number {
+  return axis < 0 ? axis + rank : axis
+}
+
+/** Replaces infinity in a constant, because masks are applied as products, and 0 · ∞ is NaN. */
+export function finite(value: number): number {
+  return Math.min(Math.max(value, -3e38), 3e38)
+}
+
 /** A constant. */
 export function known(dtype: Static['dtype'], shape: readonly number[], data: ArrayLike<Element>): Static {
   return { kind: 'static', dtype, shape, data }
@@ -52,6 +65,6 @@ export function isFoldable(operand: Operand | undefined): operand is Static {
 /** The only element of a static tensor. Undefined if the tensor has several elements or is not static. */
 export function onlyElement(operand: Operand | undefined): number | undefined {
   if (operand?.kind !== 'static' || elementCount(operand.shape) !== 1) return undefined
-  const [element] = [operand.data[0]]
+  const element = operand.data[0]
   return typeof element === 'number' ? element : undefined
 }

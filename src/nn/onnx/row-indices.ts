@@ -88,7 +88,7 @@ export class RowIndices {
     const isFixed = !this.#known.has(at)
     const axis = step.attributes.int('axis', 0)
     if (isFixed && node.op === 'Gather' && (network.batchSize === undefined || axis !== 0 || indices(1).shape.length < 2)) return false
-    const sizes = isFixed ? [network.batchSize ?? probes[0]] : probes
+    const sizes = isFixed && network.batchSize !== undefined ? [network.batchSize] : probes
     const found = sizes.map((rows) =>
       ofOneRow(gatherings[node.op]!(bindShape(source.value.shape, rows), indices(rows), step.attributes), source.value, rows),
     )

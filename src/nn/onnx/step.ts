@@ -101,6 +101,11 @@ export class Step {
     return sameShape(value.shape, shape) ? value : this.add('reshape', [value], { shape })
   }
 
+  /** Broadcasts a value. Adds no node if the shape is unchanged. */
+  broadcast(value: Value, shape: Shape): Value {
+    return sameShape(value.shape, shape) ? value : this.add('broadcastTo', [value], { shape })
+  }
+
   /** Permutes dimensions. Adds no node for the identity permutation. */
   transpose(value: Value, permutation: readonly number[]): Value {
     return permutation.every((dim, d) => dim === d) ? value : this.add('transpose', [value], { permutation })

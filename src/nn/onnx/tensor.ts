@@ -3,7 +3,7 @@ import { DataError } from '../../errors.ts'
 import { elementCount } from '../../graph/graph.ts'
 import type { F32 } from '../../memory/dtype.ts'
 import { type messages, onnx } from '../../runtime/onnx-proto.ts'
-import type { Static } from './operand.ts'
+import { floatTypes, type Static } from './operand.ts'
 
 type TensorProto = messages.ITensorProto
 
@@ -22,8 +22,6 @@ const raw: Readonly<Record<number, { readonly bytes: number; readonly read: (vie
   [kinds.UINT8]: { bytes: 1, read: (view, at) => view.getUint8(at) },
   [kinds.BOOL]: { bytes: 1, read: (view, at) => view.getUint8(at) },
 }
-
-const floats: ReadonlySet<number> = new Set([kinds.FLOAT, kinds.DOUBLE, kinds.FLOAT16, kinds.BFLOAT16])
 
 /**
  * Reads a stored tensor. All float types become float32, and all integer types int64.
@@ -46,7 +44,7 @@ export function readTensor(tensor: TensorProto, external?: ReadExternal): Static
     throw new DataError(`import: the tensor ${name} is damaged — expected ${count} elements for [${shape.join(', ')}], got ${got}`)
   }
   if (type === kinds.FLOAT && bytes !== undefined) return { kind: 'static', dtype: 'float32', shape, data: floatsIn(bytes) }
-  const isFloat = floats.has(type)
+  const isFloat = floatTypes.has(type)
   const data = isFloat ? new Float32Array(count) : new Float64Array(count)
   if (bytes !== undefined) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

@@ -1,10 +1,10 @@
 /** Imports operators that read or change shapes. */
 import type { Value } from '../../../graph/builder.ts'
-import { elementCount, elementsPerSample, formatShape, isBatchDim, perSample, sameShape, timesBatch } from '../../../graph/graph.ts'
+import { elementCount, elementsPerSample, formatShape, isBatchDim, perSample, timesBatch } from '../../../graph/graph.ts'
 import type { Dim, Shape } from '../../../graph/graph.ts'
 import { broadcastShapes } from '../../../graph/ops/broadcast.ts'
-import { axisOf, squeezed, unsqueezed } from '../fold.ts'
-import { type Element, known, knownList } from '../operand.ts'
+import { squeezed, unsqueezed } from '../fold.ts'
+import { axisOf, type Element, finite, known, knownList } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 
@@ -134,8 +134,7 @@ export const expand: Reader = (step) => {
     const isBatch = d === 0 && extent === batchSize && (isBatchDim(from) || extent > 1)
     return isBatch ? timesBatch(1) : extent === 1 ? from : extent
   })
-  const to = broadcastShapes(x.shape, extents, step.layer)
-  return sameShape(x.shape, to) ? x : step.add('broadcastTo', [x], { shape: to })
+  return step.broadcast(x, broadcastShapes(x.shape, extents, step.layer))
 }
 
 /** Repeats the tensor along each dimension. */
@@ -150,5 +149,5 @@ export const tile: Reader = (step) => {
 /** A tensor filled with one value. */
 export const constantOfShape: Reader = (step) => {
   const extents = step.elements(0) as Shape
-  return step.filled(Number(step.attributes.tensor('value')?.data[0] ?? 0), extents)
+  return step.filled(finite(Number(step.attributes.tensor('value')?.data[0] ?? 0)), extents)
 }

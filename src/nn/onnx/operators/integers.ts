@@ -4,8 +4,7 @@
  */
 import type { Value } from '../../../graph/builder.ts'
 import { isBatchDim } from '../../../graph/graph.ts'
-import { axisOf } from '../fold.ts'
-import { computed, known, type Operand } from '../operand.ts'
+import { axisOf, computed, known, type Operand } from '../operand.ts'
 import { type Reader, Step } from '../step.ts'
 import { alongDim } from './matmul.ts'
 
@@ -16,7 +15,7 @@ export function asFloats(step: Step, value: Value): Value {
   return value.dtype === 'int32' ? step.add('toFloat', [value], {}) : value
 }
 
-const isInteger = (operand: Operand | undefined): boolean =>
+export const isInteger = (operand: Operand | undefined): boolean =>
   operand?.kind === 'static' ? operand.dtype === 'int64' : operand?.value.dtype === 'int32'
 
 /** Extends a reader to integers. @param operands - The number of inputs that are values; the others are shapes or axes */

@@ -1,6 +1,6 @@
 /** Linear and cubic Resize. Along each dimension it is a product with a constant matrix, so a resized position table can be trained. */
 import type { Value } from '../../../graph/builder.ts'
-import { formatShape, isBatchDim } from '../../../graph/graph.ts'
+import { isBatchDim } from '../../../graph/graph.ts'
 import { known } from '../operand.ts'
 import type { Step } from '../step.ts'
 import { alongDim } from './matmul.ts'
@@ -21,9 +21,7 @@ const resized = (size: number, factor: number): number => Math.floor(Math.fround
 export function interpolated(step: Step, x: Value, factors: readonly number[]): Value {
   const { attributes } = step
   attributes.require('antialias', 0, [0])
-  attributes.require('keep_aspect_ratio_policy', 'stretch', ['stretch'])
   attributes.require('coordinate_transformation_mode', 'half_pixel', Object.keys(places))
-  if (factors.length !== x.shape.length) throw step.fault('has too few scales', `one for each of ${formatShape(x.shape)}`, factors.length)
   const place = places[attributes.string('coordinate_transformation_mode', 'half_pixel')]!
   const weightAt = attributes.string('mode', '') === 'cubic' ? cubic(attributes.float('cubic_coeff_a', -0.75)) : linear
   const excludesOutside = attributes.int('exclude_outside', 0) === 1

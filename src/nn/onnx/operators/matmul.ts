@@ -1,6 +1,6 @@
 /** Imports matrix products. */
 import type { Value } from '../../../graph/builder.ts'
-import { type Dim, elementCount, formatShape, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../../../graph/graph.ts'
+import { type Dim, formatShape, isBatchDim, perSample, sameShape, type Shape, timesBatch } from '../../../graph/graph.ts'
 import { broadcastShapes } from '../../../graph/ops/broadcast.ts'
 import { isAutomatic, layerOfParameter, usableName } from '../names.ts'
 import type { Static } from '../operand.ts'
@@ -82,8 +82,7 @@ function untransposed(step: Step, value: Value): { readonly value: Value; readon
 
 /** Broadcasts a stack of matrices to the `leading` dimensions. */
 function stacked(step: Step, value: Value, leading: Shape): Value {
-  const shape = [...leading, ...value.shape.slice(-2)]
-  return sameShape(shape, value.shape) ? value : step.add('broadcastTo', [value], { shape })
+  return step.broadcast(value, [...leading, ...value.shape.slice(-2)])
 }
 
 function dense(step: Step, matrix: Static): Value {
@@ -117,7 +116,13 @@ export const gemm: Reader = (step) => {
   const units = Number(weight.value.shape[weight.transposeB ? 0 : 1])
   const flags = { transposeA, transposeB: weight.transposeB }
   const inputs = [step.value(0), weight.value]
-  const isRow = step.has(2) && elementCount(step.shape(2).map(perSample)) === units && !step.shape(2).some(isBatchDim)
+  const isRow =
+    step.has(2) &&
+    (step.shape(2).at(-1) ?? 1) === units &&
+    step
+      .shape(2)
+      .slice(0, -1)
+      .every((extent) => extent === 1)
   if (isRow && alpha === 1 && beta === 1) {
     return step.add('matmul', [...inputs, step.parameter(2, 'bias', { shape: [units] })], flags)
   }

@@ -1,8 +1,7 @@
 /** Imports normalisation layers. */
 import type { Value } from '../../../graph/builder.ts'
 import { type Dim, elementCount, formatShape } from '../../../graph/graph.ts'
-import { axisOf } from '../fold.ts'
-import { isFoldable } from '../operand.ts'
+import { axisOf, isFoldable } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 
 /** Batch norm whose running statistics are updated in training. In ONNX, `momentum` is the weight of the old statistics. */
@@ -72,16 +71,13 @@ function spread(step: Step, value: Value, times: number): Value {
   return step.reshape(columns, [groups * times])
 }
 
-export const instanceNormalization: Reader = (step) => {
-  const x = step.value(0)
-  const channels = x.shape[1]
-  if (x.shape.length < 3 || typeof channels !== 'number') throw step.fault('takes images', '[batch, channels, …]', formatShape(x.shape))
-  return affine(step, inGroups(step, x, channels), channels)
-}
+export const instanceNormalization: Reader = (step) => ofImages(step, (channels) => channels)
 
-export const groupNormalization: Reader = (step) => {
+export const groupNormalization: Reader = (step) => ofImages(step, () => step.attributes.int('num_groups', 1))
+
+function ofImages(step: Step, groupsOf: (channels: number) => number): Value {
   const x = step.value(0)
   const channels = x.shape[1]
   if (x.shape.length < 3 || typeof channels !== 'number') throw step.fault('takes images', '[batch, channels, …]', formatShape(x.shape))
-  return affine(step, inGroups(step, x, step.attributes.int('num_groups', 1)), channels)
+  return affine(step, inGroups(step, x, groupsOf(channels)), channels)
 }

@@ -1,9 +1,9 @@
 /** Imports operators that slice, concatenate, pad and gather. */
 import type { Value } from '../../../graph/builder.ts'
 import { elementCount, isBatchDim } from '../../../graph/graph.ts'
-import { axisOf, splitSizes } from '../fold.ts'
+import { splitSizes } from '../fold.ts'
 import { gatherings } from '../gatherings.ts'
-import type { Operand } from '../operand.ts'
+import { axisOf } from '../operand.ts'
 import { rangeOf } from '../slice-range.ts'
 import type { Reader, Step } from '../step.ts'
 import { asFloats, requireExact } from './integers.ts'
@@ -111,7 +111,7 @@ export const pad: Reader = (step) => {
 export const gather: Reader = (step) => {
   const indices = step.operand(1)
   const axis = step.attributes.int('axis', 0)
-  if (indices.kind === 'computed') return rowsOf(step, indices, axis)
+  if (indices.kind === 'computed') return rowsOf(step, indices.value, axis)
   const x = step.operand(0).kind === 'static' ? step.parameter(0, 'table') : step.value(0)
   const dim = axisOf(axis, x.shape.length)
   const extent = x.shape[dim]
@@ -155,14 +155,18 @@ function lookedUp(step: Step, x: Value, indices: Value): Value {
   return x.dtype === 'int32' ? step.add('toInt', [found], {}) : found
 }
 
-function rowsOf(step: Step, indices: Operand & { readonly kind: 'computed' }, axis: number): Value {
+function rowsOf(step: Step, given: Value, axis: number): Value {
   const rank = step.shape(0).length
-  if (axisOf(axis, rank) !== 0 || indices.value.dtype !== 'int32')
-    throw step.fault('gathers along an unsupported axis', 'axis 0 with integer indices', axis)
-  const table = step.parameter(0, 'table')
-  const [rows, ...rest] = table.shape.map(Number) as [number, ...number[]]
-  if (rows > 2 ** 24) requireExact(step, indices.value)
+  if (axisOf(axis, rank) !== 0) throw step.fault('gathers along an unsupported axis', 'axis 0', axis)
+  // The graph holds some integers as floats, such as the zeros of ConstantOfShape that stand for token types.
+  const indices = given.dtype === 'int32' ? given : step.add('toInt', [given], {})
+  const source = step.operand(0)
+  // A table of integers or of bool must not be trained.
+  const isFixed = source.kind === 'static' && source.dtype !== 'float32'
+  const table = isFixed ? step.network.materialise({ ...source, dtype: 'float32' }, step.layer) : step.parameter(0, 'table')
+  const [rows, ...rest] = step.extents(table, 0) as [number, ...number[]]
+  if (rows > 2 ** 24) requireExact(step, indices)
   const width = elementCount(rest)
-  const found = step.add('embedding', [step.reshape(table, [rows, width]), indices.value], {})
-  return step.reshape(found, [...indices.value.shape, ...rest])
+  const found = step.add('embedding', [step.reshape(table, [rows, width]), indices], {})
+  return step.reshape(found, [...indices.shape, ...rest])
 }

@@ -1,9 +1,10 @@
 /** Imports reductions such as sums, means and maxima. */
 import type { Value } from '../../../graph/builder.ts'
 import { formatShape, isBatchDim } from '../../../graph/graph.ts'
-import { axisOf } from '../fold.ts'
+import { axisOf } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { upTo } from '../../../up-to.ts'
+import { negative } from './activations.ts'
 
 /** The dimensions that a node reduces, in ascending order. */
 function dimsOf(step: Step, rank: number): readonly number[] {
@@ -13,7 +14,7 @@ function dimsOf(step: Step, rank: number): readonly number[] {
 }
 
 /** Reduces `from(x)`, and applies `finish` to the result. */
-export function reduction(
+function reduction(
   op: 'reduceSum' | 'reduceMean' | 'reduceMax',
   from: (step: Step, x: Value) => Value = (_, x) => x,
   finish: (step: Step, value: Value) => Value = (_, value) => value,
@@ -30,8 +31,6 @@ export function reduction(
     return finish(step, isKept ? step.reshape(value, kept) : value)
   }
 }
-
-const negative = (step: Step, x: Value): Value => step.add('scale', [x], { factor: -1 })
 
 /** Readers of the reductions, by operator. */
 export const reductions: Readonly<Record<string, Reader>> = {

@@ -1,6 +1,7 @@
 /** Converts the ONNX operators Resize and Upsample. */
 import type { Value } from '../../../graph/builder.ts'
-import { type Dim, elementCount, formatShape } from '../../../graph/graph.ts'
+import { elementCount, formatShape } from '../../../graph/graph.ts'
+import { axisOf } from '../operand.ts'
 import type { Reader, Step } from '../step.ts'
 import { interpolated, places } from './interpolate.ts'
 import { asImage, fromImage } from './window.ts'
@@ -46,16 +47,20 @@ function requireCopies(step: Step, sizes: readonly number[], factors: readonly n
   )
 }
 
+/** The factor for each dimension of x. */
 function factorsOf(step: Step, x: Value): number[] {
   if (step.node.op === 'Upsample') return step.numbers(1)
-  if (step.has(2) && elementCount(step.shape(2).map(Number)) > 0) return step.numbers(2)
-  const wanted = step.elements(3)
-  const spatial = step.attributes.ints('axes')
-  if (spatial !== undefined) throw step.fault('uses the unsupported attribute axes', 'sizes for all axes', `[${spatial.join(', ')}]`)
-  return wanted.map((extent, d) => {
-    const from = x.shape[d] as Dim
-    if (extent === from) return 1
-    if (typeof extent === 'number' && typeof from === 'number') return extent / from
-    throw step.fault('changes the batch size', formatShape(x.shape), String(extent))
+  const hasScales = step.has(2) && elementCount(step.shape(2).map(Number)) > 0
+  if (!hasScales) step.attributes.require('keep_aspect_ratio_policy', 'stretch', ['stretch'])
+  const given = hasScales ? step.numbers(2) : step.elements(3)
+  const dims = step.attributes.ints('axes')?.map((axis) => axisOf(axis, x.shape.length)) ?? x.shape.map((_, d) => d)
+  if (given.length !== dims.length) throw step.fault('has a wrong number of scales or sizes', String(dims.length), given.length)
+  return x.shape.map((from, d) => {
+    const wanted = given[dims.indexOf(d)]
+    if (wanted === undefined) return 1
+    if (hasScales) return Number(wanted)
+    if (wanted === from || (from === 'batch' && wanted === step.network.batchSize)) return 1
+    if (typeof wanted === 'number' && typeof from === 'number') return wanted / from
+    throw step.fault('changes the batch size', formatShape(x.shape), String(wanted))
   })
 }
