@@ -118,6 +118,21 @@ describe('TextEmbedder', () => {
     expect([isLazy(rows), isLazy(embedded)]).toEqual([true, false])
   })
 
+  it('gets no warning from a search that its texts are ids', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
+    onTestFinished(() => warn.mockRestore())
+    writeFileSync(
+      at('distinct.csv'),
+      `text,stars,label\n${reviews(40)
+        .map(({ text, stars, label }, row) => `${text}${' the'.repeat(row)},${stars},${label}`)
+        .join('\n')}\n`,
+    )
+    const rows = await data.readCsv(at('distinct.csv'), { label: 'label' })
+    expect(rows.assumed).toContainEqual(expect.objectContaining({ kind: 'id' }))
+    await new GridSearchCV({ estimator: pipelineOf(model), paramGrid: { C: [1] }, cv: 2, refit: false }).fit(rows, { workers: 1 })
+    expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('without preprocessing'), expect.anything())
+  })
+
   it('works on the workers of a search', slow, async () => {
     const search = await new GridSearchCV({ estimator: pipelineOf(model), paramGrid: { C: [1e-6, 100] }, cv: 2 }).fit(table, { workers: 2 })
     expect(search.bestParams_).toEqual({ C: 100 })

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto'
+import { changeDataset } from '../../data/make-dataset.ts'
 import { ConfigError } from '../../errors.ts'
+import { Pipeline } from '../../estimators/pipeline.ts'
 import { recipeOf } from '../../estimators/recipe.ts'
 import { fromPlain, toPlain } from '../../estimators/registry.ts'
 import type { Candidate, Space } from '../../learners/search/space.ts'
@@ -42,7 +44,9 @@ export function searchRanks(how: SpreadOptions): number {
 }
 
 /** Runs a search as a run of its system. @throws The reason of an aborted `signal` */
-export async function searchOnWorkers({ system, systemOptions, data, seed, how }: SearchJob, setup: SearchSetup): Promise<Searched> {
+export async function searchOnWorkers({ system, systemOptions, seed, how, ...job }: SearchJob, setup: SearchSetup): Promise<Searched> {
+  // A pipeline prepares the columns itself, so `fit` must not warn that they are used as they were read.
+  const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
   const spec = { ...how, system, systemOptions, data, seed, workers: searchRanks(how), maxSteps: 1e7, extra: { ...setup } }
   const run = await fit(spec, how)
   if (run.summary.status !== 'done') how.signal?.throwIfAborted()
