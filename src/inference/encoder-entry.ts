@@ -30,7 +30,9 @@ function otherKind({ model, table }: TrainedModel): string | undefined {
   if (!table.text) return 'a model that reads no text'
   const { shape } = outputNamed(model.graph, 'output')
   if (shape.length !== 2 || shape[0] !== 'batch') return 'a model that predicts tokens'
-  return model.parameters.some(({ name }) => name.startsWith('head.')) ? 'a model with a prediction head' : undefined
+  // The head of an imported ONNX file can have any name.
+  const hasHead = table.classes !== undefined || shape[1] === 1 || model.parameters.some(({ name }) => name.startsWith('head.'))
+  return hasHead ? 'a model with a prediction head' : undefined
 }
 
 async function answer(request: EncoderRequest): Promise<Encoded | undefined> {

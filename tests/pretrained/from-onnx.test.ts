@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { data, loadModel, loadPretrained, optim, train } from '../../dist/index.js'
+import { data, loadModel, loadPretrained, optim, TextEmbedder, train } from '../../dist/index.js'
 import { hasHubModel } from '../hub.ts'
 import { caseOf, distance, fileOf } from '../onnx-transformers.ts'
 import { slow } from '../slow.ts'
@@ -74,6 +74,14 @@ describe('a folder with only an ONNX file', () => {
     await using saved = loadModel(out).merge()
     expect(saved.origin).toEqual(body.origin)
     expect((await saved.predict(['e f g', 'k l g h h'])).labels).toEqual(['odd', 'even'])
+  })
+
+  it('gives features only if it is an encoder, and the same one as in the fit', () => {
+    expect(() => new TextEmbedder({ model: folderOf('electra', {}) }).fit(texts)).toThrow('got a model with a prediction head')
+    const model = folderOf('bert', {})
+    const embedder = new TextEmbedder({ model }).fit(texts)
+    writeFileSync(join(model, 'model.onnx'), readFileSync(fileOf('bert-20')))
+    expect(() => embedder.transform(texts)).toThrow('the encoder has changed')
   })
 
   it('says why a file cannot be used', async () => {

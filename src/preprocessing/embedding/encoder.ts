@@ -118,10 +118,12 @@ export class Encoder {
   }
 }
 
+const weightFiles = ['model.safetensors', 'onnx/model.onnx', 'model.onnx']
+
 /** The key of a folder includes the time of its weights, because a script may save another model there. */
 function keyOf(name: string, maxTokens: number | undefined): string {
   if (name.startsWith('hf:')) return `${name} ${maxTokens}`
-  return `${resolve(name)} ${maxTokens} ${changedMs(join(name, 'model.safetensors'))}`
+  return `${resolve(name)} ${maxTokens} ${weightFiles.map((file) => changedMs(join(name, file))).join()}`
 }
 
 function changedMs(path: string): number | undefined {
