@@ -29,6 +29,9 @@ const usualTokens = 512
 /** The inputs of the file that can be derived from the tokens. The first two are required. */
 const textInputs = ['input_ids', 'attention_mask', 'token_type_ids', 'position_ids']
 
+/** The values of `model_type` whose positions begin after the padding token. */
+const likeRoberta = /roberta|camembert|mpnet|longformer|data2vec-text|^(esm|xmod|ibert|luke)$/
+
 /** @returns undefined if the model has no ONNX file @throws {DataError} if the file is not a text encoder or classifier that tutti can import */
 export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built | undefined> {
   const { name, config, folder } = source
@@ -44,9 +47,14 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
 
   const text = await readEncoderTokenizer(source)
   const { padding } = text
-  const steps = await stepsOf(source, graph, padding)
+  // Models such as RoBERTa begin after the padding token. Without the input `position_ids`, they count the positions from the mask.
+  const isShifted = inputs.includes('position_ids')
+    ? likeRoberta.test(String(config.json['model_type']))
+    : graph.nodes.some(({ op }) => op === 'CumSum')
+  const firstPosition = isShifted ? padding + 1 : 0
+  const steps = await stepsOf(source, graph, firstPosition)
   const output = graph.outputs.includes('sentence_embedding') ? 'sentence_embedding' : graph.outputs[0]!
-  const { model, values } = await naming(where, () => importForeign(readingTokens(graph, steps, padding), { name, output }))
+  const { model, values } = await naming(where, () => importForeign(readingTokens(graph, steps, padding, firstPosition), { name, output }))
   const { shape } = outputNamed(model.graph, 'output')
   const isSequence = shape.length === 3 && shape[1] === steps && output !== 'logits'
   if (shape[0] !== 'batch' || (shape.length !== 2 && !isSequence))
@@ -98,8 +106,8 @@ async function naming<T>(where: string, read: () => T | Promise<T>): Promise<T> 
   }
 }
 
-/** The length of the input. */
-async function stepsOf(source: Omit<Source, 'weights'>, { inputs, nodes }: FileGraph, padding: number): Promise<number> {
+/** The length of the input. @param unused - The number of positions before the first token */
+async function stepsOf(source: Omit<Source, 'weights'>, { inputs }: FileGraph, unused: number): Promise<number> {
   const { maxTokens } = source.options
   const fixed = inputs.find(({ name }) => name === 'input_ids')?.shape[1]
   if (typeof fixed === 'number') {
@@ -107,15 +115,13 @@ async function stepsOf(source: Omit<Source, 'weights'>, { inputs, nodes }: FileG
     const fix = 'leave it out, or export the model with a dynamic length'
     throw new DataError(faultText(`${source.folder.origin.name}: its ONNX file has a fixed length`, `maxTokens ${fixed}`, maxTokens, fix))
   }
-  // Models that count their positions from the mask, such as RoBERTa, begin after the padding token.
-  const unused = nodes.some(({ op }) => op === 'CumSum') ? padding + 1 : 0
   const positions = source.config.count('max_position_embeddings', usualTokens + unused) - unused
   const steps = await maxTokensOf(source, positions)
   return maxTokens === undefined ? Math.min(steps, usualTokens) : steps
 }
 
 /** The graph with the input `tokens`, and with nodes that compute its old inputs. */
-function readingTokens(graph: FileGraph, steps: number, padding: number): FileGraph {
+function readingTokens(graph: FileGraph, steps: number, padding: number, firstPosition: number): FileGraph {
   const node = (op: string, inputs: readonly string[], output: string, attributes: Readonly<Record<string, number>> = {}): FileNode => ({
     op,
     domain: '',
@@ -139,7 +145,11 @@ function readingTokens(graph: FileGraph, steps: number, padding: number): FileGr
   const constants = {
     'tokens:padding': known('int64', [], [padding]),
     'tokens:one': known('int64', [], [1]),
-    'tokens:positions': known('int64', [1, steps], upTo(steps)),
+    'tokens:positions': known(
+      'int64',
+      [1, steps],
+      upTo(steps).map((step) => firstPosition + step),
+    ),
   }
   return {
     ...graph,

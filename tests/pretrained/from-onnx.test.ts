@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { data, loadModel, loadPretrained, optim, TextEmbedder, train } from '../../dist/index.js'
 import { hasHubModel } from '../hub.ts'
+import { file as onnxFile } from '../onnx-file.ts'
 import { caseOf, distance, fileOf } from '../onnx-transformers.ts'
 import { slow } from '../slow.ts'
 import { tempFolder } from '../temp-folder.ts'
@@ -47,6 +48,23 @@ describe('a folder with only an ONNX file', () => {
     await using model = await loadPretrained(folderOf(name, { model_type: type }, file))
     expect(model.model.inputs).toEqual({ tokens: { shape: [steps], dtype: 'int32' } })
     expect(distance((await model.predict(texts)).values, meansOf(name))).toBeLessThan(1e-4)
+  })
+
+  it.each([
+    ['bert', 1],
+    ['camembert', 3],
+  ])('counts the position_ids of %s as transformers does', async (type, mean) => {
+    const folder = folderOf('bert', { model_type: type })
+    const shape = ['batch', 'sequence']
+    const positions = onnxFile({
+      nodes: [['Gather', ['table', 'position_ids'], ['y']]],
+      inputs: { input_ids: shape, attention_mask: shape, position_ids: shape },
+      inputType: 7,
+      weights: { table: [[20, 1], Array.from({ length: 20 }, (_, position) => position)] },
+    })
+    writeFileSync(join(folder, 'model.onnx'), positions)
+    await using model = await loadPretrained(folder)
+    expect((await model.predict(['k'])).values[0]).toBeCloseTo(mean, 4)
   })
 
   it('classifies texts, and names the classes', async () => {
