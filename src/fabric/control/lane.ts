@@ -115,17 +115,13 @@ export class Lane implements Parker, Workspace {
 
   /** Returns an error if an awaited rank has ended its program, because it will never arrive. */
   lost(subject: WaitSubject): TuttiError | undefined {
-    const ended = (subject.missing?.() ?? []).filter((rank) => {
+    const ranks = (subject.missing?.() ?? []).filter((rank) => {
       const lane = this.#placement.rankOf.indexOf(rank)
       if (lane < 0 || this.index >= this.#placement.localRanks) return false
       // A rank that waits for byte messages learns about lost ranks from a `lostTag` message instead.
       if (this.control.isLost(lane)) return subject.patient !== 'work'
       return this.control.stateOf(lane) === laneState.ended
     })
-    if (ended.length === 0) return undefined
-    // The last write of an ended rank may have become visible after the first check, so check again.
-    const still = new Set(subject.missing?.() ?? [])
-    const ranks = ended.filter((rank) => still.has(rank))
     if (ranks.length === 0) return undefined
     return new PeerLostError(
       `${subject.label}: rank${ranks.length > 1 ? 's' : ''} ${ranks.join(', ')} ended too early — expected all workers to take part, got the end of their program`,

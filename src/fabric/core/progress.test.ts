@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { TuttiError } from '../../errors.ts'
+import { PeerLostError, type TuttiError } from '../../errors.ts'
 import { moved, type Parker, Progress, type Steps, timeoutError } from './progress.ts'
 
 /** A parker that calls `onSleep` instead of sleeping. */
@@ -25,6 +25,21 @@ function* until(test: () => boolean): Steps {
 }
 
 describe('progress', () => {
+  it('a rank that does its part and ends between two polls is not lost, but one that only ends is', () => {
+    const lostError = new PeerLostError('rank 1 ended too early', { ranks: [1] })
+    const waitFor = (doesItsPart: boolean): void => {
+      let isDone = false
+      const lost = (): TuttiError => {
+        isDone = doesItsPart
+        return lostError
+      }
+      const send = until(() => isDone)
+      new Progress({ ...parker(), lost }, 1000).spawn(send, { label: 'send' }).wait()
+    }
+    expect(() => waitFor(true)).not.toThrow()
+    expect(() => waitFor(false)).toThrow(lostError)
+  })
+
   it('waiting for one task advances the others', () => {
     let a = 0
     const progress = new Progress(parker(), 1000)
