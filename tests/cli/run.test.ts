@@ -87,7 +87,8 @@ describe('tutti run', () => {
     slowExcept(0),
     async (fabric) => {
       const args = ['run', ...small, '--fabric', fabric, '--workers', '2', '--out', join(home, 'run')]
-      const command = startCommand(args)
+      // The fault holds the run before its first step, however late the signal comes.
+      const command = startCommand([...args, '--fault', 'hang:1@0'])
       await command.says('2 workers')
       command.child.kill('SIGINT')
       expect(await command.ended).toBe(130)
@@ -98,7 +99,7 @@ describe('tutti run', () => {
 
   it('reuses the folder of a run that was killed before its first step', slow, async () => {
     const out = join(home, 'run')
-    const command = startCommand(['run', ...endless, '--workers', '2', '--out', out])
+    const command = startCommand(['run', ...endless, '--workers', '2', '--fault', 'hang:1@0', '--out', out])
     await command.says('2 workers')
     command.child.kill('SIGKILL')
     await command.ended

@@ -57,6 +57,7 @@ export async function resumed<Model>(fit: (how: FitOptions) => Promise<Model>): 
   const onEvent: FitOptions['onEvent'] = (event) => {
     if (event.type === 'step') stop.abort(new Error('interrupted'))
   }
-  await expect(fit({ ...how, signal: stop.signal, onEvent })).rejects.toThrow('interrupted')
+  // The slow link keeps the run from ending before it sees the signal.
+  await expect(fit({ ...how, fabric: 'threads', network: { latencyMs: 20 }, signal: stop.signal, onEvent })).rejects.toThrow('interrupted')
   return await fit({ ...how, resume: out })
 }

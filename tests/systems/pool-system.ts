@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { defineRoleSystem, option, Pool, runTasks } from '../../dist/systems/index.js'
 
 /** How often each task was run, over all runs that wrote to this file. */
@@ -15,7 +15,7 @@ export default defineRoleSystem({
   options: {
     tasks: option.integer({ default: 12, min: 1, doc: 'tasks' }),
     broken: option.integer({ default: -1, doc: 'task that always fails' }),
-    slow: option.number({ default: 0, min: 0, doc: 'seconds of a task' }),
+    holds: option.boolean({ default: false, doc: 'all tasks but the first wait until the file `log.go` exists' }),
     exits: option.boolean({ default: false, doc: 'the task that fails at first ends its rank when it runs again' }),
     waits: option.boolean({ default: false, doc: 'the next task waits for one that never comes' }),
   },
@@ -48,8 +48,7 @@ export default defineRoleSystem({
       yield* runTasks<number, number>(site, (n) => {
         const log = options['log'] as string
         appendFileSync(log, `${n}\n`)
-        const until = performance.now() + 1000 * options.slow
-        while (performance.now() < until);
+        while (options.holds && n > 0 && !existsSync(`${log}.go`)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
         if (n === options.broken) throw new Error('it is broken')
         if (n === 3 && runsIn(log)[n] === 1) throw new Error('it fails at first')
         if (n === 3 && options.exits && runsIn(log)[n] === 2) process.exit()

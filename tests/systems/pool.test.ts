@@ -50,10 +50,14 @@ it.runIf(hasMpi())('on mpi a lost worker ends the run, and a resumed run keeps t
 it('a stopped search resumes with its earlier decisions', async () => {
   const { out, log, spec } = start()
   const stop = new AbortController()
-  const onEvent = (event: { type: string }): void => void (event.type === 'step' && stop.abort())
-  const half = await run({ ...spec, out, fabric: 'threads', systemOptions: { slow: 0.05 } }, { signal: stop.signal, onEvent })
+  const onEvent = (event: { type: string }): void => {
+    if (event.type !== 'step') return
+    stop.abort()
+    writeFileSync(`${log}.go`, '')
+  }
+  const half = await run({ ...spec, out, fabric: 'threads', systemOptions: { holds: true } }, { signal: stop.signal, onEvent })
   expect(half.summary.status).toBe('interrupted')
-  const { state, summary, metrics } = await run({ ...spec, out, fabric: 'threads', systemOptions: { slow: 0.05 }, resume: out })
+  const { state, summary, metrics } = await run({ ...spec, out, fabric: 'threads', systemOptions: { holds: true }, resume: out })
   expect(state['squares']!.values).toEqual(right)
   expect(summary.status).toBe('done')
   expect(metrics.filter(({ kind }) => kind === 'step').map(({ step }) => step)).toEqual([1, 2, 3, 4, 5, 6])
