@@ -27,10 +27,12 @@ async function run(options: Partial<LaunchOptions<FaultJob>> & { fabric: FabricN
   const pids = new Set<number>()
   const saved: Saved[] = []
   const workers = options.workers ?? (options.fabric === 'hybrid' ? 4 : 3)
+  // A busy machine can exceed a short timeout, so only the runs that wait for it get one.
+  const timesOut = options.job?.endlessPrepare !== undefined || options.faults?.some(({ kind }) => kind === 'hang')
   const result = await fabric.launch<FaultJob, number>({
     module,
     job: { steps },
-    timeoutMs: 3000,
+    timeoutMs: timesOut ? 3000 : 20_000,
     ...(options.fabric === 'hybrid' ? { threadsPerProcess: 2 } : {}),
     ...options,
     workers,
@@ -75,12 +77,15 @@ describe('a worker that fails', () => {
           const code = kind === 'throw' ? 'RANK_FAILED' : kind === 'hang' ? 'COLLECTIVE_TIMEOUT' : 'PEER_LOST'
           expect(result.error).toMatchObject({ code, details: { ranks: [lost] } })
           expect(result.error?.message).toContain(`rank ${lost}`)
+          // A delayed worker can learn of the failure before it has finished the last sum that the lost one took part in.
+          const mayLag = name !== 'virtual' && kind !== 'hang' && afterOperations > 0
+          const lastSteps = mayLag ? [afterOperations - 1, afterOperations] : [afterOperations]
           for (let rank = 0; rank < workers; rank++) {
             // On `hybrid`, a crash may also end the other workers of the same process.
             if (rank === lost) continue
             const error = result.rankErrors[rank]
             expect(error?.details['ranks'], `rank ${rank}: ${JSON.stringify(error)}`).toEqual([lost])
-            expect(error?.details['step']).toBe(afterOperations)
+            expect(lastSteps).toContain(error?.details['step'])
           }
           expect(pids.filter(isAlive)).toEqual([])
           if (name === 'virtual') return

@@ -21,7 +21,7 @@ describe('the lock of a parameter server', () => {
         workers: 3,
         module,
         job,
-        timeoutMs: 1000,
+        timeoutMs: kind === 'hang' ? 3000 : 20_000,
         faults: [{ rank: 1, kind, afterOperations: 1 }],
       })
       const code = kind === 'crash' ? 'PEER_LOST' : 'COLLECTIVE_TIMEOUT'

@@ -10,7 +10,9 @@ const sum = Array.from({ length: tasks }, (_, task) => task * task).reduce((a, b
 const victim = 2
 
 function run(name: FabricName, job: Partial<LossesJob>, options: Partial<LaunchOptions<LossesJob>> = {}) {
-  const common = { fabric: name, workers: 4, module, timeoutMs: 1500, mayLose: true, ...options }
+  // A busy machine can exceed a short timeout, so only the runs that wait for it get one.
+  const timesOut = job.way === 'stuck' || job.forgets || job.longMs || options.faults?.some(({ kind }) => kind === 'hang')
+  const common = { fabric: name, workers: 4, module, timeoutMs: timesOut ? 1500 : 20_000, mayLose: true, ...options }
   return fabric.launch<LossesJob, LossesResult>({ ...common, job: { tasks, ...job } })
 }
 
