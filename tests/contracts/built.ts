@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, renameSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
@@ -15,9 +15,11 @@ export async function rankModule(name: string): Promise<URL> {
   const outdir = fileURLToPath(new URL('../../.build/tests', import.meta.url))
   mkdirSync(outdir, { recursive: true })
   const outfile = join(outdir, `${basename(name, '.ts')}.mjs`)
+  // Other test files build the same module, and their workers must never load a half-written one.
+  const own = `${outfile}.${process.pid}.mjs`
   await build({
     entryPoints: [fileURLToPath(new URL(name, import.meta.url))],
-    outfile,
+    outfile: own,
     bundle: true,
     format: 'esm',
     platform: 'node',
@@ -25,6 +27,7 @@ export async function rankModule(name: string): Promise<URL> {
     external: ['koffi', 'onnxruntime-node'],
     logLevel: 'silent',
   })
+  renameSync(own, outfile)
   return pathToFileURL(outfile)
 }
 

@@ -19,7 +19,7 @@ describe.skipIf(!canHaveHosts)('two hosts with a link of 100 Mbit/s', () => {
   let hosts: TwoHosts
   let module: URL
   beforeAll(async () => {
-    hosts = twoHosts(String(process.pid % 1000), '100mbit')
+    hosts = twoHosts(String(process.pid), '100mbit')
     module = await rankModule('../hosts/wire-rank.ts')
   })
   afterEach(() => vi.unstubAllEnvs())

@@ -14,7 +14,7 @@ describe.skipIf(!canHaveHosts)('one of two hosts', () => {
   let hosts: TwoHosts
   let module: URL
   beforeAll(async () => {
-    hosts = twoHosts(String(process.pid % 1000), '100mbit')
+    hosts = twoHosts(String(process.pid), '100mbit')
     module = await rankModule('../hosts/wire-rank.ts')
   })
   afterAll(() => hosts?.close())

@@ -17,7 +17,7 @@ describe.skipIf(!canHaveHosts)('a process on another host', () => {
   const fit = ['fit', '--estimator', 'logistic-regression', '--data', at('data', 'sales.csv'), '--no-refit', '--workers', '2', '--force']
   let hosts: TwoHosts
   beforeAll(async () => {
-    hosts = twoHosts(`r${process.pid % 1000}`, '1gbit')
+    hosts = twoHosts(String(process.pid), '1gbit')
     for (const name of ['data', 'empty', 'changed']) mkdirSync(at(name))
     const text = readFileSync(writeSales(at('data', 'sales.csv'), rows), 'utf8')
     writeFileSync(at('changed', 'sales.csv'), text.replaceAll('shop a', 'shop b'))
