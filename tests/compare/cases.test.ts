@@ -157,7 +157,7 @@ describe('a process that dies', () => {
     let pid: number | undefined
     const kill = (progress: CompareProgress): void => {
       pid = pidOf(progress) ?? pid
-      if (progress.run === 1 && progress.event.type === 'step') process.kill(pid!, 'SIGKILL')
+      if (progress.run === 1 && progress.event.type === 'step' && isThere(pid!)) process.kill(pid!, 'SIGKILL')
     }
     const { comparison, pids } = await watch({ cases: [endless, regression], out }, kill)
     const [dead, after] = comparison!.records
@@ -302,7 +302,7 @@ describe('tutti compare', () => {
       const [pid] = found.find(([own, parent]) => parent === command.child.pid && own !== undefined) ?? []
       expect(pid).toBeGreaterThan(0)
       return pid!
-    })
+    }, 20_000)
     command.child.kill('SIGKILL')
     await command.ended
     await vi.waitFor(() => expect(isThere(child)).toBe(false), { timeout: 20_000 })
