@@ -85,13 +85,13 @@ async function showFile(path: string, flags: ShowFlags, { output }: CommandConte
   const isTable = features.shape.length === 2 && features.dtype !== 'int32' && dataset.vocabulary === undefined
   // The text of a table does not show the hash, which is slow for sparse rows.
   const { files: _, ...facts } = isTable && !output.json ? { files: [] } : await describe(dataset, [])
-  if (!isTable) return output.result(facts, () => factsText(facts))
+  if (!isTable) return output.result(facts, () => [factsText(facts), ...assumptions(dataset)].join('\n'))
   const columns = columnFacts(dataset)
   const ids = leftOut(
     columns.filter(({ kind }) => kind === 'id').map(({ name }) => name),
     dataset,
   )
-  const notes = [...assumptions(dataset), ...(ids === undefined ? [] : [ids])]
+  const notes = [...assumptions(dataset), ...ids]
   output.result({ ...facts, columns, assumed: notes }, () =>
     [
       `${dataset.name}: ${formatCount(rows)} rows, ${formatCount(widthOf(dataset))} columns${dataset.target ? ' and a target' : ''}`,

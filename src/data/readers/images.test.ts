@@ -27,6 +27,12 @@ describe('images', () => {
     expect((await readFile(join(folder, 'phone'))).assumed).toEqual([{ kind: 'rows', text: expect.stringContaining('left out, here 1') }])
   })
 
+  it('says how many images are left out because they are in deeper folders', async () => {
+    for (const file of ['cat/a.png', 'cat/2024/b.png', 'dog/2023/may/c.png']) await paint(`albums/${file}`, 'red', 2, 2)
+    const text = expect.stringContaining('such as cat/2024, are left out, here 2')
+    expect(await readFile(join(folder, 'albums'))).toMatchObject({ classes: ['cat'], rows: 1, assumed: [{ kind: 'rows', text }] })
+  })
+
   beforeAll(async () => {
     await paint('pets/cat/a.png', 'red', 4, 2)
     await paint('pets/cat/b.jpg', 'blue', 4, 2)

@@ -1,10 +1,10 @@
 import { type Dirent, readdirSync, statSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { ConfigError } from '../../errors.ts'
 import { type Kind, kinds, oneOf } from '../../option-checks.ts'
 import type { Dataset, Tensor } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
-import { listed } from '../fault-text.ts'
+import { listed, shownText } from '../fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
 import { imageFile } from '../files/part-files.ts'
 import { type ImageResize, resizeKind } from '../image-resize.ts'
@@ -115,7 +115,8 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
     options,
     context,
   )
-  const note = noteOfOtherImages([path, ...found.map((name) => join(path, name))])
+  const folders = found.map((name) => join(path, name))
+  const notes = [noteOfOtherImages([path, ...folders]), noteOfDeeperImages(path, folders)].filter((note) => note !== undefined)
   const target = labelled.length > 0 ? Int32Array.from(some, ({ label }) => label) : undefined
   return makeDataset({
     name: options.name ?? basename(path),
@@ -123,7 +124,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
     target: target && { dtype: 'int32', shape: [some.length], values: target },
     classes: target && classes,
     normalize: options.normalize ?? { scale: 1 / 255, shift: 0 },
-    assumed: note === undefined ? undefined : [{ kind: 'rows', text: note }],
+    assumed: notes.length === 0 ? undefined : notes.map((text) => ({ kind: 'rows', text })),
   })
 }
 
@@ -200,6 +201,16 @@ export function foldersFrom(folder: string): readonly string[] {
 export function noteOfOtherImages(folders: readonly string[]): string | undefined {
   const { length } = folders.flatMap(entriesOf).filter(({ name }) => /\.(hei[cf]|avif|jxl)$/i.test(name))
   return length === 0 ? undefined : `HEIC, AVIF and JPEG XL files are left out, here ${length} (convert them to JPEG)`
+}
+
+/** Says how many images are in folders inside these class folders. They are not read, because such folders often hold thumbnails or masks. */
+function noteOfDeeperImages(path: string, folders: readonly string[]): string | undefined {
+  const deeper = folders.flatMap((folder) => foldersFrom(folder).slice(1).flatMap(filesIn))
+  if (deeper.length === 0) return undefined
+  const example = relative(path, dirname(deeper[0]))
+  return shownText(
+    `images in deeper folders, such as ${example}, are left out, here ${deeper.length} (move them into the folder of their class)`,
+  )
 }
 
 function filesIn(folder: string): readonly string[] {
