@@ -34,6 +34,15 @@ describe('the file of predict --output', () => {
     expect(files()).toEqual(['answers.csv', 'rows.csv', 'same.onnx'])
   })
 
+  it('must not be the model', async () => {
+    const before = await readFile(model)
+    expect(await tutti('predict', model, rows, '-o', model)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('the file that is read'),
+    })
+    expect(await readFile(model)).toEqual(before)
+  })
+
   it('is CSV, and a note says so if its name promises another format', async () => {
     const other = join(home, 'answers.parquet')
     expect((await tutti('predict', model, rows, '-o', other)).stderr).toContain('answers.parquet will be a plain CSV file')

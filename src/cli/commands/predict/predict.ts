@@ -5,7 +5,7 @@ import type { DataProgress } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../errors.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { formatCount } from '../../terminal/format.ts'
-import { findModelToUse } from '../../files/model-file.ts'
+import { findModelToUse, requireOtherFile } from '../../files/model-file.ts'
 import { isPretrained } from '../../files/pretrained-model.ts'
 import { shownLines } from '../../terminal/output.ts'
 import { argument, parseInteger, repeatable } from '../../terminal/parse.ts'
@@ -95,6 +95,7 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   const { fileRows, inFile, rowOptions } = await parts.rows()
   const { answerColumns, answerText } = await parts.answers()
   const source = isPretrained(from) ? undefined : await findModelToUse('predict', from)
+  if (source !== undefined && options.output !== undefined) requireOtherFile('predict', source, options.output)
   await using model = await openPredicting(source ?? from, options, output)
   const { table } = model
   if (!table.text) refuseFlags(options, textFlags, model.name, 'a pretrained text model', 'another model')
