@@ -42,6 +42,10 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
     new DataError(faultText(`${where} ${what}`, expected, got, `read it without its tokenizer, with tutti import ${file.path}`))
   const graph = await naming(where, () => graphOf(folder, file))
   const inputs = graph.inputs.map((input) => input.name)
+  if (inputs.join() === 'tokens') {
+    const fix = 'use it with tutti predict, tutti run --model or loadModel'
+    throw new DataError(faultText(`${where} cannot be used here`, 'a pretrained model', 'one that tutti has saved', fix))
+  }
   if (inputs.some((input) => !textInputs.includes(input)) || textInputs.slice(0, 2).some((input) => !inputs.includes(input)))
     throw refuse('is not a text encoder', 'the inputs input_ids and attention_mask', inputs.slice(0, 5).join(', ').slice(0, 200))
 

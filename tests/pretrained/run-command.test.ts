@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { data, loadModel, readRun } from '../../dist/index.js'
+import { data, loadModel, loadPretrained, readRun } from '../../dist/index.js'
 import { runCommand } from '../cli/start-command.ts'
 import { hasData } from '../has-data.ts'
 import { hasHubModel } from '../hub.ts'
@@ -29,6 +29,7 @@ it('fine-tunes adapters, prints the licence first, resumes, and merges them', as
   await tutti('import', 'adapted', '-o', 'merged.onnx', '--merge')
   expect(trainedOf('merged.onnx')).toContain('block0.ffn1.weight')
   expect(loadModel(join(folder, 'merged.onnx')).classes).toEqual(['bad', 'good'])
+  await expect(loadPretrained(join(folder, 'adapted'))).rejects.toThrow('got one that tutti has saved')
 })
 
 it('predicts values in their own units with a frozen body, and continues from the run', slow, async () => {

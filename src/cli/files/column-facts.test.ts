@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { fromArrays } from '../../data/from-arrays.ts'
-import { makeDataset } from '../../data/make-dataset.ts'
+import { fromRecords } from '../../data/from-records.ts'
+import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
 import { sparseFeatures } from '../../data/sparse.ts'
-import { columnFacts, numbersAsClasses } from './column-facts.ts'
+import { assumptions, classesAlike, columnFacts, leftOut, numbersAsClasses } from './column-facts.ts'
 
 test('columnFacts counts the zeros of sparse rows', () => {
   const rows = { starts: Int32Array.of(0, 2, 3), columns: Int32Array.of(0, 1, 1), values: Float32Array.of(4, 1, 3) }
@@ -25,4 +26,29 @@ test('numbersAsClasses warns of many numeric classes, unless --task was given', 
   expect(numbersAsClasses(rows(ages), 'classes')).toEqual([])
   expect(numbersAsClasses(rows(ages.slice(0, 10)), undefined)).toEqual([])
   expect(numbersAsClasses(rows([...ages, 'older']), undefined)).toEqual([])
+})
+
+const reviews = (labels: readonly string[]) =>
+  fromRecords(
+    Array.from({ length: 30 }, (_, row) => ({ id: `r${row}`, text: `one of ${row} good films`, label: labels[row % labels.length] })),
+    { label: 'label' },
+  )
+
+test('leftOut tells free text from IDs, and says how to use it', () => {
+  expect(leftOut(['id', 'text'], reviews(['pos', 'neg']))).toEqual([
+    'not used as a feature, because it only identifies the rows: id',
+    expect.stringMatching(/because it is free text: text .*--embed/),
+  ])
+})
+
+test('classesAlike warns of classes that differ only in capitals, except single letters', () => {
+  expect(classesAlike(reviews(['pos', 'neg', 'Pos']))).toEqual([expect.stringContaining("'Pos' and 'pos' are learned as two classes")])
+  expect(classesAlike(reviews(['a', 'A', 'neg']))).toEqual([])
+})
+
+test('the note about a header names no option that the commands lack', () => {
+  const assumed = [{ kind: 'header', text: 'line 1 is read as the header; header: false reads it as a row' }] as const
+  expect(assumptions(changeDataset(reviews(['pos', 'neg']), { assumed }))).toEqual([
+    'line 1 is read as the header (if it is a row, put a line of column names above it)',
+  ])
 })

@@ -1,7 +1,7 @@
 import type { Dataset, Tensor } from '../../data/dataset.ts'
 import { tensorBlocks } from '../../data/disk/blocks.ts'
 import { isSparse, sparseOf } from '../../data/sparse.ts'
-import { idColumns } from '../../preprocessing/automatic.ts'
+import { idColumns, isFreeText } from '../../preprocessing/automatic.ts'
 import { type ColumnInfo, tableOf } from '../../preprocessing/table.ts'
 import { formatCount } from '../terminal/format.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -84,7 +84,11 @@ function wordFacts(words: readonly string[], counts: Int32Array): Pick<ColumnFac
 export function assumptions({ assumed = [] }: Dataset): string[] {
   return assumed
     .filter(({ kind }) => kind !== 'id')
-    .map(({ text }) => withTableFlags(text).replace(/: label names another, or 'none'$/, ' (--target names another)'))
+    .map(({ text }) =>
+      withTableFlags(text)
+        .replace(/: label names another, or 'none'$/, ' (--target names another)')
+        .replace('; header: false reads it as a row', ' (if it is a row, put a line of column names above it)'),
+    )
 }
 
 /**
@@ -98,12 +102,34 @@ export function namesInFile({ featureNames, columnNumbers = [] }: Dataset): (nam
 
 const manyRows = 100_000
 
-/** The note about ID columns that are not used as features. Undefined if there are none. */
-export function leftOut(names: readonly string[], dataset: Dataset): string | undefined {
-  const ids = names.map(namesInFile(dataset))
-  if (ids.length === 0) return undefined
-  const advice = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
-  return `not used as ${ids.length === 1 ? 'a feature, because it only identifies' : 'features, because they only identify'} the rows: ${ids.join(', ')}${advice}`
+/** The notes about the columns that are not used as features, because all their values differ: IDs and free texts. */
+export function leftOut(names: readonly string[], dataset: Dataset): string[] {
+  if (names.length === 0) return []
+  const [table, unused] = [tableOf(dataset), new Set(names)]
+  const isText = table.columns.map(({ name }, at) => unused.has(name) && isFreeText(table, at))
+  const ids = table.columns.flatMap(({ name }, at) => (unused.has(name) && !isText[at] ? name : []))
+  const free = table.columns.flatMap(({ name }, at) => (isText[at] ? name : []))
+  const note = (columns: readonly string[], one: string, several: string, advice: string): string[] => {
+    const reason = columns.length === 1 ? `a feature, because it ${one}` : `features, because they ${several}`
+    return columns.length === 0 ? [] : [`not used as ${reason}: ${columns.map(namesInFile(dataset)).join(', ')}${advice}`]
+  }
+  const ignore = dataset.rows > manyRows ? ' (--ignore saves the time and memory of reading such columns)' : ''
+  return [
+    ...note(ids, 'only identifies the rows', 'only identify the rows', ignore),
+    ...note(free, 'is free text', 'are free text', ' (tutti fit --embed hf:NAME and tutti run --model hf:NAME learn from texts)'),
+  ]
+}
+
+/** The note about two classes that differ only in capital letters, such as `pos` and `Pos`. Single letters may be meant that way. */
+export function classesAlike({ classes = [] }: Dataset): string[] {
+  const seen = new Map<string, string>()
+  for (const name of classes.filter(({ length }) => length > 1)) {
+    const other = seen.get(name.toLowerCase())
+    if (other !== undefined)
+      return [`'${cut(other)}' and '${cut(name)}' are learned as two classes (if they mean the same, write them alike)`]
+    seen.set(name.toLowerCase(), name)
+  }
+  return []
 }
 
 /** Formats the columns of a dataset as a table. */

@@ -110,13 +110,12 @@ export async function noteAssumptions(
   usesText = false,
   embedded: readonly number[] = [],
 ): Promise<void> {
-  const { assumptions, leftOut, numbersAsClasses } = await import('./column-facts.ts')
+  const { assumptions, classesAlike, leftOut, numbersAsClasses } = await import('./column-facts.ts')
   const { idColumns, isFreeText } = await import('../../preprocessing/automatic.ts')
   const { tableOf } = await import('../../preprocessing/table.ts')
-  for (const text of [...assumptions(read), ...numbersAsClasses(read, task)]) output.note(text)
+  for (const text of [...assumptions(read), ...numbersAsClasses(read, task), ...classesAlike(read)]) output.note(text)
   const table = preprocessed && tableOf(preprocessed)
   const texts = table?.columns.filter((_, at) => embedded.includes(at) || (usesText && isFreeText(table, at))).map(({ name }) => name) ?? []
   const ids = table ? idColumns(table).filter((name) => !texts.includes(name)) : []
-  const omitted = leftOut(ids, read)
-  if (omitted !== undefined) output.note(omitted)
+  for (const text of leftOut(ids, read)) output.note(text)
 }

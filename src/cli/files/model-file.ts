@@ -30,7 +30,7 @@ export async function findModelFile(command: string, from: string, names: readon
   const isEstimator = (await stat(join(resolve(from), 'model.safetensors')).catch(() => undefined)) !== undefined
   const best = join(from, 'best.onnx')
   const mend = isEstimator
-    ? 'it holds an estimator: tutti fit --save model.onnx writes one as ONNX'
+    ? 'it holds an estimator: tutti fit --save model.onnx writes one as ONNX, except with --embed'
     : existsSync(best)
       ? `the run has failed, but its best model is there: use ${best}`
       : readSummary(from)?.status === 'done'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ConfigError } from '../../errors.ts'
+import { ConfigError, errorFromJSON } from '../../errors.ts'
 import { asTyped } from './as-typed.ts'
 
 it.each([
@@ -14,4 +14,9 @@ it.each([
   ['expected an export, such as defineSystem({ … })', {}, 'expected an export, such as defineSystem({ … })'],
 ])('%s', (message, details, typed) => {
   expect(asTyped(new ConfigError(message, details))).toMatchObject({ message: typed, code: 'CONFIG' })
+})
+
+it('names the flag that helps a diverged run', () => {
+  const error = errorFromJSON({ code: 'DIVERGED', message: 'train: … (or set gradClipNorm)', details: { step: 2 } })
+  expect(asTyped(error)).toMatchObject({ code: 'DIVERGED', message: 'train: … (or set --grad-clip-norm)', details: { step: 2 } })
 })

@@ -10,7 +10,7 @@ const flags = new Set([...runOptions.map(({ name }) => name), ...otherFlags.keys
  * becomes `--set local-steps=8`. Quoted text, paths and code are not changed.
  */
 export function asTyped(thrown: unknown): unknown {
-  if (!(thrown instanceof TuttiError && thrown.isUsage)) return thrown
+  if (!(thrown instanceof TuttiError && (thrown.isUsage || thrown.code === 'DIVERGED'))) return thrown
   const { code, message, details } = thrown
   const set = message.replace(
     /\bsystemOptions: \{ (\w+): (\S+) \}/,

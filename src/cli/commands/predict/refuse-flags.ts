@@ -7,5 +7,6 @@ import type { Asked } from './answering.ts'
 export function refuseFlags({ typed = [] }: Asked, names: readonly string[], model: string, expected: string, got: string): void {
   const name = names.find((each) => typed.includes(each))
   if (name === undefined) return
-  throw new ConfigError(faultText(`predict: ${flagOf(name)} does not apply to ${model}`, expected, got, 'leave the flag out'))
+  const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'
+  throw new ConfigError(faultText(`predict: ${flagOf(name)} does not apply to ${model}`, expected, got, fix))
 }

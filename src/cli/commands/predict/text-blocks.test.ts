@@ -31,6 +31,12 @@ it('says so if empty lines are left out', async () => {
   expect((await read('quoted.csv', 'text\n"good\n\nfilm"\nbad\n\n', 9)).notes).toEqual([])
 })
 
+it('says so if a .txt file looks like a table', async () => {
+  const { texts, notes } = await read('excel.txt', 'id\ttext\n1\tgood\n', 9)
+  expect([texts, notes]).toEqual([['id\ttext', '1\tgood'], [expect.stringContaining('a table needs the ending .tsv')]])
+  expect((await read('indented.txt', '\tgood\nbad\n', 9)).notes).toEqual([])
+})
+
 it('says so if the header looks like a text', async () => {
   const { texts, notes } = await read('bare.csv', 'a quiet film\nvery dull\n', 9)
   expect(texts).toEqual(['very dull'])

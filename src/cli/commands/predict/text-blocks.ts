@@ -55,7 +55,11 @@ export async function* textBlocks(path: string, reading: TextReading, context: R
 async function openTexts(path: string, reading: TextReading): Promise<(context: ReadContext) => AsyncGenerator<TextRow>> {
   const { text, keep, delimiter } = reading
   if (isTextFile(path) && delimiter === undefined) {
-    if ((text ?? keep) === undefined) return (context) => rowsOfLines(path, context)
+    if ((text ?? keep) === undefined) {
+      if (await hasTabs(path))
+        reading.note(`${basename(path)}: each line is read as one text, with its tabs; a table needs the ending .tsv`)
+      return (context) => rowsOfLines(path, context)
+    }
     const fix = 'leave out --text and --keep, or read it as a table with --delimiter'
     throw new ConfigError(faultText(`predict: ${basename(path)} has no columns`, 'a table', 'one text per line', fix))
   }
@@ -68,6 +72,12 @@ async function openTexts(path: string, reading: TextReading): Promise<(context: 
     for await (const row of keptRows(path, read, options, context, windowRows))
       yield { text: row[name] ?? '', kept: Object.fromEntries(keptNames.map((each) => [each, row[each] ?? ''])) }
   }
+}
+
+/** Whether the first line has a tab between two texts. Excel saves such tables as .txt. */
+async function hasTabs(path: string): Promise<boolean> {
+  for await (const line of linesOf(path, 'predict')) return line.trim().includes('\t')
+  return false
 }
 
 /** The number of rows of a Parquet or JSON file whose texts are in memory at once. */
