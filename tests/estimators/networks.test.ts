@@ -75,7 +75,8 @@ it('weightDecay shrinks the weights, dropout raises the training loss, and cosin
 })
 
 it('a fit that is stopped within an epoch resumes to the same weights', slow, async () => {
-  const settings = { hiddenLayerSizes: 256, maxIter: 40, nIterNoChange: 40, batchSize: 2, dropout: 0.1, earlyStopping: true }
+  // Long enough that the stop comes before the end on a busy machine, too.
+  const settings = { hiddenLayerSizes: 256, maxIter: 150, nIterNoChange: 150, batchSize: 2, dropout: 0.1, earlyStopping: true }
   const out = mkdtempSync(join(tmpdir(), 'tutti-mlp-'))
   const stop = new AbortController()
   const onEvent = ({ type }: { readonly type: string }): void => (type === 'step' ? stop.abort() : undefined)

@@ -188,7 +188,9 @@ it.each([
   const [data, out, stop] = [await onDisk(classes), join(folder, name), new AbortController()]
   const how = { ...here, workers: 2, passes: true }
   const onEvent: FitOptions['onEvent'] = ({ type }) => (type === 'step' ? stop.abort(new Error('interrupted')) : undefined)
-  await expect(make().fit(data, { ...how, out, signal: stop.signal, onEvent })).rejects.toThrow('interrupted')
+  // The slow link keeps the run from ending before it sees the signal.
+  const held = { ...how, fabric: 'threads', network: { latencyMs: 20 } } as const
+  await expect(make().fit(data, { ...held, out, signal: stop.signal, onEvent })).rejects.toThrow('interrupted')
   const resumed = await make().fit(data, { ...how, resume: out })
   expect(resumed.toBytes()).toEqual((await make().fit(data, how)).toBytes())
 })
