@@ -4,6 +4,7 @@ import { faultText } from '../data/fault-text.ts'
 import { ConfigError, errorToJSON } from '../errors.ts'
 import { outputNamed } from '../graph/graph.ts'
 import type { Encoded, EncoderReply, EncoderRequest, EncoderSetup } from '../preprocessing/embedding/encoder-thread.ts'
+import { isOfHead } from '../nn/adapt.ts'
 import type { TrainedModel } from './trained-model.ts'
 
 const { source, maxTokens, port, sent } = workerData as EncoderSetup
@@ -31,7 +32,7 @@ function otherKind({ model, table }: TrainedModel): string | undefined {
   const { shape } = outputNamed(model.graph, 'output')
   if (shape.length !== 2 || shape[0] !== 'batch') return 'a model that predicts tokens'
   // The head of an imported ONNX file can have any name.
-  const hasHead = table.classes !== undefined || shape[1] === 1 || model.parameters.some(({ name }) => name.startsWith('head.'))
+  const hasHead = table.classes !== undefined || shape[1] === 1 || model.parameters.some(({ name }) => isOfHead(name))
   return hasHead ? 'a model with a prediction head' : undefined
 }
 
