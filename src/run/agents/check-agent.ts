@@ -30,12 +30,16 @@ export function agentSystem(system: AnySystem, environment: EnvironmentInfo): Ag
   const agent = agentFormOf(system)
   if (system.kind === 'roles' && agent !== undefined && acceptsEnvironment(agent, environment)) return { ...system, agent }
   const kind = kindOf(environment)
-  const others = Object.values(systems)
-    .flatMap((each) => (agentFormOf(each)?.accepts.includes(kind) ? each.id : []))
-    .join(', ')
+  const others = systemsWhose((form) => form.accepts.includes(kind))
   if (agent === undefined) throw new ConfigError(`train: ${system.id} learns from rows — expected data, or for an environment ${others}`)
   const needs = agent.accepts.map((each) => kindNames[each]).join(' or ')
   throw new ConfigError(`train: ${system.id} needs ${needs}, but ${environment.id} has ${kindNames[kind]} — expected one of ${others}`)
+}
+
+/** The ids of the built-in systems whose agent passes a test, for error messages. */
+export function systemsWhose(passes: (agent: AgentForm) => boolean): string {
+  const found = Object.values(systems).filter((each) => agentFormOf(each) && passes(agentFormOf(each)!))
+  return found.map(({ id }) => id).join(', ')
 }
 
 /** The roles that get no worker. */

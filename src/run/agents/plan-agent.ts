@@ -4,7 +4,7 @@ import { Model } from '../../nn/model.ts'
 import type { StateBody } from '../../nn/models/state-body.ts'
 import { type Kind, kinds, required, requireKind, requireOptions } from '../../base/option-checks.ts'
 import type { AgentInput } from '../../systems/reinforcement/parts/agent.ts'
-import { type AgentForm, seesImages } from '../../systems/reinforcement/parts/agent-form.ts'
+import { type AgentForm, acceptsEnvironment, seesImages } from '../../systems/reinforcement/parts/agent-form.ts'
 import { type EnvironmentInfo, type EnvironmentSpec, widthOf } from '../../systems/reinforcement/parts/environment.ts'
 import { resolveOptions } from '../../systems/define.ts'
 import { type AnySystem, findSystem, type RoleSystem } from '../../systems/index.ts'
@@ -15,7 +15,7 @@ import { planRoles, type RolePlan } from '../plan-roles.ts'
 import { spreadOf, workersOf } from '../launch/spread.ts'
 import { spreadOptions } from '../options/known-options.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
-import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit } from './check-agent.ts'
+import { type AgentSystem, agentSystem, fewestWorkers, requireEveryRole, requireFit, systemsWhose } from './check-agent.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -118,12 +118,15 @@ async function planWith(
   return { ...plan, model, environment, agent }
 }
 
+const learnsTable = (agent: AgentForm): boolean => agent.accepts.includes('one-hot') || agent.grownModel !== undefined
+
 function modelFor({ id, agent }: AgentSystem, environment: EnvironmentInfo, options: Options, given: AgentSpec['model']): Model {
   if (given === undefined) return agent.model(environment, options)
   requireKind('train', 'model', modelKind, given)
-  if (agent.accepts.includes('one-hot') || agent.grownModel !== undefined) {
-    const [got, other] = [given instanceof Model ? given.name : 'hidden layers', environment.players === undefined ? 'rl-apex' : 'rl-mappo']
-    throw new ConfigError(`train: ${id} learns a table — expected no model, got ${got} (for a network, use ${other})`)
+  if (learnsTable(agent)) {
+    const got = given instanceof Model ? given.name : 'hidden layers'
+    const others = systemsWhose((form) => acceptsEnvironment(form, environment) && !learnsTable(form))
+    throw new ConfigError(`train: ${id} learns a table — expected no model, got ${got} (for a network, use one of ${others})`)
   }
   if (given instanceof Model) return given
   const built = (body: StateBody): Model => agent.model(environment, options, body)
