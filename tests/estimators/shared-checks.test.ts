@@ -92,15 +92,13 @@ it('a loaded estimator finds the columns of plain rows by their names', async ()
   )
 })
 
-it('each model loader names the right loader for a file of another kind', async () => {
+it('loadModel points to load for a file of another kind', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-estimator-'))
   const [own, onnx] = [join(folder, 'model.safetensors'), join(folder, 'centres.onnx')]
   const model = await new KMeans({ k: 2 }).fit([[0], [1], [10], [11]])
   for (const path of [own, onnx]) model.save(path)
   for (const from of [folder, own])
-    expect(() => loadModel(from)).toThrow(`model: ${own} contains an estimator — expected a network (read it with loadEstimator('${own}'))`)
-  expect(() => loadModel(onnx)).toThrow(
-    `model: ${onnx} contains an estimator — expected a network (read it with OnnxModel.read('${onnx}'))`,
-  )
+    expect(() => loadModel(from)).toThrow(`model: ${own} contains an estimator — expected a network (open it with load)`)
+  expect(() => loadModel(onnx)).toThrow(`model: ${onnx} contains an estimator — expected a network (open it with load)`)
   expect(loadEstimator(folder).predict([[0], [11]])).toEqual(model.predict([[0], [11]]))
 })

@@ -30,7 +30,7 @@ export function fineTuningWorkload(
 ): { readonly workload: OwnWorkload; readonly data: Dataset; readonly hasNewHead: boolean } {
   const { seed = 1, adapt, freeze = [], until, train, system = automatic } = options
   // The steps of a system with roles are rounds, so the learning rate stays constant.
-  const hasRounds = system !== automatic && (typeof system === 'string' ? findSystem(system) : system).kind === 'roles'
+  const hasRounds = system !== automatic && findSystem(system).kind === 'roles'
   const continuesTexts = rows.target === undefined && predictsTokens(given.model)
   if (!continuesTexts) requireTarget(rows)
   const data = withTestShare(rows, seed)

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { metadataKeys } from '../onnx/metadata.ts'
 import { decodeFile } from '../pretrained/onnx-file/decode-file.ts'
 import { openSafetensors } from '../../base/files/safetensors.ts'
@@ -17,19 +16,12 @@ export function isEstimator(path: string): boolean {
 /** The value of `estimator` in the metadata of a model that `stream` has learned. */
 export const streamModelKind = 'StreamModel'
 
-/** The code that loads an estimator from this file, for error messages. Undefined if the file contains no estimator. */
-export function estimatorCall(path: string): string | undefined {
-  if (!existsSync(path)) return undefined
-  if (isEstimator(path)) return `OnnxModel.read('${path}')`
-  const estimator = estimatorIn(path)
-  return estimator === undefined ? undefined : `${estimator === streamModelKind ? 'StreamModel.load' : 'loadEstimator'}('${path}')`
-}
-
-function estimatorIn(path: string): string | undefined {
+/** Whether a file contains an estimator or the model of a stream, in either format. */
+export function containsEstimator(path: string): boolean {
   try {
     using file = openSafetensors(path)
-    return file.metadata['estimator']
+    return file.metadata['estimator'] !== undefined
   } catch {
-    return undefined
+    return isEstimator(path)
   }
 }

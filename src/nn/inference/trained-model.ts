@@ -21,7 +21,7 @@ import { areTokens, textsOf } from '../pretrained/text-rows.ts'
 import { smallBatchFor } from './few-rows.ts'
 import { generates } from './generation/generates.ts'
 import { type GenerationOptions, generationOptions } from './generation/generation-options.ts'
-import { estimatorCall } from './is-estimator.ts'
+import { containsEstimator } from './is-estimator.ts'
 import { KeptPredictor } from './kept-predictor.ts'
 import { type ModelTable, rowForm } from './model-rows.ts'
 import { networkAnswers } from './network-answers.ts'
@@ -216,9 +216,8 @@ function networkOf({ model, values, table: { preparation, ...known } = {} }: Imp
 
 /** @throws {DataError} if the file contains an estimator; the message names the call that loads it */
 function refuseEstimator(path: string, cause: unknown): void {
-  const call = estimatorCall(path)
-  if (call !== undefined)
-    throw new DataError(`model: ${path} contains an estimator — expected a network (read it with ${call})`, { path }, cause)
+  if (containsEstimator(path))
+    throw new DataError(`model: ${path} contains an estimator — expected a network (open it with load)`, { path }, cause)
 }
 
 /** Adds the file name to an import error. */

@@ -81,7 +81,7 @@ async function readRows({ model, table: { text, image } }: TrainedModel, setting
     for await (const line of linesOf(path, 'run')) if (line.trim() !== '' && lines.push({ text: line }) >= most) break
     if (lines.length === 0) throw new DataError(shownText(`run: ${path} has no texts — expected one in each line`))
     const { fromRecords } = await import('../../../data/convert/from-records.ts')
-    return fromRecords(lines, { name: nameOfData(path), label: 'none', categorical: ['text'], missingValues: [] })
+    return fromRecords(lines, { name: nameOfData(path), target: 'none', categorical: ['text'], missingValues: [] })
   }
   const rows = await readUserFile(path, { ...settings, ...(continuesTexts && { target: 'none' }), image }, output)
   if (!image || rows.target) return rows
