@@ -3,6 +3,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { requireReachable } from '../../nn/metrics.ts'
 import { schedule } from '../../nn/schedule.ts'
 import type { OptimizerSpec } from '../../nn/optimizer-spec.ts'
+import { present } from '../../base/present.ts'
 import { type OptimizerName, optimizers } from './optimizers.ts'
 import { flagOf } from '../terminal/output.ts'
 import { type RunSettings, spreadOf, type TrainingSettings, trainingNames, trainingOf } from './run-options.ts'
@@ -91,11 +92,4 @@ function requireTaken(workload: AnyWorkload, given: Readonly<Record<string, unkn
   throw new ConfigError(
     `${foreign.map(flagOf).join(', ')}: does not apply — ${workload.id} ${how} (use --steps for its length, and --set for options of the system)`,
   )
-}
-
-/** Removes the undefined fields of an object, as `exactOptionalPropertyTypes` requires. */
-export function present<T extends object>(values: T): { [K in keyof T]: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as {
-    [K in keyof T]: Exclude<T[K], undefined>
-  }
 }

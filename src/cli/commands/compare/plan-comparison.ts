@@ -11,7 +11,8 @@ import { systemNamed } from '../../options/user-system.ts'
 import { showLoading } from '../../files/load-data.ts'
 import type { Output } from '../../terminal/output.ts'
 import { type CompareSettings, limitsOf } from '../../options/run-options.ts'
-import { present, trainOverrides, untilOf } from '../../options/workload-options.ts'
+import { trainOverrides, untilOf } from '../../options/workload-options.ts'
+import { present } from '../../../base/present.ts'
 
 /**
  * Converts the flags of `tutti compare` into a spec. Without workloads and systems, uses the preset and adapts it to this machine: without

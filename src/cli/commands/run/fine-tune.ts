@@ -12,8 +12,8 @@ import { findModelFile, hubHint, isPretrained } from '../../../engine/records/fi
 import { openPretrained } from '../../files/pretrained-model.ts'
 import { fineTuning } from '../../options/fine-tuning-options.ts'
 import type { RunSettings } from '../../options/run-options.ts'
-import { present } from '../../options/workload-options.ts'
 import { flagOf, type Output } from '../../terminal/output.ts'
+import { present } from '../../../base/present.ts'
 import { ownWorkloadId } from './model-flag.ts'
 
 /** Whether `--model` names a model with weights: a pretrained one, an ONNX file, or the folder of a run. */

@@ -5,11 +5,12 @@ import type { Case, Cell } from '../verdict/case.ts'
 import { isShareMetric } from '../../../base/text/format.ts'
 import { efficiencyOf } from '../verdict/scalability.ts'
 import type { Spread } from '../../../base/statistics.ts'
+import { present } from '../../../base/present.ts'
 import { type Timeline, timelineOf } from './timeline.ts'
 
 /** The data of one configuration for the charts and the legend. */
 export interface CellView
-  extends Pick<Cell, 'index' | 'label' | 'paradigm' | 'system' | 'workers' | 'oversubscribed' | 'efficiency' | 'speedup'> {
+  extends Pick<Cell, 'index' | 'label' | 'paradigm' | 'workers' | 'oversubscribed' | 'efficiency' | 'speedup'> {
   /** Configurations with the same series name form one line over the worker counts. */
   readonly series: string
   readonly runs: number
@@ -23,13 +24,11 @@ export interface CellView
   readonly phases: readonly { readonly phase: string; readonly bytes: number; readonly rounds: number }[]
   /** The duration of a step. `ranks` has how each worker spent it. */
   readonly stepSeconds?: number
-  readonly slowestSeconds?: number
   readonly ranks: readonly {
     readonly rank: number
     readonly compute: number
     readonly communicate: number
     readonly wait: number
-    readonly rest: number
   }[]
   readonly timeline?: Timeline
 }
@@ -127,27 +126,21 @@ function cellView(cell: Cell, of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>
     label: cell.label,
     paradigm: cell.paradigm,
     series: seriesOf(cell),
-    system: cell.system,
     workers: cell.workers,
     runs: cell.runs.length,
     done: cell.done.length,
     oversubscribed: cell.oversubscribed,
-    ...(cell.samplesPerSecond ? { rate: cell.samplesPerSecond } : {}),
-    ...(efficiency === undefined ? {} : { efficiency }),
-    ...(cell.speedup === undefined ? {} : { speedup: cell.speedup }),
-    ...(cell.cpuSeconds ? { cpu: cell.cpuSeconds } : {}),
-    ...(cell.peakBytesPerHost ? { memory: cell.peakBytesPerHost } : {}),
+    ...present({ rate: cell.samplesPerSecond, efficiency, speedup: cell.speedup, cpu: cell.cpuSeconds, memory: cell.peakBytesPerHost }),
     bytes: run.bytesPerWorkerStep,
     busiestBytes: run.busiestWorkerBytes,
     rounds: run.workers === 1 ? 0 : run.roundsPerWorkerStep,
     phases: run.workers === 1 ? [] : run.phases.map(({ phase, bytes, rounds }) => ({ phase, bytes, rounds })),
-    ...(run.stepCheck ? { stepSeconds: run.stepCheck.stepSeconds, slowestSeconds: run.stepCheck.slowestSeconds } : {}),
-    ranks: run.ranks.map(({ rank, compute, communicate, wait, rest }) => ({
+    ...present({ stepSeconds: run.stepCheck?.stepSeconds }),
+    ranks: run.ranks.map(({ rank, compute, communicate, wait }) => ({
       rank,
       compute: compute * step,
       communicate: communicate * step,
       wait: wait * step,
-      rest: rest * step,
     })),
     ...(timeline ? { timeline } : {}),
   }

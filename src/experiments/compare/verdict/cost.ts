@@ -30,7 +30,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
     of,
     fitting.map(({ cell }) => cell),
   )
-  const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, samples(cell, basis.seconds)))
+  const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, basis.seconds))
   const missed = fitting.filter(({ cell }) => samples(cell, basis.seconds).length === 0)
   const ranking = rankByRatio(contenders, { better: 'lower' })
   const contested = contenders.length > 1
@@ -69,11 +69,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
 
 function totalRanking(fitting: Present): Ranking {
   const contenders = fitting.flatMap(({ name, cell }) =>
-    contender(
-      name,
-      cell,
-      samples(cell, (run) => run.totalSeconds),
-    ),
+    contender(name, cell, (run) => run.totalSeconds),
   )
   return rankByRatio(contenders, { better: 'lower' })
 }
@@ -97,11 +93,7 @@ function basisOf(of: Case, cells: readonly Cell[]): Basis {
     return targetBasis(of, Math[of.better === 'higher' ? 'min' : 'max'](...targets), ' This is the target of the runs.')
   const finals = cells.flatMap((cell) => (cell.finalMetric ? [cell.finalMetric.median] : []))
   const entries = cells.flatMap((cell) =>
-    contender(
-      'solo',
-      cell,
-      samples(cell, (run) => run.finalMetric),
-    ),
+    contender('solo', cell, (run) => run.finalMetric),
   )
   const quality = rankByDifference(entries, of.better, accuracyBand(of.metricName, finals))
   const apart = entries.length > 1 && quality.leaders.length < entries.length

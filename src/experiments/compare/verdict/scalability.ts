@@ -63,11 +63,7 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
   }
   const ranking = rankByRatio(
     top.flatMap(({ name, cell }) =>
-      contender(
-        name,
-        cell,
-        samples(cell, (run) => run.samplesPerSecond),
-      ),
+      contender(name, cell, (run) => run.samplesPerSecond),
     ),
     { better: 'higher' },
   )

@@ -49,7 +49,7 @@ export interface Contender {
 
 /** The contenders for one quantity. Those without a measurement are left out. */
 export function contendersOf(chosen: Chosen, pick: (run: RunRow) => number | undefined): Contender[] {
-  return Object.entries(chosen).flatMap(([name, cell]) => contender(name, cell, samples(cell, pick)))
+  return Object.entries(chosen).flatMap(([name, cell]) => contender(name, cell, pick))
 }
 
 /** The contenders from best to worst, and the test of the leader against each of the others. */
@@ -61,8 +61,9 @@ export interface Ranking {
 }
 
 /** A list with one contender, or an empty list if there are no samples. */
-export function contender(name: string, cell: Cell, samples: readonly Sample[]): Contender[] {
-  return samples.length === 0 ? [] : [{ name, cell, samples, value: median(samples.map((sample) => sample.value)) }]
+export function contender(name: string, cell: Cell, pick: (run: RunRow) => number | undefined): Contender[] {
+  const found = samples(cell, pick)
+  return found.length === 0 ? [] : [{ name, cell, samples: found, value: median(found.map((sample) => sample.value)) }]
 }
 
 /** Options of {@link rankByRatio}. */

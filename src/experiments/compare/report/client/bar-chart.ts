@@ -2,6 +2,7 @@ import * as Plot from '@observablehq/plot'
 import type { CellView } from '../view.ts'
 import { draw, empty, quiet, rowLabels, tag, tipLook } from './draw.ts'
 import { shorten } from './look.ts'
+import { axisNumber } from './scale-unit.ts'
 
 /** A section of a stacked bar. */
 export interface Piece {
@@ -31,7 +32,6 @@ export interface BarGroup {
 export interface BarOptions {
   readonly label: string
   readonly nothing: string
-  readonly tickFormat: (value: number) => string
   readonly names?: boolean
 }
 
@@ -87,7 +87,7 @@ export function barChart(groups: readonly BarGroup[], width: number, options: Ba
     marginRight: 78,
     marginTop: 0,
     marginBottom: 40,
-    x: { domain: [0, max], label: options.label, ticks, tickFormat: options.tickFormat, labelAnchor: 'left', labelOffset: 36 },
+    x: { domain: [0, max], label: options.label, ticks, tickFormat: axisNumber, labelAnchor: 'left', labelOffset: 36 },
     y: { type: 'linear', domain: [0, y], range: [0, y], axis: null },
     marks: [
       Plot.gridX({ ...quiet, ticks }),
@@ -100,17 +100,8 @@ export function barChart(groups: readonly BarGroup[], width: number, options: Ba
       Plot.tip(pieces, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
     ],
   })
-  tag(svg, 'bars', pieces, (piece) => piece.cell.index)
-  for (const [name, data] of [
-    ['labels', labels],
-    ['names', names],
-    ['ends', ends],
-    ['marks', marks],
-    ['rules', rules],
-    ['whiskers', whiskers],
-  ] as const) {
-    tag<{ cell: CellView }>(svg, name, data, (datum) => datum.cell.index)
-  }
+  for (const [name, data] of Object.entries({ bars: pieces, labels, names, ends, marks, rules, whiskers }))
+    tag<{ cell: CellView }>(svg, name, data)
   return svg
 }
 

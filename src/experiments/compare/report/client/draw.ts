@@ -1,4 +1,6 @@
 import * as Plot from '@observablehq/plot'
+import type { CellView } from '../view.ts'
+import { dashOf } from './look.ts'
 
 /** Draws a plot with the style that all charts share. */
 export function draw(options: Plot.PlotOptions): SVGSVGElement | HTMLElement {
@@ -11,38 +13,34 @@ export function draw(options: Plot.PlotOptions): SVGSVGElement | HTMLElement {
 /**
  * Tags SVG elements with their configuration, so that the legend can highlight it. Plot binds every dot to the index of its datum, and
  * every line to a list of indices.
+ * @param cells - For lines: all configurations of the case, which decide the dash patterns
  */
-export function tag<T>(
-  root: Element,
-  label: string,
-  data: readonly T[],
-  cellOf: (datum: T) => number,
-  style?: (datum: T, element: Element) => void,
-): void {
+export function tag<T extends { cell: CellView }>(root: Element, label: string, data: readonly T[], cells?: readonly CellView[]): void {
   for (const element of root.querySelectorAll(`.m-${label} > *`)) {
     const bound = (element as Element & { __data__?: number | number[] }).__data__
     const datum = data[Array.isArray(bound) ? (bound[0] ?? -1) : (bound ?? -1)]
     if (datum === undefined) continue
-    element.setAttribute('data-cell', String(cellOf(datum)))
-    style?.(datum, element)
+    element.setAttribute('data-cell', String(datum.cell.index))
+    if (cells) element.setAttribute('stroke-dasharray', dashOf(datum.cell, cells))
   }
+}
+
+/** Creates an element. */
+export function make<Name extends keyof HTMLElementTagNameMap>(name: Name, fields: Partial<HTMLElementTagNameMap[Name]> = {}) {
+  return Object.assign(document.createElement(name), fields) as HTMLElementTagNameMap[Name]
 }
 
 /** A note for a chart without data. */
 export function empty(text: string): HTMLElement {
-  const element = document.createElement('p')
-  element.className = 'empty'
-  element.textContent = text
-  return element
+  return make('p', { className: 'empty', textContent: text })
 }
 
 /** The colour legend inside a chart. */
 export function keys(entries: readonly { readonly name: string; readonly color: string }[]): HTMLElement {
-  const list = document.createElement('div')
-  list.className = 'keys'
+  const list = make('div', { className: 'keys' })
   for (const { name, color } of entries) {
-    const item = document.createElement('span')
-    const swatch = document.createElement('i')
+    const item = make('span')
+    const swatch = make('i')
     swatch.style.setProperty('--c', color)
     item.append(swatch, name)
     list.append(item)
@@ -52,7 +50,7 @@ export function keys(entries: readonly { readonly name: string; readonly color: 
 
 /** Stacks elements vertically. */
 export function stack(...parts: (Element | undefined)[]): HTMLElement {
-  const box = document.createElement('div')
+  const box = make('div')
   for (const part of parts) if (part) box.append(part)
   return box
 }

@@ -2,16 +2,15 @@ import { paradigms } from '../../verdict/case.ts'
 import type { CellView } from '../view.ts'
 import { color, dashOf } from './look.ts'
 import type { PanelState } from './panel-state.ts'
+import { make } from './draw.ts'
 
 /** Fills the legend of a panel with a toggle for every configuration and every mode. Hovering over a toggle highlights its runs. */
 export function legend(root: HTMLElement, panel: HTMLElement, state: PanelState): void {
-  const scroller = document.createElement('div')
-  scroller.className = 'scroller'
+  const scroller = make('div', { className: 'scroller' })
   for (const paradigm of paradigms) {
     const cells = state.view.cells.filter((cell) => cell.paradigm === paradigm)
     if (cells.length === 0) continue
-    const row = document.createElement('div')
-    row.className = 'row'
+    const row = make('div', { className: 'row' })
     const all = cells.map((cell) => cell.index)
     row.append(toggle(paradigm, 'way', all, state, panel))
     const series = [...new Set(cells.map((cell) => cell.series))]
@@ -31,8 +30,7 @@ export function legend(root: HTMLElement, panel: HTMLElement, state: PanelState)
   }
   root.append(scroller)
   const everything = state.view.cells.map((cell) => cell.index)
-  const last = document.createElement('div')
-  last.className = 'row'
+  const last = make('div', { className: 'row' })
   last.append(
     action('show all', () => state.set(everything, true)),
     action('hide all', () => state.set(everything, false)),
@@ -45,8 +43,7 @@ const manyCells = 6
 
 function seriesGroup(cells: readonly CellView[], state: PanelState, panel: HTMLElement): HTMLElement {
   const first = cells[0] as CellView
-  const group = document.createElement('span')
-  group.className = 'group'
+  const group = make('span', { className: 'group' })
   const whole = toggle(
     first.series,
     'series',
@@ -65,10 +62,7 @@ function seriesGroup(cells: readonly CellView[], state: PanelState, panel: HTMLE
 }
 
 function action(text: string, act: () => void): HTMLElement {
-  const button = document.createElement('button')
-  button.type = 'button'
-  button.className = 'all'
-  button.textContent = text
+  const button = make('button', { type: 'button', className: 'all', textContent: text })
   button.addEventListener('click', act)
   return button
 }
@@ -81,13 +75,8 @@ function cellToggle(cell: CellView, state: PanelState, panel: HTMLElement): HTML
 }
 
 function toggle(text: string, className: string, indices: readonly number[], state: PanelState, panel: HTMLElement): HTMLButtonElement {
-  const button = document.createElement('button')
-  button.type = 'button'
-  button.className = className
-  const name = document.createElement('span')
-  name.textContent = text
-  button.append(name)
-  button.title = text
+  const button = make('button', { type: 'button', className, title: text })
+  button.append(make('span', { textContent: text }))
   const update = () => button.setAttribute('aria-pressed', String(indices.some((index) => state.shows(index))))
   update()
   state.onChange(update)

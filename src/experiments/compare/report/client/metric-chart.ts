@@ -2,7 +2,7 @@ import * as Plot from '@observablehq/plot'
 import { formatMetric, formatSeconds, formatShort } from '../../../../base/text/format.ts'
 import type { CellView } from '../view.ts'
 import { draw, empty, quiet, tag, tipLook } from './draw.ts'
-import { color, dashOf, symbol } from './look.ts'
+import { color, symbol } from './look.ts'
 import type { PanelState } from './panel-state.ts'
 import { axisNumber, timeUnit } from './scale-unit.ts'
 
@@ -48,6 +48,7 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
     metric.share,
   )
   const lines = shown.some((curve) => curve.points.length > 1)
+  const dots = lines ? points.filter((_, i) => points.length <= 240 || points[i + 1]?.run !== points[i]?.run) : points
   const svg = draw({
     width,
     height: Math.round(Math.min(320, Math.max(230, width * 0.56))),
@@ -80,7 +81,7 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
         strokeOpacity: 0.9,
         className: 'm-runs',
       }),
-      Plot.dot(lines ? points.filter((_, i) => points.length <= 240 || points[i + 1]?.run !== points[i]?.run) : points, {
+      Plot.dot(dots, {
         x: 'x',
         y: 'metric',
         fill: (point: Point) => color(point.cell.index),
@@ -100,15 +101,8 @@ export function metricChart(panel: PanelState, width: number, against: 'time' | 
       ),
     ],
   })
-  tag(
-    svg,
-    'runs',
-    points,
-    (point) => point.cell.index,
-    (point, element) => element.setAttribute('stroke-dasharray', dashOf(point.cell, panel.view.cells)),
-  )
-  const dots = lines ? points.filter((_, i) => points.length <= 240 || points[i + 1]?.run !== points[i]?.run) : points
-  tag(svg, 'snapshots', dots, (point) => point.cell.index)
+  tag(svg, 'runs', points, panel.view.cells)
+  tag(svg, 'snapshots', dots)
   return svg
 }
 

@@ -1,7 +1,7 @@
 import { formatBytes, formatSeconds } from '../../../../base/text/format.ts'
 import { color } from './look.ts'
 import type { PanelState } from './panel-state.ts'
-import { axisNumber, byteUnit, timeUnit } from './scale-unit.ts'
+import { byteUnit, timeUnit } from './scale-unit.ts'
 import { barChart } from './bar-chart.ts'
 
 /** CPU seconds or peak memory of every configuration; the whisker spans the quartiles of its repeats. */
@@ -23,6 +23,5 @@ export function resourceChart(panel: PanelState, width: number, what: 'cpu' | 'm
   return barChart(groups, width, {
     label: what === 'cpu' ? `CPU time (${unit.name}) →` : `${unit.name} →`,
     nothing: 'No visible, finished run recorded this.',
-    tickFormat: axisNumber,
   })
 }

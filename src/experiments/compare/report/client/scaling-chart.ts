@@ -2,7 +2,7 @@ import * as Plot from '@observablehq/plot'
 import { formatFactor, formatRate, formatShare } from '../../../../base/text/format.ts'
 import type { CellView } from '../view.ts'
 import { draw, empty, quiet, tag, tipLook } from './draw.ts'
-import { color, dashOf, symbol } from './look.ts'
+import { color, symbol } from './look.ts'
 import type { PanelState } from './panel-state.ts'
 import { axisNumber } from './scale-unit.ts'
 
@@ -70,14 +70,8 @@ export function scalingChart(panel: PanelState, width: number, what: 'rate' | 'e
       Plot.tip(dots, Plot.pointer({ ...tipLook, x: 'workers', y: 'value', title: tipText })),
     ],
   })
-  tag(
-    svg,
-    'series',
-    lines,
-    (point) => point.cell.index,
-    (point, element) => element.setAttribute('stroke-dasharray', dashOf(point.cell, panel.view.cells)),
-  )
-  tag(svg, 'points', dots, (dot) => dot.cell.index)
+  tag(svg, 'series', lines, panel.view.cells)
+  tag(svg, 'points', dots)
   return svg
 }
 

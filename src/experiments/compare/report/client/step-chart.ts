@@ -1,7 +1,7 @@
 import { formatSeconds } from '../../../../base/text/format.ts'
 import { keys, stack } from './draw.ts'
 import type { PanelState } from './panel-state.ts'
-import { axisNumber, timeUnit } from './scale-unit.ts'
+import { timeUnit } from './scale-unit.ts'
 import { barChart } from './bar-chart.ts'
 
 const activities = ['compute', 'communicate', 'wait'] as const
@@ -30,7 +30,6 @@ export function stepChart(panel: PanelState, width: number): Element {
   const chart = barChart(groups, width, {
     label: `${unit.name} per step →`,
     nothing: 'No visible run recorded the times of its workers.',
-    tickFormat: axisNumber,
     names: true,
   })
   return groups.length === 0 ? chart : stack(keys(activities.map((name) => ({ name, color: `var(--${name})` }))), chart)

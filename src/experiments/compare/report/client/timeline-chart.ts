@@ -71,9 +71,9 @@ export function timelineChart(panel: PanelState, width: number): Element {
       Plot.tip(events, Plot.pointer({ ...tipLook, x1: 'x1', x2: 'x2', y1: 'y1', y2: 'y2', title: 'tip', maxRadius: 30 })),
     ],
   })
-  tag(svg, 'events', events, (event) => event.cell.index)
-  tag(svg, 'labels', labels, (label) => label.cell.index)
-  tag(svg, 'names', names, (name) => name.cell.index)
+  tag(svg, 'events', events)
+  tag(svg, 'labels', labels)
+  tag(svg, 'names', names)
   const used = categories.filter((category) => shown.some(({ timeline }) => timeline.events.some((event) => event.category === category)))
   return stack(keys(used.map((name) => ({ name, color: `var(--${name})` }))), svg)
 }

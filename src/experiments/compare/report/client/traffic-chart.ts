@@ -2,7 +2,7 @@ import { formatBytes, formatNumber } from '../../../../base/text/format.ts'
 import type { CellView } from '../view.ts'
 import { keys, stack } from './draw.ts'
 import type { PanelState } from './panel-state.ts'
-import { axisNumber, byteUnit } from './scale-unit.ts'
+import { byteUnit } from './scale-unit.ts'
 import { barChart } from './bar-chart.ts'
 
 type Quantity = 'bytes' | 'rounds'
@@ -33,7 +33,6 @@ export function trafficChart(panel: PanelState, width: number, what: Quantity): 
   const chart = barChart(groups, width, {
     label: what === 'bytes' ? `${unit.name} per worker and step →` : 'rounds per worker and step →',
     nothing: 'No visible run sent any data.',
-    tickFormat: axisNumber,
   })
   return groups.length === 0 ? chart : stack(keys(names.map((name) => ({ name, color: colorOf(name) }))), chart)
 }
