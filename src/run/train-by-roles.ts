@@ -17,13 +17,12 @@ import { shapeOf } from '../engine/roles/role-rank.ts'
 import { planRows } from '../engine/rows/row-plan.ts'
 import { planRoles, type RolePlan } from './plan-roles.ts'
 import { checkBatch, checkLineSearch } from './prepare/check-combination.ts'
-import { finalScore } from './launch/final-score.ts'
 import { withoutGroups } from './prepare/preprocess.ts'
 import { jobRows, networkRows } from './prepare/job-rows.ts'
 import { runJob } from './launch/run-job.ts'
 import { automatic, type RunOptions, type TrainSpec } from './options/spec.ts'
 import { spreadOf } from './launch/spread.ts'
-import type { TrainRun } from './train-result.ts'
+import { type TrainRun, trainRunOf } from './train-result.ts'
 import { type ModelAndRows, objectiveOf, prepareModelAndRows, recipeOf, virtualSecondsPerRow } from './prepare/train-plan.ts'
 import { TrainedModel } from '../nn/inference/trained-model.ts'
 
@@ -116,11 +115,5 @@ export async function trainByRoles(system: RoleSystem, spec: TrainSpec, options:
     trained = new TrainedModel(plan.whole, Object.fromEntries(values), plan.table)
     return { 'model.onnx': trained }
   })
-  return {
-    ...record,
-    final: finalScore(record),
-    samplesPerSecond: record.summary.samplesPerSecond,
-    model: trained as TrainedModel,
-    ...(spec.out === undefined ? {} : { dir: spec.out }),
-  }
+  return trainRunOf(record, { model: trained as TrainedModel }, spec.out)
 }

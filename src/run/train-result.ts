@@ -7,7 +7,7 @@ import { readBest } from '../engine/checkpoint/checkpoint.ts'
 import type { TrainJob } from '../engine/job/job.ts'
 import type { RankResult } from '../engine/job/rank-result.ts'
 import { putTogether } from '../engine/sharding/parameter-shard.ts'
-import type { FinalScore } from './launch/final-score.ts'
+import { type FinalScore, finalScore } from './launch/final-score.ts'
 import type { TrainPlan } from './prepare/train-plan.ts'
 
 /** A finished training run: its record, and the model. */
@@ -19,6 +19,11 @@ export interface TrainRun extends RunRecord {
   readonly best?: { readonly step: number; readonly metric: number; readonly model: TrainedModel }
   /** The run folder, if `out` was set. */
   readonly dir?: string
+}
+
+/** Adds the models and the last scores to a record. @param dir - The run folder, if there is one */
+export function trainRunOf(record: RunRecord, models: Pick<TrainRun, 'model' | 'best'>, dir: string | undefined): TrainRun {
+  return { ...record, final: finalScore(record), samplesPerSecond: record.summary.samplesPerSecond, ...models, ...(dir !== undefined && { dir }) }
 }
 
 /** One result per worker. A lost worker has none. */

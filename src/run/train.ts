@@ -13,7 +13,6 @@ import { formatBytes } from '../base/text/format.ts'
 import { maximumSegmentBytes } from '../base/memory/segment.ts'
 import { trainingNeeds } from '../engine/trainer/train-rank.ts'
 import { expectedSeconds } from './launch/expected-time.ts'
-import { finalScore } from './launch/final-score.ts'
 import { planMemory } from './launch/plan-memory.ts'
 import { chooseSystem } from './plan/choose-system.ts'
 import { type Described, type ModelsOf, runJob } from './launch/run-job.ts'
@@ -26,7 +25,7 @@ import { planTraining, type TrainPlan } from './prepare/train-plan.ts'
 import { withoutGroups } from './prepare/preprocess.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
-import { assembleModel, bestModel, type TrainRun } from './train-result.ts'
+import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
 
 export type { TrainRun }
 
@@ -58,13 +57,7 @@ export async function train(given: TrainSpec | AgentSpec, options: RunOptions = 
     if (error instanceof TuttiError) Object.assign(error, models)
     throw error
   })
-  return {
-    ...record,
-    final: finalScore(record),
-    samplesPerSecond: record.summary.samplesPerSecond,
-    ...(models as Pick<TrainRun, 'model' | 'best'>),
-    ...(spec.out === undefined ? {} : { dir: spec.out }),
-  }
+  return trainRunOf(record, models as Pick<TrainRun, 'model' | 'best'>, spec.out)
 }
 
 async function withChosenSystem(spec: TrainSpec, { signal, onEvent }: RunOptions): Promise<TrainSpec> {

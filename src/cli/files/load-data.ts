@@ -10,6 +10,7 @@ import type { DataProgress } from '../../data/index.ts'
 import { MemoryError } from '../../base/errors.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { createProgress } from '../terminal/progress.ts'
+import { present } from '../../base/present.ts'
 
 /** Shows the phases of loading a dataset (download, verify, read, generate) on one bar while `load` runs. */
 export async function showLoading<T>(
@@ -72,16 +73,11 @@ export async function readUserFile(path: string, settings: FileSettings, output:
   const { image } = settings
   const known = (await findReader(path)).options
   const options = {
-    ...(target === undefined ? {} : { target }),
-    ...(rows === undefined ? {} : { rows }),
+    ...present({ target, rows }),
     ...(task === undefined ? {} : { task: task === 'values' ? ('regression' as const) : ('classification' as const) }),
-    ...(ignore && { ignore: ignore.flat() }),
-    ...(numeric && { numeric: numeric.flat() }),
-    ...(categorical && { categorical: categorical.flat() }),
+    ...present({ ignore: ignore?.flat(), numeric: numeric?.flat(), categorical: categorical?.flat() }),
     ...(missingValues && { missingValues: ['', ...missingValues.flat()] }),
-    ...(decimal && { decimal }),
-    ...(dtype && { dtype }),
-    ...(dates && { dates }),
+    ...present({ decimal, dtype, dates }),
     ...('unlabelled' in known ? { unlabelled } : {}),
     ...(image && 'resize' in known && { resize: image }),
   }

@@ -22,6 +22,7 @@ import { type Job, loadsUserFile } from '../../engine/job/job.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { answerWorker } from '../../engine/rows/follow-recipe.ts'
+import { present } from '../../base/present.ts'
 import { assembleRecord, inOrder, type Observed } from './assemble-record.ts'
 import { memoryNotes, type RunEvent, unsavedText } from '../options/events.ts'
 import type { MemoryPlan } from './plan-memory.ts'
@@ -145,18 +146,18 @@ async function runOnce(
   let checkpoint: string | undefined
   const replaced = [...(replacedSoFar ?? before.replaced)]
   const { spread } = described
+  const { mpirunArgs, timeoutMs, network: shape, faults } = spec
   const ended: LaunchResult<RankResult> = await launch<Job, RankResult>({
     fabric: spread.fabric,
     workers: spread.workers,
     threadsPerProcess: spread.threadsPerProcess,
     ...(spread.hosts.length > 0 ? { hosts: spread.hosts } : {}),
-    ...(spec.mpirunArgs ? { mpirunArgs: spec.mpirunArgs } : {}),
+    ...present({ mpirunArgs, timeoutMs, shape, faults }),
     module: rankModule,
     job,
     answer: answerWorker,
     answerRank: options.answerRank,
     keepThreads: !loadsUserFile(job),
-    ...(spec.timeoutMs === undefined ? {} : { timeoutMs: spec.timeoutMs }),
     ...(options.signal ? { signal: options.signal } : {}),
     ...(job.kind === 'roles' && job.mayLose === true ? { mayLose: true } : {}),
     ...(job.kind === 'roles' && job.replaces ? { replaces: job.replaces } : {}),
@@ -170,8 +171,6 @@ async function runOnce(
       replaced.push(replacement)
       options.onEvent?.({ type: 'replaced', ...replacement })
     },
-    ...(spec.network ? { shape: spec.network } : {}),
-    ...(spec.faults ? { faults: spec.faults } : {}),
     onEvent(raw) {
       const event = options.seen?.(raw as RunEvent) ?? (raw as RunEvent)
       if (event.type === 'step' || event.type === 'evaluation') {
@@ -285,30 +284,10 @@ function beforeResume(job: Job, { resume }: SpreadOptions): Observed['before'] &
 
 function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): MetricRow {
   const { step, epoch, samples, time, loss } = event
-  if (event.type === 'step') {
-    const { learningRate, acting } = event
-    return {
-      kind: 'step',
-      step,
-      epoch,
-      samples,
-      time,
-      loss: event.loss,
-      ...(learningRate === undefined ? {} : { learningRate }),
-      ...(acting && { acting }),
-    }
-  }
-  return {
-    kind: 'evaluation',
-    split: event.split,
-    step,
-    epoch,
-    samples,
-    time,
-    ...(loss === undefined ? {} : { loss }),
-    metric: event.metric,
-    ...(event.episodes !== undefined && { episodes: event.episodes, seconds: event.seconds ?? 0 }),
-  }
+  const shared = present({ step, epoch, samples, time, loss })
+  if (event.type === 'step') return { kind: 'step', ...shared, ...present({ learningRate: event.learningRate, acting: event.acting }) }
+  const played = event.episodes !== undefined && { episodes: event.episodes, seconds: event.seconds ?? 0 }
+  return { kind: 'evaluation', split: event.split, ...shared, metric: event.metric, ...played }
 }
 
 /** The configuration of a job, as its record stores it. */
@@ -340,9 +319,7 @@ export function runConfig(job: Job, described: Described, startedAt: Date, versi
       ranks: spread.workers,
       threads: spread.workers,
       memoryBytes: described.memoryBytes,
-      ...(described.rowBytes === undefined ? {} : { rowBytes: described.rowBytes }),
-      ...(spread.memory === undefined ? {} : { limitBytes: spread.memory }),
-      ...(described.inMemoryBytes === undefined ? {} : { inMemoryBytes: described.inMemoryBytes }),
+      ...present({ rowBytes: described.rowBytes, limitBytes: spread.memory, inMemoryBytes: described.inMemoryBytes }),
       freeBytes: memory.freeBytes,
       bytesPerStep: described.bytesPerStep,
       steps: described.steps,

@@ -1,39 +1,19 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import { formatBytes } from '../../base/text/format.ts'
-import type { Acting, Preflight, Replacement } from '../../engine/records/record.ts'
+import type { MetricRow, Preflight, Replacement } from '../../engine/records/record.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
+
+/** The event that becomes a row of the metrics. */
+type Measurement<Type extends MetricRow['kind']> = { readonly type: Type } & Omit<Extract<MetricRow, { kind: Type }>, 'kind'>
 
 /** The events that `onEvent` receives during a run. Progress bars and the writer of the record listen to the same events. */
 export type RunEvent =
   /** The system that `system: 'auto'` chose, with a one-line reason. */
   | { readonly type: 'chosen'; readonly system: string; readonly reason: string }
   | { readonly type: 'preflight'; readonly preflight: Preflight }
-  | {
-      readonly type: 'step'
-      readonly step: number
-      readonly steps: number
-      readonly epoch: number
-      readonly samples: number
-      /** Training time so far, in seconds. */
-      readonly time: number
-      readonly loss: number
-      readonly learningRate?: number
-      /** Set for an agent, whose `loss` is the return of its last evaluation. */
-      readonly acting?: Acting
-    }
-  | {
-      readonly type: 'evaluation'
-      readonly split: 'test' | 'validation' | 'train'
-      readonly step: number
-      readonly epoch: number
-      readonly samples: number
-      readonly time: number
-      readonly loss?: number
-      readonly metric: number
-      /** For an agent: the number of episodes, and the part of the training time that they took. */
-      readonly episodes?: number
-      readonly seconds?: number
-    }
+  /** `time` is the training time so far, in seconds. For an agent, `acting` is set, and `loss` is the return of its last evaluation. */
+  | (Measurement<'step'> & { readonly steps: number })
+  | Measurement<'evaluation'>
   | { readonly type: 'checkpoint'; readonly step: number; readonly dir: string }
   /** A checkpoint or the final record could not be written, for example because the disk is full. The run continues. */
   | UnsavedEvent

@@ -31,6 +31,7 @@ import { checkTrainSpec } from '../options/check-train-spec.ts'
 import { checkpointSpec } from '../options/checkpoint-spec.ts'
 import { trainSettings } from '../options/option-table.ts'
 import type { TrainSpec } from '../options/spec.ts'
+import { present } from '../../base/present.ts'
 import { initialBackend, intraOpThreadsOf } from './backend.ts'
 import { buildProgram } from './build-program.ts'
 import { checkBatch, checkCombination, type Training } from './check-combination.ts'
@@ -238,9 +239,7 @@ function planExecution(training: Training, { steps, evaluateEvery }: RunLength) 
 /** The fields that a job has only if their options were given. */
 function optionalFields({ gradClipNorm, gradClipValue, augmentation, until, earlyStopping, model }: PreparedSpec) {
   return {
-    ...(gradClipNorm !== undefined && { gradClipNorm }),
-    ...(gradClipValue !== undefined && { gradClipValue }),
-    ...(augmentation && { augmentation }),
+    ...present({ gradClipNorm, gradClipValue, augmentation }),
     ...(until.metric !== undefined && { stopAt: { metric: until.metric } }),
     ...(earlyStopping && { patience: earlyStopping.patience }),
     ...(model instanceof TrainedModel && { initial: { ...model.values } }),

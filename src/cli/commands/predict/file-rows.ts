@@ -1,6 +1,7 @@
 import { basename } from 'node:path'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
+import { present } from '../../../base/present.ts'
 import type { Predicting } from './answering.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import type { ReadingFlags } from './reading-flags.ts'
@@ -41,12 +42,5 @@ function notFeatures({ keep, target }: ReadingFlags): Pick<RowOptions, 'ignore'>
 }
 
 export function rowOptions({ target, header, delimiter, decimal, scale, shift }: ReadingFlags): RowOptions {
-  return {
-    ...(target === undefined ? {} : { target }),
-    ...(header === false ? { header } : {}),
-    ...(delimiter === undefined ? {} : { delimiter }),
-    ...(decimal === undefined ? {} : { decimal }),
-    ...(scale === undefined ? {} : { scale }),
-    ...(shift === undefined ? {} : { shift }),
-  }
+  return present({ target, header: header === false ? header : undefined, delimiter, decimal, scale, shift })
 }
