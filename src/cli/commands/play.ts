@@ -4,7 +4,7 @@ import { replaceFile } from '../../base/files/replace-file.ts'
 import { findModelFile } from '../../engine/records/find-model.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatCount, formatMetric } from '../../base/text/format.ts'
-import { argument, parseCount, parseInteger } from '../terminal/parse.ts'
+import { argument, parseCount, parseWhole } from '../terminal/parse.ts'
 import { formatFacts } from '../terminal/table.ts'
 
 interface PlayFlags {
@@ -32,7 +32,7 @@ export const addPlay: AddCommand = (program, { output }) => {
     .option(
       '--seed <n>',
       'seed of the episodes',
-      argument((text) => parseInteger(text, { min: 0 })),
+      argument(parseWhole),
       1,
     )
     .option('-o, --output <file>', 'write an animation to this .svg file')

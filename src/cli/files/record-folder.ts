@@ -1,8 +1,9 @@
-import { existsSync } from 'node:fs'
+import { existsSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { readConfig, readSummary } from '../../engine/records/run-folder.ts'
 import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
+import { lockFolder } from '../../engine/records/folder-lock.ts'
 
 /** The file in a run folder with the settings of `tutti run`. `--resume` needs it. */
 export const settingsFile = 'command.json'
@@ -37,4 +38,17 @@ export function requireFreeComparisonFolder(dir: string): void {
 
 function taken(what: string, mend: string): ConfigError {
   return new ConfigError(`${what} — expected a new folder (${mend})`)
+}
+
+/**
+ * Removes the record of a run that was killed before its first step, so that its folder is free.
+ * @throws {ConfigError} if another run is writing there
+ */
+export function forgetUnbegunRun(dir: string): void {
+  const config = join(dir, 'config.json')
+  if (!existsSync(config)) return
+  using _ = lockFolder(dir)
+  const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
+  const learned = ['summary.json', 'checkpoint', 'model.onnx', 'model.safetensors']
+  if (!hasStepped && !learned.some((name) => existsSync(join(dir, name)))) rmSync(config, { force: true })
 }

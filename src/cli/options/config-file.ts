@@ -13,20 +13,12 @@ import type { RunOption, Settings } from './run-options.ts'
  */
 export async function loadConfigFile(file: string): Promise<Readonly<Record<string, unknown>>> {
   const value = extname(file) === '.json' ? await readJson(file) : await readModule(file)
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+  if (!isRecord(value)) {
     throw new ConfigError(`config: ${file} holds no options — expected an object such as {"workers": 2}, got ${kindOf(value)}`)
   }
   return Object.fromEntries(Object.entries(value).map(([key, entry]) => [camelCase(key), entry]))
 }
 
-/** Rejects unknown option names. @param where - The start of the error message, such as `config: run.json` or `--set` */
-function requireKnownKeys(given: Iterable<string>, known: readonly string[], where: string): void {
-  for (const key of given) {
-    if (known.includes(key)) continue
-    const hint = didYouMean(key, known) || (known.length === 0 ? ' — it has none' : ` — expected one of ${known.join(', ')}`)
-    throw new ConfigError(`${where}: unknown option '${key}'${hint}`)
-  }
-}
 
 async function readJson(file: string): Promise<unknown> {
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
@@ -51,11 +43,10 @@ function kindOf(value: unknown): string {
 
 /** Reads the values of a configuration file with the parsers of the command line. @throws {ConfigError} naming file and option. */
 export function settingsOfFile(values: Readonly<Record<string, unknown>>, options: readonly RunOption[], file: string): Settings {
-  requireKnownKeys(
-    Object.keys(values),
-    options.map((option) => option.name),
-    `config: ${file}`,
-  )
+  const known = options.map((option) => option.name)
+  const key = Object.keys(values).find((each) => !known.includes(each))
+  if (key !== undefined)
+    throw new ConfigError(`config: ${file}: unknown option '${key}'${didYouMean(key, known) || ` — expected one of ${known.join(', ')}`}`)
   return Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, readValue(options.find((option) => option.name === name)!, value, file)]),
   )

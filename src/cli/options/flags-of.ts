@@ -1,5 +1,5 @@
 import type { OptionRow } from '../../base/option-checks.ts'
-import { parseBoolean, parseCount, parseInteger, parseNumber, parseOneOf } from '../terminal/parse.ts'
+import { parseBoolean, parseCount, parseNotNegative, parseNumber, parseOneOf, parseWhole } from '../terminal/parse.ts'
 
 /** Describes a flag. Its help, default and parser come from the declaration of the library option, unless they are given here. */
 interface FlagSpec {
@@ -55,8 +55,8 @@ const ofKind = {
   text: { value: 'text', parse: String },
   number: { value: 'x', parse: (text: string) => parseNumber(text) },
   positive: { value: 'x', parse: (text: string) => parseNumber(text, { above: 0 }) },
-  notNegative: { value: 'x', parse: (text: string) => parseNumber(text, { min: 0 }) },
-  wholeNumber: { value: 'n', parse: (text: string) => parseInteger(text, { min: 0 }) },
+  notNegative: { value: 'x', parse: parseNotNegative },
+  wholeNumber: { value: 'n', parse: parseWhole },
   count: { value: 'n', parse: parseCount },
 } as const
 

@@ -12,20 +12,7 @@ import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { fineTuning } from './fine-tuning-options.ts'
 import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
-import {
-  argument,
-  kebabCase,
-  parseBytes,
-  parseCells,
-  parseCount,
-  parseListOf,
-  parseNumber,
-  parseOneOf,
-  parseSetting,
-  parseSize,
-  parseUntil,
-  repeatable,
-} from '../terminal/parse.ts'
+import { argument, kebabCase, parseBytes, parseCells, parseCount, parseListOf, parseNotNegative, parseNumber, parseOneOf, parseSetting, parseSize, parseUntil, repeatable } from '../terminal/parse.ts'
 import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } from './parse-experiment.ts'
 
 /** One flag. */
@@ -187,7 +174,7 @@ const training = ofTrain({
   },
   learningRate: { value: 'x', doc: 'base learning rate', parse: aboveZero },
   momentum: { value: 'x', doc: 'momentum of sgd, rmsprop or lars', parse: (text: string) => parseNumber(text, { min: 0, below: 1 }) },
-  weightDecay: { value: 'x', doc: 'weight decay of the optimiser', parse: (text: string) => parseNumber(text, { min: 0 }) },
+  weightDecay: { value: 'x', doc: 'weight decay of the optimiser', parse: parseNotNegative },
   schedule: {
     value: 'kind',
     takes: 'constant, cosine[:FLOOR], step:EVERY[:FACTOR], polynomial[:POWER] or inverse-sqrt:STEPS',

@@ -27,6 +27,12 @@ export function parseCount(text: string): number {
   return parseInteger(text, { min: 1 })
 }
 
+/** An integer of at least 0. */
+export const parseWhole = (text: string): number => parseInteger(text, { min: 0 })
+
+/** A number of at least 0. */
+export const parseNotNegative = (text: string): number => parseNumber(text, { min: 0 })
+
 /** A finite number. */
 export function parseNumber(text: string, limits: NumberLimits = {}): number {
   const value = text.trim() === '' ? Number.NaN : Number(text)

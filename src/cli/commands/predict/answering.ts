@@ -1,6 +1,9 @@
 import type { ModelTable } from '../../../nn/inference/model-rows.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import type { Explainable } from '../../../estimators/explain/model-outputs.ts'
+import { faultText } from '../../../base/text/fault-text.ts'
+import { ConfigError } from '../../../base/errors.ts'
+import { flagOf } from '../../terminal/output.ts'
 import type { Answer } from './answers.ts'
 import type { ReadingFlags } from './reading-flags.ts'
 import type { AnyRows, InputWidth } from './row-blocks.ts'
@@ -40,4 +43,12 @@ export interface Predicting extends AsyncDisposable {
 /** An open network or estimator, which can also be explained. */
 export interface Answering extends Predicting {
   readonly model: Explainable
+}
+
+/** @throws {ConfigError} if the user typed one of the flags `names`, which need the `expected` kind of model */
+export function refuseFlags({ typed = [] }: Asked, names: readonly string[], model: string, expected: string, got: string): void {
+  const name = names.find((each) => typed.includes(each))
+  if (name === undefined) return
+  const fix = name === 'input' ? 'name a file with the rows instead' : 'leave the flag out'
+  throw new ConfigError(faultText(`predict: ${flagOf(name)} does not apply to ${model}`, expected, got, fix))
 }

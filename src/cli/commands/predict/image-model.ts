@@ -1,9 +1,8 @@
 import { ConfigError } from '../../../base/errors.ts'
 import type { TrainedModel } from '../../../nn/inference/trained-model.ts'
-import type { Asked, Predicting } from './answering.ts'
+import { type Asked, type Predicting, refuseFlags } from './answering.ts'
 import { imageBlockRows, imageBlocks } from './image-blocks.ts'
 import { answererOf } from './network.ts'
-import { refuseFlags } from './refuse-flags.ts'
 
 const tableFlags = ['keep', 'target', 'header', 'delimiter', 'decimal', 'missingValues', 'indexBase', 'scale', 'shift']
 

@@ -3,9 +3,8 @@ import { ConfigError } from '../../../base/errors.ts'
 import { networkAnswers, networkClasses } from '../../../nn/inference/network-answers.ts'
 import { inputType, type Model } from '../../../nn/model.ts'
 import type { Predictions } from '../../../nn/predictor.ts'
-import type { Answering, Asked } from './answering.ts'
+import { type Answering, type Asked, refuseFlags } from './answering.ts'
 import { type Answer, answersOf, requireTop } from './answers.ts'
-import { refuseFlags } from './refuse-flags.ts'
 
 /** Opens a network that reads numbers. */
 export async function openNetwork(trained: TrainedModel, asked: Asked): Promise<Answering> {

@@ -36,11 +36,11 @@ export function addReadingFlags(command: Command): Command {
     .option(
       '--scale <x>',
       'inputs are value·scale + shift (default: set by the format; image bytes are divided by 255)',
-      argument((text) => parseNumber(text)),
+      argument(parseNumber),
     )
     .option(
       '--shift <x>',
       'see --scale',
-      argument((text) => parseNumber(text)),
+      argument(parseNumber),
     )
 }

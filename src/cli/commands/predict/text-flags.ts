@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { argument, parseInteger, parseNumber, repeatable } from '../../terminal/parse.ts'
+import { argument, parseCount, parseNotNegative, parseWhole, repeatable } from '../../terminal/parse.ts'
 
 /** The flags for models that read texts. */
 export interface TextFlags {
@@ -20,20 +20,19 @@ export const textFlags = ['text', 'input', 'maxTokens', ...generationFlags] as c
 
 /** Adds the {@link TextFlags}. */
 export function addTextFlags(command: Command): Command {
-  const integer = (min: number) => argument((text) => parseInteger(text, { min }))
   return command
     .option(
       '--text <column>',
       'column with the texts: name, or number from 0 (default: that of training, the only one, or the one named text)',
     )
     .option('--input <text>', 'a text to predict instead of files; may be repeated', repeatable(String))
-    .option('--max-tokens <n>', 'read only the first n tokens of a text, or the last n of a prompt', integer(1))
-    .option('--tokens <n>', 'most tokens that a language model adds to a prompt (default: 50)', integer(1))
+    .option('--max-tokens <n>', 'read only the first n tokens of a text, or the last n of a prompt', argument(parseCount))
+    .option('--tokens <n>', 'most tokens that a language model adds to a prompt (default: 50)', argument(parseCount))
     .option(
       '--temperature <x>',
       'randomness of generated text; 0 always takes the most likely token (default: 0.8)',
-      argument((text) => parseNumber(text, { min: 0 })),
+      argument(parseNotNegative),
     )
-    .option('--top-k <k>', 'draw each token from the k most likely ones (default: 40)', integer(1))
-    .option('--seed <n>', 'seed of generated text (default: 1)', integer(0))
+    .option('--top-k <k>', 'draw each token from the k most likely ones (default: 40)', argument(parseCount))
+    .option('--seed <n>', 'seed of generated text (default: 1)', argument(parseWhole))
 }

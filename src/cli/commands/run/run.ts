@@ -8,7 +8,7 @@ import { summarizeRun } from '../../../engine/records/summary.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { withoutLogin } from '../../../fabric/broker/broker-url.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
-import { CheckpointError, ConfigError } from '../../../base/errors.ts'
+import { CheckpointError, ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
 import { objectIn } from '../../../base/files/object-in.ts'
 import { replaceFile, writeFailure } from '../../../base/files/replace-file.ts'
 import { animationFile } from '../../../engine/records/run-folder.ts'
@@ -23,11 +23,11 @@ import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { showLoading, checkEarly, noteAssumptions, readUserFile } from '../../files/load-data.ts'
 import { exitCodes } from '../../terminal/failure.ts'
 import type { Output } from '../../terminal/output.ts'
+import type { RunRecord } from '../../../engine/records/record.ts'
 import { isTrained, loadFineTuning, refuseFineTuning } from './fine-tune.ts'
 import { modelOf, ownWorkloadId } from './model-flag.ts'
-import { requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
+import { forgetUnbegunRun, requireFreeRunFolder, settingsFile } from '../../files/record-folder.ts'
 import { RunDisplay } from './run-display.ts'
-import { withWhatIsSaved } from './run-failure.ts'
 import {
   addOptions,
   readingOptions,
@@ -37,7 +37,6 @@ import {
   settingsOf,
   settingsOver,
 } from '../../options/run-options.ts'
-import { forgetUnbegunRun } from '../../files/run-leftovers.ts'
 import { adviceForOverfitting, formatRun, noteOfLostWorkers } from './run-report.ts'
 import { sharedCores } from '../../options/shared-cores.ts'
 import { isSystemFile, systemNamed } from '../../options/user-system.ts'
@@ -330,4 +329,32 @@ async function apiLayer() {
   const { findSystem } = await import('../../../systems/index.ts')
   const { metricOf, scoreOfStep } = await import('../../options/metric-of.ts')
   return { ...running, defaultSystems, findWorkload, environmentWorkload, defaultRunFolder, findSystem, metricOf, scoreOfStep }
+}
+
+/** The error codes of runs that ended because a worker was lost or timed out. */
+const ofLostWorkers: ReadonlySet<string> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT'])
+
+/** The facts about a failed run that its error lacks. */
+interface FailedRun {
+  readonly dir: string
+  /** Whether the run was resumed, so that an earlier checkpoint exists. */
+  readonly isResumed: boolean
+  readonly keepBest: boolean
+}
+
+/** Adds to the error of a run how to resume it, or why nothing was saved. */
+function withWhatIsSaved(error: unknown, { dir, isResumed, keepBest }: FailedRun): unknown {
+  const record = (error as { record?: RunRecord }).record
+  if (!(error instanceof TuttiError) || record === undefined) return error
+  const { code, message, details } = error
+  const isLost = ofLostWorkers.has(code)
+  // The command below replaces the library's advice.
+  const notes = [message.replace(' (resume from the last checkpoint)', '')]
+  if (keepBest && isLost && details['best.onnx'] === undefined) notes.push('no model had been scored yet, so there is no best one')
+  if (record.summary.checkpoint !== undefined || (isResumed && (isLost || code === 'ABORT')))
+    notes.push(`resume with: tutti run --resume ${dir}`)
+  else if (isLost) notes.push('nothing is saved, because the run had no checkpoint yet (start it again)')
+  const hinted = errorFromJSON({ code, message: notes.join('; '), details })
+  hinted.cause = error
+  return hinted
 }

@@ -1,6 +1,6 @@
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, parseCells, parseCount, parseNumber, parseOneOf, parseSetting, parseSize, repeatable } from '../../terminal/parse.ts'
+import { argument, parseCells, parseCount, parseNotNegative, parseOneOf, parseSetting, parseSize, repeatable } from '../../terminal/parse.ts'
 import type { StreamFlags } from './run-stream.ts'
 
 const examples = `
@@ -64,7 +64,7 @@ export const addStream: AddCommand = (program, context) => {
     .option(
       '--checkpoint-every-seconds <x>',
       'time between checkpoints (default: 10)',
-      argument((text) => parseNumber(text, { min: 0 })),
+      argument(parseNotNegative),
     )
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print the predictions and the events as JSON, one per line')
