@@ -14,14 +14,14 @@ export function exportEstimator(
   title: string,
   { width, classes }: Seen,
   dtype: 'float32' | 'float64',
-  lower: (onnx: OnnxBuilder, x: string, dtype: 'float32' | 'float64') => Lowered,
+  lower: (onnx: OnnxBuilder, x: string) => Lowered,
   before: (onnx: OnnxBuilder) => string = (onnx) => {
     onnx.input('x', ['batch', width], dtype)
     return 'x'
   },
 ): Uint8Array {
   const onnx = new OnnxBuilder()
-  const found = lower(onnx, before(onnx), dtype)
+  const found = lower(onnx, before(onnx))
   const named = (tensor: string, name: string, columns: number): void => {
     const as = onnx.unique(name)
     // Some operators, such as those of trees, output float32 regardless of their input.

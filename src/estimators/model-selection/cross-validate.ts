@@ -56,7 +56,7 @@ export async function crossValidate(model: AnyModel, x: RawRows, second?: Target
   const { cv, groups, scoring, returnTrainScore = false, onFold, ...how } = given
   const scorers = scorersOf(model, scoring)
   const folds = foldsOf(model, x, y, cv, groups)
-  const [scores] = (await scoreFolds({ models: [model], x, y, folds, scorers, returnTrainScore, how, onFold })) as [FoldScore[]]
+  const scores = await scoreFolds({ model, x, y, folds, scorers, returnTrainScore, how, onFold })
   const columns = (of: (score: FoldScore) => Readonly<Record<string, number>>): Record<string, Float64Array> =>
     Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name])]))
   const testScores = columns((score) => score.testScores)

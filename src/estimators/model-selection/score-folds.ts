@@ -21,9 +21,9 @@ export interface FoldScore {
   readonly estimator: AnyModel
 }
 
-/** The models, rows, folds and metrics of {@link scoreFolds}. */
+/** The model, rows, folds and metrics of {@link scoreFolds}. */
 export interface FoldRun {
-  readonly models: readonly AnyModel[]
+  readonly model: AnyModel
   readonly x: RawRows
   readonly y: Target | undefined
   readonly folds: readonly Fold[]
@@ -31,42 +31,37 @@ export interface FoldRun {
   readonly returnTrainScore: boolean
   /** Options for every fit. `workers` is the total for all fits. */
   readonly how: FitOptions
-  readonly onFold: ((score: FoldScore, done: number, all: number) => void) | undefined
+  readonly onFold?: ((score: FoldScore, done: number, all: number) => void) | undefined
 }
 
 /**
- * Fits and scores every model on every fold. The fits are independent, so on threads they run in parallel, which is faster than sharing
+ * Fits and scores a model on every fold. The fits are independent, so on threads they run in parallel, which is faster than sharing
  * each fit among all workers. Extra workers are divided among the fits. Other fabrics run one fit at a time.
- * @returns the results, indexed by model and then by fold
+ * @returns the results, indexed by fold
  * @throws the error of the first fit that fails; the other fits are aborted
  */
-export async function scoreFolds({ models, x, y, folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[][]> {
+export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
   const { workers = 1, fabric = 'threads', signal, sampleWeight, ...others } = how
-  const tasks = models.flatMap((given, model) => folds.map((rows, fold) => ({ given, model, fold, rows })))
-  const atOnce = fabric === 'threads' ? Math.min(workers, tasks.length) : 1
+  const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
   const each = { ...others, fabric, workers: Math.max(1, Math.floor(workers / atOnce)) }
-  const scores: FoldScore[][] = models.map(() => [])
+  const scores: FoldScore[] = []
   let done = 0
-  await inLanes(tasks, { lanes: atOnce, signal }, async ({ given, model, fold, rows }, stop) => {
+  await inLanes(folds, { lanes: atOnce, signal }, async (rows, stop, fold) => {
     const weights = sampleWeight && { sampleWeight: pick(sampleWeight, rows[0]) }
-    const score = { model, fold, ...(await scoreFold(given, { x, y, rows, how: { ...each, ...weights, signal: stop }, ...scored })) }
-    scores[model][fold] = score
-    onFold?.(score, ++done, tasks.length)
+    scores[fold] = { model: 0, fold, ...(await scoreFold(scored, rows, { ...each, ...weights, signal: stop })) }
+    onFold?.(scores[fold], ++done, folds.length)
   })
   return scores
 }
 
-interface OneFold extends Pick<FoldRun, 'x' | 'y' | 'how' | 'scorers' | 'returnTrainScore'> {
-  readonly rows: Fold
-}
-
 async function scoreFold(
-  given: AnyModel,
-  { x, y, rows, how, scorers, returnTrainScore }: OneFold,
+  { model, x, y, scorers, returnTrainScore }: Omit<FoldRun, 'folds' | 'how' | 'onFold'>,
+  rows: Fold,
+  how: FitOptions,
 ): Promise<Omit<FoldScore, 'model' | 'fold'>> {
   const [train, test] = rows.map((numbers) => ({ x: pickRows(x, numbers), y: y && pick(y, numbers) }))
   const started = performance.now()
-  const estimator = given.clone() as AnyModel
+  const estimator = model.clone() as AnyModel
   await estimator.fit(train.x as never, train.y, how)
   const learned = performance.now()
   const scoresOf = async (some: { readonly x: RawRows; readonly y: Target | undefined }): Promise<Record<string, number>> => {

@@ -2,10 +2,19 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
-import { fitChosen } from '../automl/fit-chosen.ts'
-import { searchModels, searchWorkers } from '../automl/search-models.ts'
-import type { Pipeline } from '../pipeline.ts'
-import type { AutofitOptions, Candidate, Workflow } from './workflow.ts'
+import { type Found, searchModels, searchWorkers } from '../automl/search-models.ts'
+import { Pipeline } from '../pipeline.ts'
+import { availableParallelism } from 'node:os'
+import { changeDataset } from '../../data/make-dataset.ts'
+import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
+import { VotingClassifier, VotingRegressor } from '../ensemble/voting.ts'
+import type { Member } from '../meta-estimator.ts'
+import { modelFrom } from '../recipe.ts'
+import type { AnyEstimator } from '../table.ts'
+import { inLanes } from '../model-selection/in-lanes.ts'
+import type { Transformer } from '../../data/preprocessing/transformer.ts'
+import type { Chosen } from '../automl/search-outcome.ts'
+import type { AutofitOptions, Candidate, Workflow, WorkflowListener } from './workflow.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest({ parts, folder, listener }: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
@@ -14,17 +23,15 @@ export async function fitBest({ parts, folder, listener }: Workflow, how: Autofi
   const started = performance.now()
   const found = await searchModels(parts, how, embedded)
   const searched = performance.now()
-  const { leaderboard, metric, skipped, tried, folds, chosen, encoder } = found
+  const { leaderboard, metric, skipped, tried, folds, chosen } = found
   const facts = { metric, leaderboard, skipped, tried, folds, searchSeconds: (searched - started) / 1000 }
   folder?.saveLeaderboard(facts)
   await listener.onStage?.({ name: 'searched', found })
   throwIfAborted(signal)
   if (found.run.summary.status === 'interrupted') throw new AbortError('interrupted')
 
-  const fitOn = (rows: Dataset): Promise<Pipeline> =>
-    fitChosen(chosen, encoder, rows, { workers: searchWorkers(how), signal, onProgress: (work) => listener.onWork?.(work) })
   await listener.onStage?.({ name: 'fit', rows: parts.train.rows })
-  const scored = await fitOn(parts.train)
+  const scored = await fitChosen(found, parts.train, how, listener)
   const seconds = (performance.now() - searched) / 1000
   folder?.file.save(scored)
   const [{ id }, ...others] = chosen.members
@@ -34,6 +41,32 @@ export async function fitBest({ parts, folder, listener }: Workflow, how: Autofi
     scored,
     seconds,
     search: { ...found, facts },
-    refit: () => fitOn(parts.all),
+    refit: () => fitChosen(found, parts.all, how, listener),
   }
+}
+
+
+/** Fits the model that a search has chosen, on threads of this machine. Its members are fitted at the same time. */
+async function fitChosen({ chosen, encoder }: Found, data: Dataset, how: AutofitOptions, listener: WorkflowListener): Promise<Pipeline> {
+  const raw = changeDataset(data, { test: undefined, assumed: undefined })
+  const first = encoder?.clone().fit(raw)
+  const rows = first?.transform(raw) ?? raw
+  const threads = Math.min(searchWorkers(how), availableParallelism())
+  const lanes = Math.min(threads, chosen.members.length)
+  const fitted: Member[] = []
+  let done = 0
+  await inLanes(chosen.members, { lanes, signal: how.signal }, async ({ model }, signal, at) => {
+    fitted[at] = await (modelFrom(model) as AnyEstimator).fit(rows, { workers: Math.floor(threads / lanes), signal })
+    listener.onWork?.({ done: ++done, total: chosen.members.length })
+  })
+  const model = combined(chosen, fitted, data.classes !== undefined)
+  const steps = model instanceof Pipeline ? model.steps_ : [model]
+  return Pipeline.ofFitted([...(first ? [first] : []), ...steps] as unknown as [...Transformer[], AnyEstimator])
+}
+
+function combined({ members, temperature }: Chosen, fitted: readonly Member[], hasClasses: boolean): Member {
+  const weights = members.map(({ weight }) => weight)
+  if (!hasClasses) return fitted.length === 1 ? fitted[0] : VotingRegressor.ofFitted(fitted, weights)
+  const calibrated = fitted.map((model, at) => CalibratedClassifierCV.ofFitted(model, members[at].temperature))
+  return fitted.length === 1 ? calibrated[0] : CalibratedClassifierCV.ofFitted(VotingClassifier.ofFitted(calibrated, weights), temperature)
 }

@@ -23,14 +23,13 @@ import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { answerWorker } from '../../engine/rows/follow-recipe.ts'
 import { present } from '../../base/present.ts'
-import { assembleRecord, inOrder, type Observed } from './assemble-record.ts'
+import { assembleRecord, inOrder, type Observed, thinHistory } from './assemble-record.ts'
 import { memoryNotes, type RunEvent, unsavedText } from '../options/events.ts'
 import type { MemoryPlan } from './plan-memory.ts'
 import { Restarts } from './restarts.ts'
 import { givenHashOf, requireSameRows } from './same-rows.ts'
 import type { RunOptions, SpreadOptions } from '../options/spec.ts'
 import type { Spread } from './spread.ts'
-import { thinHistory } from './thin-history.ts'
 
 /** The names and settings of a run, for its record. */
 export interface Described

@@ -29,15 +29,14 @@ export async function searchHere(job: SearchJob): Promise<Searched> {
   const trial = async ({ candidate, fold }: FoldTask): Promise<TrialResult> => {
     const proposal = search.history[candidate]
     const [train, test] = folds[fold]
-    const [[{ testScores, trainScores, fitSeconds, scoreSeconds }]] = await scoreFolds({
-      models: [withOptions(model, proposal.options)],
+    const [{ testScores, trainScores, fitSeconds, scoreSeconds }] = await scoreFolds({
+      model: withOptions(model, proposal.options),
       x,
       y,
       folds: [[sampleOf(train, trainingRows(proposal, train.length, data.rows), data, seed), test]],
       scorers,
       returnTrainScore,
       how: { ...how, workers: workersOf(how) / atOnce, signal },
-      onFold: undefined,
     })
     return { scores: Object.values(testScores), ...(trainScores && { trainScores: Object.values(trainScores) }), fitSeconds, scoreSeconds }
   }
