@@ -70,7 +70,7 @@ export function plainAsSeen(who: string, rows: TableRows, { width, columns }: Se
 }
 
 /** The values of a table in row-major order. */
-function valuesIn(table: Table): F64 {
+export function valuesIn(table: Table): F64 {
   const values = new Float64Array(table.rows * table.columns.length)
   readerOf(table)(0, table.rows, values)
   return values

@@ -283,10 +283,13 @@ function beforeResume(job: Job, { resume }: SpreadOptions): Observed['before'] &
 
 function metricRow(event: Extract<RunEvent, { type: 'step' | 'evaluation' }>): MetricRow {
   const { step, epoch, samples, time, loss } = event
-  const shared = present({ step, epoch, samples, time, loss })
-  if (event.type === 'step') return { kind: 'step', ...shared, ...present({ learningRate: event.learningRate, acting: event.acting }) }
+  const moment = { step, epoch, samples, time }
+  if (event.type === 'step') {
+    const { learningRate, acting } = event
+    return { kind: 'step', ...moment, loss: event.loss, ...(learningRate !== undefined && { learningRate }), ...(acting && { acting }) }
+  }
   const played = event.episodes !== undefined && { episodes: event.episodes, seconds: event.seconds ?? 0 }
-  return { kind: 'evaluation', split: event.split, ...shared, metric: event.metric, ...played }
+  return { kind: 'evaluation', split: event.split, ...moment, ...(loss !== undefined && { loss }), metric: event.metric, ...played }
 }
 
 /** The configuration of a job, as its record stores it. */

@@ -11,7 +11,7 @@ import { memberKind } from '../../meta-estimator.ts'
 import { Pipeline, type RawRows } from '../../pipeline.ts'
 import { modelFromBytes, withOptions } from '../../recipe.ts'
 import { Regressor } from '../../regressor.ts'
-import { seenOf } from '../../seen.ts'
+import { seenOf, valuesIn } from '../../seen.ts'
 import { drawCandidates } from '../../../systems/search/parts/draw-candidates.ts'
 import { byLoss, type Candidate, requireSpace, type Space } from '../../../systems/search/parts/space.ts'
 import type { Label } from '../../../data/metrics/labels.ts'
@@ -325,9 +325,7 @@ function bestModelForm<Model extends AnyModel>(): Form<Model> {
 function tableDataset(list: TableRows): Dataset {
   const table = tableOf(list)
   const { rows, columns } = table
-  const values = new Float64Array(rows * columns.length)
-  for (const column of columns.keys())
-    for (const [row, value] of table.read(column, 0, rows).entries()) values[row * columns.length + column] = value
+  const values = valuesIn(table)
   return makeDataset({
     name: table.name,
     features: { dtype: 'float64', shape: [rows, columns.length], values },

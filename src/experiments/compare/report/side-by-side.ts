@@ -1,5 +1,5 @@
 import type { RunRow } from '../../../engine/records/summary.ts'
-import { type Case, type Cell, isOfAgents } from '../verdict/case.ts'
+import { type Case, type Cell, isOfAgents, middle } from '../verdict/case.ts'
 import {
   formatBytes,
   formatFactor,
@@ -30,7 +30,6 @@ interface Line {
   readonly text: (cell: Cell, of: Case, lost: string) => string
 }
 
-const middle = (cell: Cell, pick: (run: RunRow) => number) => median(cell.done.map(pick))
 
 /** Shows a dash if the system does not report a value. */
 function ifKnown(cell: Cell, pick: (run: RunRow) => number | undefined, format: (value: number) => string): string {

@@ -157,7 +157,7 @@ function buildCell(key: string, runs: readonly RunRow[], label: string, index: n
 
 function withBaseline(cell: Cell, baseline: Cell | undefined): Cell {
   if (!baseline || cell.done.length === 0 || cell.paradigm === 'virtual') return cell
-  const speedup = median(baseline.done.map(secondsPerEpoch)) / median(cell.done.map(secondsPerEpoch))
+  const speedup = middle(baseline, secondsPerEpoch) / middle(cell, secondsPerEpoch)
   const rate = (cell.samplesPerSecond?.median ?? Number.NaN) / (baseline.samplesPerSecond?.median ?? Number.NaN)
   return {
     ...cell,
@@ -173,10 +173,15 @@ export function secondsPerEpoch(run: RunRow): number {
 
 /** The cell with the smallest median time per epoch among those that finished. */
 export function fastest(cells: readonly Cell[]): Cell | undefined {
-  const time = (cell: Cell) => median(cell.done.map(secondsPerEpoch))
+  const time = (cell: Cell) => middle(cell, secondsPerEpoch)
   return cells
     .filter((cell) => cell.done.length > 0)
     .reduce<Cell | undefined>((best, cell) => (best && time(best) <= time(cell) ? best : cell), undefined)
+}
+
+/** The median of a quantity over a cell's finished runs. */
+export function middle(cell: Cell, pick: (run: RunRow) => number): number {
+  return median(cell.done.map(pick))
 }
 
 /** The values of a cell's finished runs, by seed. */

@@ -4,10 +4,10 @@
  * better in both, or better in one while the other is undecided. If each contender is better in one, it is a trade-off.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
-import type { Case } from './case.ts'
+import { type Case, middle } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, formatShare, formatShort, joinWords } from '../../../base/text/format.ts'
-import { median, singleRunBand } from '../../../base/statistics.ts'
+import { singleRunBand } from '../../../base/statistics.ts'
 import {
   type Contender,
   type Ranking,
@@ -80,29 +80,26 @@ function lostShare(run: RunRow): number {
   return run.communicateShare + run.waitShare
 }
 
-function middle(entry: Contender, pick: (run: RunRow) => number): number {
-  return median(entry.cell.done.map(pick))
-}
 
 function fact(entry: Contender): string {
-  const between = middle(entry, (run) => run.bytesBetweenProcesses)
-  const all = middle(entry, (run) => run.bytesPerStep)
-  const rounds = formatShort(middle(entry, (run) => run.roundsPerWorkerStep))
+  const between = middle(entry.cell, (run) => run.bytesBetweenProcesses)
+  const all = middle(entry.cell, (run) => run.bytesPerStep)
+  const rounds = formatShort(middle(entry.cell, (run) => run.roundsPerWorkerStep))
   const sent =
     between > 0
       ? `sends ${formatBytes(between)} per step between processes`
       : `sends nothing between processes (${formatBytes(all)} per step through memory)`
-  const share = formatShare(middle(entry, lostShare))
-  const wait = formatShare(middle(entry, (run) => run.waitShare))
+  const share = formatShare(middle(entry.cell, lostShare))
+  const wait = formatShare(middle(entry.cell, (run) => run.waitShare))
   return `${entry.name} ${sent} in ${rounds} rounds per worker and spends ${share} of its time on communication (${wait} waiting)`
 }
 
 function figures(entry: Contender): Record<string, number> {
   return {
     bytesBetweenProcesses: entry.value,
-    bytesPerStep: middle(entry, (run) => run.bytesPerStep),
-    roundsPerWorkerStep: middle(entry, (run) => run.roundsPerWorkerStep),
-    communicateShare: middle(entry, (run) => run.communicateShare),
-    waitShare: middle(entry, (run) => run.waitShare),
+    bytesPerStep: middle(entry.cell, (run) => run.bytesPerStep),
+    roundsPerWorkerStep: middle(entry.cell, (run) => run.roundsPerWorkerStep),
+    communicateShare: middle(entry.cell, (run) => run.communicateShare),
+    waitShare: middle(entry.cell, (run) => run.waitShare),
   }
 }

@@ -1,9 +1,9 @@
 /** The verdict on the peak resident memory of all processes on the busiest host. Differences above 5 % count. */
-import type { Case } from './case.ts'
+import { type Case, middle } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, formatBytes, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
-import { equalBand, median } from '../../../base/statistics.ts'
+import { equalBand } from '../../../base/statistics.ts'
 import { type Contender, type Verdict, contendersOf, noContest, notMeasured, rankByRatio, valuesOf } from './verdict.ts'
 
 /** Memory hardly varies between repeats, so a single run is enough to show a difference above 5 %. */
@@ -24,11 +24,9 @@ export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
     singleBand: equalBand,
   })
   const several = ranking.order.filter((entry) => entry.cell.processes > 1)
+  const perProcess = ({ cell }: Contender): number => middle(cell, (run) => run.peakBytesPerProcess)
   const parts = several.map((entry) => `${entry.name} used ${entry.cell.processes} processes of up to ${formatBytes(perProcess(entry))}`)
   const detail = several.length > 0 ? [`${capital(joinWords(parts))}.`] : []
   return { dimension: 'memory', outcome: ranking.outcome, leaders: ranking.leaders, sentences: [main, ...detail], values }
 }
 
-function perProcess(entry: Contender): number {
-  return median(entry.cell.done.map((run) => run.peakBytesPerProcess))
-}
