@@ -23,7 +23,13 @@ export interface TrainRun extends RunRecord {
 
 /** Adds the models and the last scores to a record. @param dir - The run folder, if there is one */
 export function trainRunOf(record: RunRecord, models: Pick<TrainRun, 'model' | 'best'>, dir: string | undefined): TrainRun {
-  return { ...record, final: finalScore(record), samplesPerSecond: record.summary.samplesPerSecond, ...models, ...(dir !== undefined && { dir }) }
+  return {
+    ...record,
+    final: finalScore(record),
+    samplesPerSecond: record.summary.samplesPerSecond,
+    ...models,
+    ...(dir !== undefined && { dir }),
+  }
 }
 
 /** One result per worker. A lost worker has none. */

@@ -29,12 +29,7 @@ export const addPlay: AddCommand = (program, { output }) => {
     .argument('<from>', 'the run folder of an agent, or an .onnx file')
     .option('--environment <id>', 'where to play; needed unless the environment is built in (default: that of the training)')
     .option('--episodes <n>', 'number of episodes (default: 100, unless the environment says otherwise)', argument(parseCount))
-    .option(
-      '--seed <n>',
-      'seed of the episodes',
-      argument(parseWhole),
-      1,
-    )
+    .option('--seed <n>', 'seed of the episodes', argument(parseWhole), 1)
     .option('-o, --output <file>', 'write an animation to this .svg file')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)

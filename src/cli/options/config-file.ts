@@ -19,7 +19,6 @@ export async function loadConfigFile(file: string): Promise<Readonly<Record<stri
   return Object.fromEntries(Object.entries(value).map(([key, entry]) => [camelCase(key), entry]))
 }
 
-
 async function readJson(file: string): Promise<unknown> {
   const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
     const got = error.code === 'ENOENT' ? 'no such file' : error.message

@@ -12,7 +12,21 @@ import { ownDefaults } from '../../experiments/workloads/own-defaults.ts'
 import { fineTuning } from './fine-tuning-options.ts'
 import { flagsOf, inLibrary, type ValueOf } from './flags-of.ts'
 import { optimizerNames } from './optimizers.ts'
-import { argument, kebabCase, parseBytes, parseCells, parseCount, parseListOf, parseNotNegative, parseNumber, parseOneOf, parseSetting, parseSize, parseUntil, repeatable } from '../terminal/parse.ts'
+import {
+  argument,
+  kebabCase,
+  parseBytes,
+  parseCells,
+  parseCount,
+  parseListOf,
+  parseNotNegative,
+  parseNumber,
+  parseOneOf,
+  parseSetting,
+  parseSize,
+  parseUntil,
+  repeatable,
+} from '../terminal/parse.ts'
 import { parseFault, parseHosts, parseNetwork, parsePartition, parseSchedule } from './parse-experiment.ts'
 
 /** One flag. */

@@ -3,7 +3,21 @@ import type { Numbers } from '../../data/numbers.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
 import { scoreMixture } from '../../base/kernels/mixture.ts'
-import { blockRows, covarianceShape, covarianceTypes, type Factored, factorMixture, inverted, isDiagonal, layOutMixture, type Mixture, mixtureArrays, mixtureFrom, type MixtureMemory, stateOfMixture } from '../../systems/clustering/parts/mixture.ts'
+import {
+  blockRows,
+  covarianceShape,
+  covarianceTypes,
+  type Factored,
+  factorMixture,
+  inverted,
+  isDiagonal,
+  layOutMixture,
+  type Mixture,
+  mixtureArrays,
+  mixtureFrom,
+  type MixtureMemory,
+  stateOfMixture,
+} from '../../systems/clustering/parts/mixture.ts'
 import { workbench } from '../../data/metrics/workbench.ts'
 import { kinds, oneOf, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { rng } from '../../base/rng.ts'

@@ -45,7 +45,6 @@ export async function fitBest({ parts, folder, listener }: Workflow, how: Autofi
   }
 }
 
-
 /** Fits the model that a search has chosen, on threads of this machine. Its members are fitted at the same time. */
 async function fitChosen({ chosen, encoder }: Found, data: Dataset, how: AutofitOptions, listener: WorkflowListener): Promise<Pipeline> {
   const raw = changeDataset(data, { test: undefined, assumed: undefined })

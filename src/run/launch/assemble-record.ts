@@ -1,6 +1,15 @@
 import type { ErrorJSON } from '../../base/errors.ts'
 import type { LaunchResult } from '../../fabric/launch.ts'
-import type { MetricRow, RankRecord, Replacement, RunConfig, RunRecord, RunSummary, TraceEvent, TrafficRecord } from '../../engine/records/record.ts'
+import type {
+  MetricRow,
+  RankRecord,
+  Replacement,
+  RunConfig,
+  RunRecord,
+  RunSummary,
+  TraceEvent,
+  TrafficRecord,
+} from '../../engine/records/record.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 
 /** The driver's own observations of a run. */

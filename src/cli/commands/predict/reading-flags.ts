@@ -38,9 +38,5 @@ export function addReadingFlags(command: Command): Command {
       'inputs are value·scale + shift (default: set by the format; image bytes are divided by 255)',
       argument(parseNumber),
     )
-    .option(
-      '--shift <x>',
-      'see --scale',
-      argument(parseNumber),
-    )
+    .option('--shift <x>', 'see --scale', argument(parseNumber))
 }

@@ -1,6 +1,15 @@
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
-import { argument, parseCells, parseCount, parseNotNegative, parseOneOf, parseSetting, parseSize, repeatable } from '../../terminal/parse.ts'
+import {
+  argument,
+  parseCells,
+  parseCount,
+  parseNotNegative,
+  parseOneOf,
+  parseSetting,
+  parseSize,
+  repeatable,
+} from '../../terminal/parse.ts'
 import type { StreamFlags } from './run-stream.ts'
 
 const examples = `
@@ -61,11 +70,7 @@ export const addStream: AddCommand = (program, context) => {
     .option('--keep <a,b>', 'columns to copy in front of the predictions, such as an id; may be repeated', repeatable(parseCells))
     .option('--resume <dir>', 'resume the stream in this folder, with its original options')
     .option('--out <dir>', 'folder for the record and the model (default: runs/TIME-stream-SOURCE)')
-    .option(
-      '--checkpoint-every-seconds <x>',
-      'time between checkpoints (default: 10)',
-      argument(parseNotNegative),
-    )
+    .option('--checkpoint-every-seconds <x>', 'time between checkpoints (default: 10)', argument(parseNotNegative))
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print the predictions and the events as JSON, one per line')
     .addHelpText('after', examples)

@@ -30,7 +30,6 @@ interface Line {
   readonly text: (cell: Cell, of: Case, lost: string) => string
 }
 
-
 /** Shows a dash if the system does not report a value. */
 function ifKnown(cell: Cell, pick: (run: RunRow) => number | undefined, format: (value: number) => string): string {
   const values = cell.done.flatMap((run) => pick(run) ?? [])

@@ -9,8 +9,7 @@ import { present } from '../../../base/present.ts'
 import { type Timeline, timelineOf } from './timeline.ts'
 
 /** The data of one configuration for the charts and the legend. */
-export interface CellView
-  extends Pick<Cell, 'index' | 'label' | 'paradigm' | 'workers' | 'oversubscribed' | 'efficiency' | 'speedup'> {
+export interface CellView extends Pick<Cell, 'index' | 'label' | 'paradigm' | 'workers' | 'oversubscribed' | 'efficiency' | 'speedup'> {
   /** Configurations with the same series name form one line over the worker counts. */
   readonly series: string
   readonly runs: number

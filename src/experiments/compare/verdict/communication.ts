@@ -80,7 +80,6 @@ function lostShare(run: RunRow): number {
   return run.communicateShare + run.waitShare
 }
 
-
 function fact(entry: Contender): string {
   const between = middle(entry.cell, (run) => run.bytesBetweenProcesses)
   const all = middle(entry.cell, (run) => run.bytesPerStep)

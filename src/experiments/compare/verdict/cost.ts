@@ -68,9 +68,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
 }
 
 function totalRanking(fitting: Present): Ranking {
-  const contenders = fitting.flatMap(({ name, cell }) =>
-    contender(name, cell, (run) => run.totalSeconds),
-  )
+  const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, (run) => run.totalSeconds))
   return rankByRatio(contenders, { better: 'lower' })
 }
 
@@ -92,9 +90,7 @@ function basisOf(of: Case, cells: readonly Cell[]): Basis {
   if (targets.length > 0)
     return targetBasis(of, Math[of.better === 'higher' ? 'min' : 'max'](...targets), ' This is the target of the runs.')
   const finals = cells.flatMap((cell) => (cell.finalMetric ? [cell.finalMetric.median] : []))
-  const entries = cells.flatMap((cell) =>
-    contender('solo', cell, (run) => run.finalMetric),
-  )
+  const entries = cells.flatMap((cell) => contender('solo', cell, (run) => run.finalMetric))
   const quality = rankByDifference(entries, of.better, accuracyBand(of.metricName, finals))
   const apart = entries.length > 1 && quality.leaders.length < entries.length
   if (apart && cells.some((cell) => cell.done.some((run) => run.curve.length > 1))) {

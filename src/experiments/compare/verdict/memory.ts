@@ -29,4 +29,3 @@ export function memoryVerdict(_of: Case, { chosen, on }: Contest): Verdict {
   const detail = several.length > 0 ? [`${capital(joinWords(parts))}.`] : []
   return { dimension: 'memory', outcome: ranking.outcome, leaders: ranking.leaders, sentences: [main, ...detail], values }
 }
-

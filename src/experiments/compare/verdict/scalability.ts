@@ -2,7 +2,7 @@
  * The verdict on scalability uses the efficiency E(p) = samples/s with p workers ÷ (p × samples/s with one). The largest p with E ≥ 0.5
  * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
  */
-import { type Case, type Cell, samples } from './case.ts'
+import type { Case, Cell } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatFactor, formatRate, formatShare, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
@@ -62,9 +62,7 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     return { dimension: 'scalability', outcome: 'wins', leaders: [winner.name], sentences: [main, detail], values }
   }
   const ranking = rankByRatio(
-    top.flatMap(({ name, cell }) =>
-      contender(name, cell, (run) => run.samplesPerSecond),
-    ),
+    top.flatMap(({ name, cell }) => contender(name, cell, (run) => run.samplesPerSecond)),
     { better: 'higher' },
   )
   const main = rankingSentence(ranking, {
