@@ -1,5 +1,5 @@
-import { computeGradients, pushAndPull, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { serverProgram } from './parts/server-program.ts'
 
 /**
  * Use this system if workers differ much in speed, and throughput matters more than reproducible results.
@@ -29,16 +29,5 @@ export const asp = defineSystem({
   deviations: ['Each shard is locked while it is updated or read. A read is consistent within a shard, but not across shards.'],
   tuning: 'If the loss oscillates, lower the learning rate or the momentum, because stale gradients act like additional momentum.',
   options: { servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }) },
-  build: (context, { servers }) =>
-    trainingProgram(
-      context,
-      {
-        evaluates: 'snapshot',
-        store: { shards: servers || context.worldSize, admission: { kind: 'asp' } },
-        finish: [{ do: 'retire' }, { do: 'barrier' }, { do: 'pull' }],
-      },
-      ...computeGradients(),
-      ...pushAndPull(),
-      { do: 'agree', by: 'alone' },
-    ),
+  build: (context, { servers }) => serverProgram(context, { shards: servers || context.worldSize, admission: { kind: 'asp' } }),
 })

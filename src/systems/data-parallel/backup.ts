@@ -1,5 +1,5 @@
-import { computeGradients, pushAndPull, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { serverProgram } from './parts/server-program.ts'
 
 /**
  * Use this system if a few workers are sometimes slow, and you want to avoid stale gradients.
@@ -45,12 +45,5 @@ export const backup = defineSystem({
       doc: 'b, number of gradients that a step does not wait for; a step always uses at least one',
     }),
   },
-  build: (context, { spare }) =>
-    trainingProgram(
-      context,
-      { evaluates: 'replica', store: { shards: 1, admission: { kind: 'backup', spare } } },
-      ...computeGradients(),
-      ...pushAndPull(),
-      { do: 'agree', by: 'tail' },
-    ),
+  build: (context, { spare }) => serverProgram(context, { shards: 1, admission: { kind: 'backup', spare } }),
 })

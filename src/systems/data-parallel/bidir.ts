@@ -1,5 +1,5 @@
-import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if bandwidth is low and you have many workers, because it compresses the traffic in both directions.
@@ -8,9 +8,9 @@ import { defineSystem, option } from '../define.ts'
  *   A = Σᵢ C(aᵢ) + E;   E ← A − C(A);   w ← w − η C(A)     rank 0, with compression error E
  */
 export const bidir = defineSystem({
+  ...compressed,
   id: 'bidir',
   title: 'DoubleSqueeze',
-  family: 'data-parallel',
   summary: 'Compresses the gradients and their sum, and adds each compression error to the next gradient.',
   reference: {
     authors: 'Tang, Yu, Lian, Zhang, Liu',
@@ -20,10 +20,6 @@ export const bidir = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1905.05957',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2·c·n(p−1)/p, where c is the compressed size as a fraction of the original',
   formulas: {
     bytesPerStep: ({ n, p, options }) => {
@@ -31,8 +27,6 @@ export const bidir = defineSystem({
       return (2 * share * n * (p - 1)) / p
     },
   },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'Rank 0 is both the server and a worker.',
@@ -54,12 +48,6 @@ export const bidir = defineSystem({
       signs: { kind: 'signs' },
       levels: { kind: 'levels', bits: 8, top: 'length' },
     } as const
-    return trainingProgram(
-      context,
-      { evaluates: 'replica', arrays: { left: {}, 'left of all': {} } },
-      ...computeGradients(),
-      ...sumCodes({ ...codecs[codec], error: 'left', server: { error: 'left of all' } }),
-      ...applyUpdate(),
-    )
+    return compressedProgram(context, { ...codecs[codec], error: 'left', server: { error: 'left of all' } })
   },
 })

@@ -2,6 +2,7 @@ import { applyUpdate, sumGradients, trainingProgram } from '../../engine/program
 import { every, type Instruction } from '../../engine/program/program.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
+import { synchronous } from './parts/synchronous.ts'
 
 /**
  * Use this system if some workers are always slower than others, for example on different machines.
@@ -13,9 +14,9 @@ import { allReduceOption, chooseAllReduce } from './parts/all-reduce-option.ts'
  *   g   = Σ_i Σ_{x in b_i} ∇l(w, x) / B                partial sums, so uneven batches need no weights
  */
 export const dbs = defineSystem({
+  ...synchronous,
   id: 'dbs',
   title: 'Dynamic batch size',
-  family: 'data-parallel',
   summary: 'Faster workers get more rows of each global batch. The result equals serial SGD with the same global batch.',
   reference: {
     authors: 'Ye, Zhou, Shi, Sun, Lv',
@@ -27,11 +28,7 @@ export const dbs = defineSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
   repeats: 'no, the last bits differ, because measured times decide the assignment of rows',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p with a ring, plus 8 bytes per worker whenever speeds are exchanged',
-  formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Compiled graphs have a fixed number of rows, so a worker gets whole micro-batches and accumulates their gradients. The paper changes the batch size itself.',

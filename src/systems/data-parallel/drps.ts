@@ -1,7 +1,7 @@
 import { dealTables, denseBucket } from '../../engine/sharding/deal-tables.ts'
 import { onDisk } from '../../engine/sharding/tables-on-disk.ts'
-import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { shardedProgram } from './parts/sharded-program.ts'
 
 /**
  * Use this system if the embedding tables and their optimiser state take too much memory during training.
@@ -59,14 +59,6 @@ export const drps = defineSystem({
   build(context, options) {
     // Frozen tables are left out, because they are never written back.
     const dealt = dealTables({ ...context, tables: context.tables?.filter((name) => context.backwardOrder.includes(name)) ?? [] })
-    const { step, ...spread } = dealt
-    return trainingProgram(
-      context,
-      { evaluates: 'replica', learns: 'serial', ...spread, ...onDisk(context, dealt, options) },
-      { do: 'batch' },
-      ...step,
-      ...sumGradients(ownAllReduce(context.reproducible), denseBucket),
-      ...applyUpdate(),
-    )
+    return shardedProgram(context, { ...dealt, ...onDisk(context, dealt, options) }, denseBucket)
   },
 })

@@ -1,6 +1,6 @@
-import { applyUpdate, ownAllReduce, sumGradients, trainingProgram } from '../../engine/program/parts.ts'
 import { shardParameters, wholeBucket } from '../../engine/sharding/shard-parameters.ts'
 import { defineSystem } from '../define.ts'
+import { shardedProgram } from './parts/sharded-program.ts'
 
 /**
  * Use this system if the parameters and the optimiser state do not fit into the memory of one worker.
@@ -37,15 +37,5 @@ export const fsdp = defineSystem({
     'Parameters with fewer than 256 elements, or with fewer rows than there are workers, are not sharded.',
   ],
   tuning: 'There is nothing to tune. If the model fits into the memory of one worker, use `bsp`, which sends less.',
-  build(context) {
-    const { step, ...spread } = shardParameters(context)
-    return trainingProgram(
-      context,
-      { evaluates: 'replica', learns: 'serial', ...spread },
-      { do: 'batch' },
-      ...step,
-      ...sumGradients(ownAllReduce(context.reproducible), wholeBucket),
-      ...applyUpdate(),
-    )
-  },
+  build: (context) => shardedProgram(context, shardParameters(context), wholeBucket),
 })

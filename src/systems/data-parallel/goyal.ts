@@ -3,6 +3,7 @@ import { defineSystem } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './parts/warm-up.ts'
+import { synchronous } from './parts/synchronous.ts'
 
 /**
  * Use this system if you add workers and want to keep the batch size per worker, so that an epoch takes fewer steps.
@@ -10,9 +11,9 @@ import { risingSteps, warmUpOption } from './parts/warm-up.ts'
  *   k workers:   batch k·n;   the learning rate rises from η to k·η in the first epochs, then follows the schedule
  */
 export const goyal = defineSystem({
+  ...synchronous,
   id: 'goyal',
   title: 'Large minibatch SGD',
-  family: 'data-parallel',
   summary: 'Scales the batch size and the learning rate with the number of workers, after a warm-up.',
   reference: {
     authors: 'Goyal et al.',
@@ -24,11 +25,7 @@ export const goyal = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
-  formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [],
   tuning:

@@ -2,6 +2,7 @@ import { bucketParameters } from '../../engine/parameters/layout.ts'
 import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backward.ts'
+import { synchronous } from './parts/synchronous.ts'
 
 /**
  * Use this system instead of `bsp` if communication takes a large part of each step, for example between machines.
@@ -13,9 +14,9 @@ import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backwa
  *   service        | Σ g₀    | Σ g₁    | Σ g₂ |
  */
 export const hvd = defineSystem({
+  ...synchronous,
   id: 'hvd',
   title: 'Fused, overlapped all-reduce (Horovod)',
-  family: 'data-parallel',
   summary: 'Synchronous SGD that overlaps all-reduce with the backward pass, bucket by bucket.',
   reference: {
     authors: 'Sergeev, Del Balso',
@@ -26,11 +27,7 @@ export const hvd = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p in ⌈n/bucket⌉ exchanges',
-  formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'The graph fixes the order of the buckets. In the paper, workers negotiate which tensors are ready.',

@@ -4,6 +4,7 @@ import { defineSystem, option } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { bsp } from './bsp.ts'
 import { risingSteps, warmUpOption } from './parts/warm-up.ts'
+import { synchronous } from './parts/synchronous.ts'
 
 /**
  * Use this system for very large batches, where `goyal` diverges or loses accuracy.
@@ -12,9 +13,9 @@ import { risingSteps, warmUpOption } from './parts/warm-up.ts'
  *   γ(t) rises to √k times the rate of one worker in the first steps, then falls with (1 − t/T)²
  */
 export const lars = defineSystem({
+  ...synchronous,
   id: 'lars',
   title: 'Layer-wise adaptive rates',
-  family: 'data-parallel',
   summary: 'Large-batch SGD with a learning rate for each layer, so that all layers change by the same ratio.',
   reference: {
     authors: 'You, Gitman, Ginsburg',
@@ -26,13 +27,9 @@ export const lars = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p; an epoch has p times fewer steps',
-  formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
   // The decoupled weight decay of the usual network would be a far too strong L2 penalty.
   defaultNetwork: 'plain',
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Parameters without weight decay (biases, normalisation scales) keep the learning rate of the workload, because their norm does not show how far they must move.',

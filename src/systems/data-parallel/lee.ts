@@ -1,6 +1,7 @@
 import { defineSystem } from '../define.ts'
 import { allReduceOption } from './parts/all-reduce-option.ts'
 import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backward.ts'
+import { synchronous } from './parts/synchronous.ts'
 
 /**
  * Use this system for networks with a few large layers, such as VGG, if communication takes a large part of each step.
@@ -12,9 +13,9 @@ import { sumsAloneWhenCrowded, sumWhileBackward } from './parts/sum-while-backwa
  *   service          | Σ g_L  | …      | Σ g₁ |
  */
 export const lee = defineSystem({
+  ...synchronous,
   id: 'lee',
   title: 'Layer-wise overlapped all-reduce',
-  family: 'data-parallel',
   summary: 'Synchronous SGD that overlaps all-reduce with the backward pass, layer by layer.',
   reference: {
     authors: 'Lee, Jha, Agrawal, Choudhary, Liao',
@@ -24,11 +25,7 @@ export const lee = defineSystem({
   },
   fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2n(p−1)/p, with one all-reduce per layer',
-  formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / p, maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'The next step starts when all layers are summed. The sum of the first layer finishes last, so waiting for each layer separately would gain nothing.',

@@ -1,5 +1,6 @@
-import { applyUpdate, computeGradients, ownAllReduce, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
+import { ownAllReduce } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if bandwidth is low and the layers are large. It works with all-reduce, so it scales to many workers.
@@ -10,9 +11,9 @@ import { defineSystem, option } from '../define.ts'
  *   eᵢ ← Mᵢ − P·Qᵢᵀ;   w ← w − η P·Qᵀ
  */
 export const pwr = defineSystem({
+  ...compressed,
   id: 'pwr',
   title: 'PowerSGD',
-  family: 'data-parallel',
   summary: 'Compresses the gradient of each layer to a product of two thin matrices (low-rank compression).',
   reference: {
     authors: 'Vogels, Karimireddy, Jaggi',
@@ -22,25 +23,12 @@ export const pwr = defineSystem({
     place: 'Algorithms 1 and 2',
     url: 'https://arxiv.org/abs/1905.13727',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '4r·Σ(rows + columns)·2(p−1)/p',
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: ['The error feedback of a worker is relative to its own factors, not to the mean of all workers.'],
   tuning:
     'Raise `rank` if accuracy after the same number of epochs is lower than with `bsp`. Values from 2 to 4 are enough for most models.',
   options: {
     rank: option.integer({ default: 2, min: 1, doc: 'r, number of columns of the thin matrices' }),
   },
-  build: (context, { rank }) =>
-    trainingProgram(
-      context,
-      { evaluates: 'replica', arrays: { left: {}, basis: {} } },
-      ...computeGradients(),
-      ...sumCodes({ kind: 'low-rank', rank, basis: 'basis', error: 'left' }, ownAllReduce(context.reproducible)),
-      ...applyUpdate(),
-    ),
+  build: (context, { rank }) => compressedProgram(context, { kind: 'low-rank', rank, basis: 'basis', error: 'left' }, ownAllReduce(context.reproducible)),
 })

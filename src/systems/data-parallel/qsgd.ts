@@ -1,5 +1,5 @@
-import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if a few workers share slow links, and you want to choose how strongly gradients are compressed.
@@ -10,9 +10,9 @@ import { defineSystem, option } from '../define.ts'
  *   w ← w − η Σᵢ Q(gᵢ)
  */
 export const qsgd = defineSystem({
+  ...compressed,
   id: 'qsgd',
   title: 'Quantised SGD',
-  family: 'data-parallel',
   summary: 'Quantises gradients randomly to a few levels: 2, 4 or 8 bits per value.',
   reference: {
     authors: 'Alistarh, Grubic, Li, Tomioka, Vojnovic',
@@ -22,14 +22,8 @@ export const qsgd = defineSystem({
     place: 'Section 3.1',
     url: 'https://arxiv.org/abs/1610.02132',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: 'b·n(p−1)/32',
   formulas: { bytesPerStep: ({ n, p, options }) => (Number(options['bits']) * n * (p - 1)) / 32 },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'All levels take the same number of bits. The paper uses Elias codes.',
@@ -40,12 +34,5 @@ export const qsgd = defineSystem({
   options: {
     bits: option.choice(['2', '4', '8'], { default: '4', doc: 'b, bits per value: a sign and one of 1, 7 or 127 levels' }),
   },
-  build: (context, { bits }) =>
-    trainingProgram(
-      context,
-      { evaluates: 'replica' },
-      ...computeGradients(),
-      ...sumCodes({ kind: 'levels', bits: Number(bits) as 2 | 4 | 8, top: 'length' }),
-      ...applyUpdate(),
-    ),
+  build: (context, { bits }) => compressedProgram(context, { kind: 'levels', bits: Number(bits) as 2 | 4 | 8, top: 'length' }),
 })

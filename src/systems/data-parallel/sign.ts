@@ -1,5 +1,5 @@
-import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if bandwidth is extremely low, and you can accept some loss of accuracy.
@@ -11,9 +11,9 @@ import { defineSystem, option } from '../define.ts'
  *   A = Σᵢ Dᵢ + E;  D = mean|A|·sign(A);      E ← A − D;      w ← w − η D
  */
 export const sign = defineSystem({
+  ...compressed,
   id: 'sign',
   title: 'SignSGD with majority vote',
-  family: 'data-parallel',
   summary: 'Workers send only the signs of their gradients, and the majority decides: 1 bit per value.',
   reference: {
     authors: 'Bernstein, Wang, Azizzadenesheli, Anandkumar; Karimireddy, Rebjock, Stich, Jaggi',
@@ -23,14 +23,8 @@ export const sign = defineSystem({
     place: 'Algorithm 3 of the first paper; Algorithm 2 of the second',
     url: 'https://arxiv.org/abs/1802.04434',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2·n(p−1)/(32p)',
   formulas: { bytesPerStep: ({ n, p }) => (2 * n * (p - 1)) / 32 / p },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'A sign is scaled by the mean magnitude of its layer, so that you can keep the learning rate of other systems.',
@@ -43,12 +37,6 @@ export const sign = defineSystem({
   },
   build(context, { feedback }) {
     const [own, all] = feedback ? [{ error: 'left' }, { error: 'left of all' }] : [{}, {}]
-    return trainingProgram(
-      context,
-      { evaluates: 'replica', ...(feedback && { arrays: { left: {}, 'left of all': {} } }) },
-      ...computeGradients(),
-      ...sumCodes({ kind: 'signs', ...own, server: all }),
-      ...applyUpdate(),
-    )
+    return compressedProgram(context, { kind: 'signs', ...own, server: all })
   },
 })

@@ -1,5 +1,5 @@
-import { computeGradients, pushAndPull, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { serverProgram } from './parts/server-program.ts'
 
 /**
  * Use this system if workers are slow from time to time, and you want a bound on the staleness of gradients.
@@ -40,17 +40,6 @@ export const ssp = defineSystem({
   },
   build(context, { staleness, servers }) {
     const shards = servers || context.worldSize
-    if (staleness === 0) {
-      const store = { shards, admission: { kind: 'bsp' } } as const
-      return trainingProgram(context, { evaluates: 'replica', store }, ...computeGradients(), ...pushAndPull(), { do: 'agree', by: 'tail' })
-    }
-    const store = { shards, admission: { kind: 'ssp', staleness } } as const
-    return trainingProgram(
-      context,
-      { evaluates: 'snapshot', store, finish: [{ do: 'retire' }, { do: 'barrier' }, { do: 'pull' }] },
-      ...computeGradients(),
-      ...pushAndPull(),
-      { do: 'agree', by: 'alone' },
-    )
+    return serverProgram(context, { shards, admission: staleness === 0 ? { kind: 'bsp' } : { kind: 'ssp', staleness } })
   },
 })

@@ -1,5 +1,5 @@
-import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if a few workers share very slow links, and a small loss of accuracy is acceptable.
@@ -11,9 +11,9 @@ import { defineSystem, option } from '../define.ts'
  *   w ← w − η Σᵢ T(gᵢ)
  */
 export const tern = defineSystem({
+  ...compressed,
   id: 'tern',
   title: 'TernGrad',
-  family: 'data-parallel',
   summary: 'Quantises gradients randomly to −1, 0 or 1 times the largest value: 2 bits per value.',
   reference: {
     authors: 'Wen, Xu, Yan, Wu, Wang, Chen, Li',
@@ -23,14 +23,8 @@ export const tern = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1705.07878',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: 'n(p−1)/16',
   formulas: { bytesPerStep: ({ n, p }) => (n * (p - 1)) / 16 },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     'Biases, normalisation scales and running statistics are not compressed.',
     'Each worker takes the largest value of each block of 512 values. The paper takes the largest value of a layer on all workers.',
@@ -40,12 +34,5 @@ export const tern = defineSystem({
   options: {
     clip: option.number({ default: 2.5, min: 0, doc: 'c, clip values beyond this number of standard deviations; 0: do not clip' }),
   },
-  build: (context, { clip }) =>
-    trainingProgram(
-      context,
-      { evaluates: 'replica' },
-      ...computeGradients(),
-      ...sumCodes({ kind: 'levels', bits: 2, top: 'largest', ...(clip > 0 && { clip }) }),
-      ...applyUpdate(),
-    ),
+  build: (context, { clip }) => compressedProgram(context, { kind: 'levels', bits: 2, top: 'largest', ...(clip > 0 && { clip }) }),
 })

@@ -1,5 +1,5 @@
-import { applyUpdate, computeGradients, sumCodes, trainingProgram } from '../../engine/program/parts.ts'
 import { defineSystem, option } from '../define.ts'
+import { compressed, compressedProgram } from './parts/compressed.ts'
 
 /**
  * Use this system if bandwidth is very low and there are few workers.
@@ -10,9 +10,9 @@ import { defineSystem, option } from '../define.ts'
  *   w ← w − η Σᵢ Dᵢ
  */
 export const topk = defineSystem({
+  ...compressed,
   id: 'topk',
   title: 'Top-k SGD with memory',
-  family: 'data-parallel',
   summary: 'Sends only the largest gradients of each layer, and adds the others to the next gradient.',
   reference: {
     authors: 'Stich, Cordonnier, Jaggi; Lin, Han, Mao, Wang, Dally',
@@ -22,14 +22,8 @@ export const topk = defineSystem({
     place: 'Algorithm 1',
     url: 'https://arxiv.org/abs/1809.07599',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
-  rung: 'metric',
-  maxStaleness: '0',
-  evaluates: 'the model, which is the same on all workers',
   bytesPerStep: '2·share·n(p−1)',
   formulas: { bytesPerStep: ({ n, p, options }) => 2 * (options['share'] as number) * n * (p - 1) },
-  faultOutcome: 2,
-  workloads: ['lenet-5/mnist', 'mlp/mnist', 'mlp/waveform'],
   deviations: [
     '`share` applies to each layer separately. Biases and normalisation parameters are not compressed.',
     'Momentum is applied to the summed gradient. Lin et al. correct it on each worker.',
@@ -40,12 +34,5 @@ export const topk = defineSystem({
     share: option.number({ default: 0.01, min: 1e-6, max: 1, doc: 'fraction of the gradients of each layer to send' }),
     feedback: option.boolean({ default: true, doc: 'add the unsent values to the next gradient (error feedback)' }),
   },
-  build: (context, { share, feedback }) =>
-    trainingProgram(
-      context,
-      { evaluates: 'replica', ...(feedback && { arrays: { left: {} } }) },
-      ...computeGradients(),
-      ...sumCodes({ kind: 'top-k', share, ...(feedback && { error: 'left' }) }),
-      ...applyUpdate(),
-    ),
+  build: (context, { share, feedback }) => compressedProgram(context, { kind: 'top-k', share, ...(feedback && { error: 'left' }) }),
 })

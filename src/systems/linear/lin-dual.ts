@@ -5,6 +5,7 @@ import { Segment } from '../../base/memory/segment.ts'
 import { word } from '../../base/rng.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { dualOptions } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /** The budget of a step, in visits per row. Rows that are skipped leave their visits to the others. */
 const visitsPerStep = 20
@@ -28,11 +29,10 @@ const orderStream = 32
  *   stop when the first sweep of a step, which covers all rows, is within the tolerance
  */
 export const linDual = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-dual',
   title: 'Linear SVMs by dual coordinate descent',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Linear SVMs by dual coordinate descent, one-vs-rest. Each worker trains some of the classes.',
   reference: {
     authors: 'Hsieh, Chang, Lin, Keerthi, Sundararajan',
@@ -41,21 +41,16 @@ export const linDual = defineRoleSystem({
     year: 2008,
     place: 'algorithm 3',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss',
   bytesPerStep: '32(p−1)/p; once 8·(d+1)·K·2(p−1)/p',
   solvesDual: true,
-  faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
     'Steps are over-relaxed by a factor of up to 1.6 (Mangasarian, Musicant 1999), and large gradients are treated before small ones.',
     'Two classes need only one SVM, so one worker trains and the others wait.',
   ],
   tuning: 'Raise `l2` if the model overfits. If the rows have large norms relative to `l2`, `lin-newton-cg` is faster.',
-  takesWeights: true,
-  takesSparse: true,
   rows: 'all',
   epochsPerStep: () => visitsPerStep,
   options: {

@@ -4,6 +4,7 @@ import { openObjective } from './parts/objective.ts'
 import { preconditioner } from './parts/precondition.ts'
 import { defineRoleSystem } from '../define.ts'
 import { searchOptions } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /**
  * Use this system first for logistic regression and other linear models with a smooth loss.
@@ -14,11 +15,10 @@ import { searchOptions } from './parts/objective-options.ts'
  *            w ← w − α·H·g                           H from the last ten steps and P⁻¹; the same on all workers
  */
 export const linLbfgs = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-lbfgs',
   title: 'Linear models by L-BFGS with all-reduced gradients',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'All-reduces the gradients. All workers then take the same L-BFGS step.',
   reference: {
     authors: 'Agarwal, Chapelle, Dudik, Langford',
@@ -27,12 +27,9 @@ export const linLbfgs = defineRoleSystem({
     year: 2014,
     place: 'section 2, without its first phase',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss, usually one per step; once (d+1)²·8·2(p−1)/p',
-  faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
     'The search starts at 0, preconditioned with the Hessian there. The paper starts from an average of online learners, as `lin-terascale` does.',
@@ -41,9 +38,7 @@ export const linLbfgs = defineRoleSystem({
   tuning:
     'Lower `tol` if the loss still falls at the end. Data with many rows per column needs few steps. More workers help as long as a pass over the rows takes longer than an all-reduce.',
   replicated: true,
-  takesWeights: true,
   takesPasses: 'sparse',
-  takesSparse: true,
   options: searchOptions,
   metric: { name: 'loss', better: 'lower' },
   layOut: (shape, allocate) => layOutSearch(shape, allocate, shape.width <= mostProducts),

@@ -6,6 +6,7 @@ import type { Allocate } from '../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 interface Memory extends ObjectiveMemory {
   /** The second derivative of the loss for each local row, `[own rows, lanes]`. */
@@ -37,11 +38,10 @@ const shareOfSquares = 0.02
  *            w ← w + δ, halving δ until f falls
  */
 export const linNewtonCg = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-newton-cg',
   title: 'Linear models by Newton-CG',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Newton’s method for many columns, with conjugate gradients and all-reduced Hessian-vector products.',
   reference: {
     authors: 'Zhuang, Chin, Juan, Lin',
@@ -50,12 +50,9 @@ export const linNewtonCg = defineRoleSystem({
     year: 2015,
     place: 'section 3',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)·K + 1)·8·2(p−1)/p per evaluation of the loss and per product; a step takes 5 to 20 products',
-  faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
     'A backtracking line search replaces the trust region.',
@@ -63,9 +60,7 @@ export const linNewtonCg = defineRoleSystem({
   ],
   tuning: 'This system is fastest if most rows have zero loss, as with `squaredHinge`. For few columns, `lin-lbfgs` is faster.',
   replicated: true,
-  takesWeights: true,
   takesPasses: 'sparse',
-  takesSparse: true,
   options: {
     ...objectiveOptions,
     loss: option.choice(['auto', ...losses.filter((loss) => loss !== 'hinge' && loss !== 'epsilon')], {

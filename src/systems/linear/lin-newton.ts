@@ -6,6 +6,7 @@ import type { Allocate } from '../../base/memory/allocate.ts'
 import type { RoleShape, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { objectiveOptions, shareOfGradient } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 interface Memory extends ObjectiveMemory {
   /** `[d + 1, lanes]` */
@@ -25,11 +26,10 @@ const leastBend = 1e-8
  *            w ← w + δ, halving δ until the objective falls
  */
 export const linNewton = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-newton',
   title: 'Sparse linear models by Newton’s method',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'All-reduces gradients and Hessians. All workers then solve the same small problem by coordinate descent.',
   reference: {
     authors: 'Friedman, Hastie, Tibshirani',
@@ -38,12 +38,9 @@ export const linNewton = defineRoleSystem({
     year: 2010,
     place: 'sections 2 to 4',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-5',
-  maxStaleness: '0',
   evaluates: 'the penalised mean loss of the training rows',
   bytesPerStep: '((d+1)² + d + 2)·K·8·2(p−1)/p; the square covers at most 1024 columns',
-  faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: [
     'All classes take their step together. The step is halved until the objective falls.',
@@ -53,9 +50,7 @@ export const linNewton = defineRoleSystem({
   tuning:
     'Raise `l1` to get fewer non-zero weights. The time of a step grows with the square of the number of columns. If the penalty and the loss are smooth, `lin-lbfgs` is faster.',
   replicated: true,
-  takesWeights: true,
   takesPasses: 'sparse',
-  takesSparse: true,
   options: {
     ...objectiveOptions,
     l1: option.number({ default: 0, min: 0, doc: 'λ₁, L1 penalty, relative to the sum of the losses' }),

@@ -2,6 +2,7 @@ import { layOutSgd, openSgd } from './parts/sgd-epochs.ts'
 import { outputLength } from './parts/sgd-models.ts'
 import { defineRoleSystem } from '../define.ts'
 import { sgdOptions } from './parts/sgd-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /**
  * Use this system for linear models on very many rows, like SGDClassifier and SGDRegressor in scikit-learn.
@@ -12,11 +13,10 @@ import { sgdOptions } from './parts/sgd-options.ts'
  * reads short blocks in random order.
  */
 export const linSgd = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-sgd',
   title: 'Linear models by SGD',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Linear models by SGD, one-vs-rest. Each worker trains some of the classes.',
   reference: {
     authors: 'Bottou',
@@ -24,18 +24,13 @@ export const linSgd = defineRoleSystem({
     venue: 'COMPSTAT',
     year: 2010,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the mean loss of an epoch, measured before each update, plus the penalty at its end',
   bytesPerStep: '(3d + 16)·K·8·2(p−1)/p',
-  faultOutcome: 2,
   workloads: ['linear/waveform', 'linear/a9a'],
   deviations: ['Regression and two classes need only one model, so one worker trains and the others wait.'],
   tuning: 'Scale the columns first. Lower `eta0` if the loss jumps. Raise `alpha` if the model overfits.',
   replicated: true,
-  takesWeights: true,
-  takesSparse: true,
   takesPasses: 'shuffled',
   rows: 'all',
   options: sgdOptions,

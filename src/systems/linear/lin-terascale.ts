@@ -3,6 +3,7 @@ import { openObjective, weightsOf } from './parts/objective.ts'
 import { jacobi } from './parts/precondition.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { searchOptions } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /**
  * Use this system for linear models on many sparse rows with many columns, such as hashed features, if passes over the rows are expensive.
@@ -16,11 +17,10 @@ import { searchOptions } from './parts/objective-options.ts'
  * A step of the run is one pass over the rows, so the first step is the online pass.
  */
 export const linTerascale = defineRoleSystem({
+  ...linearSystem,
   id: 'lin-terascale',
   title: 'Terascale linear learning',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Each worker learns online in one pass. L-BFGS with all-reduced gradients then starts from the weighted average.',
   reference: {
     authors: 'Agarwal, Chapelle, Dudik, Langford',
@@ -29,14 +29,11 @@ export const linTerascale = defineRoleSystem({
     year: 2014,
     place: 'algorithms 1 and 2',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the penalised mean loss of the training rows; in the online pass, their mean loss before each update',
   bytesPerStep:
     '(m + 1)·8·2(p−1)/p for m = (d+1)·K weights, with K rounded up to 1 or an even number; (2m + 1)·8·2(p−1)/p in the online pass; ' +
     'once d·8·2(p−1)/p for the preconditioner, and as much for the means if there is an intercept without a penalty',
-  faultOutcome: 2,
   workloads: ['linear/clicks', 'linear/waveform', 'linear/a9a'],
   deviations: [
     'The all-reduce is that of the fabric, not a tree inside Hadoop. Slow workers are not replaced by speculative copies.',
@@ -47,9 +44,7 @@ export const linTerascale = defineRoleSystem({
     'Lower `eta` if the second step reports a higher loss than a run with `start=zero`. Raise `tol` to stop after fewer passes. ' +
     'With at most 1024 columns, `lin-lbfgs` needs fewer passes.',
   replicated: true,
-  takesWeights: true,
   takesPasses: 'sparse',
-  takesSparse: true,
   options: {
     ...searchOptions,
     start: option.choice(['weighted', 'uniform', 'zero'], {

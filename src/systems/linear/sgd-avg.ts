@@ -3,6 +3,7 @@ import type { State } from '../../engine/roles/role.ts'
 import type { PlacedRows } from '../../engine/rows/batch-source.ts'
 import { defineRoleSystem } from '../define.ts'
 import { sgdOptions } from './parts/sgd-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /**
  * Use this system for linear models on very many rows if the links are slow, because the workers send their weights only once.
@@ -15,11 +16,10 @@ import { sgdOptions } from './parts/sgd-options.ts'
  * A step of the run is one epoch. The paper takes one, which is `--steps 1`.
  */
 export const sgdAvg = defineRoleSystem({
+  ...linearSystem,
   id: 'sgd-avg',
   title: 'Parallel SGD with one average',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Each worker runs SGD on its own rows. The weights are averaged once, at the end.',
   reference: {
     authors: 'Zinkevich, Weimer, Smola, Li',
@@ -28,12 +28,9 @@ export const sgdAvg = defineRoleSystem({
     year: 2010,
     place: 'algorithm 3',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the penalised mean loss of the workers’ own models during an epoch; at the end, that of their average',
   bytesPerStep: '16·2(p−1)/p; once ((d+1)·K + 1)·8·2(p−1)/p',
-  faultOutcome: 2,
   workloads: ['linear/twonorm', 'linear/waveform', 'linear/a9a'],
   deviations: [
     'A worker repeats epochs until its loss stops falling, and the workers sum two numbers per epoch for the report. The paper takes one epoch.',
@@ -43,8 +40,6 @@ export const sgdAvg = defineRoleSystem({
     'Scale the columns first. The average removes the noise of SGD but not its bias, so raise `eta0` if more workers make the loss worse. ' +
     'Keep the partition `iid`, because workers with different classes learn different models.',
   partition: { kind: 'iid' },
-  takesWeights: true,
-  takesSparse: true,
   options: { ...sgdOptions, learningRate: { ...sgdOptions.learningRate, default: 'constant' } },
   metric: { name: 'loss', better: 'lower' },
   layOut: (shape, allocate) => layOutSgd(shape, allocate, shape.ownRows),

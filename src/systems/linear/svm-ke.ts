@@ -5,6 +5,7 @@ import { mapReduceJob } from '../../engine/map-reduce/job.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { dualOptions } from './parts/objective-options.ts'
+import { linearSystem } from './parts/linear-system.ts'
 
 /** The weights of one class against the rest, and the terms of its objectives that are sums over rows. */
 const result = { primal: 'float64', dual: 'float64', weights: 'float64[]' } as const
@@ -22,11 +23,10 @@ const result = { primal: 'float64', dual: 'float64', weights: 'float64[]' } as c
  * with Nesterov's momentum, which restarts whenever the dual objective gets worse.
  */
 export const svmKe = defineRoleSystem({
+  ...linearSystem,
   id: 'svm-ke',
   title: 'Linear SVMs by iterative MapReduce',
-  family: 'linear',
   module: import.meta.url,
-  learns: 'linear',
   summary: 'Mappers improve the multipliers of their splits, and reducers add up the changes of the weights. The job repeats.',
   reference: {
     authors: 'Ke, Jin, Xie, Cao',
@@ -34,13 +34,10 @@ export const svmKe = defineRoleSystem({
     venue: 'IEEE International Conference on Semantic Computing',
     year: 2015,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the dual objective per row, summed over the classes; it converges to minus the penalised mean loss',
   bytesPerStep:
     'for all workers together: K·(8(d+1)·(w + S + 1) + 24·(S + 1)), and w·(60 + 12S + 4w) + 20S for the tasks, with S splits and w = p − 1; also one scalar sum',
-  faultOutcome: 2,
   workloads: ['linear-svm/waveform', 'linear-svm/mnist'],
   deviations: [
     'The SVM is linear, and the local solver is dual coordinate descent. The paper also separates spirals, which needs a kernel function.',
@@ -50,8 +47,6 @@ export const svmKe = defineRoleSystem({
     'Rank 0 only assigns tasks, so set `splits` to the number of the other workers. More splits and a smaller `l2` need more iterations. ' +
     'Raise `sweeps` if the report shows that workers wait for messages.',
   rows: 'all',
-  takesWeights: true,
-  takesSparse: true,
   epochsPerStep: ({ sweeps }) => sweeps,
   options: {
     ...dualOptions,

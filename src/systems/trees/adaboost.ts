@@ -1,5 +1,6 @@
 import { openRounds, layOutRounds } from './parts/adaboost-site.ts'
 import { defineRoleSystem, option } from '../define.ts'
+import { committeeSystem } from './parts/vote-options.ts'
 
 /**
  * Use this system for classic AdaBoost, as in scikit-learn. For large tables, use `gbt-hist`.
@@ -10,11 +11,10 @@ import { defineRoleSystem, option } from '../define.ts'
  * Every worker grows the same tree, and computes its errors on a part of the rows.
  */
 export const boostAdaboost = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-adaboost',
   title: 'AdaBoost',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'Each tree focuses on the errors of the trees before it. Better trees have more votes.',
   reference: {
     authors: 'Hastie, Rosset, Zhu, Zou',
@@ -23,9 +23,7 @@ export const boostAdaboost = defineRoleSystem({
     year: 2009,
     place: 'SAMME; for regression: Drucker, Improving regressors using boosting techniques, ICML 1997',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the weighted error of the last tree',
   bytesPerStep: '48·(p−1)/p for three sums of two numbers',
   faultOutcome: 2,
@@ -33,7 +31,6 @@ export const boostAdaboost = defineRoleSystem({
   deviations: ['A column is encoded with at most 4095 bins. Values in the same bin cannot be separated.'],
   tuning: 'Raise `depth` if the error stays near that of guessing. Lower `learningRate` if the error rises quickly from tree to tree.',
   replicated: true,
-  takesMissing: true,
   takesWeights: true,
   rows: 'all',
   options: {

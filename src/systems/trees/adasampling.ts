@@ -9,7 +9,7 @@ import type { RoleShape, Site, State } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
-import { depth, learningRate, localRounds } from './parts/vote-options.ts'
+import { committeeSystem, depth, learningRate, localRounds } from './parts/vote-options.ts'
 
 const messages = defineMessages({ sample: sampleFields, round: { alpha: 'float64', tree: 'uint8[]' }, end: {} })
 
@@ -43,11 +43,10 @@ const windows = 8
  *   rank 0:    H ← AdaBoost on S_1 ∪ … ∪ S_p;  each tree to all workers, which score the vote on their rows
  */
 export const boostAdasampling = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-adasampling',
   title: 'AdaSampling',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'Workers boost alone to find their most informative rows. One worker then boosts on these rows.',
   reference: {
     authors: 'Cooper, Reyzin',
@@ -56,9 +55,7 @@ export const boostAdasampling = defineRoleSystem({
     year: 2017,
     place: 'the second algorithm',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the error of the vote on the rows of all workers',
   bytesPerStep:
     '(44 + 16(L−1) + 4KL)·(p−1)/p for trees with L leaves and K classes; once before, (16 + m·(4d + 4))·(p−1)/p for samples of m float32 rows',
@@ -70,7 +67,6 @@ export const boostAdasampling = defineRoleSystem({
   ],
   tuning:
     'Raise `share` if the error is higher than that of `boost-adaboost`. With very noisy labels, compare with `sampling` set to `uniform`.',
-  takesMissing: true,
   takesWeights: true,
   options,
   metric: { name: 'error', better: 'lower' },

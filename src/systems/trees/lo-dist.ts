@@ -4,7 +4,7 @@ import { committeeFrom, GrowingCommittee, groupShares } from './parts/committee.
 import { Mislabels } from './parts/mislabels.ts'
 import { decodeTrees, encodeTree } from './parts/tree.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { depth, learningRate } from './parts/vote-options.ts'
+import { committeeSystem, depth, learningRate } from './parts/vote-options.ts'
 
 /**
  * Use this system to boost a classifier if the workers should exchange trees instead of rows. It runs AdaBoost.M2 on the union of the rows.
@@ -17,11 +17,10 @@ import { depth, learningRate } from './parts/vote-options.ts'
  *   H(x) = argmax_y Σ_t ln(1/β_t)·h_t(x, y)
  */
 export const boostLoDist = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-lo-dist',
   title: 'Distributed boosting',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'AdaBoost without sharing rows. In each round, workers exchange the trees that they trained.',
   reference: {
     authors: 'Lazarevic, Obradovic',
@@ -29,9 +28,7 @@ export const boostLoDist = defineRoleSystem({
     venue: 'Distributed and Parallel Databases 11',
     year: 2002,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the weighted error of the trees of the last round',
   bytesPerStep: '(12 + 16(L−1) + 4KL)·(p−1) for trees with L leaves and K classes, plus two scalar sums',
   faultOutcome: 2,
@@ -44,7 +41,6 @@ export const boostLoDist = defineRoleSystem({
     'Raise `depth` if the pseudo-loss of the first rounds is near 0.5. Lower it if the pseudo-loss falls below 0.1 within a few rounds, because nothing is then left to boost. ' +
     'Workers with very different rows need more rounds.',
   replicated: true,
-  takesMissing: true,
   takesWeights: true,
   options: {
     depth,

@@ -11,7 +11,7 @@ import { leastError, noBetterThanGuessing } from './parts/samme.ts'
 import { decodeTrees, encodeTree, type Tree } from './parts/tree.ts'
 import { Segment } from '../../base/memory/segment.ts'
 import { defineRoleSystem } from '../define.ts'
-import { depth, learningRate } from './parts/vote-options.ts'
+import { committeeSystem, depth, learningRate } from './parts/vote-options.ts'
 
 /** A tree that is no better than guessing has this confidence, so that a round of such trees is still defined. */
 const leastConfidence = 1e-6
@@ -29,11 +29,10 @@ const leastConfidence = 1e-6
  *   H(x) = argmax_y Σ_t ln(1/β_t)·h_t(x, y)
  */
 export const boostLoPar = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-lo-par',
   title: 'Parallel boosting',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'In each round, workers train trees on different samples of the same rows, and combine them by their confidence.',
   reference: {
     authors: 'Lazarevic, Obradovic',
@@ -41,9 +40,7 @@ export const boostLoPar = defineRoleSystem({
     venue: 'Distributed and Parallel Databases 11',
     year: 2002,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the weighted error of the trees of the last round',
   bytesPerStep: '(16 + 16(L−1) + 4KL)·(p−1) for trees with L leaves and K classes',
   faultOutcome: 2,
@@ -55,7 +52,6 @@ export const boostLoPar = defineRoleSystem({
   tuning:
     'More workers lower the number of rounds that you need, but not the time of a round. Raise `depth` if the pseudo-loss of the first rounds is near 0.5.',
   replicated: true,
-  takesMissing: true,
   takesWeights: true,
   rows: 'all',
   options: { depth, learningRate },

@@ -10,7 +10,7 @@ import { mapReduceJob } from '../../engine/map-reduce/job.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { learningRate } from './parts/vote-options.ts'
+import { committeeSystem, learningRate } from './parts/vote-options.ts'
 
 /** The number of terms that have one key in the job for the statistics. */
 const termsPerKey = 1024
@@ -29,11 +29,10 @@ const classifier = { error: 'float64', stumps: [{ ...stumpFields, alpha: 'float6
  *   H(x) = argmax_c F_c(x)
  */
 export const boostMrGrid = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-mr-grid',
   title: 'Boosting for text categories on MapReduce',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'A master assigns the categories to workers, and each boosts the classifier of one category against the rest.',
   reference: {
     authors: 'Sarnovsky, Vronc',
@@ -41,9 +40,7 @@ export const boostMrGrid = defineRoleSystem({
     venue: 'IEEE Symposium on Applied Machine Intelligence and Informatics',
     year: 2014,
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'bit',
-  maxStaleness: '0',
   evaluates: 'the mean training error of the categories so far, each against the rest',
   bytesPerStep:
     '(32 + 56T)/p for a classifier of T stumps, plus (d + 64 + 16(p−1))/p to assign it, if every worker gets a category; once before, about 4d for the statistics',
@@ -58,7 +55,6 @@ export const boostMrGrid = defineRoleSystem({
     'Rank 0 is only the master, so use one worker more than there are cores. Workers beyond one per category stay idle. Raise `rounds` if the error is high, and `minDocuments` to save time.',
   rows: 'all',
   mayLose: true,
-  takesMissing: true,
   takesSparse: true,
   takesWeights: true,
   options: {

@@ -7,7 +7,7 @@ import { decodeTrees, encodeTree, type Tree } from './parts/tree.ts'
 import { TreeBytes } from './parts/tree-bytes.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem } from '../define.ts'
-import { depth, learningRate, localRounds } from './parts/vote-options.ts'
+import { committeeSystem, depth, learningRate, localRounds } from './parts/vote-options.ts'
 
 /**
  * Use this system to boost a classifier if the workers should exchange trees instead of rows. All trees are grown first, and the rounds only
@@ -21,11 +21,10 @@ import { depth, learningRate, localRounds } from './parts/vote-options.ts'
  *   H(x) = argmax_y Σ_t α_t·[h_t(x) = y]
  */
 export const boostPreweak = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-preweak',
   title: 'PreWeak',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'Workers boost alone and share their trees. AdaBoost on the rows of all workers then chooses among these trees.',
   reference: {
     authors: 'Cooper, Reyzin',
@@ -34,9 +33,7 @@ export const boostPreweak = defineRoleSystem({
     year: 2017,
     place: 'the first algorithm',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the error of the vote on the rows of all workers',
   bytesPerStep:
     '16(pT + 2)·(p−1)/p for T local rounds; once before, (4 + T·(12 + 16(L−1) + 4KL))·(p−1) for trees with L leaves and K classes',
@@ -48,7 +45,6 @@ export const boostPreweak = defineRoleSystem({
   tuning:
     'Raise `localRounds` if the error stops falling early, because the rounds then lack new trees. A worker with only one class grows useless trees, so the default partition is `iid`.',
   partition: { kind: 'iid' },
-  takesMissing: true,
   takesWeights: true,
   options: { depth, learningRate, localRounds },
   metric: { name: 'error', better: 'lower' },

@@ -14,6 +14,7 @@ import type { Site, State, Task } from '../../engine/roles/role.ts'
 import { defineMessages } from '../../engine/roles/typed-messages.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineRoleSystem, option, type OptionValues } from '../define.ts'
+import { committeeSystem } from './parts/vote-options.ts'
 
 const messages = defineMessages({ sample: { W: 'float64', ...sampleFields }, answer: { isHard: 'boolean', ...stumpFields } })
 const disputedRows = defineRecord('disputed rows', sampleFields)
@@ -50,11 +51,10 @@ const mostExceptionValues = 2 ** 21
  * has at most OPT errors.
  */
 export const boostResilient = defineRoleSystem({
+  ...committeeSystem,
   id: 'boost-resilient',
   title: 'Resilient distributed boosting',
-  family: 'boosting',
   module: import.meta.url,
-  learns: 'committee',
   summary: 'Workers send small weighted samples. If no stump fits a sample, its rows are removed, and boosting starts again.',
   reference: {
     authors: 'Filmus, Mehalel, Moran',
@@ -63,9 +63,7 @@ export const boostResilient = defineRoleSystem({
     year: 2022,
     url: 'https://arxiv.org/abs/2206.04713',
   },
-  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: 'metric',
-  maxStaleness: '0',
   evaluates: 'the error of the stumps of the last attempt on all rows, including the removed ones',
   bytesPerStep:
     '(r·(53 + m·(4d + 4)) + 32)·(p−1)/p for an attempt of r rounds on float32 rows; at the end, the removed rows that the stumps get wrong',
@@ -78,7 +76,6 @@ export const boostResilient = defineRoleSystem({
   ],
   tuning:
     'If many rows are removed, no single threshold fits the data. Then raise `hard` to about 0.3, so that weaker stumps are boosted. Raise `sample` if there are many columns.',
-  takesMissing: true,
   options,
   metric: { name: 'error', better: 'lower' },
   roles: {

@@ -11,3 +11,12 @@ export const learningRate = option.number({
 })
 
 export const localRounds = option.integer({ default: 50, min: 1, doc: 'number of rounds that each worker first boosts on its own rows' })
+
+/** The fields that all systems which boost a committee have in common. */
+export const committeeSystem = {
+  family: 'boosting',
+  learns: 'committee',
+  fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
+  maxStaleness: '0',
+  takesMissing: true,
+} as const
