@@ -2,41 +2,22 @@
  * The learner of a statistic system. In each step, `localStat` fills a float64 array from the worker's rows, an all-reduce sums it, and
  * `nextState` updates the model from the sum.
  */
-import type { Kernels } from '../base/kernels/kernels.ts'
 import type { F64 } from '../base/memory/dtype.ts'
 import type { Allocate } from '../base/memory/allocate.ts'
 import type { NamedTensor } from '../base/files/safetensors.ts'
-import type { PlacedRows } from '../engine/rows/batch-source.ts'
-import type { RowBlock, TakesPasses } from '../engine/rows/row-plan.ts'
+import type { TakesPasses } from '../engine/rows/row-plan.ts'
+import type { RoleShape, Site } from '../engine/roles/role.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
 /** The sizes that a learner needs to allocate its memory, before the rows are loaded. */
-export interface LearnerShape<O extends Options = Options, Input = object> {
-  readonly rows: number
-  readonly width: number
-  readonly worldSize: number
-  readonly options: O
-  /** The `input` of `fit`. The system declares its type with `defineInput`. */
-  readonly input: Input
-  /** The maximum number of rows of one worker. Use it to size arrays with one element per row. */
-  readonly ownRows: number
-  /** For training in passes: the maximum number of rows in memory at a time. */
-  readonly windowRows?: number | undefined
-}
+export interface LearnerShape<O extends Options = Options, Input = object>
+  extends Pick<RoleShape<O, Input>, 'rows' | 'width' | 'worldSize' | 'options' | 'input' | 'ownRows' | 'windowRows'> {}
 
 /** The rows and the memory of a learner on one worker. */
-export interface LearnerContext<Memory, O extends Options = Options, Input = object> extends LearnerShape<O, Input> {
-  readonly rank: number
-  readonly seed: number
-  readonly data: PlacedRows
-  /** The positions of this worker's rows in `data`, `[start, end)`. Add `data.firstRow` to get the numbers that `blocks` uses. */
-  readonly range: { readonly start: number; readonly end: number }
-  /** The range of rows of every worker, and their total weight. */
-  readonly blocks: readonly RowBlock[]
-  /** Kernels for the data segment, which contains `memory`. */
-  readonly kernels: Kernels
-  readonly memory: Memory
+export interface LearnerContext<Memory, O extends Options = Options, Input = object>
+  extends LearnerShape<O, Input>,
+    Pick<Site<Memory>, 'rank' | 'seed' | 'data' | 'range' | 'blocks' | 'kernels' | 'memory'> {
   /** Summed over all workers, in place, between `localStat` and `nextState`. */
   readonly statistic: F64
 }

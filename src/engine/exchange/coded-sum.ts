@@ -34,11 +34,6 @@ export function specsOf(program: Program): CodecSpec[] {
   return [...instructionsOf(program)].flatMap((each) => (each.do === 'allReduce' && each.codec ? [each.codec] : []))
 }
 
-/** Allocates the buffers for the largest compressed sum of a Program, if it has any. */
-export function codedMemory(program: Program, layout: ParameterLayout, worldSize: number, allocate: Allocate): CodedMemory | undefined {
-  return roomForCodes(specsOf(program), layout, worldSize, allocate)
-}
-
 /** Allocates the buffers for the largest of the given codecs. */
 export function roomForCodes(
   specs: readonly CodecSpec[],

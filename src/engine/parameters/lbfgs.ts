@@ -165,6 +165,6 @@ export function lbfgsAccepted<F extends Flat>(slots: readonly F[]): F {
   return slots[1]
 }
 
-function norm(kernels: Kernels, values: Flat): number {
+export function norm(kernels: Kernels, values: Flat): number {
   return Math.sqrt(kernels.dot(values, values))
 }

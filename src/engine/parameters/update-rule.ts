@@ -2,7 +2,7 @@ import type { Kernels } from '../../base/kernels/kernels.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { type OptimizerSpec, slotsOf } from '../../nn/optimizer-spec.ts'
 import type { ParameterLayout, ParameterRange } from './layout.ts'
-import { lbfgsUpdate } from './lbfgs.ts'
+import { lbfgsUpdate, norm } from './lbfgs.ts'
 
 /** A table whose gradient is zero except in known rows. */
 export interface TouchedRows {
@@ -181,8 +181,4 @@ function applyToPart(
       kernels.sgd(w, g, decays && ofWeight > 0 && ofDirection > 0 ? (learningRate * ofWeight) / ofDirection : learningRate, 0)
     }
   }
-}
-
-function norm(kernels: Kernels, values: F32): number {
-  return Math.sqrt(kernels.dot(values, values))
 }

@@ -6,12 +6,9 @@ import type { State } from './role.ts'
 const [slotPrefix, updatesName] = ['slot:', 'updates:'] as const
 
 /** Returns the parameters by name, and the optimiser state, so that training can resume. */
-export function learned({ memory, updates }: Network): State {
-  const { layout, parameters, slots } = memory
+export function learned({ state, memory: { slots }, updates }: Network): State {
   return {
-    ...Object.fromEntries(
-      layout.ranges.map(({ name, shape, offset, length }) => [name, { shape, values: parameters.subarray(offset, offset + length) }]),
-    ),
+    ...state,
     ...Object.fromEntries(slots.map((values, i) => [`${slotPrefix}${i}`, { shape: [values.length], values }])),
     [updatesName]: { shape: [1], values: Int32Array.of(updates) },
   }

@@ -1,6 +1,7 @@
 import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeFolder, replaceFile, writeError } from '../../base/files/replace-file.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
 
 /** An entry of the journal, with the training time since the checkpoint. */
 export interface Note {
@@ -48,9 +49,7 @@ export class NoteFile {
     const head = new DataView(new ArrayBuffer(headBytes))
     head.setUint32(0, bytes.length, true)
     head.setFloat64(4, seconds, true)
-    const whole = new Uint8Array(headBytes + bytes.length)
-    whole.set(new Uint8Array(head.buffer))
-    whole.set(bytes, headBytes)
+    const whole = concatenate(Uint8Array, [new Uint8Array(head.buffer), bytes])
     try {
       makeFolder(this.#dir)
       appendFileSync(this.#path, whole)

@@ -10,6 +10,7 @@ import { RankFailedError } from '../../base/errors.ts'
 import { type Letter, lostTag } from '../../fabric/communicator.ts'
 import type { U8 } from '../../base/memory/dtype.ts'
 import type { Site, Task } from './role.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
 
 const tags = { ready: 101, task: 102, result: 103, end: 104 } as const
 /** Journal entries that are not messages: the idle workers when {@link Pool.run} began, a restart of the workers, and the time. */
@@ -200,10 +201,7 @@ export class Pool<T, R> {
   }
 
   #note(tag: number, from: number, bytes: Uint8Array): void {
-    const note = new Uint8Array(8 + bytes.length)
-    note.set(new Uint8Array(Int32Array.of(tag, from).buffer))
-    note.set(bytes, 8)
-    this.#site.journal.append(note)
+    this.#site.journal.append(concatenate(Uint8Array, [new Uint8Array(Int32Array.of(tag, from).buffer), bytes]))
   }
 }
 

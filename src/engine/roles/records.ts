@@ -6,6 +6,7 @@
  */
 import { CheckpointError, ConfigError, ProtocolError } from '../../base/errors.ts'
 import { bytesOf } from '../../base/memory/bytes-of.ts'
+import { concatenate } from '../../base/memory/concatenate.ts'
 import { shown } from '../../base/option-checks.ts'
 import type { State } from './role.ts'
 
@@ -183,12 +184,5 @@ function viewAs(Type: (typeof arrays)[keyof typeof arrays], bytes: Uint8Array): 
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
-  if (parts.length === 1) return parts[0] as Uint8Array
-  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
+  return parts.length === 1 ? parts[0] : concatenate(Uint8Array, parts)
 }

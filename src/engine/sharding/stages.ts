@@ -11,6 +11,7 @@ import { remat, type RematPolicy } from '../../nn/graph/transforms/remat.ts'
 import type { BuildContext } from '../program/parts.ts'
 import type { Instruction as Any, Loop } from '../program/program.ts'
 import { upTo } from '../../base/up-to.ts'
+import type { RowRange } from '../../data/rows/row-numbers.ts'
 
 type Instruction = Exclude<Any, Loop>
 
@@ -82,12 +83,6 @@ function rowByRow({ segments, edges }: Cut): Cut {
   return { edges, segments: segments.map((segment) => ({ ...segment, graph: plain(segment.graph) })) }
 }
 
-/** Rows of a batch. */
-interface Rows {
-  readonly start: number
-  readonly end: number
-}
-
 /** Values that pass between this rank and another. */
 interface Passed {
   readonly values: readonly string[]
@@ -99,7 +94,7 @@ interface Passed {
  * Builds the instructions for the stages of a cut model, including their sends and receives.
  * @param shares - The rows of each rank of the first stage, if several share it
  */
-export function passingOn({ segments, edges }: Cut, rankOf = (stage: number): number => stage, shares: readonly Rows[] = []): Stages {
+export function passingOn({ segments, edges }: Cut, rankOf = (stage: number): number => stage, shares: readonly RowRange[] = []): Stages {
   const nameOf = (direction: string, stage: number) => `${direction} ${stage}`
   // A stage whose parameters are all frozen has no backward pass.
   const pieces = Object.fromEntries(
@@ -122,7 +117,7 @@ export function passingOn({ segments, edges }: Cut, rankOf = (stage: number): nu
       if (!isShared(stage) && !isShared(other))
         return passed.length > 0 ? [{ values: passed.map(({ name }) => name), rank: rankOf(other) }] : []
       return passed.flatMap(({ name, elementsPerSample: width }) => {
-        const part = ({ start, end }: Rows, first = 0): readonly [number, number] => [width * (start - first), width * (end - first)]
+        const part = ({ start, end }: RowRange, first = 0): readonly [number, number] => [width * (start - first), width * (end - first)]
         // A rank that shares a stage keeps its rows at the start of its buffer.
         if (isShared(stage)) return { values: [name], rank: rankOf(other), part: part(shares[replica]!, shares[replica]!.start) }
         return shares.map((rows, i): Passed => ({ values: [name], rank: rankOf(other) + i, part: part(rows) }))

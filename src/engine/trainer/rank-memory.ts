@@ -16,7 +16,7 @@ import {
 } from '../buffers/buffers.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { CarriedState } from '../buffers/carried-state.ts'
-import { codedMemory } from '../exchange/coded-sum.ts'
+import { roomForCodes, specsOf } from '../exchange/coded-sum.ts'
 import { frameMemory } from '../program/frames.ts'
 import { letterMemory } from '../program/replay-buffer.ts'
 import { ParameterShard } from '../sharding/parameter-shard.ts'
@@ -76,7 +76,7 @@ export function layOutRank(whole: TrainJob, rank: number, worldSize: number, sha
   const rows = frameRows(job, worldSize, rank)
   const frames = frameMemory(job.program, rank, rows, layout, allocate)
   const letters = letterMemory(job.program, rank, rows, allocate)
-  const coded = codedMemory(job.program, layout, worldSize, allocate)
+  const coded = roomForCodes(specsOf(job.program), layout, worldSize, allocate)
   const overlaps = needsService(job, true)
   const queue = overlaps ? overlapWords(allocate) : undefined
   const carried = {

@@ -162,24 +162,16 @@ function* newtonStep(
     for (let at = 0; at < products.length; at++) products[at] *= scale
     const places = Int32Array.from({ length: size }, (_, i) => (i < last ? columns[i] : d) * lanes + k)
     const slope = Float64Array.from(places, (at) => gradient[at])
-    const { farColumns } = design
-    if (farColumns && l1 === 0 && !positive) {
-      farColumns.curvature(products, l2, interceptL2)
-      design.kernels.factor(products, size, 1e-13, memory.factor)
-      const found = solution.subarray(0, size)
-      found.set(slope)
-      farColumns.slopes(found, 1)
-      design.kernels.solve(products, size, found, 1, memory.offsets)
-      farColumns.weights(found, 1)
-      for (let i = 0; i < size; i++) moves[places[i]] = -found[i]
-      continue
+    const far = l1 === 0 && !positive ? design.farColumns : undefined
+    if (far) far.curvature(products, l2, interceptL2)
+    else {
+      design.farColumns?.plain(products)
+      for (let i = 0; i < last; i++) {
+        products[i * size + i] += l2
+        if (interceptL2 === undefined) products[i * size + last] = 0
+      }
+      products[last * size + last] = interceptL2 === undefined ? 0 : products[last * size + last] + interceptL2
     }
-    farColumns?.plain(products)
-    for (let i = 0; i < last; i++) {
-      products[i * size + i] += l2
-      if (interceptL2 === undefined) products[i * size + last] = 0
-    }
-    products[last * size + last] = interceptL2 === undefined ? 0 : products[last * size + last] + interceptL2
     if (l1 > 0 || positive) {
       const from = Float64Array.from(places, (at) => w[at])
       const found = descendCoordinates({ curvature: products, slope, from, l1, positive })
@@ -189,7 +181,9 @@ function* newtonStep(
     design.kernels.factor(products, size, 1e-13, memory.factor)
     const found = solution.subarray(0, size)
     found.set(slope)
+    far?.slopes(found, 1)
     design.kernels.solve(products, size, found, 1, memory.offsets)
+    far?.weights(found, 1)
     for (let i = 0; i < size; i++) moves[places[i]] = -found[i]
   }
   return moves

@@ -2,11 +2,6 @@ import type { DesignRows } from '../../base/kernels/linear.ts'
 import type { F32, F64 } from '../../base/memory/dtype.ts'
 import type { PlacedRows } from '../../engine/rows/batch-source.ts'
 
-/** The normalised rows [start, end) as float32. See {@link rowsAs}. */
-export function floatRows(data: PlacedRows, start: number, end: number, into?: F32): F32 {
-  return rowsAs(Float32Array, data, start, end, into)
-}
-
 /**
  * The normalised rows [start, end) in an array of type `Kind`. Rows that are already stored like this are not copied.
  * @param into - Array for the copy (default: a new one)

@@ -1,4 +1,5 @@
-import { openRounds, layOutRounds } from './parts/adaboost-site.ts'
+import { openRounds } from './parts/adaboost-site.ts'
+import { layOutForest } from './parts/forest-site.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { committeeSystem } from './parts/vote-options.ts'
 
@@ -42,7 +43,7 @@ export const boostAdaboost = defineRoleSystem({
     }),
   },
   metric: { name: 'error', better: 'lower' },
-  layOutShared: (shape, allocate) => layOutRounds(shape, allocate),
+  layOutShared: (shape, allocate) => layOutForest(shape, allocate, 0, shape.classes === 0),
   roles: {
     *site(site) {
       const rounds = yield* openRounds(site)

@@ -1,7 +1,6 @@
 import { DataError } from '../../base/errors.ts'
 import { growthKernels } from '../../base/kernels/impurity.ts'
-import { layOutRounds } from './parts/adaboost-site.ts'
-import type { ForestMemory } from './parts/forest-site.ts'
+import { type ForestMemory, layOutForest } from './parts/forest-site.ts'
 import { classRows } from './parts/class-rows.ts'
 import { openClasses } from './parts/class-site.ts'
 import { committeeFrom, GrowingCommittee, groupShares } from './parts/committee.ts'
@@ -56,7 +55,7 @@ export const boostLoPar = defineRoleSystem({
   rows: 'all',
   options: { depth, learningRate },
   metric: { name: 'pseudo-loss', better: 'lower' },
-  layOutShared: (shape, allocate) => layOutRounds(shape, allocate, true),
+  layOutShared: (shape, allocate) => layOutForest(shape, allocate, 0, true),
   roles: {
     *site(site) {
       const { rank, rows: n, width: d, classes: K, options } = site

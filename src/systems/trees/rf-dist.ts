@@ -70,7 +70,7 @@ export const rfDist = defineRoleSystem({
     scoreAll: option.boolean({ default: false, doc: 'compute the out-of-bag error of the whole forest on all rows' }),
   },
   metric: { name: 'error', better: 'lower' },
-  layOutShared: (shape, allocate) => layOutForest(shape as never, allocate),
+  layOutShared: (shape, allocate) => layOutForest(shape, allocate, shape.options.leaves, true),
   roles: {
     *grower(site) {
       const { rank, worldSize: p, firstStep, maxSteps, width: d } = site

@@ -1,7 +1,8 @@
 import { DataError } from '../../../base/errors.ts'
 import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import type { Site, State } from '../../../engine/roles/role.ts'
-import { floatRows } from '../../shared/float-rows.ts'
+import { rowsAs } from '../../shared/float-rows.ts'
+import { concatenate } from '../../../base/memory/concatenate.ts'
 
 /** The training points of a kernel SVM, with their multipliers. SMO solves for them, and workers send them to each other. */
 export interface Points {
@@ -35,7 +36,7 @@ export function ownPoints({ data, range: { start, end }, width, classes, rows }:
     ids: Int32Array.from({ length: end - start }, (_, i) => start + i),
     y: Int32Array.from(data.targets.subarray(start, end), (label) => (label === 1 ? 1 : -1)),
     alphas: new Float64Array(end - start),
-    x: floatRows(data, start, end),
+    x: rowsAs(Float32Array, data, start, end),
     width,
   }
 }
@@ -55,7 +56,8 @@ export function union(a: Points, b: Points): Points {
   if (more.ids.length === 0) return a
   const alphas = new Float64Array(a.ids.length + more.ids.length)
   alphas.set(a.alphas)
-  return { ids: joined(a.ids, more.ids), y: joined(a.y, more.y), alphas, x: joined(a.x, more.x), width: a.width }
+  const [ids, y] = [concatenate(Int32Array, [a.ids, more.ids]), concatenate(Int32Array, [a.y, more.y])]
+  return { ids, y, alphas, x: concatenate(Float32Array, [a.x, more.x]), width: a.width }
 }
 
 /** The points at the positions for which `keep` returns true. */
@@ -70,13 +72,6 @@ export function pick({ ids, y, alphas, x, width }: Points, keep: (i: number) => 
     x: rows,
     width,
   }
-}
-
-function joined<A extends Points['ids'] | Points['x']>(a: A, b: A): A {
-  const both = new (a.constructor as new (length: number) => A)(a.length + b.length)
-  both.set(a)
-  both.set(b, a.length)
-  return both
 }
 
 /** Encodes points for a message as `[points | ids | y | x]`, 32 bits each. Multipliers are not sent. */

@@ -2,6 +2,7 @@ import { drawnOrder } from '../../../data/rows/order.ts'
 import { DataError } from '../../../base/errors.ts'
 import type { Site } from '../../../engine/roles/role.ts'
 import { pairsOf } from './kernel-machine.ts'
+import { concatenate } from '../../../base/memory/concatenate.ts'
 
 /** The training rows of the SVM for one pair of classes, or for a regression. */
 export interface SvmRows {
@@ -29,10 +30,7 @@ export function svmRowsOf({ data, rows, classes }: Pick<Site, 'data' | 'rows' | 
   if (classes === 0) return [{ number: 0, rows: all, places: all }]
   const ofClass = Array.from({ length: Math.max(2, classes) }, (_, c) => all.filter((row) => targets[row] === c))
   return pairsOf(ofClass.length).map(([i, j], number) => {
-    const own = new Int32Array(ofClass[i].length + ofClass[j].length)
-    own.set(ofClass[i])
-    own.set(ofClass[j], ofClass[i].length)
-    own.sort()
+    const own = concatenate(Int32Array, [ofClass[i], ofClass[j]]).sort()
     return { number, rows: own, places: own.map((row) => (targets[row] === i ? j - 1 : i) * rows + row), positive: j }
   })
 }

@@ -1,10 +1,9 @@
 import { growthKernels } from '../../../base/kernels/impurity.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { word } from '../../../base/rng.ts'
-import type { Allocate } from '../../../base/memory/allocate.ts'
-import type { RoleShape, Site, State, Task } from '../../../engine/roles/role.ts'
+import type { Site, State, Task } from '../../../engine/roles/role.ts'
 import { rowsAs } from '../../shared/float-rows.ts'
-import { codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
+import { codeRows } from './coded-rows.ts'
 import { committeeFrom, GrowingCommittee } from './committee.ts'
 import type { ForestMemory } from './forest-site.ts'
 import { drawByWeight, growTree, hard, wholeTree } from './grow-impurity.ts'
@@ -17,16 +16,6 @@ export interface RoundOptions extends Readonly<Record<string, unknown>> {
   readonly depth: number
   readonly learningRate: number
   readonly power: 'linear' | 'square' | 'exponential'
-}
-
-/** @param drawsRows - Whether the trees learn from samples of the rows (default: only for a regression) */
-export function layOutRounds(shape: RoleShape, allocate: Allocate, drawsRows = shape.classes === 0): ForestMemory {
-  const ofRanks = <T>(one: () => T): T[] => Array.from({ length: shape.worldSize }, one)
-  return {
-    rows: layOutCodes(shape.rows, shape, allocate),
-    growth: ofRanks(() => layOutGrowth(shape.rows, 0, shape, allocate)),
-    sums: ofRanks(() => allocate('float64', drawsRows ? shape.rows : 0, 'sums of weights')),
-  }
 }
 
 /** AdaBoost, a round at a time. */

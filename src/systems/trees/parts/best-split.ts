@@ -70,16 +70,7 @@ export function encodeSplits(splits: readonly Split[]): F64 {
 export function decodeSplits(numbers: Float64Array): Split[] {
   return Array.from({ length: numbers.length / width }, (_, at) => {
     const own = numbers.subarray(at * width, (at + 1) * width)
-    const [gain, feature, bin, missingLeft, gradient, hessian, threshold, hasSet] = own as unknown as [
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-    ]
+    const [gain, feature, bin, missingLeft, gradient, hessian, threshold, hasSet] = own
     return {
       gain,
       feature,

@@ -9,7 +9,7 @@ import type { WeakLearner } from './samme.ts'
 import type { Tree } from './tree.ts'
 import { valueKindOf } from './value-kind.ts'
 
-/** The arrays that a worker needs to grow classification trees on its own rows alone. */
+/** The arrays that a worker needs to grow trees on its own rows, or on a sample, alone. */
 export interface ClassMemory {
   readonly rows: CodedRows
   readonly growth: Growth

@@ -31,13 +31,17 @@ export interface ForestMemory {
   readonly sums: readonly F64[]
 }
 
-export function layOutForest(shape: RoleShape<ForestOptions>, allocate: Allocate): ForestMemory {
-  const { rows, worldSize, options } = shape
+/**
+ * @param leaves - The maximum number of leaves per tree; 0: no limit
+ * @param drawsRows - Whether the trees learn from samples of the rows
+ */
+export function layOutForest(shape: RoleShape, allocate: Allocate, leaves: number, drawsRows: boolean): ForestMemory {
+  const { rows, worldSize } = shape
   const ofRanks = <T>(one: () => T): T[] => Array.from({ length: worldSize }, one)
   return {
     rows: layOutCodes(rows, shape, allocate),
-    growth: ofRanks(() => layOutGrowth(rows, options.leaves, shape, allocate)),
-    sums: ofRanks(() => allocate('float64', rows, 'sums of weights')),
+    growth: ofRanks(() => layOutGrowth(rows, leaves, shape, allocate)),
+    sums: ofRanks(() => allocate('float64', drawsRows ? rows : 0, 'sums of weights')),
   }
 }
 

@@ -1,13 +1,14 @@
-import { type Growth, growthKernels } from '../../../base/kernels/impurity.ts'
+import { growthKernels } from '../../../base/kernels/impurity.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import { rng, word } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site } from '../../../engine/roles/role.ts'
-import { type CodedRows, codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
+import { codeRows, layOutCodes, layOutGrowth } from './coded-rows.ts'
 import { growTree, wholeTree } from './grow-impurity.ts'
 import { leafOf, type Tree } from './tree.ts'
 import { valueKindOf, type Values } from './value-kind.ts'
 import { upTo } from '../../../base/up-to.ts'
+import type { ClassMemory } from './class-site.ts'
 
 /** The average number of splits that isolate one of n rows. It equals the length of an unsuccessful search in a binary tree. */
 export function meanPath(n: number): number {
@@ -24,13 +25,7 @@ export function anomalyScores(paths: Float64Array, samples: number): Float64Arra
   return paths.map((path) => (c > 0 ? 2 ** (-path / c) : 0.5))
 }
 
-/** A worker's memory for growing trees on small samples. */
-export interface IsolationMemory {
-  readonly rows: CodedRows
-  readonly growth: Growth
-}
-
-export function layOutIsolation(samples: number, shape: Pick<RoleShape, 'width' | 'featureDtype'>, allocate: Allocate): IsolationMemory {
+export function layOutIsolation(samples: number, shape: Pick<RoleShape, 'width' | 'featureDtype'>, allocate: Allocate): ClassMemory {
   const values = { ...shape, classes: 0 }
   return { rows: layOutCodes(samples, values, allocate), growth: layOutGrowth(samples, 0, values, allocate) }
 }
@@ -42,7 +37,7 @@ const treeStream = 11
  * Returns a function that grows tree t, which depends only on t. It splits `samples` rows at random until each is isolated or the depth
  * limit is reached.
  */
-export function openIsolation(site: Site<IsolationMemory>, samples: number, columns: number): (t: number) => Tree {
+export function openIsolation(site: Site<ClassMemory>, samples: number, columns: number): (t: number) => Tree {
   const { data, memory, rows: n, width: d, seed } = site
   const { growth } = memory
   const kernels = growthKernels(Segment.of(memory.rows.codes) as Segment)
