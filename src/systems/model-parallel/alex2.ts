@@ -1,5 +1,6 @@
 import { sharedLayersProgram } from '../../engine/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system for convolutional networks with grouped channels, such as the original AlexNet.
@@ -10,9 +11,9 @@ import { defineSystem } from '../define.ts'
  *   rank 1:  conv1 ─ conv2 ─┴─ conv3 ─ conv4 ─ conv5 ─┴─ fc6 ─┴─ fc7 ─┘
  */
 export const alex2 = defineSystem({
+  ...splitModel,
   id: 'alex2',
   title: 'Channel parallelism (AlexNet)',
-  family: 'model-parallel',
   summary: 'Splits the channels of each layer. Workers communicate only before layers that read all channels.',
   reference: {
     authors: 'Krizhevsky, Sutskever, Hinton',
@@ -22,13 +23,8 @@ export const alex2 = defineSystem({
     place: 'Section 3.2',
     url: 'https://papers.nips.cc/paper/4824-imagenet-classification-with-deep-convolutional-neural-networks',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: 'a(p−1)/p forward and again backward, for each layer that reads all channels, where a is the size of its input',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['alexnet-n/cifar10', 'vgg-a-n/cifar10', 'lenet-5/mnist', 'mlp/waveform'],
   networks: 'networks with consecutive dense or convolutional layers',
   deviations: [

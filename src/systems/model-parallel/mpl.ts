@@ -2,6 +2,7 @@ import { applyUpdate, trainingProgram } from '../../engine/program/parts.ts'
 import { on } from '../../engine/program/program.ts'
 import { stagesOf } from '../../engine/sharding/stages.ts'
 import { defineSystem } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system as the simplest way to split a model that does not fit into one worker. It saves memory, but is slower than one worker.
@@ -9,9 +10,9 @@ import { defineSystem } from '../define.ts'
  *   worker k:   receive aₖ₋₁;   aₖ = fₖ(aₖ₋₁);   send aₖ;   receive ∂aₖ;   ∂aₖ₋₁, gₖ;   send ∂aₖ₋₁;   wₖ ← opt(wₖ, gₖ)
  */
 export const mpl = defineSystem({
+  ...splitModel,
   id: 'mpl',
   title: 'Layer-wise model parallelism',
-  family: 'model-parallel',
   summary: 'Each worker has some of the layers. A batch passes forward and backward through all workers before the next one starts.',
   reference: {
     authors: 'Dean et al.',
@@ -21,13 +22,8 @@ export const mpl = defineSystem({
     place: 'Section 3',
     url: 'https://papers.nips.cc/paper/4687-large-scale-distributed-deep-networks',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: 'bit',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: 'the activations and their gradients at the boundaries of its stage',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['mlp/waveform', 'lenet-5/mnist', 'mlp/mnist', 'resnet-20/cifar10', 'transformer-lm/shakespeare'],
   deviations: ['Stages are balanced by counted operations and bytes, not by measured time.'],
   tuning: 'There is nothing to tune. If speed matters, use `gpipe` or `pdream`.',

@@ -6,6 +6,7 @@ import { on } from '../../engine/program/program.ts'
 import { passingOn } from '../../engine/sharding/stages.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineSystem, option } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system for sequence-to-sequence models whose recurrent layers have most of the weights.
@@ -19,9 +20,9 @@ import { defineSystem, option } from '../define.ts'
  *   w_attention: g ← Σᵢ gᵢ; gradients of recurrent layers are never sent
  */
 export const ono = defineSystem({
+  ...splitModel,
   id: 'ono',
   title: 'Model-parallel recurrent layers, data-parallel attention',
-  family: 'model-parallel',
   summary: 'Splits the recurrent layers across workers. The attention and output layers are data-parallel.',
   reference: {
     authors: 'Ono, Utiyama, Sumita',
@@ -30,14 +31,9 @@ export const ono = defineSystem({
     year: 2019,
     url: 'https://arxiv.org/abs/1909.00562',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep:
     '2n(p−1)/p for the n bytes of parameters after the recurrent layers, plus the sequences and their gradients between layers on different workers',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['seq2seq/multi30k'],
   networks: 'networks with recurrent layers',
   deviations: [

@@ -1,5 +1,6 @@
 import { sharedLayersProgram } from '../../engine/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system for convolutional networks whose dense layers have most of the parameters, such as AlexNet or VGG.
@@ -14,9 +15,9 @@ import { defineSystem } from '../define.ts'
  *   w_conv: g ← Σᵢ gᵢ              all-reduce; gradients of dense layers are never sent
  */
 export const owt = defineSystem({
+  ...splitModel,
   id: 'owt',
   title: 'Hybrid parallelism (“one weird trick”)',
-  family: 'model-parallel',
   summary: 'Data parallelism for convolutions, and model parallelism for dense layers.',
   reference: {
     authors: 'Krizhevsky',
@@ -26,14 +27,9 @@ export const owt = defineSystem({
     place: 'Section 4, scheme (a)',
     url: 'https://arxiv.org/abs/1404.5997',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep:
     '2n_c(p−1)/p for n_c bytes of convolution parameters; a(p−1)/p in each direction for a bytes of input to the dense layers; plus the all-reduces of tp',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'cnn-3d/density', 'mlp/waveform'],
   networks: 'networks with consecutive dense layers',
   deviations: [

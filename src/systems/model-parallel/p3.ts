@@ -1,5 +1,6 @@
 import { sharedLayersProgram } from '../../engine/sharding/tensor-parallel.ts'
 import { defineSystem } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system for graph networks with many features per node and a small first layer.
@@ -12,9 +13,9 @@ import { defineSystem } from '../define.ts'
  *   w of f: g ← Σᵢ gᵢ
  */
 export const p3 = defineSystem({
+  ...splitModel,
   id: 'p3',
   title: 'Feature parallelism for graph networks (P3)',
-  family: 'model-parallel',
   summary: 'For graph networks: splits the node features by column, so that workers never send them.',
   reference: {
     authors: 'Gandhi, Iyer',
@@ -23,13 +24,8 @@ export const p3 = defineSystem({
     year: 2021,
     url: 'https://www.usenix.org/conference/osdi21/presentation/gandhi',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: '2n(p−1)/p for the n bytes of parameters after the first layer, plus a(p−1)/p in each direction for its a bytes of output',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['sampled-gcn/cora-drawn'],
   networks: 'networks with embeddings',
   deviations: [

@@ -4,6 +4,7 @@ import { on } from '../../engine/program/program.ts'
 import { splitLayers } from '../../engine/sharding/tensor-parallel.ts'
 import { upTo } from '../../base/up-to.ts'
 import { defineSystem, option } from '../define.ts'
+import { splitModel } from './parts/split-model.ts'
 
 /**
  * Use this system if you have more workers than `tp` can use well, and `bsp` sends too many gradients.
@@ -13,9 +14,9 @@ import { defineSystem, option } from '../define.ts'
  *   rows 2   rank 2 ─ rank 3
  */
 export const yadan = defineSystem({
+  ...splitModel,
   id: 'yadan',
   title: 'Model and data parallelism on a grid',
-  family: 'model-parallel',
   summary: 'Each group of workers splits one replica of the model. The groups split each batch.',
   reference: {
     authors: 'Yadan et al.',
@@ -24,13 +25,8 @@ export const yadan = defineSystem({
     year: 2013,
     url: 'https://arxiv.org/abs/1312.5853',
   },
-  fabrics: ['virtual', 'threads', 'mpi'],
   rung: '1e-5',
-  maxStaleness: '0',
-  evaluates: 'the whole model, gathered a few layers at a time',
   bytesPerStep: 'the all-reduces of tp among M workers for M/p of the rows, plus 2n_m(D−1)/D for D = p/M groups and shards of n_m bytes',
-  formulas: { maxStaleness: () => 0 },
-  faultOutcome: 2,
   workloads: ['lenet-5/mnist', 'vgg-a-n/cifar10', 'alexnet-n/cifar10', 'mlp/mnist', 'mlp/waveform'],
   networks: 'networks with consecutive dense or convolutional layers',
   deviations: [

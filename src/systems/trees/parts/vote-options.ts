@@ -1,4 +1,4 @@
-/** Options that the systems for a vote of trees share. `AdaBoostClassifier` sets them by these names. */
+/** Options and metadata that the systems for a vote of trees share. `AdaBoostClassifier` sets the options by these names. */
 import { option } from '../../define.ts'
 
 export const depth = option.integer({ default: 3, min: 1, max: 30, doc: 'maximum depth of a tree' })
