@@ -31,7 +31,8 @@ export const bsp = defineSystem({
     servers: option.integer({ default: 0, min: 0, doc: 'shards of the parameter server; 0: one per worker' }),
   },
   build(context, { allReduce, aggregate, servers }) {
-    if (aggregate === 'parameter-server') return serverProgram(context, { shards: servers || context.worldSize, admission: { kind: 'bsp' } })
+    if (aggregate === 'parameter-server')
+      return serverProgram(context, { shards: servers || context.worldSize, admission: { kind: 'bsp' } })
     const algorithm = chooseAllReduce(allReduce, context.reproducible)
     return trainingProgram(context, { evaluates: 'replica' }, ...computeGradients(), ...sumGradients(algorithm), ...applyUpdate())
   },

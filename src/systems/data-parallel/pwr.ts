@@ -30,5 +30,6 @@ export const pwr = defineSystem({
   options: {
     rank: option.integer({ default: 2, min: 1, doc: 'r, number of columns of the thin matrices' }),
   },
-  build: (context, { rank }) => compressedProgram(context, { kind: 'low-rank', rank, basis: 'basis', error: 'left' }, ownAllReduce(context.reproducible)),
+  build: (context, { rank }) =>
+    compressedProgram(context, { kind: 'low-rank', rank, basis: 'basis', error: 'left' }, ownAllReduce(context.reproducible)),
 })

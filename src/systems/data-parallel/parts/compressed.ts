@@ -18,5 +18,11 @@ export const compressed = {
 export function compressedProgram(context: BuildContext, codec: CodecSpec, algorithm?: AllReduceAlgorithm): Program {
   const names = [codec.error, codec.kind === 'low-rank' ? codec.basis : codec.server?.error].filter((name) => name !== undefined)
   const arrays = names.length > 0 && { arrays: Object.fromEntries(names.map((name) => [name, {}])) }
-  return trainingProgram(context, { evaluates: 'replica', ...arrays }, ...computeGradients(), ...sumCodes(codec, algorithm), ...applyUpdate())
+  return trainingProgram(
+    context,
+    { evaluates: 'replica', ...arrays },
+    ...computeGradients(),
+    ...sumCodes(codec, algorithm),
+    ...applyUpdate(),
+  )
 }
