@@ -184,5 +184,5 @@ function viewAs(Type: (typeof arrays)[keyof typeof arrays], bytes: Uint8Array): 
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return parts.length === 1 ? parts[0] : concatenate(Uint8Array, parts)
+  return parts.length === 1 ? (parts[0] as Uint8Array) : concatenate(Uint8Array, parts)
 }
