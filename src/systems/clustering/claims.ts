@@ -9,8 +9,9 @@ import { rng } from '../../base/rng.ts'
 import { mean } from '../../base/statistics.ts'
 import { commitTo, passesRound, sternKeys } from '../../engine/privacy/stern.ts'
 import { upTo } from '../../base/up-to.ts'
-import { bytesSent, type Claim, type ClaimBench, finalScore, largestDifference, learnedDistance, type Trial, type Tried } from '../claim.ts'
+import { bytesSent, type Claim, type ClaimBench, finalScore, largestDifference, learnedDistance } from '../claim.ts'
 import { sameAsOneWorker } from '../shared/claims/same-result.ts'
+import { withSeeds } from '../shared/claims/with-seeds.ts'
 
 /** Compares peer-to-peer k-means with `km-lloyd`. Returns the fraction of different labels, and the bytes per worker and step. */
 async function agreementWithCentral(
@@ -29,13 +30,6 @@ async function agreementWithCentral(
     off: labels.filter((label, row) => label !== theirs[row]).length / labels.length,
     bytes: bytesSent(many) / peers / many.summary.steps,
   }
-}
-
-/** Runs a trial on `virtual` with the seeds 1 to `count`. */
-async function withSeeds({ run }: ClaimBench, count: number, trial: Trial): Promise<Tried[]> {
-  const runs: Tried[] = []
-  for (let seed = 1; seed <= count; seed++) runs.push(await run({ fabric: 'virtual', ...trial, seed }))
-  return runs
 }
 
 const deviation = (values: readonly number[]): number => Math.sqrt(mean(values.map((value) => (value - mean(values)) ** 2)))

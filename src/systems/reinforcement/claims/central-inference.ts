@@ -6,6 +6,7 @@ import { PartitionGame, type Player } from '../parts/acting/partition-game.ts'
 import { type Rng, rng } from '../../../base/rng.ts'
 import { startSeconds } from '../../../engine/job/virtual-costs.ts'
 import { bytesSent, type Claim, type ClaimBench, finalScore, type Trial, type Tried } from '../../claim.ts'
+import { withSeeds } from '../../shared/claims/with-seeds.ts'
 import { recalled } from './recalled.ts'
 
 /** The network of the Football experiments: four residual stages on 16 planes of 72 × 96. Only its operations count here. */
@@ -126,13 +127,6 @@ function optimum(game: PartitionGame, cuts: readonly number[] = []): number {
   return next === undefined ? game.totalCost(cuts) : Math.min(...next.own.map((_, cut) => optimum(game, [...cuts, cut])))
 }
 
-/** The results of three seeds. */
-async function threeSeeds({ run }: ClaimBench, trial: Trial): Promise<Tried[]> {
-  const runs: Tried[] = []
-  for (const seed of [1, 2, 3]) runs.push(await run({ fabric: 'virtual', seed, ...trial }))
-  return runs
-}
-
 export const centralInference: Readonly<Record<string, readonly Claim[]>> = {
   'rl-seed': [
     footballClaim('with 2 TPU cores, SEED is 1.6 times as fast as IMPALA', 1.6, 2, 4),
@@ -177,7 +171,7 @@ export const centralInference: Readonly<Record<string, readonly Claim[]>> = {
       source: `Kapturowski et al. 2019; ${recalled}`,
       async measure(bench) {
         const returnsWith = async (memory: number): Promise<number[]> =>
-          (await threeSeeds(bench, { workload: 'rl/memory-chain', workers: 3, steps: 15_000, systemOptions: { memory } })).map(finalScore)
+          (await withSeeds(bench, 3, { workload: 'rl/memory-chain', workers: 3, steps: 15_000, systemOptions: { memory } })).map(finalScore)
         const [recurrent, plain] = [await returnsWith(32), await returnsWith(0)]
         const text = (returns: readonly number[]): string => returns.map((each) => each.toFixed(2)).join(', ')
         return {
@@ -197,7 +191,7 @@ export const centralInference: Readonly<Record<string, readonly Claim[]>> = {
         'Inference is a small part of the work of this server, which also handles every message and computes every update. Slow links keep most layers there. The paper counts the use of a GPU, in a set-up that we do not know.',
       async measure(bench) {
         const devices = { speedSpread: 8, linkMBps: 10, linkSpread: 10 }
-        const runsWith = (cut: string): Promise<Tried[]> => threeSeeds(bench, { workers: 9, systemOptions: { ...devices, cut } })
+        const runsWith = (cut: string): Promise<Tried[]> => withSeeds(bench, 3, { workers: 9, systemOptions: { ...devices, cut } })
         const both = [await runsWith('game'), await runsWith('server')]
         const perStep = ({ ranks, summary }: Tried): number => (1e6 * (ranks[0].computeSeconds - startSeconds)) / summary.steps
         const [own, central] = both.map((runs) => median(runs.map(perStep)))

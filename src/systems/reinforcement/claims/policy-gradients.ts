@@ -2,12 +2,11 @@
 import { actorCritic } from '../../../nn/models/actor-critic.ts'
 import { mean, median } from '../../../base/statistics.ts'
 import { type Claim, type ClaimBench, finalScore, type Trial, type Tried } from '../../claim.ts'
+import { withSeeds } from '../../shared/claims/with-seeds.ts'
 
 /** One number of the runs with the seeds 1 to `seeds`. */
-async function overSeeds({ run }: ClaimBench, seeds: number, trial: Trial, of: (run: Tried) => number): Promise<number[]> {
-  const values: number[] = []
-  for (let seed = 1; seed <= seeds; seed++) values.push(of(await run({ fabric: 'virtual', workers: 1, seed, ...trial })))
-  return values
+async function overSeeds(bench: ClaimBench, seeds: number, trial: Trial, of: (run: Tried) => number): Promise<number[]> {
+  return (await withSeeds(bench, seeds, { workers: 1, ...trial })).map(of)
 }
 
 /** The returns after `steps` steps, by seed. */

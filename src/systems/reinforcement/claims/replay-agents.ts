@@ -1,5 +1,6 @@
 import { median } from '../../../base/quantile.ts'
 import { type Claim, finalScore, type Trial, type Tried } from '../../claim.ts'
+import { withSeeds } from '../../shared/claims/with-seeds.ts'
 
 /** The mean of some values, and the variance of that mean. */
 function estimate(values: readonly number[]): { mean: number; variance: number } {
@@ -19,12 +20,9 @@ export const replayAgents: Readonly<Record<string, readonly Claim[]>> = {
     {
       text: 'SAC learns from fewer environment steps than PPO',
       source: 'section 7.1; figure 1',
-      async measure({ run }) {
-        const stepsOf = async (system: string): Promise<number> => {
-          const steps: number[] = []
-          for (const seed of [1, 2, 3]) steps.push((await run({ system, fabric: 'virtual', workers: 1, seed })).summary.steps)
-          return median(steps)
-        }
+      async measure(bench) {
+        const stepsOf = async (system: string): Promise<number> =>
+          median((await withSeeds(bench, 3, { system, workers: 1 })).map(({ summary }) => summary.steps))
         const [own, other] = [await stepsOf('rl-sac'), await stepsOf('rl-ppo')]
         return {
           baseline: 'rl-ppo with its default options',
@@ -39,13 +37,9 @@ export const replayAgents: Readonly<Record<string, readonly Claim[]>> = {
     {
       text: 'an agent learns as much per environment step with many actors as in one process',
       source: 'abstract',
-      async measure({ run }) {
+      async measure(bench) {
         const returns: ReturnType<typeof estimate>[] = []
-        for (const workers of [1, 2, 5]) {
-          const scores: number[] = []
-          for (let seed = 1; seed <= 8; seed++) scores.push(finalScore(await run({ fabric: 'virtual', workers, steps: 10_000, seed })))
-          returns.push(estimate(scores))
-        }
+        for (const workers of [1, 2, 5]) returns.push(estimate((await withSeeds(bench, 8, { workers, steps: 10_000 })).map(finalScore)))
         const [alone, ...others] = returns as [(typeof returns)[number], ...typeof returns]
         const shown = returns.map(({ mean, variance }) => `${mean.toFixed(0)} ± ${Math.sqrt(variance).toFixed(0)}`)
         return {

@@ -6,14 +6,11 @@ import { QTable } from '../parts/learning/q-table.ts'
 import { rng } from '../../../base/rng.ts'
 import type { State } from '../../../engine/roles/role.ts'
 import { type Claim, type ClaimBench, finalScore, type Trial, type Tried } from '../../claim.ts'
+import { withSeeds } from '../../shared/claims/with-seeds.ts'
 import { recalled } from './recalled.ts'
 
 /** Runs a trial on `virtual` with the seeds 1 to `seeds`. It has one worker unless it says otherwise. */
-async function runSeeds({ run }: ClaimBench, seeds: number, trial: Trial): Promise<Tried[]> {
-  const runs: Tried[] = []
-  for (let seed = 1; seed <= seeds; seed++) runs.push(await run({ fabric: 'virtual', workers: 1, seed, ...trial }))
-  return runs
-}
+const runSeeds = (bench: ClaimBench, seeds: number, trial: Trial): Promise<Tried[]> => withSeeds(bench, seeds, { workers: 1, ...trial })
 
 /** In how many of 50 runs of 5000 steps the team ends with this return. */
 async function timesEndingAt(bench: ClaimBench, score: number, trial: Trial): Promise<number> {
