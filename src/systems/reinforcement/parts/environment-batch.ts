@@ -1,5 +1,6 @@
-import type { F32, U8 } from '../../../base/memory/dtype.ts'
+import type { F32 } from '../../../base/memory/dtype.ts'
 import type { Rng } from '../../../base/rng.ts'
+import { BatchArrays } from './batch-arrays.ts'
 import { type AnyEnvironmentSpec, actionWidthOf, type Environment, type GameSpec, widthOf } from './environment.ts'
 import { GameBatch } from './games/game-batch.ts'
 import { notFinite } from './not-finite.ts'
@@ -12,18 +13,7 @@ import { notFinite } from './not-finite.ts'
  *
  * A game has one row for each player, so `count` is the number of games times `players`. The rows of a game are adjacent.
  */
-export interface EnvironmentBatch {
-  readonly count: number
-  /** `[count, width]`, the input of the policy. */
-  readonly observations: F32
-  /** `[count]` numbers of choices, or `[count, actions]` continuous values. Environments get these values clipped to their bounds. */
-  readonly actions: F32
-  /** The rewards to learn from. */
-  readonly rewards: F32
-  /** The rewards to report as returns. Atari games clip `rewards`, but not these. In a game, all rows have the first player's. */
-  readonly points: F32
-  readonly terminated: U8
-  readonly truncated: U8
+export interface EnvironmentBatch extends BatchArrays {
   /** @throws {DataError} if a reward is not finite */
   step(): void
   /** Starts new episodes in all rows, with other random numbers. Prefer this to a new batch, which may have to start a process. */
@@ -47,14 +37,7 @@ export function hasEnded({ terminated, truncated }: EnvironmentBatch, row: numbe
 }
 
 /** Environments that run on the calling thread. */
-class LocalBatch implements EnvironmentBatch {
-  readonly count: number
-  readonly observations: F32
-  readonly actions: F32
-  readonly rewards: F32
-  readonly points: F32
-  readonly terminated: U8
-  readonly truncated: U8
+class LocalBatch extends BatchArrays implements EnvironmentBatch {
   readonly #spec: AnyEnvironmentSpec
   #environments: readonly Environment<number | Float32Array>[] = []
   readonly #rows: readonly F32[]
@@ -62,13 +45,8 @@ class LocalBatch implements EnvironmentBatch {
   readonly #clipped: F32
 
   constructor(spec: AnyEnvironmentSpec, count: number, random: Rng) {
+    super(spec, count, actionWidthOf(spec))
     const width = widthOf(spec)
-    this.count = count
-    this.observations = new Float32Array(count * width)
-    this.actions = new Float32Array(count * actionWidthOf(spec))
-    this.rewards = this.points = new Float32Array(count)
-    this.terminated = new Uint8Array(count)
-    this.truncated = new Uint8Array(count)
     this.#bounds = spec.bounds
     this.#clipped = new Float32Array(actionWidthOf(spec))
     this.#spec = spec

@@ -1,42 +1,33 @@
-import type { Rng } from '../../../../base/rng.ts'
-import type { Environment, EnvironmentSpec, Figure } from '../environment.ts'
+import type { EnvironmentSpec, Figure } from '../environment.ts'
 import { Board, colors } from './figures.ts'
+import { Simulation } from './simulation.ts'
 
 /** The number of steps in an episode. */
 const length = 10
+/** The positions in the state. */
+const [answer, steps] = [0, 1]
 
 /** An observation has the time that is left, from 1 to 0, and the cue: ±1 at the first step, and 0 afterwards. */
-class MemoryChain implements Environment {
-  terminated = false
-  readonly truncated = false
-  readonly #random: Rng
-  #answer = 0
-  #steps = 0
-
-  constructor(random: Rng) {
-    this.#random = random
+class MemoryChain extends Simulation {
+  protected start(): void {
+    this.state[answer] = this.random.integer(2)
   }
 
-  reset(into: Float32Array): void {
-    this.#answer = this.#random.integer(2)
-    this.#steps = 0
-    this.terminated = false
-    into[0] = 1
-    into[1] = 2 * this.#answer - 1
-  }
-
-  step(action: number, into: Float32Array): number {
-    this.terminated = ++this.#steps === length
-    into[0] = 1 - this.#steps / length
-    into[1] = 0
+  protected advance(action: number): number {
+    this.terminated = this.state[steps] + 1 === length
     if (!this.terminated) return 0
-    return action === this.#answer ? 1 : -1
+    return action === this.state[answer] ? 1 : -1
+  }
+
+  protected observe(into: Float32Array): void {
+    into[0] = 1 - this.state[steps] / length
+    into[1] = this.state[steps] === 0 ? 2 * this.state[answer] - 1 : 0
   }
 
   /** The first cell has the colour of the cue. */
   draw(): readonly Figure[] {
-    const [board, cue] = [new Board(1, length + 1), this.#answer === 0 ? colors.yellow : colors.purple]
-    return [...board.cells((cell) => (cell === 0 ? cue : colors.line)), board.disc(colors.blue, this.#steps)]
+    const [board, cue] = [new Board(1, length + 1), this.state[answer] === 0 ? colors.yellow : colors.purple]
+    return [...board.cells((cell) => (cell === 0 ? cue : colors.line)), board.disc(colors.blue, this.state[steps])]
   }
 }
 
@@ -51,5 +42,5 @@ export const memoryChain: EnvironmentSpec = {
   observation: [2],
   actions: 2,
   solvedAt: 0.95,
-  make: (random) => new MemoryChain(random),
+  make: (random) => new MemoryChain(random, { numbers: 1, timeLimit: Number.POSITIVE_INFINITY }),
 }

@@ -1,6 +1,7 @@
 import { ConfigError } from '../../../../base/errors.ts'
-import type { F32, U8 } from '../../../../base/memory/dtype.ts'
+import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { Rng } from '../../../../base/rng.ts'
+import { BatchArrays } from '../batch-arrays.ts'
 import { type Environment, type GameSpec, widthOf } from '../environment.ts'
 import { notFinite } from '../not-finite.ts'
 
@@ -11,30 +12,17 @@ interface Seats {
 }
 
 /** An `EnvironmentBatch` of games, with one row for each player. */
-export class GameBatch {
-  readonly count: number
-  readonly observations: F32
-  readonly actions: F32
-  readonly rewards: F32
-  readonly points: F32
-  readonly terminated: U8
-  readonly truncated: U8
+export class GameBatch extends BatchArrays {
   readonly #spec: GameSpec
   readonly #seats: readonly Seats[]
   #games: readonly Environment<Float32Array>[] = []
 
   /** @throws {ConfigError} if the first observations do not end with the number of their player */
   constructor(spec: GameSpec, games: number, random: Rng) {
+    super(spec, games * spec.players, 1)
     const { players } = spec
     const width = widthOf(spec)
     this.#spec = spec
-    this.count = games * players
-    this.observations = new Float32Array(this.count * width)
-    this.actions = new Float32Array(this.count)
-    this.rewards = new Float32Array(this.count)
-    this.points = new Float32Array(this.count)
-    this.terminated = new Uint8Array(this.count)
-    this.truncated = new Uint8Array(this.count)
     this.#seats = Array.from({ length: games }, (_, g) => ({
       observations: this.observations.subarray(g * players * width, (g + 1) * players * width),
       actions: this.actions.subarray(g * players, (g + 1) * players),

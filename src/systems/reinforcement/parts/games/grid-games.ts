@@ -1,10 +1,10 @@
 /** Games for a team of two on a grid. The actions are 0: stay, 1: up, 2: down, 3: left and 4: right. */
-import type { Rng } from '../../../../base/rng.ts'
-import type { Environment, Figure, GameSpec } from '../environment.ts'
+import type { Figure, GameSpec } from '../environment.ts'
+import { Simulation } from '../environments/simulation.ts'
 import { markPlayers, playerColors } from './players.ts'
 
 /** An episode is truncated after this many steps. */
-const mostSteps = 50
+const timeLimit = 50
 
 /** The change of the row and of the column for each action. Action 5 loads the food of `games/forage`. */
 const [down, right] = [
@@ -35,7 +35,7 @@ class Grid {
   }
 
   /** Moves both players at once. Both stay if they would meet in one cell, or pass through each other. @param blocked - A cell that is occupied */
-  move(cells: Int32Array, actions: Float32Array, blocked = -1): void {
+  move(cells: Float64Array, actions: Float32Array, blocked = -1): void {
     let first = this.#targets[cells[0] * down.length + actions[0]]
     let second = this.#targets[cells[1] * down.length + actions[1]]
     if (first === blocked) first = cells[0]
@@ -46,7 +46,7 @@ class Grid {
   }
 
   /** Draws the floor, the marked cells and the players. */
-  draw(cells: Int32Array, marks: readonly { readonly cell: number; readonly color: string }[]): Figure[] {
+  draw(cells: Float64Array, marks: readonly { readonly cell: number; readonly color: string }[]): Figure[] {
     const size = 1 / this.#map[0].length
     const top = (1 - size * this.#map.length) / 2
     const centre = (cell: number) => ({ x: (this.columns[cell] + 0.5) * size, y: top + (this.rows[cell] + 0.5) * size })
@@ -69,36 +69,27 @@ const [leftEnd, rightEnd] = [4, 10]
 /** A player sees the other if they are at most this many rows and columns apart. */
 const view = 2
 
-class Swap implements Environment<Float32Array> {
-  terminated = false
-  truncated = false
-  readonly #cells = new Int32Array(2)
-  #steps = 0
-
-  reset(into: Float32Array): void {
-    this.#cells[0] = leftEnd
-    this.#cells[1] = rightEnd
-    this.#steps = 0
-    this.terminated = this.truncated = false
-    this.#show(into)
+/** The state is the cell of each player. */
+class Swap extends Simulation<Float32Array> {
+  protected start(): void {
+    this.state[0] = leftEnd
+    this.state[1] = rightEnd
   }
 
-  step(actions: Float32Array, into: Float32Array): number {
-    const cells = this.#cells
+  protected advance(actions: Float32Array): number {
+    const cells = this.state
     corridor.move(cells, actions)
     this.terminated = cells[0] === rightEnd && cells[1] === leftEnd
-    this.truncated = ++this.#steps >= mostSteps
-    this.#show(into)
     return -1
   }
 
   draw(): readonly Figure[] {
     const goals = [rightEnd, leftEnd].map((cell, player) => ({ cell, color: playerColors[player] }))
-    return corridor.draw(this.#cells, goals)
+    return corridor.draw(this.state, goals)
   }
 
-  #show(into: Float32Array): void {
-    const cells = this.#cells
+  protected observe(into: Float32Array): void {
+    const cells = this.state
     // The map has three rows, so only the columns can be too far apart.
     const isNear = Math.abs(corridor.columns[cells[0]] - corridor.columns[cells[1]]) <= view
     markPlayers(into, 2)
@@ -120,62 +111,47 @@ export const swap: GameSpec = {
   observation: [2 * corridorCells + 2],
   actions: 5,
   solvedAt: -13,
-  make: () => new Swap(),
+  make: (random) => new Swap(random, { numbers: 2, timeLimit }),
 }
 
 const side = 5
 const field = new Grid(Array.from({ length: side }, () => '.'.repeat(side)))
 const fieldCells = side * side
+const food = 2
 
-class Forage implements Environment<Float32Array> {
-  terminated = false
-  truncated = false
-  readonly #cells = new Int32Array(2)
-  readonly #random: Rng
-  #food = 0
-  #steps = 0
-
-  constructor(random: Rng) {
-    this.#random = random
-  }
-
-  reset(into: Float32Array): void {
-    const cells = this.#cells
-    const random = this.#random
-    this.#food = (1 + random.integer(side - 2)) * side + 1 + random.integer(side - 2)
+/** The state is the cell of each player, and the cell of the food. */
+class Forage extends Simulation<Float32Array> {
+  protected start(): void {
+    const { state: cells, random } = this
+    cells[food] = (1 + random.integer(side - 2)) * side + 1 + random.integer(side - 2)
     do {
       cells[0] = random.integer(fieldCells)
       cells[1] = random.integer(fieldCells)
-    } while (cells[0] === cells[1] || cells[0] === this.#food || cells[1] === this.#food)
-    this.#steps = 0
-    this.terminated = this.truncated = false
-    this.#show(into)
+    } while (cells[0] === cells[1] || cells[0] === cells[food] || cells[1] === cells[food])
   }
 
-  step(actions: Float32Array, into: Float32Array): number {
-    field.move(this.#cells, actions, this.#food)
+  protected advance(actions: Float32Array): number {
+    field.move(this.state, actions, this.state[food])
     this.terminated = actions[0] === load && actions[1] === load && this.#isAtFood(0) && this.#isAtFood(1)
-    this.truncated = ++this.#steps >= mostSteps
-    this.#show(into)
     return this.terminated ? 1 : 0
   }
 
   draw(): readonly Figure[] {
-    return field.draw(this.#cells, [{ cell: this.#food, color: this.terminated ? '#d9dce3' : '#3ca951' }])
+    return field.draw(this.state, [{ cell: this.state[food], color: this.terminated ? '#d9dce3' : '#3ca951' }])
   }
 
   #isAtFood(player: number): boolean {
     const { rows, columns } = field
-    const cell = this.#cells[player]
-    return Math.abs(rows[cell] - rows[this.#food]) + Math.abs(columns[cell] - columns[this.#food]) === 1
+    const cell = this.state[player]
+    return Math.abs(rows[cell] - rows[this.state[food]]) + Math.abs(columns[cell] - columns[this.state[food]]) === 1
   }
 
-  #show(into: Float32Array): void {
+  protected observe(into: Float32Array): void {
     markPlayers(into, 2)
     for (let player = 0, at = 0; player < 2; player++, at += into.length / 2) {
-      into[at + this.#cells[player]] = 1
-      into[at + fieldCells + this.#cells[1 - player]] = 1
-      into[at + 2 * fieldCells + this.#food] = 1
+      into[at + this.state[player]] = 1
+      into[at + fieldCells + this.state[1 - player]] = 1
+      into[at + 2 * fieldCells + this.state[food]] = 1
     }
   }
 }
@@ -191,5 +167,5 @@ export const forage: GameSpec = {
   observation: [3 * fieldCells + 2],
   actions: 6,
   solvedAt: 0.95,
-  make: (random) => new Forage(random),
+  make: (random) => new Forage(random, { numbers: 3, timeLimit }),
 }

@@ -1,5 +1,3 @@
-import type { F32, U8 } from '../../../../base/memory/dtype.ts'
-import type { Rng } from '../../../../base/rng.ts'
 import { type AnyEnvironmentSpec, widthOf } from '../environment.ts'
 import { type BatchedSpec, type EnvironmentBatch, openEnvironments } from '../environment-batch.ts'
 
@@ -9,52 +7,32 @@ export function withJointView(game: AnyEnvironmentSpec): BatchedSpec {
   return {
     ...game,
     observation: [players * widthOf(game)],
-    open: (count, random) => new JointView(openEnvironments(game, count, random), players),
+    open: (count, random) => jointView(openEnvironments(game, count, random), players),
   }
 }
 
-class JointView implements EnvironmentBatch {
-  readonly count: number
-  readonly observations: F32
-  readonly actions: F32
-  readonly rewards: F32
-  readonly points: F32
-  readonly terminated: U8
-  readonly truncated: U8
-  readonly #games: EnvironmentBatch
-  readonly #players: number
-  readonly #rows: readonly F32[]
+/** The view shares all arrays with the games, except the observations. */
+function jointView(games: EnvironmentBatch, players: number): EnvironmentBatch {
+  const width = games.observations.length / games.count
+  const observations = new Float32Array(players * games.observations.length)
+  const rows = Array.from({ length: games.count }, (_, row) => games.observations.subarray(row * width, (row + 1) * width))
 
-  constructor(games: EnvironmentBatch, players: number) {
-    const width = games.observations.length / games.count
-    this.count = games.count
-    this.observations = new Float32Array(players * games.observations.length)
-    this.actions = games.actions
-    this.rewards = games.rewards
-    this.points = games.points
-    this.terminated = games.terminated
-    this.truncated = games.truncated
-    this.#games = games
-    this.#players = players
-    this.#rows = Array.from({ length: games.count }, (_, row) => games.observations.subarray(row * width, (row + 1) * width))
-    this.#join()
-  }
-
-  step(): void {
-    this.#games.step()
-    this.#join()
-  }
-
-  restart(random: Rng): void {
-    this.#games.restart(random)
-    this.#join()
-  }
-
-  #join(): void {
-    const players = this.#players
-    const rows = this.#rows
+  function join(): void {
     for (let row = 0; row < rows.length; row++)
-      for (let i = 0; i < players; i++)
-        this.observations.set(rows[row - (row % players) + ((row + i) % players)], (row * players + i) * rows[row].length)
+      for (let i = 0; i < players; i++) observations.set(rows[row - (row % players) + ((row + i) % players)], (row * players + i) * width)
+  }
+
+  join()
+  return {
+    ...games,
+    observations,
+    step() {
+      games.step()
+      join()
+    },
+    restart(random) {
+      games.restart(random)
+      join()
+    },
   }
 }

@@ -1,5 +1,6 @@
 /** Games for two players whose rewards are in a table. The first player chooses the row, and the second chooses the column. */
 import type { Environment, Figure, GameSpec } from '../environment.ts'
+import { circle, colors, line } from '../environments/figures.ts'
 import { markPlayers, playerColors } from './players.ts'
 
 type Rewards = readonly (readonly number[])[]
@@ -50,19 +51,13 @@ class MatrixGame implements Environment<Float32Array> {
     const size = 1 / rewards.length
     const largest = Math.max(...this.#stages.flatMap((stage) => stage.rewards.flat().map(Math.abs)))
     const [x, y] = [(this.#column + 0.5) * size, (this.#row + 0.5) * size]
-    const choices: Figure[] = [
-      { kind: 'line', x1: 0, y1: y, x2: 1, y2: y, width: 0.03, color: playerColors[0] },
-      { kind: 'line', x1: x, y1: 0, x2: x, y2: 1, width: 0.03, color: playerColors[1] },
-    ]
-    const circle = (reward: number, row: number, column: number): Figure => ({
-      kind: 'circle',
-      x: (column + 0.5) * size,
-      y: (row + 0.5) * size,
-      radius: 0.01 + 0.4 * size * Math.sqrt(Math.abs(reward) / largest),
-      color: reward < 0 ? '#ff725c' : '#3ca951',
-    })
+    const choices = [line(playerColors[0], 0, y, 1, y, 0.03), line(playerColors[1], x, 0, x, 1, 0.03)]
+    const disc = (reward: number, row: number, column: number): Figure => {
+      const radius = 0.01 + 0.4 * size * Math.sqrt(Math.abs(reward) / largest)
+      return circle(reward < 0 ? colors.red : colors.green, (column + 0.5) * size, (row + 0.5) * size, radius)
+    }
     return [
-      ...rewards.flatMap((cells, row) => cells.map((reward, column) => circle(reward, row, column))),
+      ...rewards.flatMap((cells, row) => cells.map((reward, column) => disc(reward, row, column))),
       ...(this.terminated ? choices : []),
     ]
   }

@@ -1,51 +1,41 @@
-import type { Rng } from '../../../../base/rng.ts'
-import type { Environment, Figure, GameSpec } from '../environment.ts'
+import type { Figure, GameSpec } from '../environment.ts'
+import { Simulation } from '../environments/simulation.ts'
 import { markPlayers, playerColors } from './players.ts'
 
 const mostStones = 20
+/** The positions in the state. */
+const [stones, turn] = [0, 1]
 
 /** The players take turns. The action of the player who waits is ignored. */
-class Nim implements Environment<Float32Array> {
-  terminated = false
-  readonly truncated = false
+class Nim extends Simulation<Float32Array> {
   readonly rewards = new Float32Array(2)
-  readonly #random: Rng
-  #stones = 0
-  #turn = 0
 
-  constructor(random: Rng) {
-    this.#random = random
+  protected start(): void {
+    this.state[stones] = mostStones - this.random.integer(4)
   }
 
-  reset(into: Float32Array): void {
-    this.#stones = mostStones - this.#random.integer(4)
-    this.#turn = 0
-    this.terminated = false
-    this.#show(into)
-  }
-
-  step(actions: Float32Array, into: Float32Array): number {
-    this.#stones = Math.max(0, this.#stones - actions[this.#turn] - 1)
-    this.terminated = this.#stones === 0
-    this.rewards[this.#turn] = this.terminated ? 1 : 0
-    this.#turn = 1 - this.#turn
-    this.rewards[this.#turn] = this.terminated ? -1 : 0
-    this.#show(into)
+  protected advance(actions: Float32Array): number {
+    const { state } = this
+    state[stones] = Math.max(0, state[stones] - actions[state[turn]] - 1)
+    this.terminated = state[stones] === 0
+    this.rewards[state[turn]] = this.terminated ? 1 : 0
+    state[turn] = 1 - state[turn]
+    this.rewards[state[turn]] = this.terminated ? -1 : 0
     return this.rewards[0]
   }
 
   /** Draws the stones in the colour of the player whose turn it is. */
   draw(): readonly Figure[] {
-    const color = playerColors[this.#turn]
-    return Array.from({ length: this.#stones }, (_, stone) => {
+    const color = playerColors[this.state[turn]]
+    return Array.from({ length: this.state[stones] }, (_, stone) => {
       return { kind: 'circle', x: 0.2 + 0.2 * (stone % 4), y: 0.9 - 0.2 * Math.floor(stone / 4), radius: 0.08, color }
     })
   }
 
-  #show(into: Float32Array): void {
+  protected observe(into: Float32Array): void {
     markPlayers(into, 2)
-    into[this.#stones] = into[into.length / 2 + this.#stones] = 1
-    into[(this.#turn * into.length) / 2 + mostStones + 1] = 1
+    into[this.state[stones]] = into[into.length / 2 + this.state[stones]] = 1
+    into[(this.state[turn] * into.length) / 2 + mostStones + 1] = 1
   }
 }
 
@@ -59,5 +49,5 @@ export const nim: GameSpec = {
   players: 2,
   observation: [mostStones + 4],
   actions: 3,
-  make: (random) => new Nim(random),
+  make: (random) => new Nim(random, { numbers: 2, timeLimit: Number.POSITIVE_INFINITY }),
 }
