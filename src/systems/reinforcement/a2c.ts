@@ -1,9 +1,8 @@
 import { optim } from '../../nn/optim.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { Lockstep } from './parts/learning/lockstep.ts'
 import { OnPolicyWorker, onPolicyAgent } from './parts/learning/on-policy-worker.ts'
-import { goOn } from '../../engine/roles/learned.ts'
-import { layOutNetwork, Network, type NetworkMemory } from '../../engine/roles/network.ts'
+import { layOutNetwork, type NetworkMemory } from '../../engine/roles/network.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { stepMs, stepSpread } from './parts/step-ms.ts'
 
@@ -72,11 +71,10 @@ export const a2c = defineRoleSystem({
   rows: 'none',
   roles: {
     *worker(site) {
-      const { rank, options, memory, kernels, seed } = site
+      const { rank, options, memory } = site
       const limits = { gradClipNorm: options.clip }
       const environment = yield* environmentOf(site.input)
-      const network = new Network(modelOf(site.input), memory, kernels, seed)
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory)
       const worker = yield* OnPolicyWorker.open(site, environment, network, { ...options, ...oneUpdate }, rank)
       const lockstep = yield* Lockstep.open(site, environment, worker)
       while (yield* lockstep.collect()) {

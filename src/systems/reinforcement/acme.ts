@@ -2,7 +2,7 @@ import { ConfigError } from '../../base/errors.ts'
 import { optim } from '../../nn/optim.ts'
 import { ActorLines, LearnerLine } from './parts/acting/exchange.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { acceptsEnvironment, valueAgent } from './parts/agent-form.ts'
 import type { EnvironmentInfo } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
@@ -11,9 +11,8 @@ import { transitionFields } from './parts/replay/n-step.ts'
 import { RowMessage } from './parts/replay/rows.ts'
 import { Table } from './parts/replay/table.ts'
 import type { AgentMemory, ReplayAgent } from './parts/replay-agent.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
+import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
-import type { Site } from '../../engine/roles/role.ts'
 import { defineRoleSystem, type OptionValues, option } from '../define.ts'
 import { dqn } from './dqn.ts'
 import { exploration, imageDefaults, layOutWithTarget } from './parts/q-learning.ts'
@@ -131,7 +130,7 @@ export const acme = defineRoleSystem({
     *learner(site) {
       const { options, rng, firstStep, maxSteps, worldSize } = site
       const { batch, refreshEvery } = options
-      const [agent, environment, policy] = [agents[options.agent], yield* environmentOf(site.input), policyOf(site)]
+      const [agent, environment, policy] = [agents[options.agent], yield* environmentOf(site.input), networkOf(site, site.memory.own)]
       const replay = new Table({ ...options, fields: transitionFields(environment), limit: rateLimit(options) })
       const learner = yield* agent.learner(site, policy, environment, rng(2, firstStep))
       const exam = yield* Exam.open(site, environment, policy, learner.state)
@@ -159,7 +158,7 @@ export const acme = defineRoleSystem({
 
     *actor(site) {
       const { options, rng, firstStep } = site
-      const [environment, policy] = [yield* environmentOf(site.input), policyOf(site)]
+      const [environment, policy] = [yield* environmentOf(site.input), networkOf(site, site.memory.own)]
       const line = yield* LearnerLine.open(site, policy)
       const actor = yield* agents[options.agent].actor(site, policy, environment, rng(1, firstStep))
       const message = new RowMessage(transitionFields(environment))
@@ -179,12 +178,6 @@ const sacDefaults: Partial<Options> = {
 /** The tolerance is at least one batch and one insertion, because actors and learner could otherwise wait for each other. */
 function rateLimit({ samplesPerInsert, tolerance, start, batch }: Options) {
   return { samplesPerInsert, errorBuffer: Math.max(tolerance * start * samplesPerInsert, batch + samplesPerInsert) }
-}
-
-function policyOf({ input, memory, kernels, seed, resumed }: Site<AgentMemory, Options>): Network {
-  const policy = new Network(modelOf(input), memory.own, kernels, seed)
-  goOn(policy, resumed)
-  return policy
 }
 
 function formOf(environment: EnvironmentInfo, { agent }: Options) {

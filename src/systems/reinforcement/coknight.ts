@@ -2,10 +2,10 @@ import { DeviceLayers } from './parts/acting/device-layers.ts'
 import { PartitionGame, type Player } from './parts/acting/partition-game.ts'
 import { ServedActor } from './parts/acting/served-actor.ts'
 import { type Device, SplitInference } from './parts/acting/split-inference.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { policyAgent } from './parts/agent-form.ts'
 import { widthOf } from './parts/environment.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
+import { learned } from '../../engine/roles/learned.ts'
 import { layOutNetwork, Network, type NetworkMemory } from '../../engine/roles/network.ts'
 import type { Place } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -80,10 +80,9 @@ export const coknight = defineRoleSystem({
   rows: 'none',
   roles: {
     *learner(site) {
-      const { options, memory, kernels, seed } = site
+      const { options, memory } = site
       const { environments: count, refresh, price } = options
-      const network = new Network(modelOf(site.input), memory, kernels, seed)
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory)
       const observations = new Float32Array(count * widthOf(yield* environmentOf(site.input)))
       const serverSeconds = yield* new DeviceLayers(site, network, { observations, count }).measure()
       const inference = new SplitInference(site, network, options, partition)

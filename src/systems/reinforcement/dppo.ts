@@ -1,10 +1,10 @@
 import { ActorLines, type Experience, LearnerLine } from './parts/acting/exchange.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { Exam } from './parts/exam.ts'
 import { OnPolicyWorker, onPolicyAgent } from './parts/learning/on-policy-worker.ts'
 import { Tally } from './parts/learning/tally.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
-import { layOutNetwork, Network, type NetworkMemory } from '../../engine/roles/network.ts'
+import { learned } from '../../engine/roles/learned.ts'
+import { layOutNetwork, type NetworkMemory } from '../../engine/roles/network.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { ppoDefaults, ppoOptimizer, ppoOptions, rateAt } from './parts/ppo-options.ts'
 
@@ -86,11 +86,10 @@ export const dppo = defineRoleSystem({
   rows: 'none',
   roles: {
     *chief(site) {
-      const { options, memory, kernels, seed, maxSteps } = site
+      const { options, memory, kernels, maxSteps } = site
       const { mode, drop, clip } = options
       const [optimizer, limits] = [ppoOptimizer(options), { gradClipNorm: clip }]
-      const network = new Network(modelOf(site.input), memory, kernels, seed)
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory)
       const total = new Tally()
       total.restore(site.resumed)
       const state = () => ({ ...learned(network), ...total.toState() })
@@ -127,10 +126,9 @@ export const dppo = defineRoleSystem({
     },
 
     *worker(site) {
-      const { rank, options, memory, kernels, seed } = site
+      const { rank, options, memory } = site
       const { objective, klTarget, normaliseRewards } = options
-      const network = new Network(modelOf(site.input), memory, kernels, seed)
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory)
       const index = rank - 1 + site.life * site.worldSize
       const worker = yield* OnPolicyWorker.open(site, yield* environmentOf(site.input), network, options, index)
       const line = yield* LearnerLine.open(site, network, { to: 0 })

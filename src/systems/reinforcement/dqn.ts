@@ -2,13 +2,13 @@ import { ConfigError } from '../../base/errors.ts'
 import { dqn as dqnModel } from '../../nn/models/dqn.ts'
 import { optim } from '../../nn/optim.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { valueAgent } from './parts/agent-form.ts'
 import { Exam } from './parts/exam.ts'
 import { QLearner } from './parts/learning/q-learner.ts'
 import { transitionFields } from './parts/replay/n-step.ts'
 import { Table } from './parts/replay/table.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
+import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import { defineRoleSystem, option } from '../define.ts'
 import { dqnOnImages, dqnOptions, imageDefaults, layOutWithTarget } from './parts/q-learning.ts'
@@ -95,10 +95,10 @@ export const dqn = defineRoleSystem({
     *agent(site) {
       const { options, memory, kernels, seed, rng, firstStep } = site
       const { batch, trainEvery, updates, copyEvery, correction, learningRate, clip } = options
-      const [environment, model] = [yield* environmentOf(site.input), modelOf(site.input)]
+      const environment = yield* environmentOf(site.input)
       const replay = new Table({ ...options, fields: transitionFields(environment) })
-      const [network, target] = [new Network(model, memory.own, kernels, seed), new Network(model, memory.target, kernels, seed)]
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory.own)
+      const target = new Network(network.model, memory.target, kernels, seed)
       const learner = yield* QLearner.open(site, network, target, environment, { ...options, support: supportOf(options) })
       const actor = yield* ValueActor.open(site, network, environment, { ...options, epsilon: linearEpsilon(options) }, rng(1, firstStep))
       const exam = yield* Exam.open(site, environment, network)

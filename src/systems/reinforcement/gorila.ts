@@ -1,13 +1,13 @@
 import { optim } from '../../nn/optim.ts'
 import { linearEpsilon, ValueActor } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { valueAgent } from './parts/agent-form.ts'
 import { Exam } from './parts/exam.ts'
 import { Shard, ShardLines } from './parts/learning/parameter-shards.ts'
 import { QLearner } from './parts/learning/q-learner.ts'
 import { transitionFields } from './parts/replay/n-step.ts'
 import { Table } from './parts/replay/table.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
+import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
@@ -83,9 +83,8 @@ export const gorila = defineRoleSystem({
   rows: 'none',
   roles: {
     *server(site) {
-      const { rank, options, memory, kernels, seed, resumed } = site
-      const network = new Network(modelOf(site.input), memory.own, kernels, seed)
-      goOn(network, resumed)
+      const { rank, options, memory, resumed } = site
+      const network = networkOf(site, memory.own)
       const shard = yield* Shard.open(site, network, options.servers, site.ranksOf('bundle'))
       const dropped = Int32Array.from(resumed?.['dropped:']?.values ?? [0, 0])
       const state = (): State => ({ ...learned(network), 'dropped:': { shape: [2], values: dropped } })
@@ -114,10 +113,10 @@ export const gorila = defineRoleSystem({
     *bundle(site) {
       const { options, memory, kernels, seed, rng, firstStep } = site
       const { batch, trainEvery, copyEvery } = options
-      const [environment, model] = [yield* environmentOf(site.input), modelOf(site.input)]
+      const environment = yield* environmentOf(site.input)
       const replay = new Table({ ...options, fields: transitionFields(environment) })
-      const [network, target] = [new Network(model, memory.own, kernels, seed), new Network(model, memory.target, kernels, seed)]
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory.own)
+      const target = new Network(network.model, memory.target, kernels, seed)
       const servers = yield* ShardLines.open(site, network, options.servers)
       const learner = yield* QLearner.open(site, network, target, environment, options)
       const actor = yield* ValueActor.open(site, network, environment, { ...options, epsilon: linearEpsilon(options) }, rng(1, firstStep))

@@ -3,14 +3,13 @@ import type { F32 } from '../../base/memory/dtype.ts'
 import type { Model } from '../../nn/model.ts'
 import { optim } from '../../nn/optim.ts'
 import { SoftActor } from './parts/acting/soft-actor.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { Exam } from './parts/exam.ts'
 import { softPolicy, twinCritics } from './parts/learning/soft-graphs.ts'
 import { SoftLearner } from './parts/learning/soft-learner.ts'
 import { transitionFields } from './parts/replay/n-step.ts'
 import { Table } from './parts/replay/table.ts'
 import type { ReplayAgent } from './parts/replay-agent.ts'
-import { goOn } from '../../engine/roles/learned.ts'
 import { layOutNetwork, Network, type NetworkMemory } from '../../engine/roles/network.ts'
 import { defineRoleSystem, type OptionValues, option } from '../define.ts'
 import { stepMs } from './parts/step-ms.ts'
@@ -139,12 +138,11 @@ export const sac = defineRoleSystem({
   rows: 'none',
   roles: {
     *agent(site) {
-      const { options, memory, kernels, seed, rng, firstStep } = site
+      const { options, memory, rng, firstStep } = site
       const { batch, capacity, start, trainEvery, updates } = options
       const environment = yield* environmentOf(site.input)
       const replay = new Table({ fields: transitionFields(environment), capacity, start })
-      const policy = new Network(modelOf(site.input), memory.own, kernels, seed)
-      goOn(policy, site.resumed)
+      const policy = networkOf(site, memory.own)
       const actor = yield* sacAgent.actor(site, policy, environment, rng(1, firstStep))
       const learner = yield* sacAgent.learner(site, policy, environment, rng(2, firstStep))
       const exam = yield* Exam.open(site, environment, policy, learner.state)

@@ -6,7 +6,7 @@ import { type Inference, PolicyServer } from './parts/acting/policy-server.ts'
 import { ServedActor } from './parts/acting/served-actor.ts'
 import { StochasticPolicy } from './parts/acting/stochastic-policy.ts'
 import { ladderEpsilon } from './parts/acting/value-actor.ts'
-import { environmentOf, modelOf } from './parts/agent.ts'
+import { environmentOf, modelOf, networkOf } from './parts/agent.ts'
 import { policyAgent, seesImages, valueAgent } from './parts/agent-form.ts'
 import { type EnvironmentInfo, widthOf } from './parts/environment.ts'
 import { Exam } from './parts/exam.ts'
@@ -16,7 +16,7 @@ import { vTrace } from './parts/learning/v-trace.ts'
 import { Sequences } from './parts/replay/sequences.ts'
 import { Table } from './parts/replay/table.ts'
 import { Unrolls } from './parts/replay/unrolls.ts'
-import { goOn, learned } from '../../engine/roles/learned.ts'
+import { learned } from '../../engine/roles/learned.ts'
 import { Network } from '../../engine/roles/network.ts'
 import type { Site, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, type OptionValues, option } from '../define.ts'
@@ -133,8 +133,7 @@ export const seedRl = defineRoleSystem({
   roles: {
     *learner(site) {
       const { options, memory, kernels, seed } = site
-      const network = new Network(modelOf(site.input), memory.own, kernels, seed)
-      goOn(network, site.resumed)
+      const network = networkOf(site, memory.own)
       if (options.learner === 'v-trace') yield* learnByVTrace(site, network)
       else yield* learnByReplay(site, network, new Network(network.model, memory.target, kernels, seed))
       return { state: learned(network) }

@@ -2,6 +2,8 @@
 import { ConfigError } from '../../../base/errors.ts'
 import { type Model, type ModelJSON, modelFromJSON } from '../../../nn/model.ts'
 import type { Bound } from '../../../nn/runtime/executable.ts'
+import { goOn } from '../../../engine/roles/learned.ts'
+import { Network, type NetworkMemory } from '../../../engine/roles/network.ts'
 import type { Site, Task } from '../../../engine/roles/role.ts'
 import type { AnyEnvironmentSpec, EnvironmentInfo } from './environment.ts'
 import { type EnvironmentReference, findEnvironment } from './environments/index.ts'
@@ -28,6 +30,13 @@ export function agentInput(input: object): AgentInput {
 
 /** The model in `site.input`. */
 export const modelOf = (input: object): Model => modelFromJSON(agentInput(input).model)
+
+/** The network of the model in `site.input`. In a resumed run, it has the parameters and the optimiser state of the checkpoint. */
+export function networkOf({ input, kernels, seed, resumed }: Site, memory: NetworkMemory): Network {
+  const network = new Network(modelOf(input), memory, kernels, seed)
+  goOn(network, resumed)
+  return network
+}
 
 /** The environment in `site.input`. */
 export function* environmentOf(input: object): Task<AnyEnvironmentSpec> {

@@ -1,7 +1,13 @@
 import { faultText } from '../../../base/text/fault-text.ts'
-import { DataError } from '../../../base/errors.ts'
+import { DataError, DivergedError } from '../../../base/errors.ts'
 
 /** The error for a number from an environment that is NaN or infinite. */
 export function notFinite(id: string, what: 'a reward' | 'an observation', value: number): DataError {
   return new DataError(faultText(`${id}: ${what} cannot be used`, 'a finite number', value, 'find the step with tutti environment check'))
+}
+
+/** The error of a learner whose errors are NaN or infinite after `step` updates. */
+export function diverged(learner: string, error: number, step: number): DivergedError {
+  const fix = 'lower learningRate, or check the rewards and observations'
+  return new DivergedError(`${learner}: the error is ${error} after ${step} updates — expected a finite number (${fix})`, { step })
 }

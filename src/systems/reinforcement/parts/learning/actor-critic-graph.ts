@@ -1,8 +1,6 @@
-import { GraphBuilder } from '../../../../nn/graph/builder.ts'
-import { grad } from '../../../../nn/graph/grad.ts'
-import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
-import { inferenceForm } from '../../../../nn/forms.ts'
+import type { Graph } from '../../../../nn/graph/graph.ts'
 import type { Model } from '../../../../nn/model.ts'
+import { arithmeticOf, outputGradients, outputOf } from './gradient-graph.ts'
 
 /**
  * The gradient graph of L = Σ −log π(a_i|x_i)·A_i + c_v·½ Σ (v_i − V(x_i))² − β Σ H(π(·|x_i)), for a model that outputs actor and critic as
@@ -13,35 +11,22 @@ export function actorCriticGraph(
   model: Model,
   { valueCost, entropyCost }: { readonly valueCost: number; readonly entropyCost: number },
 ): Graph {
-  const forward = inferenceForm(model.graph)
-  const builder = GraphBuilder.from(forward)
-  const output = builder.value(outputNamed(forward, 'output').value)
+  const output = outputOf(model)
+  const { builder } = output
+  const { add, sub, mul, scale, apply, number, rowSums } = arithmeticOf(builder)
   const actions = Number(output.shape[1]) - 1
   const input = (name: string, dtype: 'float32' | 'int32' = 'float32') => builder.input(name, ['batch'], dtype)
   const [action, advantage, target, valid] = [input('action', 'int32'), input('advantage'), input('value'), input('valid')]
   const logits = builder.add('slice', [output], { dim: 1, start: 0, end: actions })
   const value = builder.add('reshape', [builder.add('slice', [output], { dim: 1, start: actions, end: actions + 1 })], { shape: ['batch'] })
-  const one = builder.add('fill', [], { value: 1, shape: [] })
 
-  const policy = builder.add('softmaxCrossEntropy', [logits, action, advantage, one], {})
-  const error = builder.add('square', [builder.add('sub', [target, value], {})], {})
-  const critic = builder.add('reduceSum', [builder.add('mul', [error, valid], {})], { dims: [0] })
-  const surprise = builder.add('mul', [builder.add('softmax', [logits], {}), builder.add('logSoftmax', [logits], {})], {})
-  const negative = builder.add('reduceSum', [builder.add('mul', [builder.add('reduceSum', [surprise], { dims: [1] }), valid], {})], {
-    dims: [0],
-  })
-  const scaled = builder.add(
-    'add',
-    [builder.add('scale', [critic], { factor: valueCost / 2 }), builder.add('scale', [negative], { factor: entropyCost })],
-    {},
-  )
-  const loss = builder.add('add', [policy, scaled], {})
+  const policy = builder.add('softmaxCrossEntropy', [logits, action, advantage, number(1)], {})
+  const error = apply('square', sub(target, value))
+  const critic = builder.add('reduceSum', [mul(error, valid)], { dims: [0] })
+  const surprise = mul(builder.add('softmax', [logits], {}), apply('logSoftmax', logits))
+  const negative = builder.add('reduceSum', [mul(rowSums(surprise), valid)], { dims: [0] })
+  const loss = add(policy, add(scale(critic, valueCost / 2), scale(negative, entropyCost)))
   builder.output('loss', loss)
-  const gradients = grad(
-    builder,
-    loss,
-    model.parameters.map((spec) => builder.value(parameterPrefix + spec.name)),
-  )
-  for (const [i, spec] of model.parameters.entries()) builder.output(gradientPrefix + spec.name, gradients[i])
+  outputGradients(model.parameters, loss)
   return builder.build()
 }

@@ -1,4 +1,3 @@
-import { outputNamed } from '../../../../nn/graph/graph.ts'
 import type { Kernels } from '../../../../base/kernels/kernels.ts'
 import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { OptimizerSpec } from '../../../../nn/optimizer-spec.ts'
@@ -7,6 +6,7 @@ import type { Site, Task } from '../../../../engine/roles/role.ts'
 import { actorCriticGraph } from './actor-critic-graph.ts'
 import { timed } from '../agent.ts'
 import { logProbability } from '../acting/choose.ts'
+import { outputWidthOf } from '../acting/greedy-play.ts'
 import type { Targets } from './returns.ts'
 import type { Unrolls } from '../replay/unrolls.ts'
 
@@ -23,8 +23,8 @@ export class ActorCritic {
   readonly #kernels: Kernels
   readonly #actions: number
   readonly #output: F32
-  readonly #forward: () => Task
-  readonly #backward: () => Task
+  #forward!: () => Task
+  #backward!: () => Task
 
   /** @param costs - c_v and β of the loss */
   static *open(
@@ -35,35 +35,23 @@ export class ActorCritic {
     costs: { readonly valueCost: number; readonly entropyCost: number },
   ): Task<ActorCritic> {
     const { rows, state, action, valid } = unrolls
-    const outputs = Number(outputNamed(network.model.graph, 'output').shape[1])
-    const output = new Float32Array(rows * outputs)
-    const targets = { value: new Float32Array(rows), advantage: new Float32Array(rows) }
-    const forward = yield* network.forward(rows, { state }, output)
-    const arrays = { state, action, valid, ...targets, loss: new Float32Array(1) }
-    const backward = yield* network.bind(actorCriticGraph(network.model, costs), rows, arrays)
-    const passes = [timed(site, forward, rows), timed(site, backward, rows, 3)] as const
-    return new ActorCritic(kernels, network, unrolls, targets, output, outputs - 1, passes)
+    const learner = new ActorCritic(kernels, network, unrolls)
+    learner.#forward = timed(site, yield* network.forward(rows, { state }, learner.#output), rows)
+    const arrays = { state, action, valid, ...(learner.targets as Record<keyof Targets, F32>), loss: new Float32Array(1) }
+    learner.#backward = timed(site, yield* network.bind(actorCriticGraph(network.model, costs), rows, arrays), rows, 3)
+    return learner
   }
 
-  private constructor(
-    kernels: Kernels,
-    network: Network,
-    unrolls: Unrolls,
-    targets: Targets,
-    output: F32,
-    actions: number,
-    [forward, backward]: readonly [() => Task, () => Task],
-  ) {
+  private constructor(kernels: Kernels, network: Network, unrolls: Unrolls) {
+    const outputs = outputWidthOf(network.model)
     this.#kernels = kernels
     this.network = network
     this.unrolls = unrolls
-    this.targets = targets
+    this.targets = { value: new Float32Array(unrolls.rows), advantage: new Float32Array(unrolls.rows) }
     this.values = new Float32Array(unrolls.rows)
     this.ratios = new Float32Array(unrolls.rows)
-    this.#actions = actions
-    this.#output = output
-    this.#forward = forward
-    this.#backward = backward
+    this.#actions = outputs - 1
+    this.#output = new Float32Array(unrolls.rows * outputs)
   }
 
   /** Evaluates the current network on the unrolls, and fills `values` and `ratios`. */

@@ -1,9 +1,8 @@
-import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { grad } from '../../../../nn/graph/grad.ts'
-import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
-import { inferenceForm } from '../../../../nn/forms.ts'
+import type { Value } from '../../../../nn/graph/builder.ts'
+import type { Graph } from '../../../../nn/graph/graph.ts'
 import type { Model } from '../../../../nn/model.ts'
 import { type ActionSpace, logRootTwoPi } from '../acting/stochastic-policy.ts'
+import { arithmeticOf, outputGradients, outputOf } from './gradient-graph.ts'
 
 /** The terms of the loss of {@link ppoGraph}. */
 export interface PpoLoss {
@@ -41,10 +40,9 @@ interface Distribution {
  */
 export function ppoGraph(model: Model, space: ActionSpace, settings: PpoLoss): Graph {
   const { objective, valueCost, entropyCost, valueClipRange = 0, klTarget = 0.01, excessCost = 0 } = settings
-  const forward = inferenceForm(model.graph)
-  const builder = GraphBuilder.from(forward)
+  const output = outputOf(model)
+  const { builder } = output
   const { add, sub, mul, scale, apply, number } = arithmeticOf(builder)
-  const output = builder.value(outputNamed(forward, 'output').value)
   const input = (name: string): Value => builder.input(name, ['batch'], 'float32')
   const weight = input('weight')
   const mean = (rows: Value): Value => builder.add('reduceSum', [mul(rows, weight)], { dims: [0] })
@@ -71,9 +69,8 @@ export function ppoGraph(model: Model, space: ActionSpace, settings: PpoLoss): G
     if (excessCost > 0) loss = add(loss, scale(apply('square', apply('relu', sub(divergence, number(2 * klTarget)))), excessCost))
   }
   builder.output('loss', loss)
-  const names = model.parameters.flatMap(({ name, update }) => (update === 'nothing' ? [] : [name]))
-  const parameters = names.map((name) => builder.value(parameterPrefix + name))
-  for (const [i, gradient] of grad(builder, loss, parameters).entries()) builder.output(gradientPrefix + names[i], gradient)
+  const learned = model.parameters.filter(({ update }) => update !== 'nothing')
+  outputGradients(learned, loss)
   return builder.build()
 }
 
@@ -120,16 +117,4 @@ function columns(of: Value, start: number, end: number): Value {
     at += Number(part.shape[1])
   }
   return builder.add('slice', [of], { dim: 1, start, end })
-}
-
-function arithmeticOf(builder: GraphBuilder) {
-  return {
-    add: (a: Value, b: Value) => builder.add('add', [a, b], {}),
-    sub: (a: Value, b: Value) => builder.add('sub', [a, b], {}),
-    mul: (a: Value, b: Value) => builder.add('mul', [a, b], {}),
-    scale: (x: Value, factor: number) => builder.add('scale', [x], { factor }),
-    apply: (op: 'exp' | 'relu' | 'square' | 'logSoftmax', x: Value) => builder.add(op, [x], {}),
-    number: (value: number) => builder.add('fill', [], { value, shape: [] }),
-    rowSums: (x: Value) => builder.add('reduceSum', [x], { dims: [1] }),
-  }
 }

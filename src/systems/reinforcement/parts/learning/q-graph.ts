@@ -2,18 +2,18 @@
  * The gradient graphs of Q-learning. Their extra inputs are `target` and `weight` `[batch, actions]`, which is 0 except at the action of a
  * transition. The derivative of the loss is written out, because a small network spends its time on the number of operators.
  */
-import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { backward } from '../../../../nn/graph/grad.ts'
-import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
-import { inferenceForm } from '../../../../nn/forms.ts'
+import type { Value } from '../../../../nn/graph/builder.ts'
+import type { Graph } from '../../../../nn/graph/graph.ts'
 import type { Model } from '../../../../nn/model.ts'
+import { outputGradients, outputOf } from './gradient-graph.ts'
 
 /**
  * The gradient of Σ weight · ℓ(Q − target) with `target` `[batch]`, where ℓ(δ) is the Huber loss, or δ². The output `fit` is Q − target,
  * `[batch, actions]`.
  */
 export function valueGraph(model: Model, loss: 'huber' | 'squared'): Graph {
-  const { builder, output } = start(model)
+  const output = outputOf(model)
+  const { builder } = output
   const error = builder.add('sub', [output, builder.input('target', ['batch', 1], 'float32')], {})
   const slope = loss === 'huber' ? builder.add('clip', [error], { min: -1, max: 1 }) : builder.add('add', [error, error], {})
   builder.output('fit', error)
@@ -25,7 +25,8 @@ export function valueGraph(model: Model, loss: 'huber' | 'squared'): Graph {
  * holds the probabilities, `[batch, actions, atoms]`.
  */
 export function categoricalGraph(model: Model, actions: number, atoms: number): Graph {
-  const { builder, output } = start(model)
+  const output = outputOf(model)
+  const { builder } = output
   const columns = builder.add('slice', [output], { dim: 1, start: actions, end: actions * (1 + atoms) })
   // If the model joins values and logits, the backward pass starts at the logits, because the values have no gradient.
   const last = builder.node(output.id)
@@ -38,20 +39,8 @@ export function categoricalGraph(model: Model, actions: number, atoms: number): 
   return finish(model, logits, builder.add('mul', [slope, builder.input('weight', ['batch', actions, 1], 'float32')], {}))
 }
 
-function start(model: Model): { builder: GraphBuilder; output: Value } {
-  const forward = inferenceForm(model.graph)
-  const builder = GraphBuilder.from(forward)
-  return { builder, output: builder.value(outputNamed(forward, 'output').value) }
-}
-
 function finish({ parameters }: Model, value: Value, upstream: Value): Graph {
-  const { builder } = value
-  const names = parameters.filter(({ update = 'optimizer' }) => update === 'optimizer').map(({ name }) => name)
-  const gradients = backward(
-    value,
-    () => upstream,
-    names.map((name) => builder.value(parameterPrefix + name)),
-  )
-  for (const [i, name] of names.entries()) builder.output(gradientPrefix + name, gradients[i])
-  return builder.build()
+  const learned = parameters.filter(({ update = 'optimizer' }) => update === 'optimizer')
+  outputGradients(learned, value, upstream)
+  return value.builder.build()
 }

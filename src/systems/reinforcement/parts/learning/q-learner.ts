@@ -1,4 +1,3 @@
-import { DivergedError } from '../../../../base/errors.ts'
 import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { Support } from '../../../../nn/models/dqn.ts'
 import type { Network } from '../../../../engine/roles/network.ts'
@@ -6,6 +5,7 @@ import type { Site, Task } from '../../../../engine/roles/role.ts'
 import { bestAction } from '../acting/choose.ts'
 import { timed } from '../agent.ts'
 import type { EnvironmentInfo } from '../environment.ts'
+import { diverged } from '../not-finite.ts'
 import { type TransitionField, transitionFields } from '../replay/n-step.ts'
 import { emptySample, type Sample } from '../replay/rows.ts'
 import { project, softmaxInto } from './categorical.ts'
@@ -96,11 +96,7 @@ export class QLearner {
     yield* this.#backward()
     const mean = this.#setErrors()
     if (Number.isFinite(mean)) return mean
-    const step = this.#network.updates
-    throw new DivergedError(
-      `Q-learning: the error is ${mean} after ${step} updates — expected a finite number (lower learningRate, or check the rewards and observations)`,
-      { step },
-    )
+    throw diverged('Q-learning', mean, this.#network.updates)
   }
 
   /** θ⁻ ← θ. */

@@ -1,4 +1,4 @@
-import { ConfigError, DivergedError } from '../../../../base/errors.ts'
+import { ConfigError } from '../../../../base/errors.ts'
 import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { OptimizerSpec } from '../../../../nn/optimizer-spec.ts'
 import type { Network } from '../../../../engine/roles/network.ts'
@@ -6,6 +6,7 @@ import type { Site, Task } from '../../../../engine/roles/role.ts'
 import { bestAction } from '../acting/choose.ts'
 import { outputWidthOf } from '../acting/greedy-play.ts'
 import { timed } from '../agent.ts'
+import { diverged } from '../not-finite.ts'
 import type { Sequences } from '../replay/sequences.ts'
 import { rescaled, unscaled } from './rescaling.ts'
 import { sequenceGradientGraph, sequenceGraph } from './sequence-graph.ts'
@@ -132,12 +133,7 @@ export class RecurrentQ {
       taken++
     }
     this.priorities[b] = eta * most + ((1 - eta) * sum) / Math.max(1, taken)
-    if (Number.isFinite(sum)) return
-    const step = this.#network.updates
-    throw new DivergedError(
-      `r2d2: the error is ${sum} after ${step} updates — expected a finite number (lower learningRate, or check the rewards and observations)`,
-      { step },
-    )
+    if (!Number.isFinite(sum)) throw diverged('r2d2', sum, this.#network.updates)
   }
 
   #targetOf(first: number): number {

@@ -4,10 +4,10 @@
  * so the next step starts with zeros. A model without memory reads only `state`.
  */
 import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { grad } from '../../../../nn/graph/grad.ts'
-import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
+import { type Graph, outputNamed } from '../../../../nn/graph/graph.ts'
 import { inferenceForm } from '../../../../nn/forms.ts'
 import type { Model } from '../../../../nn/model.ts'
+import { outputGradients } from './gradient-graph.ts'
 
 /** The forward pass, with the `output` `[steps, batch, outputs]`. */
 export function sequenceGraph(model: Model, steps: number): Graph {
@@ -22,9 +22,7 @@ export function sequenceGradientGraph(model: Model, steps: number): Graph {
   const { builder } = output
   const terms = builder.add('mul', [output, builder.input('slope', output.shape, 'float32')], {})
   const learned = model.parameters.filter(({ update }) => update !== 'nothing')
-  const wanted = learned.map(({ name }) => builder.value(parameterPrefix + name))
-  const gradients = grad(builder, builder.add('reduceSum', [terms], { dims: [0, 1, 2] }), wanted)
-  for (const [i, { name }] of learned.entries()) builder.output(gradientPrefix + name, gradients[i])
+  outputGradients(learned, builder.add('reduceSum', [terms], { dims: [0, 1, 2] }))
   return builder.build()
 }
 

@@ -6,7 +6,6 @@
  * Critics see actions from −1 to 1, and entropies are measured in these units too.
  */
 import { GraphBuilder, type Value } from '../../../../nn/graph/builder.ts'
-import { backward } from '../../../../nn/graph/grad.ts'
 import { type Graph, gradientPrefix, outputNamed, parameterPrefix } from '../../../../nn/graph/graph.ts'
 import { inferenceForm } from '../../../../nn/forms.ts'
 import { concat, dense, flatten, relu } from '../../../../nn/layers/index.ts'
@@ -16,6 +15,7 @@ import { type StateBody, stateFeatures } from '../../../../nn/models/state-body.
 import { init } from '../../../../nn/parameter.ts'
 import { outputWidthOf } from '../acting/greedy-play.ts'
 import type { EnvironmentInfo } from '../environment.ts'
+import { outputGradients } from './gradient-graph.ts'
 
 type Bounds = NonNullable<EnvironmentInfo['bounds']>
 
@@ -68,7 +68,7 @@ export function criticGraph(policy: Model, critics: Model, { low, high }: Bounds
   const values = g.critics(state, g.op('mul', centred, g.constant(low.map((least, i) => 2 / (high[i] - least)))), criticPrefix)
   const error = g.op('sub', values, y)
   g.builder.output('error', error)
-  g.outputGradients(critics, criticPrefix, values, g.scale(error, 1 / batch))
+  outputGradients(weightsOf(critics), values, g.scale(error, 1 / batch), criticPrefix)
   const surplus = g.builder.add('reduceSum', [g.op('add', logDensity, g.constant([entropy ?? 0]))], { dims: [0] })
   g.builder.output(gradientPrefix + logTemperature, g.scale(surplus, entropy === undefined ? 0 : -1 / batch))
   return g.builder.build()
@@ -80,8 +80,12 @@ export function policyGraph(policy: Model, critics: Model, batch: number): Graph
   const state = g.states('state')
   const { action, logDensity } = g.sample(state)
   const loss = g.op('sub', g.op('mul', g.temperature(), logDensity), g.least(g.critics(state, action, criticPrefix)))
-  g.outputGradients(policy, parameterPrefix, loss, g.builder.add('fill', [], { value: 1 / batch, shape: loss.shape }))
+  outputGradients(weightsOf(policy), loss, g.builder.add('fill', [], { value: 1 / batch, shape: loss.shape }))
   return g.builder.build()
+}
+
+function weightsOf({ parameters }: Model): Model['parameters'] {
+  return parameters.filter(({ name, update = 'optimizer' }) => update === 'optimizer' && name !== logTemperature)
 }
 
 /** The expressions that both graphs use. Values of one number per row are `[batch, 1]`. */
@@ -141,19 +145,6 @@ class SoftBuilder {
     const normal = this.op('sub', this.constant([-0.5 * Math.log(2 * Math.PI)]), this.scale(this.op('square', noise), 0.5))
     const sum = this.builder.add('reduceSum', [this.op('sub', normal, this.op('add', logStd, squeeze))], { dims: [1] })
     return { action, logDensity: this.builder.add('reshape', [sum], { shape: ['batch', 1] }) }
-  }
-
-  /** @param upstream - The gradient of the loss with respect to `value` */
-  outputGradients({ parameters }: Model, prefix: string, value: Value, upstream: Value): void {
-    const names = parameters
-      .filter(({ name, update = 'optimizer' }) => update === 'optimizer' && name !== logTemperature)
-      .map(({ name }) => name)
-    const gradients = backward(
-      value,
-      () => upstream,
-      names.map((name) => this.builder.value(prefix + name)),
-    )
-    for (const [i, name] of names.entries()) this.builder.output(gradientPrefix + name, gradients[i])
   }
 
   /** If the policy ends by joining its thirds, this skips the join, so that the greedy action is not computed. */

@@ -1,4 +1,3 @@
-import { DivergedError } from '../../../../base/errors.ts'
 import { parameterPrefix } from '../../../../nn/graph/graph.ts'
 import type { F32 } from '../../../../base/memory/dtype.ts'
 import type { Rng } from '../../../../base/rng.ts'
@@ -8,6 +7,7 @@ import type { Network } from '../../../../engine/roles/network.ts'
 import type { Site, State, Task } from '../../../../engine/roles/role.ts'
 import { timed } from '../agent.ts'
 import type { EnvironmentInfo } from '../environment.ts'
+import { diverged } from '../not-finite.ts'
 import { type TransitionField, transitionFields } from '../replay/n-step.ts'
 import { emptySample, type Sample } from '../replay/rows.ts'
 import { criticGraph, criticPrefix, policyGraph, targetPrefix } from './soft-graphs.ts'
@@ -77,12 +77,7 @@ export class SoftLearner {
     yield* this.#criticPass()
     let sum = 0
     for (let i = 0; i < this.#errors.length; i++) sum += this.#errors[i]
-    if (Number.isFinite(sum)) return
-    const step = this.#networks.critics.updates
-    throw new DivergedError(
-      `soft actor-critic: the error is ${sum} after ${step} updates — expected a finite number (lower learningRate, or check the rewards and observations)`,
-      { step },
-    )
+    if (!Number.isFinite(sum)) throw diverged('soft actor-critic', sum, this.#networks.critics.updates)
   }
 
   /** Writes the gradient of the policy. */
