@@ -1,6 +1,6 @@
 import { rowsThatAre, unlabelled } from '../../data/rows/unlabelled.ts'
 import { DataError } from '../../base/errors.ts'
-import { hideLabels } from './parts/hide-labels.ts'
+import { hideLabels, labelsPerClass } from './parts/hide-labels.ts'
 import { type Doubt, doubtOf, type Strategy, strategies } from './parts/uncertainty.ts'
 import { decodeJson, encodeJson } from '../shared/json-bytes.ts'
 import type { Recipe } from '../shared/recipe.ts'
@@ -8,7 +8,6 @@ import { permutation, type Rng, word } from '../../base/rng.ts'
 import { type Site, type State, type Task, waitFor } from '../../engine/roles/role.ts'
 import type { RowNames } from '../search/parts/trials.ts'
 import { defineInput, defineRoleSystem, option } from '../define.ts'
-import { labelsPerClass } from './parts/labels-option.ts'
 
 /** The input of `al-pool`. */
 export interface PoolTask {

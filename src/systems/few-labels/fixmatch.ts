@@ -3,7 +3,7 @@ import { rowsThatAre } from '../../data/rows/unlabelled.ts'
 import { DataError, DivergedError } from '../../base/errors.ts'
 import type { Strength } from './parts/distort-image.ts'
 import { DistortedBatches, type DistortedMemory, layOutDistorted, type Sample } from './parts/distorted-batches.ts'
-import { hideLabels } from './parts/hide-labels.ts'
+import { hideLabels, labelsPerClass } from './parts/hide-labels.ts'
 import type { F32 } from '../../base/memory/dtype.ts'
 import { learningRateAt } from '../../nn/schedule.ts'
 import { word } from '../../base/rng.ts'
@@ -12,7 +12,6 @@ import { learningIn, LocalTraining, ownLearning } from '../../engine/roles/local
 import { trainedLength, trainedPart } from '../../engine/roles/network.ts'
 import type { Judged, Site, State, Task } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { labelsPerClass } from './parts/labels-option.ts'
 
 interface Memory extends DistortedMemory {
   /** The moving average of the trained parameters. */

@@ -1,11 +1,10 @@
 import { blockRange } from '../../base/block-range.ts'
 import { unlabelled } from '../../data/rows/unlabelled.ts'
 import { DataError } from '../../base/errors.ts'
-import { hideLabels } from './parts/hide-labels.ts'
+import { hideLabels, labelsPerClass } from './parts/hide-labels.ts'
 import { buildGraph, layOutGraph } from './parts/label-graph.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { defineRoleSystem, option } from '../define.ts'
-import { labelsPerClass } from './parts/labels-option.ts'
 
 /** A score takes about as long as a step with `knn`, so later steps are scored only at this interval. */
 const scoreEvery = 20

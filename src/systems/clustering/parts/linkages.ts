@@ -2,6 +2,7 @@
 import { inWholeTiles, placeInTiles, tileDistances, tilePoints } from '../../../base/kernels/tiles.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
+import type { Site } from '../../../engine/roles/role.ts'
 import { copyPoint, type Points } from './points.ts'
 
 export const linkageNames = ['ward', 'complete', 'average', 'single'] as const
@@ -44,10 +45,7 @@ export function layOutLinks(points: number, width: number, allocate: Allocate): 
 }
 
 /** A worker's place among all workers. */
-export interface Share {
-  readonly rank: number
-  readonly worldSize: number
-}
+type Share = Pick<Site, 'rank' | 'worldSize'>
 
 /** Every `worldSize`-th point, in tiles without gaps. The last point takes the slot of a removed one. */
 class OwnPoints {

@@ -1,29 +1,24 @@
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
 import { shifted } from './shifted.ts'
-import type { F32, F64, I32, U8 } from '../../../base/memory/dtype.ts'
+import type { F32, F64, I32 } from '../../../base/memory/dtype.ts'
 import { u } from '../../../base/rng.ts'
 import type { Learner, LearnerContext, Stage, StatisticLearner } from '../../statistic-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks, rowsPerBlock, sparseRows } from './lloyd-rows.ts'
-import type { CentresInput } from './local-means.ts'
+import { type CentresInput, centresState, type LocalMeansMemory } from './local-means.ts'
 
 /** The arrays of one worker in the data segment. */
-export interface LloydMemory {
-  readonly centers: F32
+export interface LloydMemory extends Omit<LocalMeansMemory<F32>, 'labels'> {
   /** Replaces `centers` for float64 or int32 rows, so that columns such as timestamps keep their precision. */
   readonly exactCenters: F64
-  readonly sums: F64
-  readonly counts: F64
   /** Sums and counts of this worker's rows after the last pass. */
   readonly ownSums: F64
   readonly ownCounts: F64
   readonly losses: F32
   /** Squared distance of each local row to the nearest centre so far (k-means++). See also {@link labelsAndMargins}. */
   readonly distances: F64
-  /** For one block of rows: their distances, their labels from the last pass, and their survey. */
+  /** For one block of rows: their distances, and their labels from the last pass. `survey` is that of the block, too. */
   readonly blockDistances: F64
   readonly previous: I32
-  readonly survey: U8
-  readonly scratch: U8
 }
 
 type Options = { readonly k: number; readonly tol: number; readonly untilMaxSteps?: boolean }
@@ -83,14 +78,7 @@ class Lloyd implements Learner {
   }
 
   get state(): Learner['state'] {
-    const { shift } = this.#c.data
-    const shape = [this.#k, this.#d]
-    return {
-      centers: { shape, values: shifted(this.#centers, shift, new Float32Array(this.#centers.length)) },
-      ...(this.#centers instanceof Float64Array && {
-        exactCenters: { shape, values: shifted(this.#centers, shift, new Float64Array(this.#centers.length)) },
-      }),
-    }
+    return centresState(this.#centers, this.#k, this.#c.data.shift)
   }
 
   localStat(stage: Stage): void {

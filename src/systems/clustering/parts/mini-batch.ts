@@ -2,26 +2,21 @@
 import { countOf, numberAt, type RowNumbers } from '../../../data/rows/row-numbers.ts'
 import { kernelsFor } from '../../../base/kernels/load.ts'
 import { lloydScratchBytes, surveyBytes } from '../../../base/kernels/scratch.ts'
-import type { F32, F64, I32, U8 } from '../../../base/memory/dtype.ts'
+import type { F32, F64 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
 import type { PlacedRows } from '../../../engine/rows/batch-source.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import { nearRows } from '../../shared/near-rows.ts'
 import type { Start } from './drawn-rows.ts'
+import type { LocalMeansMemory } from './local-means.ts'
 import { middleOf } from './middle-of.ts'
 import { addSparseRow, SparseCentres } from './sparse-centres.ts'
 
-/** The arrays for one batch. */
-export interface BatchMemory {
+/** The arrays for one batch. All but `statistic` and `labels` are for the kernels of dense rows. */
+export interface BatchMemory extends Omit<LocalMeansMemory<F32>, 'counts'> {
   /** k·d sums of rows, k counts, and one element for the inertia. */
   readonly statistic: F64
-  readonly labels: I32
-  /** For the kernels of dense rows. */
   readonly block: F32
-  readonly centers: F32
-  readonly sums: F64
-  readonly survey: U8
-  readonly scratch: U8
 }
 
 /** Allocates the arrays for a batch of at most `batchRows` rows. */

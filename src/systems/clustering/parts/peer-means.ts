@@ -1,5 +1,5 @@
 /**
- * The common parts of the peer-to-peer k-means systems: memory, options, and Lloyd's step with a worker's own centres.
+ * The common parts of the peer-to-peer k-means systems: memory, and Lloyd's step with a worker's own centres.
  * The systems differ in which workers' sums they combine.
  */
 import type { F32, F64 } from '../../../base/memory/dtype.ts'
@@ -9,17 +9,10 @@ import { knownCentres, layOutLocalMeans, LocalMeans, type LocalMeansMemory } fro
 import { seedCentres } from './seed-centres.ts'
 import { shifted } from './shifted.ts'
 
-/** The options of all peer-to-peer k-means systems. */
-export interface MeansOptions {
-  readonly k: number
-  /** γ: a worker is done when no centre moves further than this. */
-  readonly tolerance: number
-}
-
 /** The arrays that a worker needs besides its rows. */
 export type MeansMemory = LocalMeansMemory<F32>
 
-type Options = MeansOptions & Readonly<Record<string, unknown>>
+type Options = { readonly k: number } & Readonly<Record<string, unknown>>
 type MeansSite = Site<MeansMemory, Options>
 
 /** The `layOut` of all peer-to-peer k-means systems. */

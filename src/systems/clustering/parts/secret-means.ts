@@ -4,7 +4,7 @@ import type { Outcome, Site, State, Task } from '../../../engine/roles/role.ts'
 import { upTo } from '../../../base/up-to.ts'
 import type { LloydMemory } from './lloyd-learner.ts'
 import { type Centers, denseRows, labelsAndMargins, type LloydRows, ownBlocks } from './lloyd-rows.ts'
-import type { CentresInput } from './local-means.ts'
+import { type CentresInput, centresState } from './local-means.ts'
 
 type MeansSite = Site<LloydMemory, { readonly k: number; readonly tol: number; readonly minRows: number }, CentresInput>
 
@@ -79,11 +79,8 @@ export class SecretMeans {
 
   /** The centres, and the cluster of each row of this worker. */
   get result(): Required<Pick<Outcome, 'state' | 'ofRows'>> {
-    const { options, width, data } = this.#site
-    const as = (into: Centers) => ({ shape: [options.k, width], values: shifted(this.#centers, data.shift, into) })
-    const { length } = this.#centers
-    const exact = this.#centers instanceof Float64Array && { exactCenters: as(new Float64Array(length)) }
-    return { state: { centers: as(new Float32Array(length)), ...exact }, ofRows: { labels: this.#labels } }
+    const { options, data } = this.#site
+    return { state: centresState(this.#centers, options.k, data.shift), ofRows: { labels: this.#labels } }
   }
 
   /** The state for a checkpoint. */

@@ -1,3 +1,4 @@
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { F64 } from '../../../base/memory/dtype.ts'
 import { dot } from '../../shared/dot.ts'
 import { findDirections } from './components.ts'
@@ -46,9 +47,7 @@ export function findFromZero(memory: EigenMemory, mean: Float64Array, weight: nu
   const innerOf = (v: number): number => others.values[v] - weight * dot(rest, others.vectors.subarray(v * d, (v + 1) * d)) ** 2
   const inner = Array.from({ length: others.vectors.length / d }, (_, v) => Math.max(0, innerOf(v)))
   if (!isFar) return { ...others, inner: Float64Array.from(inner) }
-  const vectors = new Float64Array(others.vectors.length + d)
-  vectors.set(first)
-  vectors.set(others.vectors, d)
+  const vectors = concatenate(Float64Array, [first, others.vectors])
   return { values: Float64Array.of(own + weight * along ** 2, ...others.values), vectors, inner: Float64Array.of(own, ...inner) }
 }
 

@@ -8,6 +8,7 @@ import { rng } from '../../../base/rng.ts'
 import type { Allocate } from '../../../base/memory/allocate.ts'
 import type { RoleShape, Site, Task } from '../../../engine/roles/role.ts'
 import type { NamedTensor } from '../../../base/files/safetensors.ts'
+import { dot } from '../../shared/dot.ts'
 import { layOutMoments, type MomentMemory, momentsOfAll } from '../../shared/moments/class-moments.ts'
 import { asComponents, type Components, countOf } from './components.ts'
 import { fillZeroRows, straighten } from './straighten.ts'
@@ -118,13 +119,8 @@ export function* openSubspace(site: Site<SubspaceMemory, SubspaceOptions>): Task
         factors[v * d + j] = factor * sum
       }
     }
-    for (let a = 0; a < l; a++) {
-      for (let b = 0; b <= a; b++) {
-        let sum = 0
-        for (let j = 0; j < d; j++) sum += factors[a * d + j] * factors[b * d + j]
-        matrix[a * l + b] = sum
-      }
-    }
+    const factorRows = Array.from({ length: l }, (_, a) => factors.subarray(a * d, (a + 1) * d))
+    for (let a = 0; a < l; a++) for (let b = 0; b <= a; b++) matrix[a * l + b] = dot(factorRows[a], factorRows[b])
     const outer = symmetricEigen(eigen, l, (found) => countOf(options.components, found, spread))
     const count = outer.vectors.length / l
     const vectors = new Float64Array(count * d)

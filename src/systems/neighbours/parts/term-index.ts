@@ -1,4 +1,5 @@
 /** Compares profiles by their terms. An inverted index lists the jobs of each term, so only shared terms are multiplied. */
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { SparseRows } from '../../../data/sparse.ts'
 
 export const similarities = ['cosine', 'jaccard', 'euclidean'] as const
@@ -48,15 +49,8 @@ export function postingsOf({ starts, columns, values }: SparseRows, first: numbe
 
 /** Joins lists of jobs and weights, in their order. */
 export function joinPostings(lists: readonly Omit<TermIndex, 'starts'>[]): Omit<TermIndex, 'starts'> {
-  const length = lists.reduce((sum, { jobs }) => sum + jobs.length, 0)
-  const [jobs, weights] = [new Int32Array(length), new Float64Array(length)]
-  let at = 0
-  for (const list of lists) {
-    jobs.set(list.jobs, at)
-    weights.set(list.weights, at)
-    at += list.jobs.length
-  }
-  return { jobs, weights }
+  const [jobs, weights] = [lists.map((list) => list.jobs), lists.map((list) => list.weights)]
+  return { jobs: concatenate(Int32Array, jobs), weights: concatenate(Float64Array, weights) }
 }
 
 /** Builds the index from the lists of the terms, by ascending term. */

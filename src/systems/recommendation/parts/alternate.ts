@@ -1,6 +1,7 @@
 import { exportsFor } from '../../../base/kernels/load.ts'
 import type { F32 } from '../../../base/memory/dtype.ts'
 import { Segment } from '../../../base/memory/segment.ts'
+import type { RowRange } from '../../../data/rows/row-numbers.ts'
 import type { Grouped } from './ratings.ts'
 
 /**
@@ -34,13 +35,7 @@ export interface Alternation {
    * @see Hu, Koren, Volinsky, Collaborative filtering for implicit feedback datasets, ICDM 2008
    * @see Takács, Pilászy, Tikk, Applications of the conjugate gradient method for implicit feedback collaborative filtering, RecSys 2011
    */
-  regress(side: 'users' | 'items', range: Groups): number
-}
-
-/** A range of users or items. */
-export interface Groups {
-  readonly start: number
-  readonly end: number
+  regress(side: 'users' | 'items', range: RowRange): number
 }
 
 interface RegressExports {
@@ -126,7 +121,7 @@ export function openAlternation(byUser: Grouped, byItem: Grouped, mean: number, 
 }
 
 /** The groups of one worker, chosen so that all workers have about the same number of ratings. */
-export function shareOf(starts: Int32Array, p: number, rank: number): Groups {
+export function shareOf(starts: Int32Array, p: number, rank: number): RowRange {
   const total = starts[starts.length - 1]
   const cut = (share: number): number => (share === p ? starts.length - 1 : starts.findIndex((at) => at * p >= total * share))
   return { start: cut(rank), end: cut(rank + 1) }

@@ -4,9 +4,8 @@ import { firstShape, HoeffdingModel } from './hoeffding-model.ts'
 import type { TreeRules } from './hoeffding-tree.ts'
 import type { TableShape } from './leaf-statistics.ts'
 import type { State } from '../../../engine/roles/role.ts'
-import { option, type OptionValues } from '../../define.ts'
-import type { StreamBlock } from './stream-code.ts'
-import type { StreamSite } from './stream-code.ts'
+import { option } from '../../define.ts'
+import type { StreamBlock, StreamSite } from './stream-code.ts'
 
 /** The options have the names and defaults of river. */
 export const treeOptions = {
@@ -32,12 +31,11 @@ export const treeOptions = {
   }),
 }
 
-export type TreeOptions = OptionValues<typeof treeOptions>
-type TreeSite = StreamSite<TreeOptions, { readonly nominal?: readonly number[] }>
+type TreeSite = StreamSite<TreeRules, { readonly nominal?: readonly number[] }>
 
 /** The settings of the tree, without the other options of a system. */
-export function rulesOf(options: TreeOptions): TreeRules {
-  return Object.fromEntries(Object.keys(treeOptions).map((name) => [name, options[name as keyof TreeOptions]])) as TreeOptions
+export function rulesOf(options: TreeRules): TreeRules {
+  return Object.fromEntries(Object.keys(treeOptions).map((name) => [name, options[name as keyof TreeRules]])) as TreeRules
 }
 
 /** Text columns are nominal, and so are the columns that an estimator lists in `input.nominal`. */

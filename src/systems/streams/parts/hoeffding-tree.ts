@@ -3,21 +3,13 @@
  * (leaf-statistics.ts), because other workers may have them.
  */
 import type { F64, I32 } from '../../../base/memory/dtype.ts'
+import type { OptionValues } from '../../define.ts'
+import type { treeOptions } from './hoeffding-parts.ts'
 import { categoryLimit, recordLength, type TableShape } from './leaf-statistics.ts'
-import { type Split, type SplitRules, tests } from './split-search.ts'
+import { type Split, tests } from './split-search.ts'
 
 /** The settings of a tree, with the names of river. */
-export interface TreeRules extends SplitRules {
-  readonly gracePeriod: number
-  readonly delta: number
-  readonly tau: number
-  readonly maxDepth: number
-  readonly leafPrediction: 'mc' | 'nb' | 'nba'
-  readonly nbThreshold: number
-  readonly maxShareToSplit: number
-  /** In MiB. */
-  readonly maxSize: number
-}
+export type TreeRules = OptionValues<typeof treeOptions>
 
 /** The arrays of a tree. */
 export interface TreeArrays {

@@ -1,4 +1,5 @@
 /** Finds the best split of a leaf of a Hoeffding tree from its statistics. */
+import type { TreeRules } from './hoeffding-tree.ts'
 import type { LeafStatistics } from './leaf-statistics.ts'
 import { normalBelow, normalDensity } from '../../search/parts/normal.ts'
 
@@ -29,12 +30,7 @@ export interface Split {
 }
 
 /** The settings of a search. */
-export interface SplitRules {
-  readonly splitCriterion: 'info_gain' | 'gini'
-  readonly nSplits: number
-  readonly binarySplit: boolean
-  readonly minBranchFraction: number
-}
+type SplitRules = Pick<TreeRules, 'splitCriterion' | 'nSplits' | 'binarySplit' | 'minBranchFraction'>
 
 /** Smaller differences between gains are rounding errors, and count as ties. */
 const tolerance = 1e-10
