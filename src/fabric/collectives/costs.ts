@@ -15,6 +15,7 @@
  *   allToAll        pairwise              p−1                  n(p−1)/p
  *   barrier         dissemination         ⌈log₂ p⌉             0
  */
+import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { BlockLengths } from '../communicator.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import { blockOf } from './blocks.ts'
@@ -134,7 +135,7 @@ function plannedAllReduce(
 
 /** Bytes of the chunks r+shift, r+shift−1, …, which are all chunks but one. */
 function ringBytes(
-  data: { readonly length: number; readonly byteLength: number; readonly BYTES_PER_ELEMENT: number },
+  data: NumericArray,
   rank: number,
   size: number,
   shift: number,
@@ -144,7 +145,7 @@ function ringBytes(
 }
 
 function blockBytes(
-  data: { readonly length: number; readonly BYTES_PER_ELEMENT: number },
+  data: NumericArray,
   size: number,
   rank: number,
   lengths?: BlockLengths,

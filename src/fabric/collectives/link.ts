@@ -8,17 +8,22 @@ import type { NumericArray } from '../../base/memory/dtype.ts'
 import type { ReduceOp } from '../communicator.ts'
 import type { Steps, Waitable } from '../core/progress.ts'
 
+/** Scratch memory for schedules. */
+export interface Workspace {
+  /** Largest piece in bytes that a schedule sends at once; the same on every rank of a group. */
+  readonly pieceBytes: number
+  /** A scratch array with the type of `like`. If the segment has no room, it is on the heap, because waiting for room could deadlock. */
+  take<A extends NumericArray>(like: A, length: number): A
+  giveBack(array: NumericArray): void
+}
+
 /** One rank's end of a running collective. */
-export interface Link {
+export interface Link extends Workspace {
   readonly rank: number
   readonly size: number
   readonly hostOf: readonly number[]
   send(data: NumericArray, to: number): Waitable
   recv(into: NumericArray, from: number): Waitable
-  /** Largest message in bytes. */
-  readonly pieceBytes: number
-  take<A extends NumericArray>(like: A, length: number): A
-  giveBack(array: NumericArray): void
   /** into[i] = a[i] (op) b[i]. */
   reduce(op: ReduceOp, a: NumericArray, b: NumericArray, into: NumericArray): void
   copy(from: NumericArray, into: NumericArray): void
@@ -58,16 +63,16 @@ export function* exchange(link: Link, data: NumericArray, to: number, into: Nume
   yield* all(sending)
 }
 
-/** Sends `data`, if any, to `to`, and meanwhile reduces the array from `from` into `target`: received (op) own. */
+/** Sends `data` to `to`, and meanwhile reduces the array from `from` into `target`: received (op) own. */
 export function* exchangeFold(
   link: Link,
   op: ReduceOp,
-  data: NumericArray | undefined,
+  data: NumericArray,
   to: number,
   target: NumericArray,
   from: number,
 ): Steps {
-  const sending = data === undefined ? [] : startSend(link, data, to)
+  const sending = startSend(link, data, to)
   yield* fold(link, op, target, from)
   yield* all(sending)
 }

@@ -1,6 +1,6 @@
 import { CollectiveTimeoutError, PeerLostError, type TuttiError } from '../../base/errors.ts'
 import type { NumericArray } from '../../base/memory/dtype.ts'
-import type { Workspace } from '../core/channel.ts'
+import type { Workspace } from '../collectives/link.ts'
 import { type Parker, Progress, timeoutError, type WaitSubject } from '../core/progress.ts'
 import type { ControlBlock } from './control-block.ts'
 import { Copies } from './copies.ts'

@@ -4,7 +4,7 @@ import type { ErrorCode, ErrorJSON } from '../../base/errors.ts'
 const mostFailures = 3
 const withinSeconds = 60
 
-/** These errors concern the whole run, so a new worker would meet them, too. */
+/** These errors concern the whole run, so every rank records the same one, and a new worker would meet them, too. */
 const ofTheRun: ReadonlySet<ErrorCode> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT', 'PROTOCOL', 'ABORT'])
 
 /** Whether a worker that has thrown this error may be replaced. */

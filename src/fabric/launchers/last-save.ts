@@ -2,6 +2,7 @@ import { serialize } from 'node:v8'
 import { type ErrorJSON, errorToJSON } from '../../base/errors.ts'
 import type { ControlBlock } from '../control/control-block.ts'
 import type { LostProcess, RankModule } from '../launch.ts'
+import { within } from '../within.ts'
 import type { UpMessage } from './messages.ts'
 import { type Packed, unpack } from './packed.ts'
 
@@ -24,14 +25,9 @@ export async function lastSave({ module, job, control, process: own, up }: Remai
   if (ranks.length === 0) return
   const emit = (event: unknown): void => up({ type: 'event', rank: ranks[0] as number, bytes: serialize(event) })
   const steps = Object.fromEntries(whole.map((lane) => [own.ranks[lane] as number, control.stepOf(lane)]))
-  let timer: NodeJS.Timeout | undefined
-  const tooLong = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, savingMs)
-  })
   try {
-    await Promise.race([module.onPeerLost?.(unpack(job), { ...own, ranks, emit, steps }, error), tooLong])
+    await within(savingMs, module.onPeerLost?.(unpack(job), { ...own, ranks, emit, steps }, error))
   } catch (failed) {
     emit({ type: 'peerLostFailed', error: errorToJSON(failed) })
   }
-  clearTimeout(timer)
 }

@@ -2,24 +2,14 @@ import { deserialize, serialize } from 'node:v8'
 import type { ArrayOf, DType } from '../../base/memory/dtype.ts'
 import { Region } from '../../base/memory/region.ts'
 import { Segment } from '../../base/memory/segment.ts'
-import type { Communicator, Request } from '../communicator.ts'
 import type { ControlBlock } from '../control/control-block.ts'
-import type { RankEnvironment, Transfer } from '../launch.ts'
+import type { RankEnvironment } from '../launch.ts'
 import type { BeginMessage, FromThread } from './messages.ts'
 import { answerFor } from './open-questions.ts'
 import { unpack } from './packed.ts'
 
 /** The parts of an environment that differ between fabrics. */
-export interface EnvironmentParts {
-  readonly comm: Communicator
-  readonly mailbox: Communicator | undefined
-  until(label: string, test: () => boolean): Request
-  ring(): void
-  transfer(transfers: readonly Transfer[], phase: string): Request
-  now(): number
-  advance(seconds: number): void
-  readonly isVirtual: boolean
-}
+type EnvironmentParts = Pick<RankEnvironment, 'comm' | 'mailbox' | 'until' | 'ring' | 'transfer' | 'now' | 'advance' | 'isVirtual'>
 
 /** The environment of local rank `localRank` on lane `lane`. */
 export function rankEnvironment(
@@ -49,8 +39,6 @@ export function rankEnvironment(
     host: begin.process.host,
     job: unpack(begin.run.job),
     info: deserialize(begin.info),
-    comm: parts.comm,
-    mailbox: parts.mailbox,
     segment,
     segments,
     allocate: (dtype, length, label) => allocate(own, dtype, length, label),
@@ -64,11 +52,6 @@ export function rankEnvironment(
     stopRequested: () => control.stopRequested,
     status: (text, step) => control.showText(lane, text, step),
     committing: (on) => control.setCommitting(lane, on),
-    now: parts.now,
-    advance: parts.advance,
-    until: parts.until,
-    ring: parts.ring,
-    transfer: parts.transfer,
-    isVirtual: parts.isVirtual,
+    ...parts,
   }
 }

@@ -1,11 +1,9 @@
-import type { ErrorCode, ErrorJSON } from '../../base/errors.ts'
-
-/** Errors that concern the whole run, so every rank records the same one. */
-const shared: ReadonlySet<ErrorCode> = new Set(['PEER_LOST', 'COLLECTIVE_TIMEOUT', 'PROTOCOL', 'ABORT'])
+import type { ErrorJSON } from '../../base/errors.ts'
+import { isOwnFailure } from './failure-limit.ts'
 
 /** The error that the other ranks receive when `rank` has failed with `error`. */
 export function spreadError(error: ErrorJSON, rank: number): ErrorJSON {
-  if (shared.has(error.code)) return { ...error, details: { ranks: [rank], ...withoutOwn(error.details) } }
+  if (!isOwnFailure(error)) return { ...error, details: { ranks: [rank], ...withoutOwn(error.details) } }
   return {
     code: 'PEER_LOST',
     message: `rank ${rank} failed — expected all workers to finish, got: ${error.message}`,
@@ -15,7 +13,7 @@ export function spreadError(error: ErrorJSON, rank: number): ErrorJSON {
 
 /** The error of the run. Adds the rank to the message of the first cause, and its host if that is not the driver's host. */
 export function causeError(error: ErrorJSON, rank: number, host?: string): ErrorJSON {
-  const isOfAll = (shared.has(error.code) && error.details['ranks'] !== undefined) || error.code === 'CHECKPOINT'
+  const isOfAll = (!isOwnFailure(error) && error.details['ranks'] !== undefined) || error.code === 'CHECKPOINT'
   const named = isOfAll || error.message.startsWith(`rank ${rank}`)
   const details = { ranks: [rank], ...error.details }
   const who = host === undefined ? `rank ${rank}` : `rank ${rank} on host ${host}`

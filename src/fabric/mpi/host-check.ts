@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { within } from '../within.ts'
 import type { ProbedHost, Reached } from './host-probe.ts'
 import type { Network } from './interfaces.ts'
 
@@ -148,12 +149,7 @@ async function isThisHost(name: string): Promise<boolean> {
 
 /** The next line from a probe, or undefined if the probe has ended or timed out. */
 async function answerOf({ lines }: Probe): Promise<unknown> {
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), answerMs)
-  })
-  const line = await Promise.race([lines.next(), late])
-  clearTimeout(timer)
+  const line = await within(answerMs, lines.next())
   return line === undefined || line.done === true ? undefined : JSON.parse(line.value)
 }
 

@@ -34,7 +34,7 @@ export function mpiTransport(
     transport.kind === 'mpi'
       ? new MpiChannel(mpi, lane, { comms: pairOf(comms, service), rank, worldRanks, hostOf, owned: false, agreed: false })
       : hybridChannel(begin, transport, mpi, lane, seats)
-  const mailbox = new MailboxChannel(mpi, lane, { rank, seats, lanes: comms.mailbox, hostOf })
+  const mailbox = new MailboxChannel(mpi, lane, { rank, seats, lanes: comms.mailbox, worldRanks, hostOf })
   return {
     comm: new GroupCommunicator(shaped(channel, begin), traffic, timeoutMs, lifeOn(lane, begin)),
     mailbox: new GroupCommunicator(shaped(mailbox, begin), traffic, timeoutMs),

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { beforeExitNow } from '../launchers/native-exit.ts'
+import { within } from '../within.ts'
 import { endSession } from './leftovers.ts'
 import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'
 
@@ -119,7 +120,7 @@ export class Mpirun {
    * Afterwards, none of its handles keeps this process alive.
    */
   async end(graceMs: number): Promise<void> {
-    if (graceMs > 0) await this.#within(graceMs)
+    if (graceMs > 0) await within(graceMs, this.exited)
     this.#kill()
     this.#forget()
     for (const stream of this.child.stdio) stream?.destroy()
@@ -132,15 +133,6 @@ export class Mpirun {
     this.#isKilled ||= this.#how === undefined
     this.child.kill('SIGKILL')
     endSession(pid)
-  }
-
-  async #within(ms: number): Promise<void> {
-    let timer: NodeJS.Timeout | undefined
-    const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, ms)
-    })
-    await Promise.race([this.exited, late])
-    clearTimeout(timer)
   }
 
   /** Forwards the output of ranks, and keeps mpirun's notices for the error message. */

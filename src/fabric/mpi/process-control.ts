@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url'
 import type { Worker } from 'node:worker_threads'
 import { CollectiveTimeoutError, ConfigError, errorFromJSON } from '../../base/errors.ts'
 import { frame, FrameReader } from '../launchers/frames.ts'
-import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, UpMessage } from '../launchers/messages.ts'
+import type { CommsMessage, DownMessage, FromThread, MpiComms, MpiWorld, ToThread, UpMessage } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { ProcessHost } from '../launchers/process-host.ts'
 import { type SilenceWatch, watchSilence } from '../launchers/silence.ts'
@@ -210,4 +210,27 @@ function packageVersion(): string {
     }
     if (directory.pathname === '/' || directory.href === new URL('..', directory).href) return 'unknown'
   }
+}
+
+/** Broadcasts a job to all processes, or waits for one. */
+export function join(leader: Worker, job: Uint8Array | undefined): Promise<Extract<FromThread, { type: 'joined' }>> {
+  return new Promise((resolve, reject) => {
+    const end = (): void => {
+      leader.off('message', listen)
+      leader.off('error', fail)
+    }
+    const fail = (error: Error): void => {
+      end()
+      reject(error)
+    }
+    const listen = (message: FromThread): void => {
+      if (message.type === 'broken') fail(errorFromJSON(message.error))
+      if (message.type !== 'joined') return
+      end()
+      resolve(message)
+    }
+    leader.on('message', listen)
+    leader.on('error', fail)
+    leader.postMessage({ type: 'join', ...(job === undefined ? {} : { job }) } satisfies ToThread)
+  })
 }

@@ -4,13 +4,12 @@
  */
 import type { Buffer } from 'node:buffer'
 import { deserialize } from 'node:v8'
-import type { FromThread, ToThread } from '../launchers/messages.ts'
 import { FrameReader } from '../launchers/frames.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { abandonStart } from './abandon-start.ts'
 import type { JobFrame } from './job-frame.ts'
 import { endOrphans } from './leftovers.ts'
-import { controlRun } from './process-control.ts'
+import { controlRun, join } from './process-control.ts'
 import { watchSiblings } from './siblings.ts'
 
 const at = process.argv.indexOf('--module')
@@ -30,19 +29,7 @@ const endWatch = watchSiblings(() =>
     'a process of the run ended before MPI had started — expected all of them (check whether it was killed or ran out of memory)',
   ),
 )
-const onError = (error: Error): void => abandonStart(error.message)
-leader.on('error', onError)
-const joined = await new Promise<Extract<FromThread, { type: 'joined' }>>((resolve) => {
-  const listen = (message: FromThread): void => {
-    if (message.type === 'broken') abandonStart(message.error.message)
-    if (message.type !== 'joined') return
-    leader.off('message', listen)
-    resolve(message)
-  }
-  leader.on('message', listen)
-  leader.postMessage({ type: 'join', ...(job === undefined ? {} : { job }) } satisfies ToThread)
-})
-leader.off('error', onError)
+const joined = await join(leader, job).catch((error: Error) => abandonStart(error.message))
 const spec = deserialize(joined.job) as JobFrame
 await controlRun(leader, joined.world, { ...spec, moduleUrl }, joined.job, {
   keepLeader: false,

@@ -11,21 +11,19 @@
 import { randomBytes } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import type { Worker } from 'node:worker_threads'
-import { ConfigError, errorFromJSON, TransportError } from '../../base/errors.ts'
+import { ConfigError, TransportError } from '../../base/errors.ts'
 import type { LaunchOptions, LaunchResult } from '../launch.ts'
-import type { FromThread, ToThread } from '../launchers/messages.ts'
+import type { ToThread } from '../launchers/messages.ts'
 import { exitNow } from '../launchers/native-exit.ts'
 import { startThread } from '../launchers/resting-threads.ts'
 import { Run } from '../launchers/run.ts'
 import { listenToSignals } from '../launchers/signals.ts'
 import { DriverServer, ownAddresses } from './driver-server.ts'
 import { type JobFrame, jobFrame } from './job-frame.ts'
-import { controlRun } from './process-control.ts'
+import { controlRun, join } from './process-control.ts'
 
 /** Time for the processes of a failed run to exit by themselves, in ms. */
 const patienceMs = 5000
-
-type Joined = Extract<FromThread, { type: 'joined' }>
 
 let current: ResidentWorld | undefined
 
@@ -142,29 +140,6 @@ export class ResidentWorld {
     await join(this.#leader, new Uint8Array(0))
     await leave(this.#leader)
   }
-}
-
-/** Broadcasts a job to all processes, or waits for one. */
-function join(leader: Worker, job: Uint8Array | undefined): Promise<Joined> {
-  return new Promise((resolve, reject) => {
-    const end = (): void => {
-      leader.off('message', listen)
-      leader.off('error', fail)
-    }
-    const fail = (error: Error): void => {
-      end()
-      reject(error)
-    }
-    const listen = (message: FromThread): void => {
-      if (message.type === 'broken') fail(errorFromJSON(message.error))
-      if (message.type !== 'joined') return
-      end()
-      resolve(message)
-    }
-    leader.on('message', listen)
-    leader.on('error', fail)
-    leader.postMessage({ type: 'join', ...(job === undefined ? {} : { job }) } satisfies ToThread)
-  })
 }
 
 /** Lets the first rank thread finalise MPI, together with those of the other processes. */

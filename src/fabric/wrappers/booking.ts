@@ -1,5 +1,6 @@
-import { type PlannedTraffic, plannedTraffic } from '../collectives/costs.ts'
+import { plannedTraffic } from '../collectives/costs.ts'
 import type { BlockLengths, LinkTraffic } from '../communicator.ts'
+import type { Channel } from '../core/channel.ts'
 import type { CollectiveOperation } from '../core/header.ts'
 import type { PhaseCounter, TrafficCounter } from './counting.ts'
 
@@ -17,18 +18,8 @@ export interface Booking {
   readonly sends: readonly { readonly link: LinkTraffic; readonly bytes: number; readonly messages: number }[]
 }
 
-/** The calling rank and its group. */
-export interface Caller {
-  readonly rank: number
-  readonly size: number
-  readonly hostOf: readonly number[]
-  worldRank(rank: number): number
-  /** Replaces the formulas of collectives/costs.ts. */
-  planned?(operation: CollectiveOperation): PlannedTraffic
-}
-
 /** Makes the booking of `operation` under `phase`. */
-export function bookingFor(operation: CollectiveOperation, bytes: number, phase: string, caller: Caller, traffic: TrafficCounter): Booking {
+export function bookingFor(operation: CollectiveOperation, bytes: number, phase: string, caller: Channel, traffic: TrafficCounter): Booking {
   const { algorithm, rounds, sends } = caller.planned?.(operation) ?? plannedTraffic(operation, caller.rank, caller.size, caller.hostOf)
   const counter = traffic.phase(phase)
   counter.algorithm = algorithm
