@@ -1,5 +1,6 @@
 import { ConfigError } from '../base/errors.ts'
 import { GraphBuilder, type Value } from './graph/builder.ts'
+import { elementCount } from './graph/graph.ts'
 import { type InputShapes, inputType, Model } from './model.ts'
 
 /**
@@ -18,13 +19,13 @@ export function joinInputs(model: Model): Model {
   const { graph } = model
   const others = graph.inputs.filter(({ name }) => !(name in model.inputs))
   const builder = new GraphBuilder()
-  const columns = inputs.reduce((sum, { shape }) => sum + widthOf(shape), 0)
+  const columns = inputs.reduce((sum, { shape }) => sum + elementCount(shape), 0)
   const rows = builder.input('x', ['batch', columns], dtype)
   const values = new Map<string, Value>(others.map(({ name, shape, dtype: kind }) => [name, builder.input(name, shape, kind)]))
   let end = 0
   for (const { name, shape } of inputs) {
     const start = end
-    end += widthOf(shape)
+    end += elementCount(shape)
     const own = builder.add('slice', [rows], { dim: 1, start, end }, name)
     values.set(name, shape.length === 1 ? own : builder.add('reshape', [own], { shape: ['batch', ...shape] }, name))
   }
@@ -42,5 +43,3 @@ export function joinedInputs({ inputs, graph }: Model): { readonly name: string;
   const slices = readers.filter((node) => node.op === 'slice').filter(({ attrs, layer }) => attrs.dim === 1 && layer !== undefined)
   return slices.length < readers.length ? [] : slices.map(({ layer, attrs: { start, end } }) => ({ name: layer!, start, end }))
 }
-
-const widthOf = (shape: readonly number[]): number => shape.reduce((product, extent) => product * extent, 1)

@@ -4,7 +4,7 @@
  */
 import { ConfigError } from '../base/errors.ts'
 import type { GraphBuilder, Value } from './graph/builder.ts'
-import { type LossInputs, type LossName, positionRows } from './losses.ts'
+import { type LossInputs, type LossName, lossNames, positionRows } from './losses.ts'
 
 interface Metric {
   readonly better: 'higher' | 'lower'
@@ -22,8 +22,6 @@ interface Metric {
    */
   value(loss: number, tally: ArrayLike<number>, weight: number): number
 }
-
-const anyLoss: readonly LossName[] = ['cross-entropy', 'binary-cross-entropy', 'mean-squared-error']
 
 /** All metrics by name. */
 export const metrics = {
@@ -52,7 +50,7 @@ export const metrics = {
     value: (_, tally) => meanIntersectionOverUnion(tally),
   },
   /** The mean loss itself. */
-  loss: { better: 'lower', range: [0, Infinity], losses: anyLoss, value: (loss) => loss },
+  loss: { better: 'lower', range: [0, Infinity], losses: lossNames, value: (loss) => loss },
   /** Root mean squared error. */
   rmse: { better: 'lower', range: [0, Infinity], losses: ['mean-squared-error'], value: (loss) => Math.sqrt(loss) },
 } as const satisfies Readonly<Record<string, Metric>>

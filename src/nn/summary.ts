@@ -1,6 +1,6 @@
 import { elementsPerSample, formatShape, parameterPrefix, valueTypes } from './graph/graph.ts'
-import type { Graph, Node, Shape, TensorType } from './graph/graph.ts'
-import { ruleOf } from './graph/ops/table.ts'
+import type { Graph, Node, Shape } from './graph/graph.ts'
+import { nodeFlops } from './graph/ops/table.ts'
 import type { Model } from './model.ts'
 import { parameterLength } from './parameter.ts'
 
@@ -107,12 +107,6 @@ function opsText(ops: readonly string[]): string {
   for (const op of ops) counts.set(op, (counts.get(op) ?? 0) + 1)
   const words = [...counts].map(([op, count]) => (count === 1 ? op : `${op} × ${count}`))
   return words.length > 4 ? `${words.slice(0, 3).join(', ')}, …` : words.join(', ')
-}
-
-function nodeFlops(node: Node, types: ReadonlyMap<string, TensorType>): number {
-  const rule = ruleOf(node.op)
-  const inputs = node.inputs.map((id) => types.get(id) as TensorType)
-  return rule.flopsPerSample?.(inputs, node, node.attrs) ?? 0
 }
 
 function grouped(value: number): string {

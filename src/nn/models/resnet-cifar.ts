@@ -1,6 +1,6 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, oneOf, requireOptions } from '../../base/option-checks.ts'
-import { add, avgPool, dense, globalAvgPool, relu } from '../layers/index.ts'
+import { avgPool, dense, globalAvgPool } from '../layers/index.ts'
 import { model } from '../model.ts'
 import { type Tensor, traceOf } from '../trace.ts'
 import { convNorm } from './conv-norm.ts'
@@ -43,7 +43,7 @@ export function resnetCifar(depth = 20, options: ResnetCifarOptions = {}): Image
     widths.forEach((width, stage) => {
       for (let k = 0; k < blocks; k++) {
         const block = { name: `layer${stage + 1}.${k}`, width, stride: k === 0 && stage > 0 ? 2 : 1 }
-        h = shortcut === 'pad' ? paddedBlock(h, block) : basicBlock(h, block)
+        h = shortcut === 'pad' ? basicBlock(h, block, padded) : basicBlock(h, block)
       }
     })
     return dense(globalAvgPool(h), classes, { name: 'fc' })
@@ -51,16 +51,11 @@ export function resnetCifar(depth = 20, options: ResnetCifarOptions = {}): Image
 }
 
 /** A block whose shortcut has no parameters. */
-function paddedBlock(
-  x: Tensor,
-  { name, width, stride }: { readonly name: string; readonly width: number; readonly stride: number },
-): Tensor {
-  let h = convNorm(x, width, 3, { name: `${name}.conv1`, normName: `${name}.bn1`, stride, padding: 1 })
-  h = convNorm(h, width, 3, { name: `${name}.conv2`, normName: `${name}.bn2`, padding: 1, activation: 'none' })
+function padded(x: Tensor, name: string, width: number, stride: number): Tensor {
   // Pooling with a 1 × 1 window subsamples the image.
   const sampled = stride === 1 ? x : avgPool(x, 1, { stride, name: `${name}.sample` })
   const missing = width - Number(x.shape[1])
-  if (missing === 0) return relu(add(h, sampled))
+  if (missing === 0) return sampled
   const layer = traceOf(x).layer('pad', `${name}.pad`)
-  return relu(add(h, x.builder.add('pad', [sampled], { before: [0, 0, 0, 0], after: [0, missing, 0, 0] }, layer)))
+  return x.builder.add('pad', [sampled], { before: [0, 0, 0, 0], after: [0, missing, 0, 0] }, layer)
 }

@@ -4,6 +4,7 @@ import { elementsPerSample, formatShape, isBatchDim, type Shape, type TensorType
 import type { OpAttributes } from './attributes.ts'
 import { broadcastShapes, broadcastStrides, forEachElement, sumTo } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
+import { reducedStrides } from './reduce.ts'
 import { requireSameShape } from './require-shape.ts'
 import { bindShapeAttribute, float32, type LowerContext, type OpRule } from './rule.ts'
 
@@ -104,9 +105,7 @@ export const reduceSum: OpRule<OpAttributes['reduceSum']> = {
   },
   evaluate({ inputs, shape, attrs }) {
     const input = inputs[0]
-    const kept = broadcastStrides(shape, shape)
-    let next = 0
-    const strides = input.shape.map((_, d) => (attrs.dims.includes(d) ? 0 : kept[next++]))
+    const strides = reducedStrides(input.shape, shape, attrs.dims)
     const result = new Float64Array(shape.reduce((product, dim) => product * dim, 1))
     forEachElement(input.shape, [strides], (element, [offset]) => {
       result[offset] = result[offset] + input.data[element]

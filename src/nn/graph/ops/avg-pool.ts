@@ -3,7 +3,7 @@ import { elementCount, type TensorType } from '../graph.ts'
 import type { Layout } from '../layouts.ts'
 import type { OpAttributes, PoolAttributes } from './attributes.ts'
 import { forEachWindowPixel, inferPool, onnxPool } from './pool-window.ts'
-import { float32, type LowerContext, type OpRule } from './rule.ts'
+import { emitReshape, float32, type LowerContext, type OpRule } from './rule.ts'
 import { imageSize, unreached } from './window.ts'
 
 /** Mean of every window; padding counts as zeros. */
@@ -96,28 +96,24 @@ function lowerAvgPoolGradient(context: LowerContext<OpAttributes['avgPoolGradien
   }
   const { kernel, stride, padding, size } = attrs
   const [samples, channels, ...positions] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
-  const reshaped = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
   const isTiling = size.every((extent, d) => kernel[d] === stride[d] && padding[d] === 0 && extent % kernel[d] === 0)
-  if (isTiling) return reshaped(repeatMeans(context, samples * channels, positions), type.shape.map(Number))
+  if (isTiling) return emitReshape(context, repeatMeans(context, samples * channels, positions), type.shape.map(Number))
   const share = 1 / elementCount(kernel)
   const filter = constant(new Array<number>(elementCount(kernel)).fill(share), [1, 1, ...kernel], 'float32')
-  const spread = emit('ConvTranspose', [reshaped(context.inputs[0], [samples * channels, 1, ...positions]), filter], {
+  const spread = emit('ConvTranspose', [emitReshape(context, context.inputs[0], [samples * channels, 1, ...positions]), filter], {
     ...onnxPool(attrs),
     output_padding: unreached(size, kernel, positions, attrs),
   })
-  return reshaped(spread, type.shape.map(Number))
+  return emitReshape(context, spread, type.shape.map(Number))
 }
 
 /**
  * Spreads each gradient over its window. Along a row it uses a matrix product, which is faster than copying pixels; then it repeats rows.
  */
 function repeatMeans(
-  { emit, inputs, attrs, constant }: LowerContext<OpAttributes['avgPoolGradient']>,
-  planes: number,
-  positions: readonly number[],
-): string {
+  context: LowerContext<OpAttributes['avgPoolGradient']>, planes: number, positions: readonly number[]): string {
+const { emit, inputs, attrs, constant } = context
   const { kernel, size } = attrs
-  const reshaped = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
   const [width, extent, window] = [positions.at(-1) as number, size.at(-1) as number, kernel.at(-1) as number]
   const share = 1 / elementCount(kernel)
   const along = constant(
@@ -127,9 +123,9 @@ function repeatMeans(
   )
   let rows = planes * elementCount(positions.slice(0, -1))
   let inner = extent
-  let spread = emit('Gemm', [reshaped(inputs[0], [rows, width]), along])
+  let spread = emit('Gemm', [emitReshape(context, inputs[0], [rows, width]), along])
   for (let d = kernel.length - 2; d >= 0; d--) {
-    const copies = new Array<string>(kernel[d]).fill(reshaped(spread, [rows, 1, inner]))
+    const copies = new Array<string>(kernel[d]).fill(emitReshape(context, spread, [rows, 1, inner]))
     spread = emit('Concat', copies, { axis: 1 })
     rows /= positions[d]
     inner *= size[d]

@@ -19,7 +19,7 @@ import {
 } from './batch-norm-lowering.ts'
 import { requireFloat } from './elementwise.ts'
 import { requireSameShape } from './require-shape.ts'
-import { bindShapeAttribute, float32, type OpRule, type ReferenceTensor } from './rule.ts'
+import { bindShapeAttribute, float32, type OpRule, type ReferenceTensor, type ShapeContext } from './rule.ts'
 
 /** @throws {ShapeError} SHAPE unless the first input has a channel dimension and all others are `[channels]` */
 function requireChannels(inputs: readonly TensorType[], layer: string): number {
@@ -30,7 +30,12 @@ function requireChannels(inputs: readonly TensorType[], layer: string): number {
     throw new ShapeError(`${layer}: batch norm takes channels — expected [batch, channels, …], got ${formatShape(shape)}`)
   }
   for (const input of ofChannel) requireSameShape([channels], input.shape, layer)
-  return channels
+return channels
+}
+
+function inferNormalised(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
+requireChannels(inputs, layer)
+return float32(inputs[0].shape)
 }
 
 /** All dimensions except the channels. */
@@ -77,10 +82,7 @@ function normalise(
 /** Normalises x with running statistics. Inputs: x, γ, β, running mean, running variance. */
 export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
   arity: [5, 5],
-  infer(inputs, _, { layer }) {
-    requireChannels(inputs, layer)
-    return float32(inputs[0].shape)
-  },
+  infer: inferNormalised,
   gradient({ add, inputs, upstream, attrs, needs }) {
     const [x, gamma, , mean, variance] = inputs as [Value, Value, Value, Value, Value]
     const dims = otherDims(x.shape)
@@ -104,10 +106,7 @@ export const batchNorm: OpRule<OpAttributes['batchNorm']> = {
 /** Normalises x with the statistics of the batch. Inputs: x, γ, β. */
 export const batchNormTrain: OpRule<OpAttributes['batchNormTrain']> = {
   arity: [3, 3],
-  infer(inputs, _, { layer }) {
-    requireChannels(inputs, layer)
-    return float32(inputs[0].shape)
-  },
+  infer: inferNormalised,
   gradient({ add, inputs, upstream, attrs, needs }) {
     const [x, gamma] = inputs as [Value, Value]
     const statistics = add('batchStatistics', [x], {})

@@ -1,7 +1,7 @@
 import { elementCount, type TensorType } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { convOfInputGradient, onnxConv } from './conv-lowering.ts'
-import type { LowerContext } from './rule.ts'
+import { emitReshape, type LowerContext } from './rule.ts'
 import { addPatches, spreadFilter, type TiledConv } from './tiled-conv.ts'
 import { unreached } from './window.ts'
 
@@ -41,15 +41,14 @@ function prefersFlipped({ inputTypes: [filter, upstream], attrs, target }: Conte
 /** Convolves dL/dy with the filters rotated by 180°. For a stride, zeros are inserted into dL/dy. */
 function byFlippedFilters(context: Context): string {
   const { emit, inputs, inputTypes, attrs, constant } = context
-  const reshape = (name: string, shape: readonly number[]): string => emit('Reshape', [name, constant(shape, [shape.length], 'int64')])
   const { groups, stride, padding, dilation, size } = attrs
   const [filters, depth, ...kernel] = inputTypes[0].shape.map(Number) as [number, number, ...number[]]
   const taps = elementCount(kernel)
-  const byGroup = reshape(inputs[0], [groups, filters / groups, depth, taps])
+  const byGroup = emitReshape(context, inputs[0], [groups, filters / groups, depth, taps])
   const reversed = Array.from({ length: taps }, (_, tap) => taps - 1 - tap)
   const flipped = taps === 1 ? byGroup : emit('Gather', [byGroup, constant(reversed, [taps], 'int64')], { axis: 3 })
   const exchanged = emit('Transpose', [flipped], { perm: [0, 2, 1, 3] })
-  const weight = reshape(exchanged, [groups * depth, filters / groups, ...kernel])
+  const weight = emitReshape(context, exchanged, [groups * depth, filters / groups, ...kernel])
   const positions = inputTypes[1].shape.slice(2).map(Number)
   const before = kernel.map((extent, d) => (extent - 1) * dilation[d] - padding[d])
   // The end padding makes the result as long as x. A stride already adds zeros after the last pixel.

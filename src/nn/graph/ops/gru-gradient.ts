@@ -4,6 +4,7 @@
  *
  *   dn = dh·(1−z)(1−n²),  dz = dh·(h_{t−1}−n)·z(1−z),  dr = dn·q·r(1−r),  dq = dn·r,  dh_{t−1} = dh·z + [dr dz dq]·R
  */
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gruReference, type GruStep, gruStepsKey } from './gru.ts'
 import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
@@ -44,11 +45,7 @@ export const gruGates: OpRule<NoAttributes> = {
     const [projected, recurrent, bias, value, state] = inputs as readonly ReferenceTensor[] & readonly [ReferenceTensor]
     const [, steps, batch, hidden] = shape as [number, number, number, number]
     const { resets, updates, candidates, products } = gruReference([projected, recurrent, bias, state], [steps, batch, hidden], value?.data)
-    const result = new Float64Array(4 * resets.length)
-    ;[resets, updates, candidates, products].forEach((gate, k) => {
-      result.set(gate, k * gate.length)
-    })
-    return result
+    return concatenate(Float64Array, [resets, updates, candidates, products])
   },
 }
 

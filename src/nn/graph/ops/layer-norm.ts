@@ -71,7 +71,7 @@ export const layerNorm: OpRule<Attributes> = {
   lower: ({ emit, inputs, attrs }) =>
     emit(
       'LayerNormalization',
-      [0, 1, 2].map((i) => inputs[i]),
+      inputs,
       { axis: -1, epsilon: { float: attrs.epsilon } },
     ),
   evaluate({ inputs, attrs }) {

@@ -4,7 +4,7 @@
  *
  *   [dc dc dc dh] · [g·i(1−i)  c_{t−1}·f(1−f)  i(1−g²)  tanh(c)·o(1−o)],   dc_t = dh_t·o(1−tanh²c) + dc_{t+1}·f_{t+1}
  */
-import { elementCount } from '../graph.ts'
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import type { NoAttributes } from './attributes.ts'
 import { gatesOf, lstmReference, type LstmStep, stepsKey } from './lstm.ts'
 import { requireGates, requireRecurrent, Rows } from './recurrent.ts'
@@ -38,11 +38,7 @@ export const lstmGates: OpRule<NoAttributes> = {
     const [projected, recurrent, value, state] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor, ReferenceTensor?]
     const [, steps, batch, hidden] = shape as [number, number, number, number]
     const { gates } = lstmReference([projected, recurrent, state], [2, steps, batch, hidden], value.data)
-    const result = new Float64Array(elementCount(shape))
-    gates.forEach((gate, k) => {
-      result.set(gate, k * gate.length)
-    })
-    return result
+    return concatenate(Float64Array, gates)
   },
 }
 
@@ -162,8 +158,5 @@ function walkReference(inputs: readonly ReferenceTensor[]): { readonly sums: Flo
       hiddenLater[e] = sum
     }
   }
-  const gradient = new Float64Array(2 * size)
-  gradient.set(hiddenLater)
-  gradient.set(cellLater, size)
-  return { sums, state: gradient }
+  return { sums, state: concatenate(Float64Array, [hiddenLater, cellLater]) }
 }

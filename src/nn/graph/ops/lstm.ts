@@ -6,6 +6,7 @@
  * @see Hochreiter, Schmidhuber, Long short-term memory, Neural Computation 9(8), 1997
  * @see Gers, Schmidhuber, Cummins, Learning to forget, Neural Computation 12(10), 2000 (the gate f)
  */
+import { concatenate } from '../../../base/memory/concatenate.ts'
 import { perSample, type Shape } from '../graph.ts'
 import type { Value } from '../builder.ts'
 import type { NoAttributes } from './attributes.ts'
@@ -79,10 +80,7 @@ export const lstm: OpRule<NoAttributes> = {
   },
   evaluate({ inputs, shape }) {
     const { hiddens, cells } = lstmReference(inputs, shape as [number, number, number, number])
-    const result = new Float64Array(2 * hiddens.length)
-    result.set(hiddens)
-    result.set(cells, hiddens.length)
-    return result
+    return concatenate(Float64Array, [hiddens, cells])
   },
   flopsPerSample([, recurrent], type) {
     const [rows, hidden] = recurrent.shape as [number, number]

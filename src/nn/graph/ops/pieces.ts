@@ -41,12 +41,7 @@ export const concat: OpRule<OpAttributes['concat']> = {
       return needs(i) ? add('slice', [upstream], { dim, start, end }) : undefined
     })
   },
-  lower: ({ emit, inputs, inputTypes, attrs }) =>
-    emit(
-      'Concat',
-      inputTypes.map((_, i) => inputs[i]),
-      { axis: attrs.dim },
-    ),
+  lower: ({ emit, inputs, attrs }) => emit('Concat', inputs, { axis: attrs.dim }),
   evaluate({ inputs, shape, attrs: { dim } }) {
     const result = new Float64Array(shape.reduce((product, extent) => product * extent, 1))
     const strides = broadcastStrides(shape, shape)

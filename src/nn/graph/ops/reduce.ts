@@ -28,7 +28,7 @@ function kept({ add, inputs }: Pick<GradientContext<Attributes>, 'add' | 'inputs
 }
 
 /** Strides of the reduced value, read in the order of the input. */
-function reducedStrides(from: readonly number[], shape: readonly number[], dims: readonly number[]): number[] {
+export function reducedStrides(from: readonly number[], shape: readonly number[], dims: readonly number[]): number[] {
   const strides = broadcastStrides(shape, shape)
   let next = 0
   return from.map((_, d) => (dims.includes(d) ? 0 : strides[next++]))

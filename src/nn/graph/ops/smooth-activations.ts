@@ -2,6 +2,7 @@
 import { erf } from './erf.ts'
 import { activationGradient, alike, elementwiseLayout, inferLike } from './activations.ts'
 import type { OpAttributes, OpName } from './attributes.ts'
+import { logistic } from './recurrent.ts'
 import type { LowerContext, OpRule } from './rule.ts'
 
 type Lower<A> = (x: string, context: LowerContext<A>) => string
@@ -90,16 +91,14 @@ export const [geluTanh, geluTanhGradient] = pairOf<OpAttributes['geluTanh']>(
   },
 )
 
-const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x))
-
 /**
  * silu: x·σ(x), also called swish; siluGradient: dy·σ(x)·(1 + x·(1 − σ(x))).
  * @see Elfwing, Uchibe, Doya, Sigmoid-weighted linear units for neural network function approximation, Neural Networks 107, 2018
  */
 export const [silu, siluGradient] = pairOf<OpAttributes['silu']>(
   'siluGradient',
-  (x) => x * sigmoid(x),
-  (x) => sigmoid(x) * (1 + x * (1 - sigmoid(x))),
+  (x) => x * logistic(x),
+  (x) => logistic(x) * (1 + x * (1 - logistic(x))),
   (x, { emit }) => emit('Mul', [x, emit('Sigmoid', [x])]),
   (x, dy, { emit, constant }) => {
     const one = constant([1], [], 'float32')

@@ -1,3 +1,4 @@
+import type { Node, TensorType } from '../graph.ts'
 import { dropout, relu, reluGradient, sigmoid, sigmoidGradient, tanh, tanhGradient } from './activations.ts'
 import { gatherParts, gatherRows, ofNeighbour, scatterParts, scatterRows, sharedByRanks, sumOfRanks } from './across-ranks.ts'
 import { avgPool, avgPoolGradient } from './avg-pool.ts'
@@ -134,4 +135,10 @@ export const ops = {
 /** Looks up the rule for an operator name that is only known at run time. */
 export function ruleOf(op: OpName): OpRule<OpAttributes[OpName]> {
   return ops[op] as unknown as OpRule<OpAttributes[OpName]>
+}
+
+/** The floating-point operations of a node for one sample, or 0 if its rule counts none. */
+export function nodeFlops(node: Node, types: ReadonlyMap<string, TensorType>): number {
+  const inputs = node.inputs.map((id) => types.get(id) as TensorType)
+  return ruleOf(node.op).flopsPerSample?.(inputs, node, node.attrs) ?? 0
 }

@@ -1,7 +1,7 @@
 import { elementsPerSample, gradientPrefix, isBatchDim, maskPrefix, outputNamed, parameterPrefix, valueTypes } from '../graph.ts'
 import type { Graph, Node, TensorType } from '../graph.ts'
 import type { OpName } from '../ops/attributes.ts'
-import { ruleOf } from '../ops/table.ts'
+import { nodeFlops } from '../ops/table.ts'
 import { ancestorsOf } from '../prune.ts'
 
 /** The cost of writing one element in an activation, norm or sum, measured in operations. */
@@ -34,7 +34,7 @@ export function blocksOf(graph: Graph): Block[] {
   const forward = ancestorsOf(graph.nodes, [outputNamed(graph, 'loss')]).nodes
   const blockOf = new Map<string, number>()
   const blockOfLayer = new Map<string, number>()
-  const computes = (node: Node): boolean => operations(node, types) > 0 || readsWeights(node)
+  const computes = (node: Node): boolean => nodeFlops(node, types) > 0 || readsWeights(node)
   const atWork = new Set(forward.flatMap((node) => (node.layer !== undefined && computes(node) ? [node.layer] : [])))
   const names: string[] = []
   for (const node of forward) {
@@ -63,7 +63,7 @@ export function blocksOf(graph: Graph): Block[] {
     const block = blocks[number]
     const isForward = blockOf.has(node.id)
     const written = node.shape.some(isBatchDim) && node.op !== 'reshape' ? elementsPerSample(node.shape) : 0
-    block[isForward ? 'forward' : 'backward'] += operations(node, types) + operationsPerElement * written
+    block[isForward ? 'forward' : 'backward'] += nodeFlops(node, types) + operationsPerElement * written
     if (isForward) spans.set(node.id, [number, number])
     if (isForward && products.has(node.op) && readsWeights(node)) {
       block.product = node.op
@@ -91,9 +91,4 @@ export function blocksOf(graph: Graph): Block[] {
 
 function readsWeights({ inputs }: Node): boolean {
   return inputs.some((id) => id.startsWith(parameterPrefix))
-}
-
-function operations(node: Node, types: ReadonlyMap<string, TensorType>): number {
-  const inputs = node.inputs.map((id) => types.get(id) as TensorType)
-  return ruleOf(node.op).flopsPerSample?.(inputs, node, node.attrs as never) ?? 0
 }

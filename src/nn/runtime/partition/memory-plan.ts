@@ -37,11 +37,7 @@ export function planMemory(steps: readonly Step[]): MemoryPlan {
     live.sort((a, b) => a.from - b.from)
     bytes = Math.max(bytes, from + size)
   }
-  const rootOf = (slot: Slot): Slot => {
-    const place = places.get(slot)
-    return place === undefined ? slot : rootOf(place)
-  }
-  return { bytes, offsetOf: (slot) => offsets.get(rootOf(slot)) as number }
+  return { bytes, offsetOf: (slot) => offsets.get(rootOf(places, slot)) as number }
 }
 
 type Spans = Map<Slot, [first: number, last: number]>
@@ -66,14 +62,10 @@ function lifetimes(steps: readonly Step[]): Spans {
 /** Maps each slot that is computed in place to the slot that it overwrites, and extends the lifetime of that slot. */
 function mergeInPlace(steps: readonly Step[], spans: Spans): Map<Slot, Slot> {
   const places = new Map<Slot, Slot>()
-  const rootOf = (slot: Slot): Slot => {
-    const place = places.get(slot)
-    return place === undefined ? slot : rootOf(place)
-  }
   steps.forEach((step, n) => {
     if (step.kind !== 'primitive' || step.inPlace === undefined) return
     if (step.inPlace.some((slot) => slot.within !== undefined)) return
-    const [from, to] = [rootOf(step.inPlace[0]), step.inPlace[1]]
+    const [from, to] = [rootOf(places, step.inPlace[0]), step.inPlace[1]]
     const [before, after] = [spans.get(from), spans.get(to)]
     if (before === undefined || after === undefined || from.bytes !== to.bytes) return
     if (before[1] !== n || after[0] !== n) return
@@ -81,4 +73,9 @@ function mergeInPlace(steps: readonly Step[], spans: Spans): Map<Slot, Slot> {
     before[1] = after[1]
   })
   return places
+}
+
+function rootOf(places: ReadonlyMap<Slot, Slot>, slot: Slot): Slot {
+  const place = places.get(slot)
+  return place === undefined ? slot : rootOf(places, place)
 }

@@ -96,7 +96,7 @@ export async function compilePartitioned(bound: Graph, options: PartitionOptions
 }
 
 /** Records all steps. If oneDNN rejects a node, that node moves to ONNX Runtime and the recording starts again. */
-function recordSteps(graph: Graph, resources: Resources, { eager, products = {} }: PartitionOptions): readonly Step[] {
+function recordSteps(graph: Graph, resources: Resources, { eager = false, products = {} }: PartitionOptions): readonly Step[] {
   const excluded = new Set<string>()
   for (;;) {
     const refused = { node: '' }
@@ -104,7 +104,7 @@ function recordSteps(graph: Graph, resources: Resources, { eager, products = {} 
       return record(
         graph,
         resources,
-        assignSides(graph, { excluded, products, ...(eager === undefined ? {} : { eager }) }),
+        assignSides(graph, { excluded, products, eager }),
         products,
         refused,
       )

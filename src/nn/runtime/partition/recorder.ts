@@ -101,7 +101,7 @@ export class Recorder {
     // A blocked value is converted directly. If the shape differs, it goes through the plain layout first.
     const isReshaped = shape.length !== stored.type.shape.length
     const source = isReshaped ? undefined : stored.blocked[0]
-    const made = { slot: this.#newSlot(descriptor), descriptor }
+    const made = this.temporary(descriptor)
     this.reorder(source ?? { slot: this.plainSlot(value), descriptor: plain }, made)
     stored.blocked.push(made)
     return made
@@ -126,7 +126,7 @@ export class Recorder {
   write(value: string, descriptor: Descriptor, shape: readonly number[] = this.shapeOf(value)): Operand {
     const plain = this.resources.plain(shape)
     if (this.resources.isEqual(plain, descriptor)) return { slot: this.defineNew(value), descriptor: plain }
-    const operand = { slot: this.#newSlot(descriptor), descriptor }
+    const operand = this.temporary(descriptor)
     const stored: Stored = { type: this.#typeOf(value), plain: undefined, blocked: [operand], rounded: [] }
     this.#values.set(value, stored)
     if (shape.length !== stored.type.shape.length) this.#unsettled = { value, shape }
@@ -135,7 +135,7 @@ export class Recorder {
 
   /** Allocates a workspace or scratch memory for a primitive. */
   temporary(descriptor: Descriptor): Operand {
-    return { slot: this.#newSlot(descriptor), descriptor }
+return { slot: { bytes: this.resources.bytesOf(descriptor) }, descriptor }
   }
 
   /** Allocates a slot for `length` float32 values. */
@@ -232,10 +232,6 @@ export class Recorder {
   #newPlain(value: string): Slot {
     const target = this.#targets.get(value)
     return target ?? { bytes: bytesOf(this.#typeOf(value)) }
-  }
-
-  #newSlot(descriptor: Descriptor): Slot {
-    return { bytes: this.resources.bytesOf(descriptor) }
   }
 
   #stored(value: string): Stored {

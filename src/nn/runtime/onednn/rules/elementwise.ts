@@ -1,4 +1,5 @@
 /** Activations, their gradients, and sums and products. */
+import { sameShape } from '../../../graph/graph.ts'
 import type { OpName } from '../../../graph/ops/attributes.ts'
 import type { Recorder } from '../../partition/recorder.ts'
 import type { Operand } from '../../partition/step.ts'
@@ -105,15 +106,15 @@ function binary<O extends Operator>(operator: O): DnnRule<O> {
   return {
     role: 'follower',
     supports(node, [shape = [], other = []]) {
-      if (shape.length === 0 || !sameExtents(shape, node.shape.map(Number))) return false
-      return sameExtents(other, shape) || (isImage(shape) && ofChannels(shape, other) !== undefined) || asRow(shape, other) !== undefined
+      if (shape.length === 0 || !sameShape(shape, node.shape.map(Number))) return false
+      return sameShape(other, shape) || (isImage(shape) && ofChannels(shape, other) !== undefined) || asRow(shape, other) !== undefined
     },
     emit(context) {
       const { node, record, resources, fusions } = context as EmitContext<OpName>
       const [a, b] = inputsOf(node)
       const followedBy = fusions.activationOf.get(node.id)
       const [shape, other] = [record.shapeOf(a), record.shapeOf(b)]
-      const isSame = sameExtents(shape, other)
+      const isSame = sameShape(shape, other)
       const row = isSame || (isImage(shape) && ofChannels(shape, other) !== undefined) ? undefined : asRow(shape, other)
       if (row !== undefined) {
         emitWithRow(context as EmitContext<OpName>, operator, row)
@@ -149,10 +150,6 @@ function emitWithRow({ node, record, resources, fusions }: EmitContext<OpName>, 
   )
   const dst = { slot: record.defineNew(followedBy?.id ?? node.id), descriptor: rows }
   record.run(primitive, { src, src1, dst }, inPlaceOf(src, dst, followedBy))
-}
-
-function sameExtents(a: readonly number[] | undefined, b: readonly number[]): boolean {
-  return a?.length === b.length && a.every((extent, d) => extent === b[d])
 }
 
 /** a + b */
