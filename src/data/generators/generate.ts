@@ -78,12 +78,6 @@ export async function generate(id: GeneratorId, given: GenerateOptions & ReadCon
     name,
     ...(await makeRows(generator, parameters, dtype, first, count, context)),
     classes: valueTasks.has(generator.task) ? undefined : Array.from({ length: parameters.classes }, (_, label) => String(label)),
-    featureNames: undefined,
-    vocabulary: undefined,
-    edges: undefined,
-    order: undefined,
-    categories: undefined,
-    missingValues: undefined,
     normalize: { scale: 1, shift: 0 },
   })
   const train = await make(id, 0, rows)

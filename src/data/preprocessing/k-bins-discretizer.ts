@@ -55,13 +55,12 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
   },
 
   lower(x, { onnx, dtype, facts, options }) {
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const axis = onnx.constant([2], [1], 'int64')
     const most = Math.max(1, ...facts.map(({ length }) => length - 2))
     const edges = facts.flatMap((own) => Array.from({ length: most }, (_, i) => own.slice(1, -1)[i] ?? Number.POSITIVE_INFINITY))
-    const isPast = node('GreaterOrEqual', [node('Unsqueeze', [x, axis]), onnx.constant(edges, [1, facts.length, most], dtype)])
-    const counted = node('ReduceSum', [node('Cast', [isPast], { to: elementKinds[dtype] }), axis], { keepdims: 0 })
-    const bins = node('Where', [node('IsNaN', [x]), onnx.constant([Number.NaN], [1], dtype), counted])
+    const isPast = onnx.emit('GreaterOrEqual', [onnx.emit('Unsqueeze', [x, axis]), onnx.constant(edges, [1, facts.length, most], dtype)])
+    const counted = onnx.emit('ReduceSum', [onnx.emit('Cast', [isPast], { to: elementKinds[dtype] }), axis], { keepdims: 0 })
+    const bins = onnx.emit('Where', [onnx.emit('IsNaN', [x]), onnx.constant([Number.NaN], [1], dtype), counted])
     if (options.encode === 'ordinal') return bins
     const places = facts.flatMap((own, at) => Array.from({ length: countOf(own) }, (_, bin) => ({ at, bin })))
     const column = onnx.constant(
@@ -74,7 +73,7 @@ const binning: Rule<KBinsDiscretizerOptions, Edges> = {
       [1, places.length],
       dtype,
     )
-    return node('Cast', [node('Equal', [node('Gather', [bins, column], { axis: 1 }), wanted])], { to: elementKinds[dtype] })
+    return onnx.emit('Cast', [onnx.emit('Equal', [onnx.emit('Gather', [bins, column], { axis: 1 }), wanted])], { to: elementKinds[dtype] })
   },
 }
 

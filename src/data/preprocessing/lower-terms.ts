@@ -26,15 +26,13 @@ export function lowerTerms(
   const { ngramRange: [fewest, most] = [1, 1], binary = false, sublinearTf = false, norm = 'l2', lowercase = true } = options
   if (most > 1 && stopSet(options.stopWords ?? null).size > 0)
     throw new ConfigError(`${who}: stopWords with terms of several words cannot be written as ONNX — expected one or the other`)
-  const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]
-  const flat = node('Reshape', [x, onnx.constant([-1], [1], 'int64')])
+  const flat = onnx.emit('Reshape', [x, onnx.constant([-1], [1], 'int64')])
   // The locale C lower-cases English letters. It is the only locale that all systems have.
-  const text = lowercase ? node('StringNormalizer', [flat], { case_change_action: 'LOWER', locale: 'C' }) : flat
-  const tokens = node('Tokenizer', [text], { mark: 0, mincharnum: 2, pad_value: '\u0000', tokenexp }, 'com.microsoft')
+  const text = lowercase ? onnx.emit('StringNormalizer', [flat], { case_change_action: 'LOWER', locale: 'C' }) : flat
+  const tokens = onnx.emit('Tokenizer', [text], { mark: 0, mincharnum: 2, pad_value: '\u0000', tokenexp }, 'com.microsoft')
   const split = terms.flatMap((term, place) => formsOf(term, lowercase).map((own) => ({ own, place })))
   const pool = Array.from({ length: most }, (_, i) => split.filter(({ own }) => own.length === i + 1))
-  const counts = node('TfIdfVectorizer', [tokens], {
+  const counts = onnx.emit('TfIdfVectorizer', [tokens], {
     mode: 'TF',
     min_gram_length: fewest,
     max_gram_length: most,
@@ -49,10 +47,10 @@ export function lowerTerms(
     pool_strings: pool.flat().flatMap(({ own }) => own),
   })
   const one = (): string => onnx.constant([1], [1], 'float32')
-  const capped = binary ? node('Min', [counts, one()]) : counts
-  const often = sublinearTf ? node('Add', [node('Log', [node('Max', [capped, one()])]), node('Min', [capped, one()])]) : capped
-  const values = idf ? node('Mul', [often, onnx.constant(idf, [1, idf.length], 'float32')]) : often
-  const length = norm && node(norm === 'l1' ? 'ReduceL1' : 'ReduceL2', [values], { axes: [1], keepdims: 1 })
-  const rows = length ? node('Div', [values, node('Max', [length, onnx.constant([1e-30], [1], 'float32')])]) : values
-  return dtype === 'float32' ? rows : node('Cast', [rows], { to: 11 })
+  const capped = binary ? onnx.emit('Min', [counts, one()]) : counts
+  const often = sublinearTf ? onnx.emit('Add', [onnx.emit('Log', [onnx.emit('Max', [capped, one()])]), onnx.emit('Min', [capped, one()])]) : capped
+  const values = idf ? onnx.emit('Mul', [often, onnx.constant(idf, [1, idf.length], 'float32')]) : often
+  const length = norm && onnx.emit(norm === 'l1' ? 'ReduceL1' : 'ReduceL2', [values], { axes: [1], keepdims: 1 })
+  const rows = length ? onnx.emit('Div', [values, onnx.emit('Max', [length, onnx.constant([1e-30], [1], 'float32')])]) : values
+  return dtype === 'float32' ? rows : onnx.emit('Cast', [rows], { to: 11 })
 }

@@ -25,8 +25,6 @@ export function lowerPreparation(
   nameOf: (column: ColumnInfo) => string,
   to: ElementKind = 'float32',
 ): string {
-  const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]
   const used = new Set(parts.flatMap((part) => part.columns))
   const inputs = columns.map((column, at) => {
     if (!used.has(at)) return ''
@@ -40,7 +38,7 @@ export function lowerPreparation(
     if (!words) {
       const constant = (value: number): string => onnx.constant([value], [1], dtype)
       return numbersIn(column.missing).reduce(
-        (x, gap) => node('Where', [node('Equal', [x, constant(gap)]), constant(Number.NaN), x]),
+        (x, gap) => onnx.emit('Where', [onnx.emit('Equal', [x, constant(gap)]), constant(Number.NaN), x]),
         inputs[at],
       )
     }
@@ -49,8 +47,8 @@ export function lowerPreparation(
     for (const [code, word] of words.entries())
       for (const spelling of spellingsOf(word)) if (spelling === word || !known.has(spelling)) codes.set(spelling, code)
     const attributes = { keys_strings: [...codes.keys()], values_floats: { floats: [...codes.values()] }, default_float: { float: -1 } }
-    const code = node('LabelEncoder', [inputs[at]], attributes, 'ai.onnx.ml')
-    return dtype === 'float32' ? code : node('Cast', [code], { to: elementKinds[dtype] })
+    const code = onnx.emit('LabelEncoder', [inputs[at]], attributes, 'ai.onnx.ml')
+    return dtype === 'float32' ? code : onnx.emit('Cast', [code], { to: elementKinds[dtype] })
   })
   return lowerParts({ columns, parts, dtype }, onnx, to, ({ columns: places, steps }) => {
     const given = steps[0]?.rule.takesTexts ? inputs : numbers

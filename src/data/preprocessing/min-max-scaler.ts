@@ -55,11 +55,10 @@ const fitting: Rule<MinMaxScalerOptions, Range> = {
   },
 
   lower(x, { onnx, dtype, facts, options: { featureRange: [least, largest] = [0, 1], clip = false } }) {
-    const node = (op: string, inputs: readonly string[]): string => onnx.node(op, inputs, {}, 1)[0]
     const row = (values: readonly number[]): string => onnx.constant(values, [1, values.length], dtype)
     const [from, factors] = [facts.map(({ min }) => numberOf(min)), facts.map((fact) => (largest - least) / rangeOf(fact))]
-    const scaled = node('Add', [node('Mul', [node('Sub', [x, row(from)]), row(factors)]), row([least])])
-    return clip ? node('Clip', [scaled, onnx.constant([least], [], dtype), onnx.constant([largest], [], dtype)]) : scaled
+    const scaled = onnx.emit('Add', [onnx.emit('Mul', [onnx.emit('Sub', [x, row(from)]), row(factors)]), row([least])])
+    return clip ? onnx.emit('Clip', [scaled, onnx.constant([least], [], dtype), onnx.constant([largest], [], dtype)]) : scaled
   },
 }
 

@@ -52,11 +52,10 @@ const normalizing: RowRule<NormalizerOptions> = {
   },
 
   lower(x, { onnx, dtype, options: { norm = 'l2' } }) {
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const [zero, one] = [0, 1].map((value) => onnx.constant([value], [1], dtype))
-    const sizes = node('Where', [node('IsNaN', [x]), zero, node('Abs', [x])])
-    const length = node({ l1: 'ReduceL1', l2: 'ReduceL2', max: 'ReduceMax' }[norm], [sizes], { axes: [1], keepdims: 1 })
-    return node('Div', [x, node('Where', [node('Greater', [length, zero]), length, one])])
+    const sizes = onnx.emit('Where', [onnx.emit('IsNaN', [x]), zero, onnx.emit('Abs', [x])])
+    const length = onnx.emit({ l1: 'ReduceL1', l2: 'ReduceL2', max: 'ReduceMax' }[norm], [sizes], { axes: [1], keepdims: 1 })
+    return onnx.emit('Div', [x, onnx.emit('Where', [onnx.emit('Greater', [length, zero]), length, one])])
   },
 }
 

@@ -99,15 +99,14 @@ export const encoding: Rule<OneHotEncoderOptions, Categories> = {
 
   lower(x, step) {
     const { onnx, dtype, facts } = step
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const integers = (values: readonly number[]): string => onnx.constant(values, [values.length], 'int64')
     const places = lowerPlaces(x, step)
     const widths = facts.map((fact) => namesOf('', fact).length)
     const sources = widths.flatMap((width, at) => Array<number>(width).fill(at))
     const own = widths.flatMap((width) => upTo(width))
-    const all = places.length === 1 ? places[0] : node('Concat', places, { axis: 1 })
-    const spread = node('Gather', [all, integers(sources)], { axis: 1 })
-    return node('Cast', [node('Equal', [spread, onnx.constant(own, [1, own.length], 'int64')])], { to: elementKinds[dtype] })
+    const all = places.length === 1 ? places[0] : onnx.emit('Concat', places, { axis: 1 })
+    const spread = onnx.emit('Gather', [all, integers(sources)], { axis: 1 })
+    return onnx.emit('Cast', [onnx.emit('Equal', [spread, onnx.constant(own, [1, own.length], 'int64')])], { to: elementKinds[dtype] })
   },
 }
 
@@ -140,17 +139,15 @@ export class OneHotEncoder extends Transformer {
  * Adds nodes that find the output position of each column's category. Returns one int64 tensor `[batch, 1]` per column, with −1 for none.
  */
 export function lowerPlaces(x: string, { onnx, columns, facts, options }: Lowered<OneHotEncoderOptions, Categories>): string[] {
-  const node = (op: string, inputs: readonly string[], attributes = {}, domain = ''): string =>
-    onnx.node(op, inputs, attributes, 1, domain)[0]
   // A missing value is replaced by a key that no category has.
-  const numbers = node('Cast', [x], { to: elementKinds.float32 })
-  const present = node('Where', [node('IsNaN', [numbers]), onnx.constant([missingKey], [1], 'float32'), numbers])
+  const numbers = onnx.emit('Cast', [x], { to: elementKinds.float32 })
+  const present = onnx.emit('Where', [onnx.emit('IsNaN', [numbers]), onnx.constant([missingKey], [1], 'float32'), numbers])
   return facts.map((fact, at) => {
     const codes = codesOfWords(columns[at])
     const keys = [...placesOf(fact)].map(([category, place]) => [keyOf(category, codes), place] as const)
     const known = { keys_floats: { floats: keys.map(([key]) => key) }, values_int64s: keys.map(([, place]) => place) }
-    const column = node('Gather', [present, onnx.constant([at], [1], 'int64')], { axis: 1 })
-    return node('LabelEncoder', [column], { ...known, default_int64: placeOfUnknown(fact, options) ?? -1 }, 'ai.onnx.ml')
+    const column = onnx.emit('Gather', [present, onnx.constant([at], [1], 'int64')], { axis: 1 })
+    return onnx.emit('LabelEncoder', [column], { ...known, default_int64: placeOfUnknown(fact, options) ?? -1 }, 'ai.onnx.ml')
   })
 }
 

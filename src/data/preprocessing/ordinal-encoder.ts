@@ -39,13 +39,12 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
   lower(x, { options, ...step }) {
     const { unknown, missing } = codesOf(options)
     const { onnx, dtype, facts } = step
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const columns = lowerPlaces(x, { ...step, options: {} })
-    const places = columns.length === 1 ? columns[0] : node('Concat', columns, { axis: 1 })
+    const places = columns.length === 1 ? columns[0] : onnx.emit('Concat', columns, { axis: 1 })
     const replaced = (codes: string, where: readonly number[], by: number): string =>
-      node('Where', [node('Equal', [places, onnx.constant(where, [1, where.length], 'int64')]), onnx.constant([by], [1], dtype), codes])
+      onnx.emit('Where', [onnx.emit('Equal', [places, onnx.constant(where, [1, where.length], 'int64')]), onnx.constant([by], [1], dtype), codes])
     const placesOfMissing = facts.map(({ own }) => (own.includes(null) ? own.indexOf(null) : -2))
-    const codes = replaced(node('Cast', [places], { to: elementKinds[dtype] }), placesOfMissing, missing)
+    const codes = replaced(onnx.emit('Cast', [places], { to: elementKinds[dtype] }), placesOfMissing, missing)
     return replaced(codes, Array<number>(facts.length).fill(-1), unknown)
   },
 }

@@ -63,17 +63,16 @@ const expanding: RowRule<PolynomialFeaturesOptions, Expansion> = {
 
   lower(x, { onnx, dtype, facts: [fact], options: { includeBias = true } }) {
     const { factors, parents, firsts, firstKept } = productsOf(fact)
-    const node = (op: string, inputs: readonly string[], attributes = {}): string => onnx.node(op, inputs, attributes, 1)[0]
     const gather = (from: string, places: ArrayLike<number>): string =>
-      node('Gather', [from, onnx.constant(Array.from(places), [places.length], 'int64')], { axis: 1 })
-    const kept = includeBias ? [node('Expand', [onnx.constant([1], [1], dtype), node('Shape', [gather(x, [0])])])] : []
+      onnx.emit('Gather', [from, onnx.constant(Array.from(places), [places.length], 'int64')], { axis: 1 })
+    const kept = includeBias ? [onnx.emit('Expand', [onnx.constant([1], [1], dtype), onnx.emit('Shape', [gather(x, [0])])])] : []
     for (let level = 1, last = x; level + 1 < firsts.length && firsts[level] < firsts[level + 1]; level++) {
       const [start, end] = [firsts[level], firsts[level + 1]]
       const earlier = parents.slice(start, end).map((parent) => parent - firsts[level - 1])
-      if (level > 1) last = node('Mul', [gather(x, factors.subarray(start, end)), gather(last, earlier)])
+      if (level > 1) last = onnx.emit('Mul', [gather(x, factors.subarray(start, end)), gather(last, earlier)])
       if (start >= firstKept) kept.push(last)
     }
-    return node('Concat', kept, { axis: 1 })
+    return onnx.emit('Concat', kept, { axis: 1 })
   },
 }
 

@@ -10,14 +10,14 @@ import { readAround } from './read-rows.ts'
 import { readFile } from '../readers/read-file.ts'
 import { checksumOfRows } from '../rows/row-checksum.ts'
 import { copyTensor } from '../disk/blocks.ts'
-import { countOf, type RowArrays, type RowNumbers } from '../rows/row-numbers.ts'
+import { countOf,  type RowNumbers } from '../rows/row-numbers.ts'
 import { split } from '../rows/split.ts'
 import { standardise } from '../standardise.ts'
 import { take } from '../rows/take.ts'
 
 const folder = tempFolder('rows')
 
-function emptyRows({ rows, features, target }: Dataset, numbers: RowNumbers): RowArrays {
+function emptyRows({ rows, features, target }: Dataset, numbers: RowNumbers) {
   const empty = (values: NumericArray) => values.slice(0, (values.length / rows) * countOf(numbers)).fill(0)
   return { features: empty(features.values), target: target && empty(target.values) }
 }
@@ -126,7 +126,7 @@ test('a range of IDX images has the classes of the whole label file', async () =
   await expectSameParts(await readFile(path))
 })
 
-function copyRows(dataset: Pick<Dataset, 'features' | 'target'>, numbers: RowNumbers, into: RowArrays, first = 0): void {
+function copyRows(dataset: Pick<Dataset, 'features' | 'target'>, numbers: RowNumbers, into: ReturnType<typeof emptyRows>, first = 0): void {
   copyTensor(dataset.features, numbers, into.features, first)
   if (dataset.target && into.target) copyTensor(dataset.target, numbers, into.target, first)
 }

@@ -1,5 +1,5 @@
 import { concatenate } from '../../base/memory/concatenate.ts'
-import type { NumericArray, I32 } from '../../base/memory/dtype.ts'
+import type { I32 } from '../../base/memory/dtype.ts'
 
 /** Consecutive rows, `[start, end)`. */
 export interface RowRange {
@@ -9,13 +9,6 @@ export interface RowRange {
 
 /** A selection of rows: a range, or a list of row numbers in any order. */
 export type RowNumbers = RowRange | Int32Array
-
-/** The destination for copied rows: arrays with space for exactly the selected rows. */
-export interface RowArrays {
-  readonly features: NumericArray
-  /** Absent if the rows have no target. */
-  readonly target?: NumericArray | undefined
-}
 
 /** The number of selected rows. */
 export function countOf(numbers: RowNumbers): number {
