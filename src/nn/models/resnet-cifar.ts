@@ -50,7 +50,7 @@ export function resnetCifar(depth = 20, options: ResnetCifarOptions = {}): Image
   })
 }
 
-/** A block whose shortcut has no parameters. */
+/** A shortcut without parameters. */
 function padded(x: Tensor, name: string, width: number, stride: number): Tensor {
   // Pooling with a 1 × 1 window subsamples the image.
   const sampled = stride === 1 ? x : avgPool(x, 1, { stride, name: `${name}.sample` })
