@@ -170,3 +170,8 @@ export function checkGraph(graph: Graph): void {
     }
   }
 }
+
+/** A shape with another extent in dimension `dim`. */
+export function withExtent<D extends Dim>(shape: readonly D[], dim: number, extent: D): D[] {
+  return shape.map((each, d) => (d === dim ? extent : each))
+}

@@ -1,9 +1,9 @@
 /** Constant folding: evaluates operators on tensors that are known at import time, such as shapes, indices, masks and factors. */
-import { elementCount, isBatchDim } from '../graph/graph.ts'
+import { elementCount, isBatchDim, withExtent } from '../graph/graph.ts'
 import { broadcastShapes, broadcastStrides, forEachElement } from '../graph/ops/broadcast.ts'
 import { type Arithmetic, combine, compare, type Comparison } from './extents.ts'
 import { gatherings } from './gatherings.ts'
-import { axisOf, type Element, floatTypes, known, type Static } from './operand.ts'
+import { axisOf, type Element, floatTypes, known, knownList, type Static } from './operand.ts'
 import type { Attributes } from './attributes.ts'
 import { rangeOf } from './slice-range.ts'
 
@@ -33,20 +33,14 @@ export const folds: Readonly<Record<string, Fold>> = {
   Abs: elementwise(Math.abs, true),
   Floor: elementwise(Math.floor, true),
   Ceil: elementwise(Math.ceil, true),
-  Not: ([x]) =>
-    known(
-      'bool',
-      need(x).shape,
-      Array.from(need(x).data, (element) => Number(element === 0)),
-    ),
+  Not: ([x]) => mapped(need(x), 'bool', (element) => Number(element === 0)),
   Identity: ([x]) => need(x),
   Dropout: ([x]) => need(x),
   Cast: ([x], attributes) => cast(need(x), attributes.int('to', 1)),
   Shape: ([x], attributes) => {
     const { shape } = need(x)
     const [start, end] = rangeOf(attributes.int('start', 0), attributes.int('end', shape.length), shape.length)
-    const extents = shape.slice(start, end)
-    return known('int64', [extents.length], extents)
+    return knownList(shape.slice(start, end))
   },
   Size: ([x]) => known('int64', [], [elementCount(need(x).shape)]),
   Reshape: ([x, to]) => reshaped(need(x), resolve(need(x).shape, listOf(to))),
@@ -106,16 +100,8 @@ export const folds: Readonly<Record<string, Fold>> = {
   Where: ([condition, a, b]) => {
     const [mask, x, y] = [need(condition), need(a), need(b)]
     const shape = broadcastShapes(broadcastShapes(mask.shape, x.shape, 'Where'), y.shape, 'Where').map(Number)
-    const [m, left, right] = [mask, x, y].map((each) => spread(each, shape).data) as [
-      ArrayLike<Element>,
-      ArrayLike<Element>,
-      ArrayLike<Element>,
-    ]
-    return known(
-      x.dtype,
-      shape,
-      Array.from(left, (element, i) => (m[i] === 0 ? (right[i] as Element) : element)),
-    )
+    const [m, right] = [spread(mask, shape).data, spread(y, shape).data]
+return mapped(spread(x, shape), x.dtype, (element, i) => (m[i] === 0 ? (right[i] as Element) : element))
   },
   /** The remainder has the sign of the divisor, or of the dividend if `fmod` is set. */
   Mod: ([x, by], attributes) => {
@@ -153,8 +139,7 @@ export const folds: Readonly<Record<string, Fold>> = {
     const diagonal = k === undefined ? 0 : (listOf(k)[0] as number)
     const isUpper = attributes.int('upper', 1) === 1
     const keeps = (row: number, column: number): boolean => (isUpper ? column - row >= diagonal : column - row <= diagonal)
-    const data = Array.from(source.data, (element, i) => (keeps(Math.floor(i / columns) % rows, i % columns) ? element : 0))
-    return known(source.dtype, source.shape, data)
+    return mapped(source, source.dtype, (element, i) => (keeps(Math.floor(i / columns) % rows, i % columns) ? element : 0))
   },
 }
 
@@ -209,6 +194,10 @@ function reshaped(source: Static, shape: readonly number[]): Static {
   return known(source.dtype, shape, source.data)
 }
 
+function mapped({ shape, data }: Static, dtype: Static['dtype'], compute: (element: Element, i: number) => Element): Static {
+return known(dtype, shape, Array.from(data, compute))
+}
+
 function gathered(op: string): Fold {
   return ([x, indices], attributes) => {
     const { dtype, shape: from, data } = need(x)
@@ -223,14 +212,10 @@ function gathered(op: string): Fold {
 
 /** @param keepsSizes - Whether positive integers stay as they are, and so the batch size does */
 function elementwise(compute: (x: number) => number, keepsSizes = false): Fold {
-  return ([x]) =>
-    known(
-      need(x).dtype,
-      need(x).shape,
-      Array.from(need(x).data, (element) =>
-        keepsSizes && isBatchDim(element) ? element : inType(need(x).dtype, compute(numberOf(element))),
-      ),
-    )
+  return ([x]) => {
+const { dtype } = need(x)
+return mapped(need(x), dtype, (element) => (keepsSizes && isBatchDim(element) ? element : inType(dtype, compute(numberOf(element)))))
+}
 }
 
 function arithmetic(op: Arithmetic): Fold {
@@ -247,12 +232,8 @@ function comparison(op: Comparison): Fold {
 
 function pairs(a: Static, b: Static, dtype: Static['dtype'], compute: (x: Element, y: Element) => Element): Static {
   const shape = broadcastShapes(a.shape, b.shape, 'import').map(Number)
-  const [left, right] = [spread(a, shape).data, spread(b, shape).data]
-  return known(
-    dtype,
-    shape,
-    Array.from(left, (element, i) => inType(dtype, compute(element, right[i] as Element))),
-  )
+  const [left, right] = [spread(a, shape), spread(b, shape).data]
+return mapped(left, dtype, (element, i) => inType(dtype, compute(element, right[i] as Element)))
 }
 
 function spread(source: Static, shape: readonly number[]): Static {
@@ -286,7 +267,7 @@ function taken(source: Static, dim: number, at: readonly number[]): Static {
   }
   return known(
     source.dtype,
-    source.shape.map((each, d) => (d === dim ? at.length : each)),
+    withExtent(source.shape, dim, at.length),
     data,
   )
 }
@@ -295,7 +276,7 @@ function taken(source: Static, dim: number, at: readonly number[]): Static {
 function multiplied(source: Static, dim: number): Static {
   const first = known(
     source.dtype,
-    source.shape.map((extent, d) => (d === dim ? 1 : extent)),
+    withExtent(source.shape, dim, 1),
     new Array<Element>(elementCount(source.shape.filter((_, d) => d !== dim))).fill(1),
   )
   return Array.from({ length: source.shape[dim] as number }, (_, place) => taken(source, dim, [place])).reduce(
@@ -318,7 +299,7 @@ function joined(inputs: readonly Static[], axis: number): Static {
   const extent = inputs.reduce((sum, input) => sum + (input.shape[dim] as number), 0)
   return known(
     first.dtype,
-    first.shape.map((each, d) => (d === dim ? extent : each)),
+    withExtent(first.shape, dim, extent),
     data,
   )
 }
@@ -331,16 +312,7 @@ function places(extent: number, start: number, end: number, step: number): numbe
 
 function cast(source: Static, to: number): Static {
   if (floatTypes.has(to)) return known('float32', source.shape, source.data)
-  if (to === 9)
-    return known(
-      'bool',
-      source.shape,
-      Array.from(source.data, (element) => Number(element !== 0)),
-    )
+  if (to === 9) return mapped(source, 'bool', (element) => Number(element !== 0))
   if (source.dtype !== 'float32') return known('int64', source.shape, source.data)
-  return known(
-    'int64',
-    source.shape,
-    Array.from(source.data, (element) => (typeof element === 'number' ? Math.trunc(element) : element)),
-  )
+  return mapped(source, 'int64', (element) => (typeof element === 'number' ? Math.trunc(element) : element))
 }

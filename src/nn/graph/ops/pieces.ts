@@ -1,6 +1,6 @@
 /** The operators concat, slice and pad. */
 import { ShapeError } from '../../../base/errors.ts'
-import { type Dim, formatShape, isBatchDim, sameShape, type Shape, type TensorType } from '../graph.ts'
+import { type Dim, formatShape, isBatchDim, sameShape, type Shape, type TensorType, withExtent } from '../graph.ts'
 import type { OpAttributes } from './attributes.ts'
 import { broadcastStrides, forEachElement } from './broadcast.ts'
 import { requireFloat } from './elementwise.ts'
@@ -11,10 +11,6 @@ function fixedExtent(shape: Shape, dim: number, layer: string): number {
   const extent = shape[dim]
   if (typeof extent === 'number') return extent
   throw new ShapeError(`${layer}: invalid dimension — expected a dimension of ${formatShape(shape)} other than the batch, got ${dim}`)
-}
-
-function withExtent(shape: Shape, dim: number, extent: Dim): Shape {
-  return shape.map((each, d) => (d === dim ? extent : each))
 }
 
 /** Concatenates the inputs along `dim`. All other dimensions must be equal. */
