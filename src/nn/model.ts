@@ -132,7 +132,7 @@ export function model<const I extends InputShapes>(
 const modelName: Kind = { expected: 'a non-empty string', fits: (value) => typeof value === 'string' && value.trim() !== '' }
 const buildFunction: Kind = { expected: 'a function from inputs to the output', fits: (value) => typeof value === 'function' }
 /** Names that the training graph uses for its own inputs and outputs. */
-const ownInputs = ['output', 'loss', 'correct', 'target', 'weight', 'divisor']
+export const ownInputs = ['output', 'loss', 'correct', 'target', 'weight', 'divisor']
 
 function checkedInput(model: string, input: string, spec: unknown): ReturnType<typeof inputType> {
   if (/[:#]/.test(input) || input.trim() === '' || ownInputs.includes(input)) {

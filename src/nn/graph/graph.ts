@@ -175,3 +175,10 @@ export function checkGraph(graph: Graph): void {
 export function withExtent<D extends Dim>(shape: readonly D[], dim: number, extent: D): D[] {
   return shape.map((each, d) => (d === dim ? extent : each))
 }
+
+/** Nodes that read each value. */
+export function consumersOf(graph: Graph): Map<string, Node[]> {
+  const consumers = new Map<string, Node[]>()
+  for (const node of graph.nodes) for (const id of new Set(node.inputs)) consumers.set(id, [...(consumers.get(id) ?? []), node])
+  return consumers
+}

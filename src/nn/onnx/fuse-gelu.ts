@@ -1,4 +1,4 @@
-import type { Graph, Node, NodeOf } from '../graph/graph.ts'
+import { consumersOf, type Graph, type Node, type NodeOf } from '../graph/graph.ts'
 import { prune } from '../graph/prune.ts'
 
 /**
@@ -25,13 +25,13 @@ const tolerance = 1e-5
 
 class Finder {
   readonly #nodes: ReadonlyMap<string, Node>
-  readonly #users = new Map<string, Node[]>()
+  readonly #users: ReadonlyMap<string, readonly Node[]>
   readonly #outputs: ReadonlySet<string>
 
   constructor(graph: Graph) {
     this.#nodes = new Map(graph.nodes.map((node) => [node.id, node]))
     this.#outputs = new Set(graph.outputs.map(({ value }) => value))
-    for (const node of graph.nodes) for (const id of new Set(node.inputs)) this.#users.set(id, [...(this.#users.get(id) ?? []), node])
+    this.#users = consumersOf(graph)
   }
 
   /** Follows `erf` to the last product of a GELU. Returns that node and the GELU's input, or undefined if the pattern does not match. */

@@ -1,4 +1,4 @@
-import { type Graph, type Node, valueTypes } from '../../graph/graph.ts'
+import { consumersOf, type Graph, type Node, valueTypes } from '../../graph/graph.ts'
 import { dnnRuleOf, isAnchor } from '../onednn/rules/table.ts'
 import type { Fusions } from '../onednn/rules/rule.ts'
 import { productKey, type Products } from '../choice/driver-plan.ts'
@@ -51,11 +51,4 @@ export function assignSides(graph: Graph, { excluded = new Set(), products = {},
   const { fusions, after } = fuse(graph, onednn, consumers)
   for (const id of fusions.absorbed) onednn.add(id)
   return { sides: new Map(graph.nodes.map((node) => [node.id, onednn.has(node.id) ? 'onednn' : 'onnxruntime'])), fusions, after }
-}
-
-/** Nodes that read each value. */
-function consumersOf(graph: Graph): Map<string, Node[]> {
-  const consumers = new Map<string, Node[]>()
-  for (const node of graph.nodes) for (const id of new Set(node.inputs)) consumers.set(id, [...(consumers.get(id) ?? []), node])
-  return consumers
 }
