@@ -112,8 +112,9 @@ export class OnnxBuilder {
     return names
   }
 
-/** Adds a node with one output, and returns its name. */
-readonly emit = (opType: string, inputs: readonly string[], attributes: Attributes = {}, domain = ''): string => this.node(opType, inputs, attributes, 1, domain)[0]
+  /** Adds a node with one output, and returns its name. */
+  readonly emit = (opType: string, inputs: readonly string[], attributes: Attributes = {}, domain = ''): string =>
+    this.node(opType, inputs, attributes, 1, domain)[0]!
 
   /** A constant tensor; equal ones are stored once. Returns its name. */
   constant(values: readonly number[], shape: readonly number[], dtype: ConstantDType): string {

@@ -48,7 +48,9 @@ export function lowerTerms(
   })
   const one = (): string => onnx.constant([1], [1], 'float32')
   const capped = binary ? onnx.emit('Min', [counts, one()]) : counts
-  const often = sublinearTf ? onnx.emit('Add', [onnx.emit('Log', [onnx.emit('Max', [capped, one()])]), onnx.emit('Min', [capped, one()])]) : capped
+  const often = sublinearTf
+    ? onnx.emit('Add', [onnx.emit('Log', [onnx.emit('Max', [capped, one()])]), onnx.emit('Min', [capped, one()])])
+    : capped
   const values = idf ? onnx.emit('Mul', [often, onnx.constant(idf, [1, idf.length], 'float32')]) : often
   const length = norm && onnx.emit(norm === 'l1' ? 'ReduceL1' : 'ReduceL2', [values], { axes: [1], keepdims: 1 })
   const rows = length ? onnx.emit('Div', [values, onnx.emit('Max', [length, onnx.constant([1e-30], [1], 'float32')])]) : values

@@ -42,7 +42,11 @@ const coding: Rule<OrdinalEncoderOptions, Categories> = {
     const columns = lowerPlaces(x, { ...step, options: {} })
     const places = columns.length === 1 ? columns[0] : onnx.emit('Concat', columns, { axis: 1 })
     const replaced = (codes: string, where: readonly number[], by: number): string =>
-      onnx.emit('Where', [onnx.emit('Equal', [places, onnx.constant(where, [1, where.length], 'int64')]), onnx.constant([by], [1], dtype), codes])
+      onnx.emit('Where', [
+        onnx.emit('Equal', [places, onnx.constant(where, [1, where.length], 'int64')]),
+        onnx.constant([by], [1], dtype),
+        codes,
+      ])
     const placesOfMissing = facts.map(({ own }) => (own.includes(null) ? own.indexOf(null) : -2))
     const codes = replaced(onnx.emit('Cast', [places], { to: elementKinds[dtype] }), placesOfMissing, missing)
     return replaced(codes, Array<number>(facts.length).fill(-1), unknown)

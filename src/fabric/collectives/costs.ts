@@ -134,22 +134,11 @@ function plannedAllReduce(
 }
 
 /** Bytes of the chunks r+shift, r+shift−1, …, which are all chunks but one. */
-function ringBytes(
-  data: NumericArray,
-  rank: number,
-  size: number,
-  shift: number,
-  lengths?: BlockLengths,
-): number {
+function ringBytes(data: NumericArray, rank: number, size: number, shift: number, lengths?: BlockLengths): number {
   return data.byteLength - blockBytes(data, size, (rank + shift + 1 + size) % size, lengths)
 }
 
-function blockBytes(
-  data: NumericArray,
-  size: number,
-  rank: number,
-  lengths?: BlockLengths,
-): number {
+function blockBytes(data: NumericArray, size: number, rank: number, lengths?: BlockLengths): number {
   const { start, end } = blockOf(data.length, size, rank, lengths)
   return (end - start) * data.BYTES_PER_ELEMENT
 }

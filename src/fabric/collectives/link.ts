@@ -64,14 +64,7 @@ export function* exchange(link: Link, data: NumericArray, to: number, into: Nume
 }
 
 /** Sends `data` to `to`, and meanwhile reduces the array from `from` into `target`: received (op) own. */
-export function* exchangeFold(
-  link: Link,
-  op: ReduceOp,
-  data: NumericArray,
-  to: number,
-  target: NumericArray,
-  from: number,
-): Steps {
+export function* exchangeFold(link: Link, op: ReduceOp, data: NumericArray, to: number, target: NumericArray, from: number): Steps {
   const sending = startSend(link, data, to)
   yield* fold(link, op, target, from)
   yield* all(sending)

@@ -19,7 +19,13 @@ export interface Booking {
 }
 
 /** Makes the booking of `operation` under `phase`. */
-export function bookingFor(operation: CollectiveOperation, bytes: number, phase: string, caller: Channel, traffic: TrafficCounter): Booking {
+export function bookingFor(
+  operation: CollectiveOperation,
+  bytes: number,
+  phase: string,
+  caller: Channel,
+  traffic: TrafficCounter,
+): Booking {
   const { algorithm, rounds, sends } = caller.planned?.(operation) ?? plannedTraffic(operation, caller.rank, caller.size, caller.hostOf)
   const counter = traffic.phase(phase)
   counter.algorithm = algorithm

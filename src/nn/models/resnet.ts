@@ -82,7 +82,7 @@ interface Block {
 export function basicBlock(x: Tensor, { name, width, stride }: Block, shortcut = projection): Tensor {
   let h = convNorm(x, width, 3, { name: `${name}.conv1`, normName: `${name}.bn1`, stride, padding: 1 })
   h = convNorm(h, width, 3, { name: `${name}.conv2`, normName: `${name}.bn2`, padding: 1, activation: 'none' })
-return relu(add(h, shortcut(x, name, width, stride)))
+  return relu(add(h, shortcut(x, name, width, stride)))
 }
 
 /** 1 × 1, 3 × 3 and 1 × 1 convolutions. The first two have a quarter of the width. */

@@ -101,7 +101,7 @@ export const folds: Readonly<Record<string, Fold>> = {
     const [mask, x, y] = [need(condition), need(a), need(b)]
     const shape = broadcastShapes(broadcastShapes(mask.shape, x.shape, 'Where'), y.shape, 'Where').map(Number)
     const [m, right] = [spread(mask, shape).data, spread(y, shape).data]
-return mapped(spread(x, shape), x.dtype, (element, i) => (m[i] === 0 ? (right[i] as Element) : element))
+    return mapped(spread(x, shape), x.dtype, (element, i) => (m[i] === 0 ? (right[i] as Element) : element))
   },
   /** The remainder has the sign of the divisor, or of the dividend if `fmod` is set. */
   Mod: ([x, by], attributes) => {
@@ -195,7 +195,7 @@ function reshaped(source: Static, shape: readonly number[]): Static {
 }
 
 function mapped({ shape, data }: Static, dtype: Static['dtype'], compute: (element: Element, i: number) => Element): Static {
-return known(dtype, shape, Array.from(data, compute))
+  return known(dtype, shape, Array.from(data, compute))
 }
 
 function gathered(op: string): Fold {
@@ -213,9 +213,9 @@ function gathered(op: string): Fold {
 /** @param keepsSizes - Whether positive integers stay as they are, and so the batch size does */
 function elementwise(compute: (x: number) => number, keepsSizes = false): Fold {
   return ([x]) => {
-const { dtype } = need(x)
-return mapped(need(x), dtype, (element) => (keepsSizes && isBatchDim(element) ? element : inType(dtype, compute(numberOf(element)))))
-}
+    const { dtype } = need(x)
+    return mapped(need(x), dtype, (element) => (keepsSizes && isBatchDim(element) ? element : inType(dtype, compute(numberOf(element)))))
+  }
 }
 
 function arithmetic(op: Arithmetic): Fold {
@@ -233,7 +233,7 @@ function comparison(op: Comparison): Fold {
 function pairs(a: Static, b: Static, dtype: Static['dtype'], compute: (x: Element, y: Element) => Element): Static {
   const shape = broadcastShapes(a.shape, b.shape, 'import').map(Number)
   const [left, right] = [spread(a, shape), spread(b, shape).data]
-return mapped(left, dtype, (element, i) => inType(dtype, compute(element, right[i] as Element)))
+  return mapped(left, dtype, (element, i) => inType(dtype, compute(element, right[i] as Element)))
 }
 
 function spread(source: Static, shape: readonly number[]): Static {
@@ -265,11 +265,7 @@ function taken(source: Static, dim: number, at: readonly number[]): Static {
   for (let o = 0; o < outer; o++) {
     for (const place of at) for (let i = 0; i < inner; i++) data.push(source.data[(o * extent + place) * inner + i] as Element)
   }
-  return known(
-    source.dtype,
-    withExtent(source.shape, dim, at.length),
-    data,
-  )
+  return known(source.dtype, withExtent(source.shape, dim, at.length), data)
 }
 
 /** The product along a dimension, which is kept with size 1. */
@@ -297,11 +293,7 @@ function joined(inputs: readonly Static[], axis: number): Static {
     }
   }
   const extent = inputs.reduce((sum, input) => sum + (input.shape[dim] as number), 0)
-  return known(
-    first.dtype,
-    withExtent(first.shape, dim, extent),
-    data,
-  )
+  return known(first.dtype, withExtent(first.shape, dim, extent), data)
 }
 
 function places(extent: number, start: number, end: number, step: number): number[] {

@@ -110,9 +110,8 @@ function lowerAvgPoolGradient(context: LowerContext<OpAttributes['avgPoolGradien
 /**
  * Spreads each gradient over its window. Along a row it uses a matrix product, which is faster than copying pixels; then it repeats rows.
  */
-function repeatMeans(
-  context: LowerContext<OpAttributes['avgPoolGradient']>, planes: number, positions: readonly number[]): string {
-const { emit, inputs, attrs, constant } = context
+function repeatMeans(context: LowerContext<OpAttributes['avgPoolGradient']>, planes: number, positions: readonly number[]): string {
+  const { emit, inputs, attrs, constant } = context
   const { kernel, size } = attrs
   const [width, extent, window] = [positions.at(-1) as number, size.at(-1) as number, kernel.at(-1) as number]
   const share = 1 / elementCount(kernel)

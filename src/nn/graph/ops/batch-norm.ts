@@ -30,12 +30,12 @@ function requireChannels(inputs: readonly TensorType[], layer: string): number {
     throw new ShapeError(`${layer}: batch norm takes channels — expected [batch, channels, …], got ${formatShape(shape)}`)
   }
   for (const input of ofChannel) requireSameShape([channels], input.shape, layer)
-return channels
+  return channels
 }
 
 function inferNormalised(inputs: readonly TensorType[], _: unknown, { layer }: ShapeContext): TensorType {
-requireChannels(inputs, layer)
-return float32(inputs[0].shape)
+  requireChannels(inputs, layer)
+  return float32(inputs[0].shape)
 }
 
 /** All dimensions except the channels. */

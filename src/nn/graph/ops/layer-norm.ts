@@ -68,12 +68,7 @@ export const layerNorm: OpRule<Attributes> = {
       needs(2) ? add('reduceSum', [upstream], { dims: rows }) : undefined,
     ]
   },
-  lower: ({ emit, inputs, attrs }) =>
-    emit(
-      'LayerNormalization',
-      inputs,
-      { axis: -1, epsilon: { float: attrs.epsilon } },
-    ),
+  lower: ({ emit, inputs, attrs }) => emit('LayerNormalization', inputs, { axis: -1, epsilon: { float: attrs.epsilon } }),
   evaluate({ inputs, attrs }) {
     const [x, gain, bias] = inputs as [ReferenceTensor, ReferenceTensor, ReferenceTensor]
     const width = gain.data.length

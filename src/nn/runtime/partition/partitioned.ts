@@ -101,13 +101,7 @@ function recordSteps(graph: Graph, resources: Resources, { eager = false, produc
   for (;;) {
     const refused = { node: '' }
     try {
-      return record(
-        graph,
-        resources,
-        assignSides(graph, { excluded, products, eager }),
-        products,
-        refused,
-      )
+      return record(graph, resources, assignSides(graph, { excluded, products, eager }), products, refused)
     } catch (error) {
       if (!(error instanceof DnnError && error.isUnimplemented) || refused.node === '') throw error
       excluded.add(refused.node)

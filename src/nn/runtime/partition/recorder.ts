@@ -135,7 +135,7 @@ export class Recorder {
 
   /** Allocates a workspace or scratch memory for a primitive. */
   temporary(descriptor: Descriptor): Operand {
-return { slot: { bytes: this.resources.bytesOf(descriptor) }, descriptor }
+    return { slot: { bytes: this.resources.bytesOf(descriptor) }, descriptor }
   }
 
   /** Allocates a slot for `length` float32 values. */
