@@ -1,6 +1,5 @@
 /** Builds the job of a system with roles. `fit`, `train`, agents and streams each say what they need, and all get their job here. */
 import { createHash } from 'node:crypto'
-import { availableParallelism } from 'node:os'
 import { ConfigError } from '../base/errors.ts'
 import { packageVersion } from '../base/files/versions.ts'
 import type { Dataset } from '../data/dataset.ts'
@@ -20,6 +19,7 @@ import type { Spread } from './launch/spread.ts'
 import { checkpointSpec } from './options/checkpoint-spec.ts'
 import type { SpreadOptions } from './options/spec.ts'
 import { learnerReference } from './user-code/learner-reference.ts'
+import { availableCores } from '../base/memory/machine.ts'
 
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
@@ -105,7 +105,7 @@ export async function planRoles(
       metric: code.metric,
       steps,
       // `expectedSeconds` is left out for other systems, because each role decides how much a step computes.
-      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread, availableParallelism()) }),
+      ...(program && { expectedSeconds: expectedSeconds(steps, flopsPerElement * plan.rows * plan.width, spread, availableCores()) }),
       bytesPerStep: (2 * 8 * length * (p - 1)) / p,
       ...memory,
       ...described,

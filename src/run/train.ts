@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os'
 import { frameRows } from '../engine/buffers/buffers.ts'
 import { countBytes } from '../base/memory/allocate.ts'
 import { layOutFlat, layOutShared } from '../engine/trainer/rank-memory.ts'
@@ -26,6 +25,7 @@ import { withoutGroups } from './prepare/preprocess.ts'
 import { withFastestBackend } from './prepare/backend.ts'
 import type { TrainedModel } from '../nn/inference/trained-model.ts'
 import { assembleModel, bestModel, type TrainRun, trainRunOf } from './train-result.ts'
+import { availableCores } from '../base/memory/machine.ts'
 
 export type { TrainRun }
 
@@ -103,7 +103,7 @@ export async function describeTraining(
         job.steps,
         3 * model.flopsPerSample * job.globalBatchSize * textShare(job),
         spread,
-        availableParallelism(),
+        availableCores(),
       ),
       bytesPerStep: await expectedBytesPerStep(job, spread.workers),
       ...memory,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { MemoryError } from '../errors.ts'
-import { machineMemory, requireMemory } from './machine.ts'
+import { coreQuota, machineMemory, requireMemory } from './machine.ts'
 import { formatBytes } from '../text/format.ts'
 
 const gib = 2 ** 30
@@ -62,4 +62,31 @@ test('formatBytes prints three digits and a binary unit', () => {
     '2.50 GiB',
     '900 GiB',
   ])
+})
+
+describe('coreQuota', () => {
+  const unified = (own: string, parent = 'max 100000') => ({
+    '/proc/self/cgroup': '0::/pod/job\n',
+    '/sys/fs/cgroup/pod/job/cpu.max': `${own}\n`,
+    '/sys/fs/cgroup/pod/cpu.max': `${parent}\n`,
+  })
+  // Inside a container, only the root of the groups is mounted.
+  const legacy = (quota: number) => ({
+    '/proc/self/cgroup': '3:cpuset:/docker/abc\n2:cpu,cpuacct:/docker/abc\n0::/\n',
+    '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': `${quota}\n`,
+    '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '50000\n',
+  })
+
+  it.each<[string, Record<string, string>, number]>([
+    ['version 2', unified('400000 100000'), 4],
+    ['a lower quota of the parent', unified('400000 100000', '200000 100000'), 2],
+    ['two and a half cores', unified('250000 100000'), 2],
+    ['a tenth of a core', unified('10000 100000'), 1],
+    ['version 2 without a quota', unified('max 100000'), Infinity],
+    ['version 1', legacy(150_000), 3],
+    ['version 1 without a quota', legacy(-1), Infinity],
+    ['a system without control groups', {}, Infinity],
+  ])('reads %s', (_, files, cores) => {
+    expect(coreQuota((path) => files[path])).toBe(cores)
+  })
 })

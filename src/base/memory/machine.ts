@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { freemem, platform, totalmem } from 'node:os'
+import { availableParallelism, freemem, platform, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { formatBytes } from '../text/format.ts'
 import { MemoryError } from '../errors.ts'
@@ -27,6 +27,29 @@ export function machineMemory(read: ReadText = readText): MachineMemory {
     freeBytes = Math.min(freeBytes, Math.max(0, group.limitBytes - group.usedBytes))
   }
   return { totalBytes, freeBytes }
+}
+
+let knownQuota: number | undefined
+
+/** The number of cores that this process may keep busy. On Node 20, `os.availableParallelism()` ignores the CPU quota of a container. */
+export function availableCores(): number {
+  knownQuota ??= coreQuota()
+  return Math.min(availableParallelism(), knownQuota)
+}
+
+/**
+ * The lowest CPU quota of all ancestor control groups (version 1 and 2), in cores, or infinity. It is rounded down to at least 1, because
+ * all workers wait for one that is throttled.
+ */
+export function coreQuota(read: ReadText = readText): number {
+  const quotas = controlGroups(read, 'cpu').map(({ folder, isUnified }) => {
+    const [quota, period] = isUnified
+      ? (read(join(folder, 'cpu.max')) ?? '').split(' ')
+      : ['cpu.cfs_quota_us', 'cpu.cfs_period_us'].map((name) => read(join(folder, name)))
+    return Number(quota) / Number(period)
+  })
+  // A group without a quota has `max` or -1.
+  return Math.max(1, Math.floor(Math.min(...quotas.filter((cores) => cores > 0))))
 }
 
 /** Callbacks that release memory which is only kept for reuse. */
@@ -113,16 +136,17 @@ function systemFreeBytes(): number {
 }
 
 function memoryGroups(read: ReadText): MemoryGroup[] {
-  const groups: MemoryGroup[] = []
-  for (const line of (read('/proc/self/cgroup') ?? '').split('\n')) {
-    const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? []
-    if (path === undefined) continue
-    if (controllers === '') groups.push(...ancestors(path).flatMap((folder) => unifiedGroup(read, join('/sys/fs/cgroup', folder))))
-    else if (controllers?.split(',').includes('memory')) {
-      groups.push(...ancestors(path).flatMap((folder) => legacyGroup(read, join('/sys/fs/cgroup/memory', folder))))
-    }
-  }
-  return groups
+  return controlGroups(read, 'memory').flatMap(({ folder, isUnified }) => (isUnified ? unifiedGroup : legacyGroup)(read, folder))
+}
+
+/** The folders of the control groups of this process and of their ancestors. Version 2 is unified: one folder has all controllers. */
+function controlGroups(read: ReadText, controller: string): { folder: string; isUnified: boolean }[] {
+  return (read('/proc/self/cgroup') ?? '').split('\n').flatMap((line) => {
+    const [, controllers = '', path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? []
+    const isUnified = controllers === ''
+    if (path === undefined || !(isUnified || controllers.split(',').includes(controller))) return []
+    return ancestors(path).map((group) => ({ folder: join('/sys/fs/cgroup', isUnified ? '' : controller, group), isUnified }))
+  })
 }
 
 /** `/a/b` → `/a/b`, `/a`, `/`. Inside a container the process's own path is often not mounted, and only `/` is found. */

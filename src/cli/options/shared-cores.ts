@@ -1,9 +1,9 @@
-import { availableParallelism } from 'node:os'
 import { leavesThisHost } from '../../fabric/mpi/host-list.ts'
 import type { RunSettings } from './run-options.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** The number of cores that all workers of a run share. Undefined for workers on other hosts, and on `virtual`. */
 export function sharedCores({ fabric, hosts, mpirunArg }: Pick<RunSettings, 'fabric' | 'hosts' | 'mpirunArg'>): number | undefined {
   const isElsewhere = (fabric === 'mpi' || fabric === 'hybrid') && leavesThisHost(hosts, mpirunArg)
-  return fabric === 'virtual' || isElsewhere ? undefined : availableParallelism()
+  return fabric === 'virtual' || isElsewhere ? undefined : availableCores()
 }

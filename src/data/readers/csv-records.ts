@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os'
 import { CellParser, cellKinds } from '../../base/kernels/cells.ts'
 import { memoryStream, openByteStream } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
@@ -11,6 +10,7 @@ import { CsvHeads, type PartStart, TextFile } from './csv-parts.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { Parts, withProgress } from './parts.ts'
 import { findColumns, refusesNumbers, settledColumns, type TableColumns } from './table-columns.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Consecutive records of a CSV file, with `layout.width` cells each. */
 export interface RecordBlock {
@@ -63,7 +63,7 @@ export async function* csvRecords(
 ): AsyncGenerator<RecordBlock> {
   const allBytes = content?.length ?? totalBytes(files)
   const isLong = allBytes > longBytes && (options.skipRows ?? 0) + (options.rows ?? Number.POSITIVE_INFINITY) > manyRows
-  using thread = isLong && !forgetsTexts && availableParallelism() > 1 ? CellParser.startThread() : undefined
+  using thread = isLong && !forgetsTexts && availableCores() > 1 ? CellParser.startThread() : undefined
   const letters = new Letters(path, options.encoding !== undefined)
   const heads = new CsvHeads(options, letters)
   const { onProgress: _, ...silent } = context

@@ -5,17 +5,17 @@
  *   service   takes ring[done mod 64], all-reduces that bucket, done += 1, wakes the other thread
  *   rank      join():   waits until done = posted
  */
-import { availableParallelism } from 'node:os'
 import type { AllReduceAlgorithm, Request } from '../../fabric/communicator.ts'
 import type { RankEnvironment, RankTask } from '../../fabric/launch.ts'
 import type { F32, I32 } from '../../base/memory/dtype.ts'
 import type { Allocate } from '../../base/memory/allocate.ts'
 import { wait } from '../program/executor.ts'
 import type { OverlapChannel } from '../program/exchanges.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Whether this machine has a spare core for the service thread of each rank. Otherwise that thread would slow a rank down. */
 export function hasCoresBeside(workers: number, intraOpThreads: number): boolean {
-  return workers * (intraOpThreads + 1) <= availableParallelism()
+  return workers * (intraOpThreads + 1) <= availableCores()
 }
 
 const postedWord = 0

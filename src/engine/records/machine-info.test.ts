@@ -1,6 +1,6 @@
-import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { machineInfo, simdSets } from './machine-info.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 describe('machineInfo', () => {
   it('reads the instruction sets of x64 and Arm from cpuinfo, widest first', () => {
@@ -21,7 +21,7 @@ describe('machineInfo', () => {
 
   it('describes this machine and keeps the versions that it is given', () => {
     const info = machineInfo({ 'onnxruntime-node': '1.30.0' })
-    expect(info.cores).toBe(availableParallelism())
+    expect(info.cores).toBe(availableCores())
     expect(info.memoryBytes).toBeGreaterThan(2 ** 20)
     expect(info.versions).toEqual({ node: process.versions.node, 'onnxruntime-node': '1.30.0' })
   })

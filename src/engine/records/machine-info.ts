@@ -1,5 +1,5 @@
-import { arch, availableParallelism, cpus, platform, release } from 'node:os'
-import { machineMemory, readText } from '../../base/memory/machine.ts'
+import { arch, cpus, platform, release } from 'node:os'
+import { availableCores, machineMemory, readText } from '../../base/memory/machine.ts'
 import type { MachineInfo } from './record.ts'
 
 /** The instruction sets that affect native speed, widest first: the flag in /proc/cpuinfo and the common name. */
@@ -24,7 +24,7 @@ export function machineInfo(versions: Readonly<Record<string, string>> = {}, { t
   processor ??= { cpu: cpus()[0]?.model.trim() || 'unknown processor', simd: simdSets() }
   return {
     ...processor,
-    cores: availableParallelism(),
+    cores: availableCores(),
     memoryBytes: totalBytes,
     platform: `${platform()} ${release()} ${arch()}`,
     versions: { node: process.versions.node, ...versions },

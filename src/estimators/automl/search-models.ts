@@ -1,5 +1,4 @@
 /** The driver's side of the search: checks the options, prepares the rows and folds, and runs the system `automl-autofit`. */
-import { availableParallelism } from 'node:os'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -27,6 +26,7 @@ import { estimatorFor } from './member-recipe.ts'
 import { type MetricId, requireMetric, searchMetrics, shownMetrics, signed } from './search-metrics.ts'
 import type { SearchOutcome } from './search-outcome.ts'
 import { defaultEstimators, type SearchRequest } from './search-setup.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Options of a search, in addition to those for the workers and the record. */
 export interface SearchOptions {
@@ -144,7 +144,7 @@ export async function searchModels(
 }
 
 /** The number of workers that run trials (default: one per core). */
-export const searchWorkers = ({ workers }: SpreadOptions): number => workers ?? availableParallelism()
+export const searchWorkers = ({ workers }: SpreadOptions): number => workers ?? availableCores()
 
 /** Checks the options that depend on the task. */
 function requestOf(data: Dataset, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {

@@ -1,5 +1,4 @@
 /** The settings of a search, as the driver sends them and as the searcher completes them. */
-import { availableParallelism } from 'node:os'
 import { DataError } from '../../base/errors.ts'
 import type { Candidate } from '../../systems/search/parts/space.ts'
 import type { Fold } from '../model-selection/folds.ts'
@@ -11,6 +10,7 @@ import { upTo } from '../../base/up-to.ts'
 import { type ColumnLayout, families, type TableShape } from './families.ts'
 import { estimatorFor } from './member-recipe.ts'
 import { type MetricId, shownMetrics } from './search-metrics.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** The input of the system `automl-autofit`. */
 export interface SearchRequest {
@@ -71,7 +71,7 @@ function firstWorkers({ journal, worldSize }: Site): readonly number[] {
   const noted = journal.next()
   if (noted) return [...new Int32Array(noted.slice().buffer)]
   const workers = Math.max(1, worldSize - 1)
-  const numbers = Int32Array.of(workers, Math.min(workers, availableParallelism()))
+  const numbers = Int32Array.of(workers, Math.min(workers, availableCores()))
   journal.append(new Uint8Array(numbers.buffer))
   return [...numbers]
 }

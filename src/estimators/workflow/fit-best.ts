@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os'
 import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
@@ -15,6 +14,7 @@ import { inLanes } from '../model-selection/in-lanes.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { Chosen } from '../automl/search-outcome.ts'
 import type { AutofitOptions, Candidate, Workflow, WorkflowListener } from './workflow.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest({ parts, folder, listener }: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
@@ -50,7 +50,7 @@ async function fitChosen({ chosen, encoder }: Found, data: Dataset, how: Autofit
   const raw = changeDataset(data, { test: undefined, assumed: undefined })
   const first = encoder?.clone().fit(raw)
   const rows = first?.transform(raw) ?? raw
-  const threads = Math.min(searchWorkers(how), availableParallelism())
+  const threads = Math.min(searchWorkers(how), availableCores())
   const lanes = Math.min(threads, chosen.members.length)
   const fitted: Member[] = []
   let done = 0

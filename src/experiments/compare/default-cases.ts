@@ -1,12 +1,12 @@
-import { availableParallelism } from 'node:os'
 import type { Skipped } from './verdict/missing.ts'
 import type { CompareCase } from './spec.ts'
 import type { WorkloadOptions } from '../workloads/run.ts'
 import { findWorkload } from '../workloads/index.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** The cases of `npm start`: a network, a clustering and a regression, each solo, parallel, distributed and, with enough cores, hybrid. */
 export function defaultCases(available: { readonly mpi: boolean; readonly mnist: boolean }): { cases: CompareCase[]; skipped: Skipped[] } {
-  const cores = availableParallelism()
+  const cores = availableCores()
   const hasHybrid = available.mpi && cores >= 4
   const budgets: readonly { workload: string; until?: WorkloadOptions['until'] }[] = [
     { workload: available.mnist ? 'lenet-5/mnist' : 'mlp/waveform', until: { epochs: 2 } },

@@ -1,11 +1,11 @@
 import { once } from 'node:events'
-import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { expect, it } from 'vitest'
 import { Segment } from '../../base/memory/segment.ts'
 import { ControlBlock } from './control-block.ts'
 import { controlLayout } from './control-layout.ts'
 import { Lane } from './lane.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 const busyLoop = `
   const { parentPort, workerData } = require('node:worker_threads')
@@ -14,7 +14,7 @@ const busyLoop = `
 
 it('stops polling early when others want to use its core', async () => {
   const ended = new Int32Array(new SharedArrayBuffer(4))
-  const others = Array.from({ length: 2 * availableParallelism() }, () => new Worker(busyLoop, { eval: true, workerData: ended }))
+  const others = Array.from({ length: 2 * availableCores() }, () => new Worker(busyLoop, { eval: true, workerData: ended }))
   try {
     await Promise.all(others.map((other) => once(other, 'message')))
     const spins = 1e8

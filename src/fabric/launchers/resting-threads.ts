@@ -1,9 +1,9 @@
-import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { givenEnvironment } from '../../base/memory/native-environment.ts'
 import { processState } from '../../base/memory/once-a-process.ts'
 import type { Segment } from '../../base/memory/segment.ts'
 import type { FromThread, ToThread } from './messages.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** How long an idle thread is kept, in ms. */
 const restMs = 5000
@@ -28,7 +28,7 @@ export function startThread(): Worker {
  * loaded it, because a process that exits while a thread loads native code may abort.
  */
 export function startThreadsAhead(count: number): AsyncDisposable {
-  const missing = Math.min(count - usableThreads().length, availableParallelism() - resting.size)
+  const missing = Math.min(count - usableThreads().length, availableCores() - resting.size)
   const loading = Array.from({ length: Math.max(0, missing) }, async () => {
     const worker = newThread()
     restThread(worker, [])
@@ -69,7 +69,7 @@ function newThread(): Worker {
  * @returns false if enough threads are kept already
  */
 export function restThread(worker: Worker, seen: readonly (Segment | undefined)[]): boolean {
-  if (resting.size >= availableParallelism()) return false
+  if (resting.size >= availableCores()) return false
   const seenBytes = seen.reduce((sum, segment) => sum + (segment?.buffer.byteLength ?? 0), 0)
   if (seenBytes > muchBytes) worker.postMessage({ type: 'tidy' } satisfies ToThread)
   const timer = setTimeout(() => {

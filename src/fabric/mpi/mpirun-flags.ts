@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** The inputs of {@link mpirunFlags}. */
 export interface MpirunFlags {
@@ -39,7 +39,7 @@ function survivalFlags(version: string): string[] {
  * - Oversubscription on one machine, and permission to run as root if the user is root.
  */
 export function mpirunFlags({ numProcesses, threadsPerProcess, hosts, version = '4.1' }: MpirunFlags): string[] {
-  const crowded = (numProcesses * threadsPerProcess) / (hosts?.length ?? 1) >= availableParallelism()
+  const crowded = (numProcesses * threadsPerProcess) / (hosts?.length ?? 1) >= availableCores()
   return [
     '-n',
     String(numProcesses),

@@ -1,9 +1,9 @@
-import { availableParallelism } from 'node:os'
 import { letIdleThreadsSleep } from '../../nn/runtime/onednn/library.ts'
 import { startThreadsAhead } from '../../fabric/launchers/resting-threads.ts'
 import { hasOrtLibrary, sendNoTelemetry } from '../../nn/runtime/ort-library.ts'
 import type { SpreadOptions } from '../options/spec.ts'
 import type { Spread } from './spread.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Starts the threads of a run before its options are checked. Planning and loading the rows then hide their start. */
 export function threadsAhead(options: SpreadOptions | undefined): AsyncDisposable | undefined {
@@ -21,5 +21,5 @@ export function threadsAhead(options: SpreadOptions | undefined): AsyncDisposabl
  * workers try again and report the error.
  */
 export function backendAhead({ fabric, workers }: Spread): void {
-  if (fabric === 'threads' && workers < availableParallelism()) hasOrtLibrary()
+  if (fabric === 'threads' && workers < availableCores()) hasOrtLibrary()
 }

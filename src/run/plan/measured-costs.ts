@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { availableParallelism, cpus } from 'node:os'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { throwIfAborted } from '../../base/abort.ts'
 import { bundledFault } from '../../base/bundled.ts'
@@ -24,6 +24,7 @@ import type { TrainJob } from '../../engine/job/job.ts'
 import { hasCoresBeside } from '../../engine/exchange/overlap.ts'
 import type { SimulatedCosts } from '../../engine/dry-run/simulated-rank.ts'
 import type { TimedTask, Timing, TimingJob } from './timing-rank.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 /** Options of {@link measureCosts}. */
 export interface MeasureOptions {
@@ -56,7 +57,7 @@ const timings: Measured<Timing> = {
 /** Times the operations of the jobs. The jobs must differ only in their systems. */
 export async function measureCosts(jobs: readonly SpreadJob[], width: number, options: MeasureOptions): Promise<CostsOf> {
   const { workers, network } = options
-  const cores = availableParallelism()
+  const cores = availableCores()
   const threads = Math.min(workers, cores)
   const { layout, optimizer, globalBatchSize: rows, driverPlan, intraOpThreads, seed } = (jobs[0] as SpreadJob).job
   const sumsBeside = network !== undefined || hasCoresBeside(workers, intraOpThreads)

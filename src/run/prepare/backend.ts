@@ -1,5 +1,4 @@
 /** Chooses the backend that executes the model, and its number of threads. */
-import { availableParallelism } from 'node:os'
 import { ConfigError } from '../../base/errors.ts'
 import { sparseRows } from '../../nn/graph/transforms/sparse-rows.ts'
 import { modelFromJSON } from '../../nn/model.ts'
@@ -12,6 +11,7 @@ import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import type { TrainJob } from '../../engine/job/job.ts'
 import type { Spread } from '../launch/spread.ts'
 import type { TrainSpec } from '../options/spec.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 type BackendOptions = Pick<TrainSpec, 'driver' | 'backend' | 'precision'>
 
@@ -22,7 +22,7 @@ const maxIntraOpThreads = 1024
 export function intraOpThreadsOf(threads: TrainSpec['intraOpThreads'] = 1, { workers, hosts }: Spread): number {
   if (threads === 'auto') {
     const workersOfHost = Math.ceil(workers / Math.max(1, hosts.length))
-    return Math.max(1, Math.floor(availableParallelism() / workersOfHost))
+    return Math.max(1, Math.floor(availableCores() / workersOfHost))
   }
   if (threads <= maxIntraOpThreads) return threads
   throw new ConfigError(`train: intraOpThreads is too large — expected at most ${maxIntraOpThreads}, or 'auto', got ${threads}`)

@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -7,6 +6,7 @@ import { hasLibrary } from '../../nn/runtime/onednn/library.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { planAgent } from '../agents/train-agent.ts'
 import { planTraining } from './train-plan.ts'
+import { availableCores } from '../../base/memory/machine.ts'
 
 const clicks = nn.model('clicks', { x: [2] }, ({ x }) => nn.dense(x, 1))
 const words = nn.model('words', { tokens: { shape: [2], dtype: 'int32' } }, ({ tokens }) =>
@@ -53,7 +53,7 @@ describe('planTraining', () => {
       const spread = { system: 'bsp', workers, fabric: 'mpi', ...(hosts === undefined ? {} : { hosts }) } as const
       return planTraining(spec([0, 1, 2, 3], { ...spread, intraOpThreads: 'auto', globalBatchSize: 2 })).job.intraOpThreads
     }
-    const cores = availableParallelism()
+    const cores = availableCores()
     expect(threads(1)).toBe(cores)
     expect(threads(2)).toBe(Math.max(1, Math.floor(cores / 2)))
     expect(threads(2, ['a', 'b'])).toBe(cores)

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import type { MeasuredClaim } from '../../../experiments/measure-claims.ts'
 import { ConfigError } from '../../../base/errors.ts'
+import { availableCores } from '../../../base/memory/machine.ts'
 
 /** The label of each outcome. */
 export const outcomes: Readonly<Record<MeasuredClaim['outcome'], string>> = {
@@ -54,7 +54,7 @@ export class ClaimsTable {
 
 function rowOf({ system, claim, source, outcome, baseline, measured, expected, measuredOn, error }: MeasuredClaim): string {
   const isTimed = measuredOn.some((on) => !/virtual|simulated/.test(on))
-  const on = [...measuredOn, ...(isTimed ? [`${availableParallelism()} cores`] : [])].join('; ')
+  const on = [...measuredOn, ...(isTimed ? [`${availableCores()} cores`] : [])].join('; ')
   const found = measured === undefined ? error : `${measured} (against ${baseline})`
   const cells = [system, `${claim} (${source})`, found, expected, on, outcomes[outcome]]
   return `| ${cells.map((cell) => (cell || '–').replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`

@@ -1,12 +1,11 @@
 /** Chooses the columns of a table that a fit embeds, and computes their embeddings before the fit needs them. */
-import { availableParallelism } from 'node:os'
 import { setImmediate } from 'node:timers/promises'
 import { throwIfAborted } from '../../../base/abort.ts'
 import type { Dataset } from '../../dataset.ts'
 import { faultText, listed } from '../../../base/text/fault-text.ts'
 import { isTable } from '../../is-table.ts'
 import { ConfigError } from '../../../base/errors.ts'
-import { requireRowMemory } from '../../../base/memory/machine.ts'
+import { availableCores, requireRowMemory } from '../../../base/memory/machine.ts'
 import { type Embedded, isFreeText } from '../automatic.ts'
 import { tableOf } from '../table.ts'
 import type { Encoder } from './encoder.ts'
@@ -69,7 +68,7 @@ export async function embedAhead(encoder: Encoder, data: Dataset, columns: reado
     return own
   })
   try {
-    for (const progress of encoder.compute(texts, options.threads && Math.min(options.threads, availableParallelism()))) {
+    for (const progress of encoder.compute(texts, options.threads && Math.min(options.threads, availableCores()))) {
       options.onProgress?.(progress)
       // Signals arrive only between turns of the event loop.
       await setImmediate()

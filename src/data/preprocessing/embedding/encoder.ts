@@ -1,11 +1,11 @@
 import { statSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import type { DataProgress } from '../../read-context.ts'
 import { closedWithRun } from '../../../base/memory/run-scope.ts'
 import type { Origin } from '../../origin.ts'
 import { type Encoded, EncoderThread } from './encoder-thread.ts'
+import { availableCores } from '../../../base/memory/machine.ts'
 
 /** Identifies an encoder in a saved model, which does not contain its weights. */
 export interface EncoderFacts {
@@ -135,7 +135,7 @@ function changedMs(path: string): number | undefined {
 }
 
 /** Workers already run in parallel, so each gets one thread. Other callers get up to eight. */
-const defaultThreads = (): number => (isMainThread ? Math.min(8, availableParallelism()) : 1)
+const defaultThreads = (): number => (isMainThread ? Math.min(8, availableCores()) : 1)
 
 function nextRequest(texts: readonly string[], start: number): readonly string[] {
   const most = texts.slice(start, start + largestRequest.texts)

@@ -1,7 +1,8 @@
 /** Caches measurements of this machine by key, in files in the user's cache folder. */
 import { readFileSync } from 'node:fs'
-import { availableParallelism, loadavg } from 'node:os'
+import { loadavg } from 'node:os'
 import { replaceFile } from '../../../base/files/replace-file.ts'
+import { availableCores } from '../../../base/memory/machine.ts'
 
 /** The format of one cache file. */
 export interface Measured<V> {
@@ -44,5 +45,5 @@ export function writeMeasured<V>(kind: Measured<V>, values: Readonly<Record<stri
 
 /** Whether the machine is so busy that a measurement should not be cached. */
 export function isBusy(): boolean {
-  return (loadavg()[0] as number) > 1.5 * availableParallelism()
+  return (loadavg()[0] as number) > 1.5 * availableCores()
 }
