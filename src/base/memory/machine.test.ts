@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { MemoryError } from '../errors.ts'
 import { coreQuota, machineMemory, requireMemory } from './machine.ts'
 import { formatBytes } from '../text/format.ts'
@@ -77,7 +77,7 @@ describe('coreQuota', () => {
     '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '50000\n',
   })
 
-  it.each<[string, Record<string, string>, number]>([
+  test.each<[string, Record<string, string>, number]>([
     ['version 2', unified('400000 100000'), 4],
     ['a lower quota of the parent', unified('400000 100000', '200000 100000'), 2],
     ['two and a half cores', unified('250000 100000'), 2],
