@@ -3,6 +3,8 @@ import { createServer } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { load, TuttiError } from 'tutti'
 
+const badInput = ['DATA', 'SHAPE', 'DTYPE', 'CONFIG']
+
 export async function createService(path: string) {
   let model = await load(path)
 
@@ -12,7 +14,7 @@ export async function createService(path: string) {
       const rows = (await json(request)) as Record<string, number | string | null>[]
       response.end(JSON.stringify(await model.predictRows(rows)))
     } catch (error) {
-      const isBadInput = error instanceof SyntaxError || (error instanceof TuttiError && ['DATA', 'SHAPE', 'CONFIG'].includes(error.code))
+      const isBadInput = error instanceof SyntaxError || (error instanceof TuttiError && badInput.includes(error.code))
       response.statusCode = isBadInput ? 400 : 500
       response.end(JSON.stringify({ error: (error as Error).message }))
     }

@@ -1,5 +1,5 @@
 import { DTypeError, ShapeError } from '../base/errors.ts'
-import { shown } from '../base/option-checks.ts'
+import { kinds, shown } from '../base/option-checks.ts'
 import { faultText } from '../base/text/fault-text.ts'
 import { hasBlurred, losesRange } from './needs-float64.ts'
 
@@ -21,7 +21,7 @@ type Stored = Float32Array | Float64Array | Uint8Array | Int32Array
 
 /** Whether the value is a list of rows, as opposed to one flat array. */
 export function isListOfRows(rows: unknown): rows is readonly Numbers[] {
-  return Array.isArray(rows) && typeof rows[0] === 'object' && rows[0] !== null && 'length' in rows[0]
+  return Array.isArray(rows) && kinds.array.fits(rows[0])
 }
 
 /**

@@ -35,13 +35,21 @@ export function requireFinite(dataset: Dataset, { missing = false }: { readonly 
   if (!missing) known.add(dataset)
 }
 
-function findNotFinite(tensor: Dataset['features'], missing: boolean): Readonly<Record<'row' | 'column' | 'value', number>> | undefined {
+/** Whether {@link requireFinite} has found only finite values in the dataset. */
+export const isKnownFinite = (dataset: Dataset): boolean => known.has(dataset)
+
+/** The first value that is not finite. @param asFloat32 - Also find values that overflow float32 */
+export function findNotFinite(
+  tensor: Dataset['features'],
+  missing: boolean,
+  asFloat32 = false,
+): Readonly<Record<'row' | 'column' | 'value', number>> | undefined {
   if (tensor.dtype !== 'float32' && tensor.dtype !== 'float64') return undefined
   const width = rowLength(tensor)
   for (const { first, block } of tensorBlocks(tensor)) {
     const sparse = sparseOf(block)
     const { values } = sparse ?? block
-    const at = firstNotFinite(values, missing)
+    const at = firstNotFinite(values, missing, asFloat32)
     if (at < 0) continue
     const row = sparse ? sparse.starts.findIndex((start) => start > at) - 1 : Math.floor(at / width)
     return { row: first + row, column: sparse ? sparse.columns[at] : at % width, value: values[at] }
@@ -50,12 +58,13 @@ function findNotFinite(tensor: Dataset['features'], missing: boolean): Readonly<
 }
 
 /** Tests the exponent bits of each value, which takes a third of the time of testing the numbers. */
-function firstNotFinite(values: ArrayLike<number>, missing = false): number {
+function firstNotFinite(values: ArrayLike<number>, missing: boolean, asFloat32: boolean): number {
   if (!(values instanceof Float32Array || values instanceof Float64Array)) return -1
   const [step, exponent] = values instanceof Float32Array ? [1, 0x7f800000] : [2, 0x7ff00000]
+  const least = step === 2 && asFloat32 ? 0x47f00000 : exponent
   const words = new Int32Array(values.buffer, values.byteOffset, step * values.length)
   for (let at = step - 1; at < words.length; at += step) {
-    if ((words[at] & exponent) !== exponent) continue
+    if ((words[at] & exponent) < least) continue
     const place = (at - (step - 1)) / step
     if (!(missing && Number.isNaN(values[place]))) return place
   }

@@ -2,7 +2,7 @@ import type { Dataset } from '../data/dataset.ts'
 import { copiedRows, denseValues } from '../data/disk/blocks.ts'
 import { lazyOf } from '../data/disk/lazy-tensor.ts'
 import { fromArrays } from '../data/convert/from-arrays.ts'
-import { changeDataset } from '../data/make-dataset.ts'
+import { changeDataset, makeDataset } from '../data/make-dataset.ts'
 import { flatten, isListOfRows, type Numbers, storedNumbers } from '../data/numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { hasUnlabelled, requireLabels } from '../data/rows/unlabelled.ts'
@@ -46,6 +46,7 @@ export function rowsAsDataset(x: Rows, isExact = false): Dataset {
     if (x.vocabulary) throw new DataError(`matrix: ${x.name} contains word ids — expected numbers`)
     return x
   }
+  if (isListOfRows(x) && x[0].length === 0) throw new ShapeError('matrix: row 0 is empty — expected numbers, got none')
   if (isListOfRows(x)) return rowsAsDataset({ values: flatten(x, 'matrix', isExact), rows: x.length })
   if (!('values' in x) || !Number.isInteger(x.rows))
     throw new ShapeError(`matrix: the rows cannot be read — expected a dataset, a list of rows or { values, rows }, got ${shown(x)}`)
@@ -55,6 +56,17 @@ export function rowsAsDataset(x: Rows, isExact = false): Dataset {
     throw new ShapeError(`matrix: wrong number of values — expected a multiple of ${x.rows} rows, got ${values.length}`)
   return fromArrays({ features: values, shape: [x.rows, width] })
 }
+
+/** Whether the rows are an empty list. */
+export const isEmptyList = (x: unknown): boolean => Array.isArray(x) && x.length === 0
+
+/** A dataset with `width` columns and no rows. */
+export const noRows = (width: number): Dataset =>
+  makeDataset({
+    name: 'no rows',
+    features: { dtype: 'float32', shape: [0, width], values: new Float32Array(0) },
+    normalize: { scale: 1, shift: 0 },
+  })
 
 /** Whether the rows are plain objects, which can only be read by column name. */
 export function isPlainRows(x: Rows | TableRows): x is readonly Readonly<Record<string, Cell>>[] {

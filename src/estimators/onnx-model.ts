@@ -2,6 +2,8 @@ import { readFileSync } from 'node:fs'
 import type { InferenceSession, Tensor } from 'onnxruntime-node'
 import { changeDataset } from '../data/make-dataset.ts'
 import { isDataset } from '../data/dataset.ts'
+import { checkedRows } from '../data/preprocessing/checked-rows.ts'
+import { requireNumbers } from '../data/require-numbers.ts'
 import { widthOf } from '../data/sparse.ts'
 import { BackendError, DataError, ShapeError } from '../base/errors.ts'
 import { type ColumnJSON, metadataKeys, type TableJSON } from '../nn/onnx/metadata.ts'
@@ -10,7 +12,7 @@ import type { messages } from '../base/files/onnx-proto.ts'
 import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredict } from '../nn/inference/prediction.ts'
 import { classNames } from './class-names.ts'
 import { estimatorPredictions } from './estimator-answers.ts'
-import { blocksOf, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
+import { blocksOf, isEmptyList, isPlainRows, type Rows, rowsAsDataset } from './matrix.ts'
 import { checksOf, type OnnxCheck, requireAccepted } from './onnx-checks.ts'
 import { classesOf, givesPositions } from './onnx-classes.ts'
 import { type OnnxFile, readOnnx } from './onnx-file.ts'
@@ -63,6 +65,7 @@ export class OnnxModel {
   readonly #givesPositions: boolean
   readonly #outputs: readonly string[]
   readonly #checks: readonly OnnxCheck[]
+  #columns: readonly ColumnInfo[] | undefined
   #session: Promise<InferenceSession> | undefined
 
   private constructor(name: string, { model, toBytes }: OnnxFile, file: Uint8Array) {
@@ -133,7 +136,8 @@ export class OnnxModel {
 
   /** The inputs, described as the columns of a table. */
   get columns(): readonly ColumnInfo[] {
-    return this.inputs.map(({ width: _, holdsWords, ...column }) => (holdsWords ? { ...column, words: [] } : column))
+    this.#columns ??= this.inputs.map(({ width: _, holdsWords, ...column }) => (holdsWords ? { ...column, words: [] } : column))
+    return this.#columns
   }
 
   /** Number of features in a row. */
@@ -146,6 +150,7 @@ export class OnnxModel {
    * `OneVsOneClassifier` that was converted without `zipmap` does not name its classes, so its predictions are indices.
    */
   async predict(rows: Rows | TableRows): Promise<Float64Array> {
+    if (isEmptyList(rows)) return new Float64Array(0)
     const [first] = await this.#run(rows)
     const answers = Array.from(first.data as ArrayLike<number | bigint | string>)
     return Float64Array.from(answers, (answer) => {
@@ -174,6 +179,7 @@ export class OnnxModel {
 
   /** The probability or score of every class, `[rows, classes]`. @throws {DataError} if the model has no such output */
   async predictProba(rows: Rows | TableRows): Promise<Float64Array> {
+    if (isEmptyList(rows)) return new Float64Array(0)
     const [, ...given] = await this.#run(rows)
     if (given.length === 0) throw new DataError(`onnx: ${this.name} gives no probabilities — expected a second output`)
     const all = given.map(({ data }) => data as Float32Array)
@@ -216,26 +222,31 @@ export class OnnxModel {
 
   #feeds(given: Rows | TableRows): Feeds {
     const [only] = this.inputs
+    const what = `onnx: ${this.name} cannot predict`
     if (!this.takesColumns) {
       if (isPlainRows(given))
         throw new ShapeError(`onnx: ${this.name} has no names of columns — expected rows as lists of numbers, got objects`)
-      const data = rowsAsDataset(given as Rows)
+      const data = rowsAsDataset(given as Rows, this.#elements[0] !== floatKind)
       if (data.rows > 0 && widthOf(data) !== only.width)
         throw new ShapeError(`onnx: rows have ${widthOf(data)} columns — expected ${only.width}, as the input of ${this.name} has`)
       const values = new Float64Array(data.rows * only.width)
       for (const { first, values: some } of blocksOf(data)) values.set(some, first * only.width)
+      requireNumbers(what, values, only.width, { missing: true, large: this.#elements[0] !== floatKind })
       return { [this.#names[0]]: this.#numbers(0, values, [data.rows, only.width]) }
     }
     // The columns of a dataset without names are matched by position.
-    const table = tableOf(isDataset(given) ? changeDataset(given, { test: undefined }) : (given as TableRows))
-    const matched = matchColumns(table, { columns: this.columns, isNamed: true })
+    const like = { columns: this.columns, isNamed: true }
+    const table = tableOf(isDataset(given) ? changeDataset(given, { test: undefined }) : checkedRows(given as TableRows, like))
+    const matched = matchColumns(table, like)
     const shape = [table.rows, 1]
+    const names = this.inputs.map(({ name }) => name)
     return Object.fromEntries(
       this.inputs.map(({ holdsWords }, at) => {
         const name = this.#names[at]
         const values = matched.read(at, 0, table.rows)
         const { words = [] } = matched.columns[at]
         if (holdsWords) return [name, { type: 'string', values: Array.from(values, (code) => words[code] ?? ''), shape }]
+        requireNumbers(what, values, 1, { missing: true, large: this.#elements[at] !== floatKind, names }, { column: at })
         return [name, this.#numbers(at, values, shape)]
       }),
     )

@@ -5,6 +5,7 @@ import { CheckpointError, ConfigError, NotFittedError } from '../base/errors.ts'
 import type { Weighted } from '../data/metrics/weights.ts'
 import { type Kind, kinds, requireKind } from '../base/option-checks.ts'
 import { automaticPreparation } from '../data/preprocessing/automatic.ts'
+import { checkedRows } from '../data/preprocessing/checked-rows.ts'
 import { transformerFrom } from '../data/preprocessing/column-transformer.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
 import { Transformer, type TransformerJSON } from '../data/preprocessing/transformer.ts'
@@ -16,7 +17,7 @@ import { type Prediction, type PredictOptions, predictRowsWith, type RowsToPredi
 import type { AsLateAs } from './eventually.ts'
 import { inputKind, lowerFirstStep, lowerStep } from './lower-steps.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
-import { type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
+import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type ModelNotes, packModel, unpackModel } from './nested-files.ts'
 import { registerModels } from './registry.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
@@ -133,7 +134,10 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
 
   /** Applies all steps except the last one. */
   transform(x: RawRows): Dataset {
-    const rows = this.#known.before.reduce<Dataset | TableRows>((current, step) => transformed(step, current), tableRows(x))
+    const { before, last } = this.#known
+    if (isEmptyList(x)) return noRows(last.nFeaturesIn_)
+    const given = tableRows(before[0] instanceof Transformer ? checkedRows(x, before[0].fitted) : x)
+    const rows = before.reduce<Dataset | TableRows>((current, step) => transformed(step, current), given)
     return isDataset(rows) ? rows : rowsAsDataset(rows as Rows)
   }
 

@@ -47,7 +47,7 @@ describe('Predictor', () => {
     await expect(predictor.predict([[1, 2, 3], [1]])).rejects.toThrow('row 1 of predict has the wrong length — expected 3, got 1')
     for (const value of [1e39, -Infinity])
       await expect(predictor.predict([...rows.subarray(0, 4), value, 0])).rejects.toThrow(
-        `predict: x cannot be used — expected finite numbers up to 3.4e38 after any scaling, got ${value} in row 1, column 1`,
+        `predict: x cannot be used — expected finite numbers${value > 0 ? ' up to 3.4e38 after any scaling' : ''}, got ${value} in row 1, column 1`,
       )
     for (const wrong of [undefined, 'x.csv', ['1', '2', '3'], Promise.resolve([])]) {
       await expect(predictor.predict(wrong as never)).rejects.toThrow(

@@ -1,8 +1,9 @@
 import { signalOf, type Stoppable, throwIfAborted } from '../base/abort.ts'
 import { GrowableArray } from '../data/growable-array.ts'
 import { flatten, isListOfRows, type Numbers } from '../data/numbers.ts'
+import { requireNumbers } from '../data/require-numbers.ts'
 import { textLengths } from '../data/text-length.ts'
-import { ConfigError, DataError, ShapeError } from '../base/errors.ts'
+import { ConfigError, ShapeError } from '../base/errors.ts'
 import { kinds, requireOptions, shown } from '../base/option-checks.ts'
 import { elementsPerSample, outputNamed, parameterPrefix } from './graph/graph.ts'
 import { arrayConstructor, type F32, type NumericArray } from '../base/memory/dtype.ts'
@@ -165,7 +166,8 @@ export class Predictor implements AsyncDisposable {
     }
     const count = this.#countRows(named)
     for (const [name, given] of Object.entries(named))
-      if (this.#inputs[name] instanceof Float32Array) requireFloats(given, given.length / count, `predict: ${name} cannot be used`)
+      if (this.#inputs[name] instanceof Float32Array)
+        requireNumbers(`predict: ${name} cannot be used`, given, given.length / count, { missing: true })
     for (const [name, ranges] of this.#ranges) requireTokens(named[name] ?? [], ranges, `predict: ${name} cannot be used`)
     return this.#inTurn(() => this.#compute(named, count, signal))
   }
@@ -250,22 +252,6 @@ export class Predictor implements AsyncDisposable {
     return count
   }
 }
-
-/** Rejects numbers that overflow float32, because they would give NaN predictions. Missing values (NaN) are allowed. */
-function requireFloats(values: ArrayLike<number>, width: number, what: string): void {
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i]!
-    if (!(Math.abs(value) > largestFloat)) continue
-    const [row, column] = [Math.floor(i / width), i % width]
-    throw new DataError(`${what} — expected finite numbers up to 3.4e38 after any scaling, got ${value} in row ${row}, column ${column}`, {
-      row,
-      column,
-      value,
-    })
-  }
-}
-
-const largestFloat = (2 - 2 ** -23) * 2 ** 127
 
 function inOneArray(rows: RowsOfInput): ArrayLike<number> {
   return isListOfRows(rows) ? flatten(rows, 'predict') : (rows as ArrayLike<number>)

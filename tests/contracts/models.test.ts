@@ -91,6 +91,7 @@ describe('estimators', () => {
       await using loaded = await load(file)
       expect(await loaded.predictRows(x)).toEqual(predictions)
       expect(await loaded.predictRows([])).toEqual([])
+      if (model.predict) expect(await model.predict([])).toHaveLength(0)
       await expectCommand(predictions, task === 'classes', file, written(`${name}.csv`, x.join('\n')))
     })
   }

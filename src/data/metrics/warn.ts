@@ -1,6 +1,6 @@
 const said = new Set<string>()
 
-/** Warns that a score is undefined for these rows, as scikit-learn does. Each text is emitted once per process. */
+/** Warns about rows, for example that a score is undefined for them. Each text is emitted once per process. */
 export function warn(text: string): void {
   if (said.has(text)) return
   said.add(text)

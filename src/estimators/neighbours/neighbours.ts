@@ -8,7 +8,6 @@ import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { makeDataset } from '../../data/make-dataset.ts'
-import { requireFinite } from '../../data/require-finite.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { take } from '../../data/rows/take.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
@@ -117,7 +116,6 @@ export abstract class Neighbours extends Estimator<KNeighborsOptions, Remembered
     const { metric, nNeighbors: k } = this.options
     this.#requireRows(this.model.rows.shape[0])
     const rows = this.rowsOf(x)
-    requireFinite(rows)
     const { values: known, width } = this.#known
     const narrow = valuesOf(rows, known.constructor as Float32ArrayConstructor)
     // If a value overflows float32, the search uses float64.

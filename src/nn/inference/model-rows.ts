@@ -3,9 +3,10 @@ import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { flatten, isListOfRows, narrowed } from '../../data/numbers.ts'
+import { requireNumbers } from '../../data/require-numbers.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { standardise } from '../../data/standardise.ts'
-import { ConfigError, DataError, ShapeError } from '../../base/errors.ts'
+import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { inputType, type Model } from '../model.ts'
 import type { ExportOptions } from '../onnx/write.ts'
 import type { InputRows, Predictions, RowForm } from '../predictor.ts'
@@ -15,6 +16,7 @@ import { imageBatches, imageBatchSize } from '../pretrained/image-rows.ts'
 import { areTokens, paddedRows, textsOf, tokensOf } from '../pretrained/text-rows.ts'
 import { kinds } from '../../base/option-checks.ts'
 import { alignColumns, alignedValues } from '../../data/preprocessing/align-columns.ts'
+import { checkedRows } from '../../data/preprocessing/checked-rows.ts'
 import { type TableRows, tableOf } from '../../data/preprocessing/table.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import { joinedInputs } from '../join-inputs.ts'
@@ -33,11 +35,15 @@ export function tableOfRows(data: Dataset): ModelTable {
 export function rowForm(model: Model, { classes, columns, preparation, scaled, origin, text, image }: ModelTable): RowForm {
   const names = classes && scoresClasses(model, classes.length) ? classes : undefined
   const scores = scoresOf(model)
-  const elementsOf = (rows: InputRows | TableRows): InputRows => {
-    if (preparation ?? columns) refuseOneRow(rows)
+  const columnNames = columns?.map(({ name }) => name)
+  const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
+  const elementsOf = (given: InputRows | TableRows): InputRows => {
+    if (like) refuseOneRow(given)
+    const rows = like ? checkedRows(given, like) : given
     if (preparation) return preparedRows(rows, preparation)
     if (isDataset(rows)) return featuresFor(model, asScaled(columns ? alignColumns(rows, columns) : rows, scaled))
     if (!isList(rows)) return joinRows(model, rows as InputRows)
+    if (isListOfRows(rows) && rows[0]!.length === 0) throw new ShapeError('predict: row 0 is empty — expected numbers, got none')
     if (isListOfRows(rows)) return flatten(rows, 'the rows')
     return columns ? featuresFor(model, asScaled(datasetOf(rows, columns), scaled)) : (rows as unknown as InputRows)
   }
@@ -50,7 +56,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
         return paddedRows(tokensOf(textsOf(rows, text.column).texts, text, stepsOf(model)), stepsOf(model), text.padding)
       const elements = elementsOf(rows)
       // Preprocessing handles missing values itself.
-      if (!preparation) refuseMissing(model, elements)
+      if (!preparation) refuseMissing(model, elements, columnNames)
       return elements
     },
     answer: (predictions) => (names ? named(predictions, names, scores) : predictions),
@@ -58,7 +64,7 @@ export function rowForm(model: Model, { classes, columns, preparation, scaled, o
 }
 
 /** @throws {DataError} for the first missing value, because its prediction would be NaN */
-function refuseMissing({ inputs }: Model, rows: InputRows): void {
+function refuseMissing({ inputs }: Model, rows: InputRows, names: readonly string[] | undefined): void {
   // The predictor itself rejects values that are not rows.
   if (typeof rows !== 'object' || rows === null) return
   const [first = ''] = Object.keys(inputs)
@@ -67,14 +73,7 @@ function refuseMissing({ inputs }: Model, rows: InputRows): void {
     if (!input || typeof given !== 'object' || given === null) continue
     const values = (isListOfRows(given) ? flatten(given, name) : given) as ArrayLike<number | null | undefined>
     const width = inputType(input).shape.reduce((product, extent) => product * extent, 1)
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i]
-      if (value !== null && value !== undefined && !Number.isNaN(value)) continue
-      const [row, column] = [Math.floor(i / width), i % width]
-      const fix = 'fill it, or train with prepare and a SimpleImputer'
-      const got = `a missing value in row ${row}, column ${column}`
-      throw new DataError(faultText(`predict: ${name} cannot be used`, 'finite numbers', got, fix), { row, column })
-    }
+    requireNumbers(`predict: ${name} cannot be used`, values, width, { names })
   }
 }
 

@@ -69,11 +69,13 @@ export async function predictRowsWith(
   return predictions
 }
 
-/** A row is a text or an object of cells, whereas a dataset, a matrix and named inputs contain arrays. */
+/** A row is a text or an object with cells, whereas named inputs contain only arrays. */
 function isOneRow(rows: RowsToPredict): boolean {
   if (typeof rows === 'string') return true
   const isCell = (cell: unknown): boolean => typeof cell !== 'object' || cell === null || cell instanceof Date
-  return !kinds.array.fits(rows) && !isDataset(rows) && Object.values(rows).every(isCell)
+  if (kinds.array.fits(rows) || isDataset(rows) || ('rows' in rows && 'values' in rows && !isCell(rows.values))) return false
+  const cells = Object.values(rows)
+  return cells.length === 0 || cells.some(isCell)
 }
 
 /** Converts a block to one object for each row. If several classes are the most likely, the first one is the prediction. */

@@ -34,7 +34,7 @@ describe('TrainedModel', () => {
   })
 
   test.each([Number.NaN, null, undefined])('rejects %j as an element of a row', async (missing) => {
-    const error = 'predict: x cannot be used — expected finite numbers, got a missing value in row 1, column 0'
+    const error = 'predict: x cannot be used — expected finite numbers, got NaN in row 1, column 0'
     for (const rows of [
       [
         [1, 2],

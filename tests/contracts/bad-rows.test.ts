@@ -1,0 +1,87 @@
+/** Estimators, pipelines, ONNX models and networks treat bad rows as the table in docs/predictions.md says. */
+import { once } from 'node:events'
+import { beforeAll, describe, expect, it } from 'vitest'
+import {
+  data,
+  LogisticRegression,
+  nn,
+  OnnxModel,
+  optim,
+  Pipeline,
+  type Prediction,
+  RandomForestClassifier,
+  train,
+} from '../../dist/index.js'
+
+const records = Array.from({ length: 40 }, (_, i) => ({ age: 20 + (i % 9), length: i % 7, stays: i % 9 > 4 ? 'yes' : 'no' }))
+const table = data.fromRecords(records, { target: 'stays' })
+const how = { fabric: 'virtual', workers: 1 } as const
+const pipeline = () => new Pipeline(['auto', new LogisticRegression()]).fit(table, how)
+const network = async (more: { prepare?: 'auto' }) => {
+  const learning = { optimizer: optim.sgd({ learningRate: 0.01 }), until: { steps: 2 }, globalBatchSize: 8 }
+  return (await train({ data: table, model: (columns, outputs) => nn.mlp([columns, outputs]), ...learning, ...how, ...more })).model
+}
+const good = { age: 23, length: 2 }
+
+interface Model {
+  predict(rows: never): unknown
+  predictRows(rows: never): Promise<Prediction[]>
+  close(): Promise<void>
+}
+
+describe.each<[string, boolean, () => Promise<Model>]>([
+  ['a linear model', false, () => new LogisticRegression().fit(table, how)],
+  ['a forest', true, () => new RandomForestClassifier({ nEstimators: 3 }).fit(table, how)],
+  ['a pipeline', true, pipeline],
+  ['a pipeline as ONNX', true, async () => OnnxModel.fromBytes((await pipeline()).toOnnx(), 'stays.onnx')],
+  ['a network', false, () => network({})],
+  ['a network with preprocessing', true, () => network({ prepare: 'auto' })],
+])('%s', (_, takesMissing, make) => {
+  let model: Model
+  const predict = (rows: unknown) => model.predictRows(rows as never)
+  beforeAll(async () => {
+    model = await make()
+    return () => model.close()
+  })
+
+  it.each([
+    [{ ...good, age: 1e300 }, /expected finite numbers.*, got .* in row \d/],
+    [{ ...good, age: Infinity }, /^(?!.*train).*expected finite numbers, got Infinity in row \d/],
+    [{ ...good, age: [1] }, /column age cannot be used — .*, got \[1\] in row \d/],
+    [{ ...good, age: { years: 1 } }, /column age cannot be used/],
+    [{ Age: 23, length: 2 }, /row \d lacks column age .*rename Age to age/],
+    [{ other: 1 }, /row \d has no known column/],
+    [{}, /row \d has no known column/],
+  ])('rejects %o, alone and beside a good row', async (row, error) => {
+    for (const rows of [row, [row], [good, row]]) await expect(predict(rows)).rejects.toThrow(error)
+  })
+
+  it.each([[[]], [[23]], [[23, 2, 1, 1]], [[1e300, 2]], [[[1], 2]]])('rejects the list %j', async (row) => {
+    for (const rows of [[row], [[23, 2], row]])
+      await expect(predict(rows)).rejects.toMatchObject({ code: expect.stringMatching(/^(DATA|SHAPE|DTYPE)$/) })
+  })
+
+  it('reads an absent key as null, alone and beside a good row', async () => {
+    const outcome = (rows: object[]) =>
+      predict(rows).then(
+        (all) => all.at(-1),
+        (error: Error) => /got NaN in row \d, column 0 \(age\)/.test(error.message) || error,
+      )
+    const expected = await outcome([{ age: null, length: 2 }])
+    expect(expected).toEqual(takesMissing ? expect.objectContaining({ prediction: expect.any(String) }) : true)
+    expect([await outcome([{ length: 2 }]), await outcome([good, { length: 2 }])]).toEqual([expected, expected])
+  })
+
+  it('ignores other keys, and predicts nothing for no rows', async () => {
+    expect(await predict({ ...good, tags: ['a'], big: Infinity })).toEqual(await predict([[23, 2]]))
+    const none = (await model.predict([] as never)) as { values: unknown }
+    expect(ArrayBuffer.isView(none) ? none : none.values).toHaveLength(0)
+  })
+})
+
+it('warns if no row has a key', async () => {
+  const model = await pipeline()
+  const warning = once(process, 'warning')
+  await model.predictRows({ age: 23 })
+  expect(String(await warning)).toContain('no row has length, which counts as a missing value')
+})
