@@ -45,6 +45,16 @@ Buttons = lambda: Echo(actions=MultiDiscrete([2, 2]))
 Prints = lambda: Echo(then=lambda: print('a print'))
 Raises = lambda: Echo(then=lambda: 1 / 0)
 NanReward = lambda: Echo(then=lambda: float('nan'))
+ArrayReward = lambda: Echo(then=lambda: np.float32([[2.5]]))
+class TwoRewards(Echo):
+    def step(self, action):
+        return self.seen, np.float32([1, 2]), False, False, {}
+class OldStep(Echo):
+    def step(self, action):
+        return self.seen, 1, False, {}
+class OldReset(Echo):
+    def reset(self, seed=None, options=None):
+        return np.float32([6, 7])
 NanObservation = lambda: Echo(Box(0, 1, (1,)), [float('nan')])
 Dies = lambda: Echo(then=lambda: os._exit(3))
 Hangs = lambda: Echo(then=sleep)

@@ -42,7 +42,7 @@ export class TuttiError extends Error {
     this.details = details
   }
 
-  /** True if the input or the configuration is wrong (exit code 2 on the command line), false if a run failed (exit code 1). */
+  /** True if the input or the configuration is wrong. The command line then exits with 2, unless a run had already started. */
   get isUsage(): boolean {
     return usageCodes.has(this.code)
   }
@@ -53,6 +53,14 @@ export class TuttiError extends Error {
 }
 
 const usageCodes: ReadonlySet<ErrorCode> = new Set(['SHAPE', 'DTYPE', 'CONFIG', 'DATA', 'MEMORY', 'NOT_FITTED'])
+
+/** The `details` of an error in a run that had already started. The command line then exits with 1, whatever the code is. */
+export const midRun = { midRun: true } as const
+
+/** Adds {@link midRun} to an error about the input. Other errors are returned unchanged. */
+export function asMidRun<Thrown>(thrown: Thrown): Thrown {
+  return thrown instanceof TuttiError && thrown.isUsage ? Object.assign(thrown, { details: { ...thrown.details, ...midRun } }) : thrown
+}
 
 /** A tensor has the wrong shape for an operator, layer or collective. */
 export class ShapeError extends TuttiError {

@@ -24,6 +24,7 @@ import { addStream } from './commands/stream/stream.ts'
 import { addSystems } from './commands/systems.ts'
 import { addWorkloads } from './commands/workloads.ts'
 import type { AddCommand, CommandContext } from './terminal/context.ts'
+import { TuttiError } from '../base/errors.ts'
 import { debugText, exitCodeOf, exitCodes, failureJson, failureLine } from './terminal/failure.ts'
 import { watchInterrupts } from './terminal/interrupts.ts'
 import { joinParts } from './options/join-parts.ts'
@@ -91,7 +92,10 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
     await createProgram(context).parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
     return exitCode
   } catch (thrown) {
-    return reportFailure(thrown, output)
+    const code = reportFailure(thrown, output)
+    // A normal exit would wait for the thread of a worker that hangs in native code.
+    if (thrown instanceof TuttiError && thrown.details['abandoned'] !== undefined) environment.endNow(code)
+    return code
   }
 }
 

@@ -24,12 +24,14 @@ import { availableCores } from '../base/memory/machine.ts'
 /** The needs of a caller. `options` are those of the system, with their defaults. */
 export interface RoleRequest
   extends Pick<RoleJob, 'options' | 'input' | 'maxSteps'>,
-    Partial<Pick<RoleJob, 'program' | 'judged' | 'stopAt' | 'virtualSecondsPerRow'>> {
+    Partial<Pick<RoleJob, 'program' | 'judged' | 'stopAt' | 'remembered' | 'virtualSecondsPerRow'>> {
   readonly spread: Spread
   /** The dataset that the workers load (default: none). */
   readonly rows?: JobRows | undefined
   /** The part of `input` that a checkpoint must match (default: all of it). */
   readonly matched?: object
+  /** The part that earlier versions matched instead. */
+  readonly formerlyMatched?: object
   /** The facts for the record that only the caller knows. */
   readonly described: Pick<Described, 'workload' | 'samplesPerStep' | 'options'> & Partial<Described>
 }
@@ -55,13 +57,15 @@ export async function planRoles(
   spec: SpreadOptions & { readonly data?: Dataset; readonly checkpointEverySeconds?: number },
   request: RoleRequest,
 ): Promise<RolePlan> {
-  const { spread, rows: assigned, matched = request.input, described, ...work } = request
+  const { spread, rows: assigned, matched = request.input, formerlyMatched, described, ...work } = request
   const { options, input, program, maxSteps: steps } = work
   const { workers: p } = spread
   const { data, rows: plan } = assigned ?? { data: noData, rows: noRows(p) }
   const absent = system.input?.required.find((name) => Reflect.get(input, name) === undefined)
   if (absent) throw new ConfigError(`${system.id}: the input has no ${absent} — expected fit({ input: { ${absent}: … } })`)
   const code = codeOf(system)
+  const hashesOf = (part: object) => fingerprints(system, { ...options, ...part }, plan, spec.resume !== undefined)
+  const former = formerlyMatched && hashesOf(formerlyMatched)
   const planned: RoleJob = {
     kind: 'roles',
     version: packageVersion(),
@@ -74,9 +78,8 @@ export async function planRoles(
     reproducible: spec.reproducible === true,
     ...work,
     ...checkpointSpec(spec),
-    ...(program
-      ? { programHash: programHash(program), learns: learningHash(program) }
-      : fingerprints(system, { ...options, ...matched }, plan, spec.resume !== undefined)),
+    ...(program ? { programHash: programHash(program), learns: learningHash(program) } : hashesOf(matched)),
+    ...(former && { formerHashes: [former.programHash, ...(former.formerHashes ?? [])] }),
   }
   const hasBackend = system.learns === 'network'
   const takesPasses = hasBackend ? undefined : code.takesPasses

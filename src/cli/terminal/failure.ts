@@ -3,7 +3,7 @@
  *
  *   0    done
  *   1    the run failed (a lost worker, a native error, an internal error)
- *   2    wrong usage or bad input; the line explains how to fix it
+ *   2    wrong usage or bad input, before a run has started; the line explains how to fix it
  *   130  interrupted; `tutti run --resume` resumes a run
  */
 import { CommanderError } from 'commander'
@@ -19,7 +19,7 @@ export class ScriptError extends Error {}
 export function exitCodeOf(thrown: unknown): number {
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.done : exitCodes.usage
   if (thrown instanceof AbortError || isAbort(thrown)) return exitCodes.interrupted
-  return thrown instanceof TuttiError && thrown.isUsage ? exitCodes.usage : exitCodes.failed
+  return thrown instanceof TuttiError && thrown.isUsage && thrown.details['midRun'] !== true ? exitCodes.usage : exitCodes.failed
 }
 
 /** Describes an error in one line, without a stack. `TUTTI_DEBUG=1` adds the stack ({@link debugText}). */

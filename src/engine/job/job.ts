@@ -130,6 +130,8 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
   readonly learns?: string
   /** Other fingerprints that earlier versions gave the same run. */
   readonly formerHashes?: readonly string[]
+  /** Plain data that the driver needs to resume the run. Each checkpoint has it in its `state`. */
+  readonly remembered?: Readonly<Record<string, unknown>>
   /** The Program of a statistic system. */
   readonly program?: Program
   /** The value that roles receive as `secondsPerRow`. */
@@ -153,10 +155,15 @@ export interface RoleJob extends Omit<JobBase, 'program'> {
 export type Job = TrainJob | RoleJob
 
 /**
- * Whether workers load a file of the user: a learner, roles or an environment. The variables of such a file must not survive into the next
- * run.
+ * The hashes of the user's files that workers load, by their purpose, such as `system` or `environment`. The variables of such a file must
+ * not survive into the next run.
  */
-export function loadsUserFile(job: Job): boolean {
-  if (job.kind === 'train') return false
-  return [job.learner, ...Object.values(job.input)].some((value) => typeof value === 'object' && value !== null && 'sha256' in value)
+export function userFilesOf(job: Job): Record<string, string> {
+  if (job.kind === 'train') return {}
+  const named: [string, unknown][] = [['system', job.learner], ...Object.entries(job.input)]
+  return Object.fromEntries(named.flatMap(([what, value]) => (isUserFile(value) ? [[what, value.sha256]] : [])))
+}
+
+function isUserFile(value: unknown): value is { readonly sha256: string } {
+  return typeof value === 'object' && value !== null && 'sha256' in value
 }

@@ -15,7 +15,7 @@ import {
 } from '../checkpoint/checkpoint.ts'
 import { CheckpointClock } from '../checkpoint/checkpoint-clock.ts'
 import { CheckpointWrites } from '../checkpoint/checkpoint-writes.ts'
-import type { RoleJob } from '../job/job.ts'
+import { type RoleJob, userFilesOf } from '../job/job.ts'
 import { NoteFile } from './note-file.ts'
 import type { RoleClock } from './role-clock.ts'
 import type { Journal, State, Task } from './role.ts'
@@ -143,18 +143,19 @@ export class RoleSaver {
 
   /** @param state - One state for all ranks; undefined if every rank has written its own */
   #publish(step: number, status: RunStatus, state?: State): void {
-    const { checkpoint, seed } = this.#job
+    const { checkpoint, seed, remembered } = this.#job
     const programHash = this.#job.learns ?? this.#job.programHash
     if (checkpoint === undefined) return
     const { dir } = checkpoint
     const { worldSize } = this.#rank
     this.#checkpoints.saved(this.#rank.now())
+    const facts = { seed, ...status, ...remembered, userFiles: userFilesOf(this.#job) }
     let isPublished = false
     this.#writes.attempt(step, () => {
       if (state !== undefined) writeTensors(dir, step, undefined, state)
       // Start the journal before publishing, so that old notes are never replayed on the new checkpoint.
       this.#notes?.begin(step)
-      isPublished = publishCheckpoint(dir, { step, worldSize, programHash, perRank: state === undefined, state: { seed, ...status } })
+      isPublished = publishCheckpoint(dir, { step, worldSize, programHash, perRank: state === undefined, state: facts })
     })
     if (!isPublished) {
       removeOthers(dir)

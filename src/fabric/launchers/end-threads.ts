@@ -41,6 +41,10 @@ export async function endThreads(threads: readonly ThreadState[], ending: Ending
   const { control, mayRest, keepLeader, seen } = ending
   const abandoned: number[] = []
   const leaving: Promise<unknown>[] = []
+  const abandon = ({ ranks, worker }: ThreadState): void => {
+    abandoned.push(...ranks)
+    worker.unref()
+  }
   for (const thread of threads) {
     if (thread.exited) continue
     const state = control?.status(thread.lane).state
@@ -50,11 +54,11 @@ export async function endThreads(threads: readonly ThreadState[], ending: Ending
       thread.worker.postMessage({ type: 'exit' } satisfies ToThread)
       // A parked thread that does not exit can be terminated safely.
       leaving.push(ending.exitOf(thread).then(() => (thread.exited ? undefined : thread.worker.terminate())))
-    } else if (state === 'hanging' || state === 'waiting') leaving.push(thread.worker.terminate())
-    else {
-      abandoned.push(...thread.ranks)
-      thread.worker.unref()
-    }
+    } else if (state === 'hanging' || state === 'waiting') {
+      // The user's code may hang in a native call, which `terminate` would wait for.
+      void thread.worker.terminate()
+      leaving.push(ending.exitOf(thread).then(() => (thread.exited ? undefined : abandon(thread))))
+    } else abandon(thread)
   }
   await Promise.all(leaving)
   return abandoned

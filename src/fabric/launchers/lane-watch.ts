@@ -1,8 +1,12 @@
 import type { ControlBlock } from '../control/control-block.ts'
+import { lane as laneWords } from '../control/control-layout.ts'
 import type { RankStatus } from './messages.ts'
 
 /** A longer gap between two calls of `look` means that the process was suspended (Ctrl-Z). Such time is not counted. */
 const longestPauseMs = 2000
+
+/** A call of the user's code that has lasted this long is not expected to return soon, in ms. */
+const stuckMs = 500
 
 /** A value, and the time since which it has not changed. */
 interface Unchanged {
@@ -16,6 +20,7 @@ export class LaneWatch {
   readonly #ranks: readonly number[]
   readonly #waits = new Map<number, Unchanged>()
   readonly #turns = new Map<number, Unchanged>()
+  readonly #userCalls = new Map<number, Unchanged>()
   #lookedAt: number
 
   constructor(control: ControlBlock, ranks: readonly number[], now = performance.now()) {
@@ -35,6 +40,8 @@ export class LaneWatch {
       // `quietMs` starts at the end of the last wait.
       const quiet = status.state === 'running' || status.state === 'hanging'
       const turns = sinceWhen(this.#turns, lane, quiet ? status.turns + status.operations + status.step : Number.NaN, now, paused)
+      const calls = this.#control.words[this.#control.laneWord(lane, laneWords.userCalls)] as number
+      const called = sinceWhen(this.#userCalls, lane, calls, now, paused)
       return {
         ...status,
         // A lost rank counts as ended, whatever its thread still does.
@@ -43,8 +50,14 @@ export class LaneWatch {
         service: lane >= ranks.length,
         waitingMs: status.state === 'waiting' ? now - waits : 0,
         quietMs: quiet ? now - turns : 0,
+        ...(calls % 2 !== 0 && quiet && { userCallMs: now - called }),
       }
     })
+  }
+
+  /** After a failure, marks the threads that are stuck in the user's code, so that they are terminated. */
+  markHanging(): void {
+    for (const { lane, userCallMs = 0 } of this.look()) if (userCallMs > stuckMs) this.#control.setState(lane, 'hanging')
   }
 }
 

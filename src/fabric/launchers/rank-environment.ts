@@ -2,7 +2,9 @@ import { deserialize, serialize } from 'node:v8'
 import type { ArrayOf, DType } from '../../base/memory/dtype.ts'
 import { Region } from '../../base/memory/region.ts'
 import { Segment } from '../../base/memory/segment.ts'
+import { countUserCallsIn } from '../../base/user-call.ts'
 import type { ControlBlock } from '../control/control-block.ts'
+import { lane as laneWords } from '../control/control-layout.ts'
 import type { RankEnvironment } from '../launch.ts'
 import type { BeginMessage, FromThread } from './messages.ts'
 import { answerFor } from './open-questions.ts'
@@ -22,6 +24,9 @@ export function rankEnvironment(
 ): RankEnvironment {
   const { segment } = control
   const rank = begin.process.ranks[localRank] as number
+  const calls = control.laneWord(lane, laneWords.userCalls)
+  // On `virtual`, all ranks share the thread of the first lane.
+  if (!parts.isVirtual || lane === 0) countUserCallsIn(control.words.subarray(calls, calls + 1))
   const shared = new Region(segment, begin.sharedOffset, begin.sharedBytes, 'shared region')
   const own = new Region(segment, begin.ownOffset + localRank * begin.bytesPerRank, begin.bytesPerRank, `region of rank ${rank}`)
   const segments = Object.fromEntries(Object.entries(begin.segments).map(([label, ref]) => [label, Segment.attach(ref)]))

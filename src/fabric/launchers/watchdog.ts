@@ -17,6 +17,11 @@ const silentMs = 2500
 /** How often a stall is reported again, in ms of waiting. */
 const repeatMs = 5000
 
+/** Extra time for a call of an environment, so that a worker that can be replaced is replaced first, in ms. */
+const replacingMs = 1500
+/** A run that is asked to stop waits this long for one call of an environment, in ms. */
+const stoppingMs = 4000
+
 /** Keeps the last status of every rank thread. */
 export class Watchdog {
   readonly #worldSize: number
@@ -51,6 +56,22 @@ export class Watchdog {
       if (tooLong(status)) return this.#verdict(status, now)
     }
     return undefined
+  }
+
+  /**
+   * Returns the error of the run if it cannot continue because an environment hangs. No other worker may be there to notice this.
+   * @param isStopping - The user has asked the run to stop
+   */
+  hungCall(timeoutMs: number, isStopping: boolean): ErrorJSON | undefined {
+    const limitMs = isStopping ? stoppingMs : timeoutMs + replacingMs
+    const ranks = [...this.#last.values()].flatMap(({ rank, state, userCallMs = 0 }) =>
+      state !== 'ended' && userCallMs > limitMs ? [rank] : [],
+    )
+    // Rank 0 may be able to continue without some of the others.
+    if (ranks.length === 0 || (!ranks.includes(0) && !isStopping && ranks.length < this.#worldSize - 1)) return undefined
+    if (isStopping) return { code: 'ABORT', message: 'interrupted without a new checkpoint, because the environment hangs', details: {} }
+    const message = `environment: timed out — expected each call to return within ${timeoutMs} ms, got no result (look for an endless loop with tutti environment check, or raise timeoutMs)`
+    return { code: 'COLLECTIVE_TIMEOUT', message, details: { ranks, timeoutMs } }
   }
 
   #tell(status: RankStatus): void {

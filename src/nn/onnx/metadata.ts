@@ -62,6 +62,8 @@ export interface PolicyJSON {
     readonly bounds?: { readonly low: readonly number[]; readonly high: readonly number[] }
     readonly players?: number
   }
+  /** Whether `tutti predict` answers with actions. For files of version 0.3 with discrete actions, it ranks all outputs. */
+  readonly answersActions?: boolean
   /** For the best policy of a run: the step and the mean return of its evaluation. */
   readonly best?: { readonly step: number; readonly metric: number }
 }

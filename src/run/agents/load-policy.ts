@@ -3,7 +3,12 @@ import { Policy } from './policy.ts'
 import { loadModel, type TrainedModel } from '../../nn/inference/trained-model.ts'
 import { kinds, requireKind, requireOptions } from '../../base/option-checks.ts'
 import { memoryWidthOf, outputWidthOf } from '../../systems/reinforcement/parts/acting/greedy-play.ts'
-import type { AnyEnvironmentSpec, EnvironmentInfo, EnvironmentSpec } from '../../systems/reinforcement/parts/environment.ts'
+import {
+  type AnyEnvironmentSpec,
+  type EnvironmentInfo,
+  type EnvironmentSpec,
+  spacesOf,
+} from '../../systems/reinforcement/parts/environment.ts'
 import { builtInEnvironment } from '../../systems/reinforcement/parts/environments/index.ts'
 import { environmentNamed } from '../user-code/environment-reference.ts'
 
@@ -51,10 +56,6 @@ function described(saved: EnvironmentInfo): AnyEnvironmentSpec {
       )
     },
   }
-}
-
-function spacesOf({ observation, actions, bounds }: EnvironmentInfo): string {
-  return `observations [${observation.join(', ')}] and ${actions} ${bounds === undefined ? 'discrete' : 'continuous'} ${actions === 1 ? 'action' : 'actions'}`
 }
 
 /** Checks a model whose file does not describe its environment. */

@@ -5,10 +5,10 @@ import type { StateBody } from '../../nn/models/state-body.ts'
 import { type Kind, kinds, required, requireKind, requireOptions } from '../../base/option-checks.ts'
 import type { AgentInput } from '../../systems/reinforcement/parts/agent.ts'
 import { type AgentForm, acceptsEnvironment, seesImages } from '../../systems/reinforcement/parts/agent-form.ts'
-import { type EnvironmentInfo, type EnvironmentSpec, widthOf } from '../../systems/reinforcement/parts/environment.ts'
+import { type EnvironmentInfo, type EnvironmentSpec, spacesOf, widthOf } from '../../systems/reinforcement/parts/environment.ts'
 import { resolveOptions } from '../../systems/define.ts'
 import { type AnySystem, findSystem, type RoleSystem } from '../../systems/index.ts'
-import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
+import { readManifest, refusalOf } from '../../engine/checkpoint/checkpoint.ts'
 import { environmentNamed, type FoundEnvironment } from '../user-code/environment-reference.ts'
 import { defaultSteps, defaultSystemsOf } from './agent-defaults.ts'
 import { planRoles, type RolePlan } from '../plan-roles.ts'
@@ -81,10 +81,21 @@ export async function planAgent(spec: AgentSpec, options: RunOptions = {}): Prom
   const { agent } = agentSystem(chosen, found.environment)
   const plan = await planWith(spec, options, found, chosen as RoleSystem, agent)
   const resume = plan.job.checkpoint?.resume
-  if (resume === undefined || agent.formerly === undefined) return plan
+  if (resume === undefined) return plan
+  const { programHash, state } = readManifest(resume)
+  const spaces = spacesWithBounds(found.environment)
+  if ((state['spaces'] ?? spaces) !== spaces) throw refusalOf(resume)('an environment with', state['spaces'], spaces, 'start a new run')
+  if (agent.formerly === undefined) return plan
   const former = await planWith(spec, options, found, chosen as RoleSystem, agent.formerly)
-  const differs = former.job.programHash !== plan.job.programHash
-  return differs && former.job.programHash === readManifest(resume).programHash ? former : plan
+  const fits = ({ job }: AgentPlan): boolean => job.programHash === programHash || job.formerHashes?.includes(programHash) === true
+  return fits(former) && !fits(plan) ? former : plan
+}
+
+/** The facts about an environment that must not change during a run. */
+function spacesWithBounds(environment: EnvironmentInfo): string {
+  const { bounds, players } = environment
+  const range = bounds ? ` from ${bounds.low.join(', ')} to ${bounds.high.join(', ')}` : ''
+  return `${spacesOf(environment)}${range}${players ? ` for ${players} players` : ''}`
 }
 
 async function planWith(
@@ -106,8 +117,12 @@ async function planWith(
   const players = environment.players === undefined ? {} : { players: environment.players }
   const input: AgentInput = { environment: reference, model: model.toJSON(), ...players, ...evaluationOf(spec, agent, environment) }
   const recorded = { maxSteps, environment: environment.id, evaluateEvery: input.evaluateEvery }
+  const spaces = spacesWithBounds(environment)
+  const isFile = typeof reference === 'object' && 'sha256' in reference
   const plan = await planRoles(chosen, spec, {
-    ...{ spread: spreadOf({ ...spec, workers }, system), options, input, maxSteps },
+    ...{ spread: spreadOf({ ...spec, workers }, system), options, input, maxSteps, remembered: { spaces } },
+    // The user may repair the file before the run resumes.
+    ...(isFile && { matched: { ...input, environment: spaces }, formerlyMatched: input }),
     ...(target !== undefined && { stopAt: { metric: target, better: 'higher' } }),
     described: {
       workload: workload ?? `${system.id}/${environment.id}`,
@@ -118,7 +133,8 @@ async function planWith(
   return { ...plan, model, environment, agent }
 }
 
-const learnsTable = (agent: AgentForm): boolean => agent.accepts.includes('one-hot') || agent.grownModel !== undefined
+/** Whether a system learns a table instead of a network. */
+export const learnsTable = (agent: AgentForm): boolean => agent.accepts.includes('one-hot') || agent.grownModel !== undefined
 
 function modelFor({ id, agent }: AgentSystem, environment: EnvironmentInfo, options: Options, given: AgentSpec['model']): Model {
   if (given === undefined) return agent.model(environment, options)

@@ -1,5 +1,5 @@
 import { type Stoppable, throwIfAborted } from '../../base/abort.ts'
-import { ShapeError } from '../../base/errors.ts'
+import { DataError, ShapeError } from '../../base/errors.ts'
 import type { PolicyJSON } from '../../nn/onnx/metadata.ts'
 import { isDataset } from '../../data/dataset.ts'
 import { type Prediction, type PredictOptions, predictionsOf, predictRowsWith, type RowsToPredict } from '../../nn/inference/prediction.ts'
@@ -15,6 +15,8 @@ import {
   type Figure,
   widthOf,
 } from '../../systems/reinforcement/parts/environment.ts'
+import { guarded } from '../../systems/reinforcement/parts/guarded-environment.ts'
+import { faultText } from '../../base/text/fault-text.ts'
 import { picturesOf } from '../../systems/reinforcement/parts/pictures.ts'
 import { rng } from '../../base/rng.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -43,7 +45,10 @@ export class Policy<Action = number> implements AsyncDisposable {
   readonly #memory: Float32Array
 
   constructor({ model, values, table }: TrainedModel, environment: EnvironmentSpec<Action>) {
-    this.model = new TrainedModel(model, values, { ...table, policy: { ...table.policy, environment: infoOf(environment) } })
+    this.model = new TrainedModel(model, values, {
+      ...table,
+      policy: { ...table.policy, environment: infoOf(environment), answersActions: true },
+    })
     this.environment = environment
     this.#memory = new Float32Array(memoryWidthOf(model))
   }
@@ -51,16 +56,11 @@ export class Policy<Action = number> implements AsyncDisposable {
   /**
    * The best action for an observation: the number of a choice, or continuous values within their bounds. A recurrent policy remembers the
    * observations since the last {@link reset}.
-   * @throws {ShapeError} if the observation has the wrong length for the environment
+   * @throws {ShapeError} if the observation has the wrong length for the environment; {@link DataError} if a value is not a finite number
    */
   async act(observation: ArrayLike<number>): Promise<Action> {
-    const { id, actions, bounds } = this.environment
-    const expected = widthOf(this.environment)
-    if (observation?.length !== expected)
-      throw new ShapeError(
-        `act: wrong observation for ${id} — expected ${expected} numbers, got ${observation?.length ?? shown(observation)}`,
-      )
-    const state = Float32Array.from(observation)
+    const { actions, bounds } = this.environment
+    const state = stateOf(this.environment, observation)
     const memory = this.#memory
     const answer = this.#last.then(async () => {
       this.#predictor ??= this.model.predictor({ batchSize: 1 })
@@ -78,7 +78,8 @@ export class Policy<Action = number> implements AsyncDisposable {
   predictRows(rows: RowsToPredict, options: PredictOptions = {}): Promise<Prediction[]> {
     return predictRowsWith(rows, options, async (list) => {
       const predictions: Prediction[] = []
-      for (const observation of observationsOf(list)) {
+      // A rejected call must not change the memory, so all rows are checked first.
+      for (const observation of observationsOf(list).map((each, row) => stateOf(this.environment, each, row))) {
         const action = (await this.act(observation)) as number | Float32Array
         predictions.push(
           typeof action === 'number' ? { prediction: action } : predictionsOf({ rows: 1, values: action, isVector: true })[0]!,
@@ -102,7 +103,7 @@ export class Policy<Action = number> implements AsyncDisposable {
     throwIfAborted(options.signal)
     const { episodes = this.environment.evaluationEpisodes ?? 100, seed = 1 } = options
     const random = rng(seed, playStream)
-    await using play = new GreedyPlay(this.environment as AnyEnvironmentSpec, this.model.model, Math.min(episodes, mostAtOnce))
+    await using play = new GreedyPlay(guarded(this.environment as AnyEnvironmentSpec), this.model.model, Math.min(episodes, mostAtOnce))
     await using predictor = await this.model.predictor({ batchSize: play.rows })
     const returns: number[] = []
     while (returns.length < episodes) {
@@ -120,7 +121,7 @@ export class Policy<Action = number> implements AsyncDisposable {
   async animate(options: { readonly seed?: number } & Stoppable = {}): Promise<string> {
     requireOptions('animate', options, { seed: kinds.wholeNumber, signal: kinds.signal })
     throwIfAborted(options.signal)
-    const environment = this.environment as AnyEnvironmentSpec
+    const environment = guarded(this.environment as AnyEnvironmentSpec)
     let made: { draw?(): readonly Figure[] } = {}
     const watched: AnyEnvironmentSpec = { ...environment, make: (random) => (made = environment.make(random)) }
     await using play = new GreedyPlay(watched, this.model.model, 1)
@@ -154,9 +155,24 @@ export class Policy<Action = number> implements AsyncDisposable {
   }
 }
 
+/** Checks an observation. A policy cannot fill in a missing value. Flags and texts of numbers count as numbers, as in a table. */
+function stateOf(environment: EnvironmentInfo, observation: ArrayLike<unknown>, row?: number): Float32Array {
+  const what = `act: wrong observation for ${environment.id}${row === undefined ? '' : ` in row ${row}`}`
+  const expected = widthOf(environment)
+  if (observation?.length !== expected)
+    throw new ShapeError(`${what} — expected ${expected} numbers, got ${observation?.length ?? shown(observation)}`)
+  return Float32Array.from(observation, (value, column) => {
+    const isScalar = typeof value === 'string' ? value.trim() !== '' : typeof value === 'number' || typeof value === 'boolean'
+    if (isScalar && Number.isFinite(Math.fround(Number(value)))) return Number(value)
+    const got = `${shown(value)} as value ${column}`
+    throw new DataError(faultText(what, 'finite numbers up to 3.4e38', got, 'correct the value'), { row: row ?? 0, column })
+  })
+}
+
 /** Anything other than a dataset or a list of rows counts as one observation, which `act` then checks. */
 function observationsOf(given: object): readonly ArrayLike<number>[] {
-  if (!isDataset(given)) return Array.isArray(given) && typeof given[0] !== 'number' ? given : [given as ArrayLike<number>]
+  if (!isDataset(given))
+    return Array.isArray(given) && (given.length === 0 || given.some((row) => Object(row) === row)) ? given : [given as ArrayLike<number>]
   const { rows, features, normalize } = given
   const all = Float32Array.from(features.values, (value) => value * normalize.scale + normalize.shift)
   const width = all.length / rows

@@ -6,6 +6,8 @@ import type { RunRecord } from '../../engine/records/record.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { animationFile } from '../../engine/records/run-folder.ts'
 import type { NamedTensor } from '../../base/files/safetensors.ts'
+import { checkReturns, scalingOf } from './agent-scales.ts'
+import { scaledModel } from './scaled-model.ts'
 import { BestKeeper, type BestPolicy, bestFile } from './best-policy.ts'
 import { runJob } from '../launch/run-job.ts'
 import type { RunEvent } from '../options/events.ts'
@@ -36,7 +38,13 @@ export function isAgentSpec(spec: object): spec is AgentSpec {
 
 /** `train` with an environment. */
 export async function trainAgent(spec: AgentSpec, options: RunOptions = {}): Promise<AgentRun> {
-  const { job, described, model: planned, environment, agent } = await planAgent(spec, options)
+  const plan = await planAgent(spec, options)
+  const { described, environment, agent } = plan
+  const scaling = await scalingOf(plan, spec, options)
+  const { scales } = scaling
+  const { input, remembered } = plan.job
+  const job = scales ? { ...plan.job, input: { ...input, scales }, remembered: { ...remembered, scales } } : plan.job
+  const planned = scaledModel(plan.model, scales)
   const keeper = new BestKeeper(planned, environment, spec)
   const seen = (event: RunEvent): RunEvent => keeper.take(event)
   let learned: AgentRun['learned'] = {}
@@ -52,6 +60,7 @@ export async function trainAgent(spec: AgentSpec, options: RunOptions = {}): Pro
   }).catch((error: unknown) => {
     throw keeper.best && error instanceof Error ? Object.defineProperty(error, 'best', { value: keeper.best }) : error
   })
+  checkReturns(plan, scaling, record)
   const run = { ...record, policy: policy as Policy, learned, ...(keeper.best && { best: keeper.best }) }
   return spec.out === undefined ? run : { ...run, ...(await writeAnimation(run.policy, spec.out)), dir: spec.out }
 }

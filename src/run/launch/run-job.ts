@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { bundledFault } from '../../base/bundled.ts'
 import type { Dataset } from '../../data/dataset.ts'
-import { ConfigError, type ErrorJSON, errorFromJSON } from '../../base/errors.ts'
+import { asMidRun, ConfigError, type ErrorJSON, errorFromJSON } from '../../base/errors.ts'
 import { withoutLogins } from '../../fabric/broker/broker-url.ts'
 import type { LaunchResult } from '../../fabric/launch.ts'
 import { launch } from '../../fabric/launchers/index.ts'
@@ -18,7 +18,7 @@ import { unusedPath } from '../../base/files/unused-path.ts'
 import { installedVersions } from '../../base/files/versions.ts'
 import { readManifest } from '../../engine/checkpoint/checkpoint.ts'
 import { closeCopies } from '../../engine/rows/data-reference.ts'
-import { type Job, loadsUserFile } from '../../engine/job/job.ts'
+import { type Job, userFilesOf } from '../../engine/job/job.ts'
 import type { UnsavedEvent } from '../../engine/checkpoint/checkpoint-writes.ts'
 import type { RankResult } from '../../engine/job/rank-result.ts'
 import { answerWorker } from '../../engine/rows/follow-recipe.ts'
@@ -142,6 +142,7 @@ async function runOnce(
   }
   options.onEvent?.({ type: 'preflight', preflight: config.preflight })
   if (!options.onEvent) for (const note of memoryNotes(config.preflight)) process.emitWarning(note, 'TuttiWarning')
+  noteChangedFiles(job)
   let checkpoint: string | undefined
   const replaced = [...(replacedSoFar ?? before.replaced)]
   const { spread } = described
@@ -156,7 +157,7 @@ async function runOnce(
     job,
     answer: answerWorker,
     answerRank: options.answerRank,
-    keepThreads: !loadsUserFile(job),
+    keepThreads: Object.keys(userFilesOf(job)).length === 0,
     ...(options.signal ? { signal: options.signal } : {}),
     ...(job.kind === 'roles' && job.mayLose === true ? { mayLose: true } : {}),
     ...(job.kind === 'roles' && job.replaces ? { replaces: job.replaces } : {}),
@@ -209,7 +210,7 @@ async function runOnce(
   if (launched.error) {
     const error = errorFromJSON(launched.error)
     Object.defineProperty(error, 'record', { value: record })
-    throw error
+    throw metrics.some(({ step }) => step > before.step) ? asMidRun(error) : error
   }
   // Throwing here would make the caller lose the trained model, too.
   if (unwritten) tellUnsaved({ type: 'unsaved', what: 'record', step: record.summary.steps, error: unwritten.toJSON() }, options)
@@ -267,6 +268,15 @@ function divergence({ results }: LaunchResult<RankResult>): { readonly error?: E
   const step = Math.min(...steps)
   const message = `train: the loss is NaN or infinite at step ${step} — expected a finite number (lower the learning rate, or set gradClipNorm)`
   return { error: { code: 'DIVERGED', message, details: { step } } }
+}
+
+/** A run may resume after the user has repaired its environment or its system, but its two parts are then not one experiment. */
+function noteChangedFiles(job: Job): void {
+  const resume = job.checkpoint?.resume
+  const saved = (resume && readManifest(resume).state['userFiles']) as Readonly<Record<string, string>> | undefined
+  for (const [what, sha256] of Object.entries(userFilesOf(job)))
+    if ((saved?.[what] ?? sha256) !== sha256)
+      process.emitWarning(`resume: the file of the ${what} has changed since the checkpoint, and the run uses the new one`, 'TuttiWarning')
 }
 
 /** The measurements of a resumed run up to its checkpoint. The new record continues them. */

@@ -8,7 +8,7 @@ import { statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { moveSignal, type Stoppable } from '../../base/abort.ts'
 import { shownText } from '../../base/text/fault-text.ts'
-import { AbortError, ConfigError, DataError } from '../../base/errors.ts'
+import { AbortError, asMidRun, ConfigError, DataError } from '../../base/errors.ts'
 import { isSupervised, type StreamTask } from '../../systems/streams/parts/block.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
 import { requireWritable } from '../../base/files/replace-file.ts'
@@ -132,7 +132,7 @@ async function learn(parts: DriverParts, name: string): Promise<StreamRun> {
 
   const isClosed = driver.isOutputClosed
   const error = feed.error ?? (isClosed ? undefined : driver.outputError)
-  if (error !== undefined) throw error
+  if (error !== undefined) throw asMidRun(error)
   const state = results[0]?.state ?? {}
   const [score, windowScore, kappa] = ['score', 'windowScore', 'kappa'].map((each) => state[`stream:${each}`]?.values[0] ?? Number.NaN)
   const endedBy = isClosed ? 'output' : driver.interruption.signal.aborted ? 'signal' : reader.batch.isComplete ? 'rows' : 'source'

@@ -45,6 +45,7 @@ export function requireEnvironmentSpec(where: string, value: object): asserts va
     bounds: optional(boundsFor(spec)),
     solvedAt: optional(kinds.number),
     evaluationEpisodes: optional(integerFrom(1, most.evaluationEpisodes)),
+    rescale: optional(kinds.flag),
     make: { expected: 'a function that returns a new environment', fits: (make) => typeof make === 'function' },
   }
   for (const [name, kind] of Object.entries(fields)) requireKind(where, name, kind, spec[name as keyof AnyEnvironmentSpec])

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { InferenceSession, Tensor } from 'onnxruntime-node'
 import { afterAll, expect, it } from 'vitest'
 import { type AgentRun, type AgentSpec, loadPolicy, nn, readRun, TrainedModel, train } from '../../../dist/index.js'
+import { tutti } from '../../cli/run-command.ts'
 import { slow } from '../../slow.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'policies-'))
@@ -132,4 +133,18 @@ it('carries the memory of a recurrent policy until it is reset', async () => {
   await using alone = await loadPolicy(path)
   expect(await alone.act([1])).toBe(0)
   await expect(alone.evaluate()).rejects.toThrow(/four is not built in/)
+})
+
+it('rejects observations that are not numbers, and predicts only actions in the terminal', async () => {
+  const path = join(folder, 'valued.onnx')
+  const { model, values } = (await learn({ until: { steps: 1 }, evaluationEpisodes: 1 })).policy.model
+  // The value is by far the largest output.
+  new TrainedModel(model, { ...values, 'policy.bias': Float32Array.of(0, 5), 'value.bias': Float32Array.of(50) }).save(path)
+  await using policy = await loadPolicy(path, { environment: 'cart-pole' })
+  for (const bad of [null, undefined, Number.NaN, 1e300, '', 'left', [1], {}])
+    await expect(policy.act([0, bad as number, 0, 0])).rejects.toMatchObject({ code: 'DATA', message: expect.stringContaining('value 1') })
+  await expect(policy.predictRows([[0, 0, null, 0]] as never)).rejects.toMatchObject({ code: 'DATA' })
+  policy.save(path)
+  writeFileSync(join(folder, 'state.csv'), '0,0,0,0\n')
+  expect((await tutti('predict', path, join(folder, 'state.csv'))).stdout).toMatch(/^1,0\.99\d+\n$/)
 })

@@ -7,9 +7,8 @@ import { type Answering, type Asked, refuseFlags } from './answering.ts'
 import { type Answer, answersOf, requireTop } from './answers.ts'
 
 /** Opens a network that reads numbers. */
-export async function openNetwork(trained: TrainedModel, asked: Asked): Promise<Answering> {
+export async function openNetwork(trained: TrainedModel, asked: Asked, answer = answererOf(trained, asked)): Promise<Answering> {
   const input = onlyInput(trained.model)
-  const answer = answererOf(trained, asked)
   // A pretrained model is too large for the usual batch.
   const predictor = await trained.predictor(trained.origin && !asked.typed?.includes('batchSize') ? {} : { batchSize: asked.batchSize })
   return {

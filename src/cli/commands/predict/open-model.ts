@@ -10,6 +10,7 @@ import type { Answering, Asked, Predicting } from './answering.ts'
 const parts = {
   saved: () => import('../../../estimators/open-saved.ts'),
   network: () => import('./network.ts'),
+  policy: () => import('./policy.ts'),
   text: () => import('./text-model.ts'),
   image: () => import('./image-model.ts'),
   stream: () => import('./stream-model.ts'),
@@ -21,10 +22,13 @@ export async function openPredicting(source: string, options: Asked, output: Out
   const open = async (trained: TrainedModel): Promise<Predicting> => {
     if (trained.table.text) return (await parts.text()).openTextModel(trained, options)
     if (trained.table.image) return (await parts.image()).openImageModel(trained, options)
-    const actions = trained.table.policy?.environment.actions
-    if (actions !== undefined && !options.values)
-      output.note(`only the first ${actions} outputs of this policy are about its actions; print them with --values, or use tutti play`)
-    return (await parts.network()).openNetwork(trained, options)
+    const { openNetwork } = await parts.network()
+    const { policy } = trained.table
+    if (policy === undefined || options.values) return openNetwork(trained, options)
+    const { actions, bounds } = policy.environment
+    if (policy.answersActions || bounds) return openNetwork(trained, options, (await parts.policy()).actionsOf(trained, policy, options))
+    output.note(`only the first ${actions} outputs of this older policy are actions; to get only those, load it in code and save it again`)
+    return openNetwork(trained, options)
   }
   if (isPretrained(source)) {
     const { maxTokens, imageSize } = options

@@ -164,6 +164,8 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
     overwrite: flags.force === true,
     ...(flags.resume === undefined ? {} : { resume: flags.resume }),
   }
+  // A worker measures the environment before the run starts.
+  if (workload.kind === 'agent') stop.listen()
   const record = await api.runWhole(workload, { ...options, ...spread }, { signal: stop.signal, onEvent }, data).catch((error: unknown) => {
     throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
   })

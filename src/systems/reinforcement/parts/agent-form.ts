@@ -24,6 +24,8 @@ export interface AgentForm<Options = Readonly<Record<string, unknown>>> {
   grownModel?(environment: EnvironmentInfo, learned: State): Model
   /** The number of output columns without the memory, and what they mean. */
   outputs(environment: EnvironmentInfo, options: Options): { readonly count: number; readonly meaning: string }
+  /** Whether its model knows nothing of the bounds of continuous actions, and explores about −1 to 1 (default: false). */
+  readonly hasUnboundedActions?: boolean
   /** Whether the model may be recurrent (default: false). */
   takesMemory?(options: Options): boolean
   /** Replaces defaults of the system's options, for example for images. Options that the user or a workload sets still win; they are `set`. */

@@ -8,12 +8,16 @@ import type { Site, Task } from '../../../engine/roles/role.ts'
 import type { AnyEnvironmentSpec, EnvironmentInfo } from './environment.ts'
 import { type EnvironmentReference, findEnvironment } from './environments/index.ts'
 import { gymEnvironment } from './gym/gym-environment.ts'
+import { guarded } from './guarded-environment.ts'
+import { type Scales, scaledEnvironment } from './units/scales.ts'
 
 /** The input that `train` gives a system with an `agent`. */
 export interface AgentInput {
   /** An environment in Python comes with its description, so that a worker needs no extra process to learn its spaces. */
   readonly environment: EnvironmentReference | EnvironmentInfo
   readonly model: ModelJSON
+  /** The conversion of the environment's units, if it needs one. */
+  readonly scales?: Scales
   /** The number of players, if the environment is a game. */
   readonly players?: number
   /** The number of environment steps between two evaluations. */
@@ -40,9 +44,10 @@ export function networkOf({ input, kernels, seed, resumed }: Site, memory: Netwo
 
 /** The environment in `site.input`. */
 export function* environmentOf(input: object): Task<AnyEnvironmentSpec> {
-  const { environment } = agentInput(input)
-  if (typeof environment === 'object' && 'id' in environment) return gymEnvironment(environment)
-  return (yield findEnvironment(environment)) as AnyEnvironmentSpec
+  const { environment, scales } = agentInput(input)
+  if (typeof environment !== 'object') return (yield findEnvironment(environment)) as AnyEnvironmentSpec
+  const own = 'id' in environment ? gymEnvironment(environment) : guarded((yield findEnvironment(environment)) as AnyEnvironmentSpec)
+  return scales ? scaledEnvironment(own, scales) : own
 }
 
 /** The seconds per pass and per row on the clock of `virtual`. One core takes about this long for two layers of 64 units. */

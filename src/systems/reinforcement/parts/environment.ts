@@ -46,6 +46,8 @@ export interface EnvironmentInfo {
   readonly solvedAt?: number
   /** The number of episodes per evaluation. Lower it if episodes are expensive (default: 100). */
   readonly evaluationEpisodes?: number
+  /** Whether a run first plays with random actions, and scales observations, actions and rewards that are far from 1 (default: true). */
+  readonly rescale?: boolean
 }
 
 /** Describes an environment and creates instances. Workers import it by name, because code is never sent to them. */
@@ -75,8 +77,9 @@ export function infoOf({
   players,
   solvedAt,
   evaluationEpisodes,
+  rescale,
 }: EnvironmentInfo): EnvironmentInfo {
-  const fields = Object.entries({ title, bounds, players, solvedAt, evaluationEpisodes })
+  const fields = Object.entries({ title, bounds, players, solvedAt, evaluationEpisodes, rescale })
   return { id, observation, actions, ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)) }
 }
 
@@ -88,4 +91,9 @@ export function widthOf({ observation }: Pick<EnvironmentInfo, 'observation'>): 
 /** The number of values in an action: 1 if the actions are discrete. */
 export function actionWidthOf({ actions, bounds }: EnvironmentInfo): number {
   return bounds === undefined ? 1 : actions
+}
+
+/** Describes the observations and actions, for messages and comparisons. */
+export function spacesOf({ observation, actions, bounds }: EnvironmentInfo): string {
+  return `observations [${observation.join(', ')}] and ${actions} ${bounds === undefined ? 'discrete' : 'continuous'} ${actions === 1 ? 'action' : 'actions'}`
 }

@@ -1,9 +1,12 @@
 import { faultText } from '../../../base/text/fault-text.ts'
-import { DataError, DivergedError } from '../../../base/errors.ts'
+import { DataError, DivergedError, midRun } from '../../../base/errors.ts'
 
 /** The error for a number from an environment that is NaN or infinite. */
-export function notFinite(id: string, what: 'a reward' | 'an observation', value: number): DataError {
-  return new DataError(faultText(`${id}: ${what} cannot be used`, 'a finite number', value, 'find the step with tutti environment check'))
+export function notFinite(id: string, what: 'a reward' | 'an observation', value: number | string): DataError {
+  return new DataError(
+    faultText(`${id}: ${what} cannot be used`, 'a finite number', value, 'find the step with tutti environment check'),
+    midRun,
+  )
 }
 
 /** The error of a learner whose errors are NaN or infinite after `step` updates. */

@@ -6,10 +6,12 @@ b'r' (restart) or b's' (step). An answer is a line: empty, or JSON for the descr
 import contextlib
 import fcntl
 import importlib
+import inspect
 import json
 import math
 import mmap
 import os
+import re
 import signal
 import sys
 import traceback
@@ -18,6 +20,9 @@ import warnings
 CHANNEL, MEMORY, LIFELINE = 3, 4, 5
 MAX_WIDTH = 2**22
 MAX_FLOAT32 = 3.4e38
+STEP, RESET = ('observation', 'reward', 'terminated', 'truncated', 'info'), ('observation', 'info')
+# These games are recognised without ale-py.
+COMMON_GAMES = 'Asterix Asteroids BeamRider Boxing Breakout Enduro Freeway MontezumaRevenge MsPacman Pong Qbert Seaquest SpaceInvaders'.split()
 
 
 class Unusable(Exception):
@@ -53,7 +58,36 @@ def open_batch(name, count):
         return Batch([factory() for _ in range(count)])
     if name.startswith('ALE/') or 'NoFrameskip-' in name:
         return AtariBatch(name, count)
+    # Gymnasium knows the older ids of Atari games only after an import of ale-py, and they lack tutti's preprocessing.
+    older = re.fullmatch(r'(\w+?)(Deterministic|-ram\w*)?-v[045]', name)
+    if older and name not in gym.registry and is_atari(older[1]):
+        raise Unusable(f'unknown id — did you mean gym:ALE/{older[1]}-v5? (it needs pip install ale-py)')
     return Batch([gym.make(name, disable_env_checker=True) for _ in range(count)])
+
+
+def is_atari(game):
+    with contextlib.suppress(ImportError):
+        importlib.import_module('ale_py')
+    return game in COMMON_GAMES or f'ALE/{game}-v5' in gym.registry
+
+
+def reward_of(given):
+    """Converts a number, or an array with one number, which results from arithmetic with a continuous action."""
+    values = (given,) if isinstance(given, (int, float)) else np.ravel(given)
+    if len(values) != 1 or values[0] is None or isinstance(values[0], str) or not abs(values[0]) < MAX_FLOAT32:
+        raise ValueError(f'step returned the reward {given}, which is not one finite float32')
+    return values[0]
+
+
+def returned(call, result, names):
+    """Checks the length of a result, because environments for the older Gym return fewer values."""
+    if isinstance(result, (tuple, list)) and len(result) == len(names):
+        return result
+    if inspect.iscoroutine(result):
+        result.close()
+        raise TypeError(f'{call} is asynchronous, but must return its result at once')
+    got = f'{len(result)} values' if isinstance(result, tuple) else type(result).__name__
+    raise TypeError(f'{call} must return ({", ".join(names)}), but returned {got}')
 
 
 def observer(space):
@@ -127,10 +161,12 @@ class Batch:
         self.environments, self.space = environments, first.action_space
         shape, self.observe = observer(first.observation_space)
         self.info = describe(shape, self.space, first.spec and first.spec.reward_threshold)
+        if first.metadata.get('rescale') is False:
+            self.info['rescale'] = False
 
     def restart(self, shared):
         for e, environment in enumerate(self.environments):
-            self.observe(environment.reset(seed=int(shared.seed[0]) + e)[0], shared.rows[e])
+            self.observe(returned('reset', environment.reset(seed=int(shared.seed[0]) + e), RESET)[0], shared.rows[e])
         self.ended = [False] * len(self.environments)
         self.check(shared)
 
@@ -145,11 +181,9 @@ class Batch:
             if ended[e]:
                 observation, reward, terminated, truncated = environment.reset()[0], 0, False, False
             else:
-                observation, reward, terminated, truncated, _ = environment.step(actions[e])
-            if not abs(reward) < MAX_FLOAT32:
-                raise ValueError(f'step returned the reward {reward}, which is not a finite float32')
+                observation, reward, terminated, truncated, _ = returned('step', environment.step(actions[e]), STEP)
             self.observe(observation, shared.rows[e])
-            shared.rewards[e] = shared.points[e] = reward
+            shared.rewards[e] = shared.points[e] = reward_of(reward)
             shared.terminated[e], shared.truncated[e], ended[e] = bool(terminated), bool(truncated), terminated or truncated
         self.check(shared)
 

@@ -32,6 +32,13 @@ it('knows which ids import a module', () => {
 
 describe.skipIf(skipsGymnasium)('environments in Python', { timeout: 120_000 }, () => {
   // The last column gives the uniform numbers from which our environment starts in the same state.
+  it('takes an array of one number as a reward', slow, async () => {
+    await withBatch(own('ArrayReward'), 1, (batch) => {
+      batch.step()
+      expect([batch.rewards[0], batch.points[0]]).toEqual([2.5, 2.5])
+    })
+  })
+
   it.each([
     ['gym:CartPole-v1', cartPole, (seen: number[]) => seen.map((value) => 10 * value + 0.5)],
     ['gym:Pendulum-v1', pendulum, ([cos, sin, spin]: number[]) => [Math.atan2(sin, cos) / (2 * Math.PI) + 0.5, spin / 2 + 0.5]],
@@ -89,6 +96,10 @@ describe.skipIf(skipsGymnasium)('environments in Python', { timeout: 120_000 }, 
   })
 
   it.each([
+    ['gym:Pong-v4', 'CONFIG', /did you mean gym:ALE\/Pong-v5/],
+    [own('TwoRewards'), 'DATA', /not one finite float32/],
+    [own('OldStep'), 'DATA', /step must return \(observation, reward, terminated, truncated, info\), but returned 4 values/],
+    [own('OldReset'), 'DATA', /reset must return \(observation, info\), but returned ndarray/],
     ['gym:CartPol-v1', 'CONFIG', /Did you mean: `CartPole`/],
     ['gym:no_such_module:Id', 'CONFIG', /no Python module no_such_module/],
     [own('Lists'), 'CONFIG', /unsupported observations .* got Sequence/],

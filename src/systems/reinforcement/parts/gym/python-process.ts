@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { shownText } from '../../../../base/text/fault-text.ts'
-import { ConfigError, DataError } from '../../../../base/errors.ts'
+import { asMidRun, ConfigError, DataError } from '../../../../base/errors.ts'
+import { enterUserCall, leaveUserCall } from '../../../../base/user-call.ts'
 import { gymPrefix } from './gym-id.ts'
 import { libc } from './libc.ts'
 
@@ -31,6 +32,7 @@ export class PythonProcess {
   readonly #file: number
   readonly #received = Buffer.alloc(4096)
   readonly #poll: Int32Array
+  readonly #hasOwnLimit = Boolean(process.env['TUTTI_PYTHON_TIMEOUT'])
   #closed: Promise<void> | undefined
 
   /** @param id - Starts with `gym:` @throws {ConfigError} if there is no Python */
@@ -69,7 +71,15 @@ export class PythonProcess {
   run(command: Uint8Array): void {
     if (this.#closed !== undefined) throw new ConfigError(`${this.#id}: its Python process is closed`)
     libc().write(this.#channel, command, 1)
-    this.answer()
+    // A user who has raised the limit for Python must not be stopped by the timeout of the run.
+    if (!this.#hasOwnLimit) enterUserCall()
+    try {
+      this.answer()
+    } catch (error) {
+      throw asMidRun(error)
+    } finally {
+      leaveUserCall()
+    }
   }
 
   /** Waits until {@link answer} no longer blocks, while the thread can do other work. */

@@ -31,6 +31,7 @@ const rewardLimit = 10
 /** An actor-critic for discrete or continuous actions. The default model is that of CleanRL and Stable-Baselines3. */
 export const onPolicyAgent = {
   accepts: ['discrete', 'continuous'],
+  hasUnboundedActions: true,
   model(environment: EnvironmentInfo, _options?: unknown, body: StateBody = {}): Model {
     const { observation, actions, bounds } = environment
     const heads = { shared: seesImages(environment), gaussian: bounds !== undefined }
