@@ -99,6 +99,7 @@ function askStack(who: string, { members, facts }: Parts<Facts>, seen: Seen, met
   const answers = inTurn(facts.methods, (own, at) => ask(members[at], own, x))
   return after(answers, (all) => {
     const rows = Array.isArray(x) ? x.length : (x as Dataset).rows
+    if (rows === 0) return ask(members.at(-1)!, method, [])
     const data = facts.passthrough ? asSeen(who, rowsAsDataset(numericRows(x)), seen) : undefined
     return ask(members.at(-1)!, method, stacked(all, facts.methods, seen.classes.length, rows, data))
   })
