@@ -9,11 +9,15 @@ export interface Stoppable {
 }
 
 /**
- * Throws the reason of an aborted signal.
- * @param work - Names the work, such as `data: reading a.csv`. The error is then an `AbortError`, and the reason is its `cause`
+ * Throws if the signal is aborted: the caller's own reason if it gave one, and otherwise an `AbortError`.
+ * @param work - Names the work, such as `data: reading a.csv`. The error is then always an `AbortError`, and the reason is its `cause`
  */
 export function throwIfAborted(signal: AbortSignal | undefined, work?: string): void {
-  if (signal?.aborted) throw work === undefined ? signal.reason : new AbortError(`${work} was stopped`, {}, signal.reason)
+  if (!signal?.aborted) return
+  const { reason } = signal
+  if (work !== undefined) throw new AbortError(`${work} was stopped`, {}, reason)
+  // Callers recognise `AbortSignal.timeout` by the name TimeoutError.
+  throw reason instanceof DOMException ? Object.assign(new AbortError(reason.message, {}, reason), { name: reason.name }) : reason
 }
 
 /** @throws {ConfigError} if the options are a signal themselves, or if their `signal` is something else */

@@ -130,7 +130,7 @@ describe('signal', () => {
     'data.readBaskets': (last) => data.readBaskets(released('rows.csv'), last),
     'data.fromAsyncIterable': (last) => data.fromAsyncIterable([{ features: square }], last),
   }
-  const aborted = { name: 'AbortError' }
+  const aborted = { name: 'AbortError', code: 'ABORT' }
 
   describe.each(Object.entries(calls))('%s', (_, call) => {
     it('rejects if it is already aborted', async () => {
@@ -192,8 +192,12 @@ describe('signal', () => {
   })
 
   it("keeps the caller's own reason", async () => {
-    const plain = AbortSignal.abort()
-    await expect(new GaussianNB().fit(table(), { signal: plain })).rejects.toBe(plain.reason)
+    const plain = AbortSignal.abort(new DOMException('too late', 'TimeoutError'))
+    await expect(new GaussianNB().fit(table(), { signal: plain })).rejects.toMatchObject({
+      name: 'TimeoutError',
+      code: 'ABORT',
+      cause: plain.reason,
+    })
     const reason = new Error('enough')
     const signal = AbortSignal.abort(reason)
     await expect(new GaussianNB().fit(table(), { signal })).rejects.toBe(reason)
