@@ -3,6 +3,7 @@
  * `area: what failed — expected …, got … (how to fix)`.
  * Errors are sent between threads and processes as plain data (`toJSON`), and rebuilt as the same class (`errorFromJSON`).
  */
+import { withoutSecrets } from './text/address.ts'
 
 /** The kind of an error. The codes are stable across minor versions. */
 export type ErrorCode =
@@ -36,10 +37,14 @@ export class TuttiError extends Error {
   readonly details: Readonly<Record<string, unknown>>
 
   constructor(code: ErrorCode, message: string, details: Readonly<Record<string, unknown>> = {}, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
+    // Node prints the cause of an uncaught error, and errors of the file system repeat their path.
+    const hasSecret = cause instanceof Error && withoutSecrets(cause.message) !== cause.message
+    super(withoutSecrets(message), cause === undefined || hasSecret ? undefined : { cause })
     this.name = new.target.name
     this.code = code
-    this.details = details
+    this.details = Object.fromEntries(
+      Object.entries(details).map(([name, value]) => [name, typeof value === 'string' ? withoutSecrets(value) : value]),
+    )
   }
 
   /** True if the input or the configuration is wrong. The command line then exits with 2, unless a run had already started. */
@@ -205,8 +210,8 @@ export function errorFromJSON(json: ErrorJSON): TuttiError {
 /** Serialises any thrown value. If it is not a `TuttiError`, the message starts with `rank`. */
 export function errorToJSON(thrown: unknown, rank?: number): ErrorJSON {
   if (thrown instanceof TuttiError) return thrown.toJSON()
-  const message = thrown instanceof Error ? thrown.message : String(thrown)
-  const stack = thrown instanceof Error ? thrown.stack : undefined
+  const message = withoutSecrets(thrown instanceof Error ? thrown.message : String(thrown))
+  const stack = thrown instanceof Error ? thrown.stack && withoutSecrets(thrown.stack) : undefined
   const where = rank === undefined ? '' : `rank ${rank}: `
   return { code: 'RANK_FAILED', message: `${where}${message}`, details: { rank, stack } }
 }

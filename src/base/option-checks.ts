@@ -1,4 +1,5 @@
 /** Checks the options that a caller passes. Unknown names and values of the wrong kind give a one-line error. */
+import { isAddress, shownAddress } from './text/address.ts'
 import { ConfigError } from './errors.ts'
 import { nearestName } from './nearest-name.ts'
 
@@ -19,6 +20,7 @@ const isNumber = (value: unknown): value is number => Number.isFinite(value)
 export const kinds = {
   flag: { expected: 'true or false', fits: (value) => typeof value === 'boolean' },
   text: { expected: 'a string', fits: (value) => typeof value === 'string' },
+  localPath: { expected: 'a string with a local path', fits: (value) => typeof value === 'string' && !isAddress(value) },
   object: { expected: 'an object', fits: (value) => typeof value === 'object' && value !== null && !Array.isArray(value) },
   array: { expected: 'an array', fits: (value) => Array.isArray(value) || ArrayBuffer.isView(value) },
   number: { expected: 'a number', fits: isNumber },
@@ -38,6 +40,8 @@ export type WholeNumber = number
 export type Positive = number
 /** A number of at least 0. */
 export type NotNegative = number
+/** A path on this machine, and no address such as `s3://…`. */
+export type LocalPath = string
 
 /** Accepts one of the given strings. */
 export function oneOf(...words: readonly string[]): Kind {
@@ -203,7 +207,7 @@ export function shown(value: unknown): string {
   if (isPromise(value)) return 'a Promise (put await before it)'
   if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'symbol') return String(value)
   if (ArrayBuffer.isView(value)) return `a ${value.constructor.name}`
-  const text = jsonOf(value)
+  const text = jsonOf(typeof value === 'string' && isAddress(value) ? shownAddress(value) : value)
   if (text.length <= 80) return text
   return Array.isArray(value) ? `an array of ${value.length}` : typeof value === 'string' ? `${text.slice(0, 60)}…"` : 'another object'
 }

@@ -3,6 +3,7 @@
  * and `--version` load nothing native.
  */
 import { Command } from 'commander'
+import { guardPaths } from './files/command-paths.ts'
 import { addBench } from './commands/bench.ts'
 import { addClaims } from './commands/claims/claims.ts'
 import { addCompare } from './commands/compare/compare.ts'
@@ -88,14 +89,20 @@ export async function runCli(args: readonly string[], environment: CliEnvironmen
       exitCode = code
     },
   }
+  let guard: Disposable | undefined
   try {
-    await createProgram(context).parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
+    const program = createProgram(context).hook('preAction', async (_, command) => {
+      guard = await guardPaths(command, output)
+    })
+    await program.parseAsync(args.length === 0 ? ['--help'] : [...joinParts(args)], { from: 'user' })
     return exitCode
   } catch (thrown) {
     const code = reportFailure(thrown, output)
     // A normal exit would wait for the thread of a worker that hangs in native code.
     if (thrown instanceof TuttiError && thrown.details['abandoned'] !== undefined) environment.endNow(code)
     return code
+  } finally {
+    guard?.[Symbol.dispose]()
   }
 }
 

@@ -5,7 +5,7 @@ import { requireNumbers } from '../data/require-numbers.ts'
 import { textLengths } from '../data/text-length.ts'
 import { ConfigError, ShapeError } from '../base/errors.ts'
 import { kinds, requireOptions, shown } from '../base/option-checks.ts'
-import { elementsPerSample, outputNamed, parameterPrefix } from './graph/graph.ts'
+import { elementsPerSample, type Graph, isBatchDim, outputNamed, parameterPrefix } from './graph/graph.ts'
 import { arrayConstructor, type F32, type NumericArray } from '../base/memory/dtype.ts'
 import type { Bound, Executable } from './runtime/executable.ts'
 import type { TableRows } from '../data/preprocessing/table.ts'
@@ -111,8 +111,9 @@ export class Predictor implements AsyncDisposable {
   ): Promise<Predictor> {
     requireOptions('predictor', options, { batchSize: kinds.count, intraOpThreads: kinds.count })
     const { padding, isPretrained = false } = form
-    const { batchSize = form.batchSize ?? (isPretrained ? 16 : 64), intraOpThreads = 1 } = options
+    const { batchSize: asked = form.batchSize ?? (isPretrained ? 16 : 64), intraOpThreads = 1 } = options
     const graph = inferenceGraph(model)
+    const batchSize = Math.min(asked, largestBatch(graph))
     const executable = await compileByLength(model, inferenceGraph, padding, {
       batchSize,
       intraOpThreads,
@@ -291,4 +292,10 @@ function fillRows(into: NumericArray, given: ArrayLike<number>, rowAt: (i: numbe
     const row = rowAt(i < size ? i : 0)
     for (let j = 0; j < width; j++) into[i * width + j] = given[row * width + j] as number
   }
+}
+
+/** Every batch is padded to its full size. Above this size, a batch takes more memory, but is no faster. */
+function largestBatch({ inputs, nodes }: Graph): number {
+  const valuesPerRow = [...inputs, ...nodes].reduce((sum, { shape }) => sum + (shape.some(isBatchDim) ? elementsPerSample(shape) : 0), 1)
+  return Math.max(256, Math.min(2 ** 16, Math.floor(2 ** 26 / valuesPerRow)))
 }

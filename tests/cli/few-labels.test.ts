@@ -51,7 +51,7 @@ describe('tutti label', () => {
   it('never overwrites the table', async () => {
     expect(await tutti('label', ...partly, '-o', partly[1]!)).toMatchObject({
       exitCode: 2,
-      stderr: expect.stringMatching(/the table itself/) as string,
+      stderr: expect.stringMatching(/the file that is read/) as string,
     })
   })
 })

@@ -41,7 +41,7 @@ it.each([
   [['--data', table, '--basket', 'order'], 'a table needs two columns'],
   [['--data', table, '--basket', 'order', '--item', 'prod'], 'expected one of order, price, product, got prod'],
   [['--data', file('empty.txt', '\n')], 'empty.txt: there are no items'],
-  [['--data', lines, '-o', lines], 'has the baskets'],
+  [['--data', lines, '-o', lines], 'the file that is read'],
   [['--data', lines, '--max-results', '2'], '--min-support 0.01 is too low — expected at most 2 frequent itemsets'],
 ])('rejects %j in one line', async (flags, message) => {
   const { exitCode, stderr } = await tutti('rules', ...flags)

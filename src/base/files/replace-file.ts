@@ -14,6 +14,8 @@ import {
 import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { threadId } from 'node:worker_threads'
+import { beforeExitNow } from '../before-exit.ts'
+import { isSameFile, requireLocalPath } from './local-path.ts'
 import { ConfigError, StorageError, type TuttiError } from '../errors.ts'
 
 /** Creates a folder and its parents one by one. Node's recursive `mkdirSync` hangs if the system answers ENOENT, as it does in /proc. */
@@ -77,6 +79,7 @@ export function writeFailure(write: () => void): TuttiError | undefined {
  * @throws {ConfigError} if the path is a folder, or its folder cannot be written or created
  */
 export function requireWritable(path: string): void {
+  requireLocalPath('out', path)
   let there = path
   while (!existsSync(there) && dirname(there) !== there) there = dirname(there)
   const isFolder = statSync(there).isDirectory()
@@ -89,21 +92,33 @@ export function requireWritable(path: string): void {
   }
 }
 
+const watched = new Map<string, () => void>()
+
+/** Calls `keep` once before a {@link Replacement} replaces this file under any of its names. If `keep` throws, the file stays. */
+export function beforeReplacing(path: string, keep: () => void): Disposable {
+  watched.set(path, keep)
+  return { [Symbol.dispose]: () => void watched.delete(path) }
+}
+
 /** Writes a file atomically: to a temporary file first, which then replaces the target. Readers never see a partial file. */
 export class Replacement {
   readonly #path: string
   readonly #temporary: string
+  readonly #cancelCleanup: () => void
   #file: number | undefined
   #isFinished = false
 
   /** Creates the folder if necessary. @throws {ConfigError} {@link StorageError} if the file cannot be written */
   constructor(path: string) {
+    requireLocalPath('out', path)
     this.#path = path
     this.#temporary = temporaryName(path)
     this.#attempt(() => {
       makeFolder(dirname(path))
-      this.#file = openSync(this.#temporary, 'w')
+      // A private file must stay private.
+      this.#file = openSync(this.#temporary, 'w', statSync(path, { throwIfNoEntry: false })?.mode)
     })
+    this.#cancelCleanup = beforeExitNow(() => this[Symbol.dispose]())
   }
 
   /** @throws {StorageError} if the disk is full */
@@ -121,6 +136,7 @@ export class Replacement {
     this.#attempt(() => {
       if (isDurable) fsyncSync(this.#file as number)
       this.#close()
+      for (const [path, keep] of watched) if (isSameFile(path, this.#path) && watched.delete(path)) keep()
       renameSync(this.#temporary, this.#path)
       this.#isFinished = true
     })
@@ -128,6 +144,7 @@ export class Replacement {
 
   /** Removes the temporary file unless `finish` was called. */
   [Symbol.dispose](): void {
+    this.#cancelCleanup()
     if (this.#isFinished) return
     this.#close()
     rmSync(this.#temporary, { force: true })

@@ -1,4 +1,4 @@
-import { extname, join, resolve } from 'node:path'
+import { extname, resolve } from 'node:path'
 import { Option } from 'commander'
 import { ConfigError } from '../../base/errors.ts'
 import type { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -7,7 +7,6 @@ import type { AddCommand } from '../terminal/context.ts'
 import { formatBytes, formatCount } from '../../base/text/format.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
 import { findModelFile, isPretrained } from '../../engine/records/find-model.ts'
-import { requireOtherFile } from '../files/same-file.ts'
 import { openPretrained } from '../files/pretrained-model.ts'
 
 interface ExportOptions {
@@ -45,7 +44,6 @@ export const addExport: AddCommand = (program, { output }) => {
       const source = isFile ? findModelFile('export', from) : from
       if (format === '.onnx' && names !== 'tutti')
         throw new ConfigError(`export: --names is for .safetensors — expected no --names beside an .onnx file, got ${names}`)
-      requireOtherFile('export', isFile ? source : join(from, 'model.safetensors'), target)
       const { loadModel } = await import('../../nn/inference/trained-model.ts')
       const trained = isFile ? loadModel(source) : await openPretrained(from, {}, output)
       const { bytes, parameters } = await convert(trained, target, format, names)

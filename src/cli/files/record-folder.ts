@@ -1,7 +1,8 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { isPretrained } from '../../engine/records/find-model.ts'
 import { ConfigError } from '../../base/errors.ts'
-import { readConfig, readSummary } from '../../engine/records/run-folder.ts'
+import { hasForeignConfig, readConfig, readSummary } from '../../engine/records/run-folder.ts'
 import { fitStateFile, hasCheckpoint } from '../../estimators/workflow/fit-state.ts'
 import { lockFolder } from '../../engine/records/folder-lock.ts'
 
@@ -14,6 +15,9 @@ export const settingsFile = 'command.json'
  */
 export function requireFreeRunFolder(dir: string): void {
   if (!existsSync(join(dir, 'config.json'))) return
+  if (isPretrained(dir)) throw taken(`run: ${dir} contains a pretrained model`, 'choose another --out')
+  // The run moves the file of another program to earlier/.
+  if (hasForeignConfig(dir)) return
   const { status, steps } = readSummary(dir) ?? {}
   // A run that failed before its first step left nothing worth keeping.
   if (status === 'failed' && steps === 0) return
@@ -46,7 +50,8 @@ function taken(what: string, mend: string): ConfigError {
  */
 export function forgetUnbegunRun(dir: string): void {
   const config = join(dir, 'config.json')
-  if (!existsSync(config)) return
+  // Another program may have a file of this name.
+  if (!readConfig(dir) || hasForeignConfig(dir)) return
   using _ = lockFolder(dir)
   const hasStepped = (statSync(join(dir, 'metrics.jsonl'), { throwIfNoEntry: false })?.size ?? 0) > 0
   const learned = ['summary.json', 'checkpoint', 'model.onnx', 'model.safetensors']

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
+import { requireLocalOptions } from '../files/command-paths.ts'
 import { importUserModule } from '../../run/user-code/user-module.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
@@ -46,6 +47,7 @@ export function settingsOfFile(values: Readonly<Record<string, unknown>>, option
   const key = Object.keys(values).find((each) => !known.includes(each))
   if (key !== undefined)
     throw new ConfigError(`config: ${file}: unknown option '${key}'${didYouMean(key, known) || ` — expected one of ${known.join(', ')}`}`)
+  requireLocalOptions(values)
   return Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, readValue(options.find((option) => option.name === name)!, value, file)]),
   )

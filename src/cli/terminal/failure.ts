@@ -7,6 +7,7 @@
  *   130  interrupted; `tutti run --resume` resumes a run
  */
 import { CommanderError } from 'commander'
+import { withoutSecrets } from '../../base/text/address.ts'
 import { AbortError, MemoryError, TuttiError } from '../../base/errors.ts'
 
 /** Exit codes of every command. */
@@ -68,5 +69,7 @@ function commanderMessage(error: CommanderError): string {
 }
 
 function oneLine(text: string): string {
-  return text.trim().replace(/\s*\n\s*/g, '; ')
+  return withoutSecrets(text)
+    .trim()
+    .replace(/\s*\n\s*/g, '; ')
 }

@@ -1,3 +1,4 @@
+import { withoutSecrets } from '../../base/text/address.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 import { kebabCase } from './parse.ts'
 
@@ -34,7 +35,7 @@ export class Output {
 
   /** Prints a note on standard error. */
   note(text: string): void {
-    this.stderr.write(`${shownLines(text)}\n`)
+    this.stderr.write(`${shownLines(withoutSecrets(text))}\n`)
   }
 
   /** The result: `text` for people, or `value` as the one JSON document. @throws {Error} on a second result. */

@@ -1,4 +1,6 @@
 import { lstatSync } from 'node:fs'
+import { addressText } from '../../base/files/local-path.ts'
+import { isAddress, shownAddress } from '../../base/text/address.ts'
 import { DataError } from '../../base/errors.ts'
 import { shownText } from '../../base/text/fault-text.ts'
 
@@ -23,6 +25,7 @@ export interface FileFault {
 /** Builds the error `area: file line n: what — expected …, got … (how to fix)`. The message is always one line. */
 export function fileFault(fault: FileFault, cause?: unknown): DataError {
   const { area, path, line, byte, what, expected, got, mend } = fault
+  if (isAddress(path)) return new DataError(addressText(area, path), { ...fault, path: shownAddress(path) })
   const where = line !== undefined ? ` line ${line}` : byte !== undefined ? ` byte ${byte}` : ''
   const message = `${area}: ${path}${where}: ${what} — expected ${expected}, got ${got} (${mend})`
   return new DataError(shownText(message.replaceAll(/\s*[\r\n]+\s*/g, ' ')), { ...fault }, cause)

@@ -1,6 +1,7 @@
 /** Finds the model that a path names, for `load` and for all commands. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { readSummary } from './run-folder.ts'
@@ -31,6 +32,7 @@ function namesArchitecture(config: string): boolean {
  * @throws {ConfigError} if the path does not exist; {@link DataError} if the folder contains no model
  */
 export function findModelFile(who: string, from: string, names: readonly string[] = ['model.onnx']): string {
+  requireLocalPath(who, from)
   if (isPretrained(from)) {
     const fix = `save it as one first: tutti import ${from} -o model.onnx`
     throw new ConfigError(faultText(`${who}: ${from} cannot be used`, 'a run folder or an .onnx file', 'a pretrained model', fix))

@@ -4,6 +4,7 @@
  */
 import { accessSync, appendFileSync, constants, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { requireLocalPath } from '../../base/files/local-path.ts'
 import { ConfigError, DataError } from '../../base/errors.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { type MetricRow, recordVersion, type RunConfig, type RunRecord, type RunSummary } from './record.ts'
@@ -39,6 +40,9 @@ const learned = [
 /** Other files of a run: the checkpoint to resume from, and the options of its command. */
 const companions = ['checkpoint', 'command.json', 'fit.json'] as const
 
+/** All names that a run may write in its folder. */
+export const runFileNames: readonly string[] = [...Object.values(files), ...learned, ...companions]
+
 /** Lists the models of an overwritten record. The file stays until the new run has a model, even if that run is killed and resumed. */
 const replacedFile = 'replaced.json'
 
@@ -58,6 +62,7 @@ export class RunFolder {
 
   /** Creates the folder. @throws {ConfigError} if it cannot be written */
   constructor(dir: string) {
+    requireLocalPath('out', dir)
     this.dir = dir
     try {
       makeFolder(dir)
@@ -76,6 +81,7 @@ export class RunFolder {
    */
   clear(how: 'keep' | 'remove'): void {
     const isThere = (name: string): boolean => existsSync(join(this.dir, name))
+    if (isThere(files.config) ? hasForeignConfig(this.dir) : how === 'keep') this.#keepForeign()
     if (!isThere(files.config)) return
     const models = learned.filter(isThere)
     const others = [...Object.values(files), ...companions].filter(isThere)
@@ -94,12 +100,23 @@ export class RunFolder {
     if (models.length > 0) this.#setAside(models)
   }
 
-  /** The first of the files gives the time for the name of the new folder. */
-  #setAside(names: readonly string[]): void {
+  /** A folder without a record may have files of the user with the names that a run writes. */
+  #keepForeign(): void {
+    const names = [...Object.values(files), ...learned].filter((name) => {
+      const found = statSync(join(this.dir, name), { throwIfNoEntry: false })
+      return found?.isFile() && found.size > 0
+    })
+    if (names.length > 0)
+      process.emitWarning(`out: ${names.join(', ')} belonged to no run, and moved to ${this.#setAside(names)}`, 'TuttiWarning')
+  }
+
+  /** The first of the files gives the time for the name of the new folder. @returns that folder */
+  #setAside(names: readonly string[]): string {
     let aside = join(this.dir, earlierFolder, stampOf(join(this.dir, names[0]!)))
     while (existsSync(aside)) aside += '+'
     makeFolder(aside)
     for (const name of names) renameSync(join(this.dir, name), join(aside, name))
+    return aside
   }
 
   /** Removes the models of the overwritten record, except those in `written`. Call it after the new run has saved a model. */
@@ -223,6 +240,12 @@ export function readMetrics(dir: string): MetricRow[] {
 export function readConfig(dir: string): RunConfig | undefined {
   const path = join(dir, files.config)
   return existsSync(path) ? (objectIn(readFileSync(path, 'utf8')) as RunConfig | undefined) : undefined
+}
+
+/** Whether the config.json of a folder has the settings of another program. */
+export function hasForeignConfig(dir: string): boolean {
+  const keys = Object.keys(readConfig(dir) ?? {})
+  return keys.length > 0 && !keys.includes('recordVersion')
 }
 
 /** How a run ended. Undefined if it is still running, its driver was killed, or the file is damaged. */

@@ -1,4 +1,5 @@
 /** The URL of a message broker: its check, its default, and its form without the password. */
+import { withoutSecrets } from '../../base/text/address.ts'
 import { ConfigError } from '../../base/errors.ts'
 
 /** Whether a text is meant as the URL of a broker. */
@@ -13,8 +14,8 @@ export function brokerAddress(url: string): string {
   throw new ConfigError('amqp: invalid URL — expected amqp://USER:PASSWORD@HOST:PORT/VHOST (percent-encode special characters)')
 }
 
-/** Removes the user and the password from the URL of a broker in a text, such as an argument of a command. */
-export const withoutLogin = (text: string): string => text.replace(/(amqps?:\/*).*@/is, '$1')
+/** Removes the user and the password from any address in a text, such as an argument of a command. */
+export const withoutLogin = (text: string): string => withoutSecrets(text.replace(/(amqps?:\/*).*@/is, '$1'))
 
 /** The options of a system as they may be saved. */
 export function withoutLogins(options: Readonly<Record<string, unknown>>): Record<string, unknown> {

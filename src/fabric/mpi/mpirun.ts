@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { beforeExitNow } from '../launchers/native-exit.ts'
+import { beforeExitNow } from '../../base/before-exit.ts'
 import { within } from '../within.ts'
 import { endSession } from './leftovers.ts'
 import { type MpirunFlags, mpirunFlags } from './mpirun-flags.ts'

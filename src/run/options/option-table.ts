@@ -20,9 +20,9 @@ export const spreadOptions = {
   timeoutMs: { doc: 'Maximum time to wait for another worker, in ms', default: 60000, kind: 'positive' },
   network: { doc: 'Simulate a network' },
   faults: { doc: 'Make a worker fail after n communications', kind: 'array' },
-  out: { doc: 'The run folder', kind: 'text' },
+  out: { doc: 'The run folder', kind: 'localPath' },
   overwrite: { doc: 'Delete an existing record in `out` instead of keeping it', default: false, kind: 'flag' },
-  resume: { doc: 'Resume the run in this folder', kind: 'text' },
+  resume: { doc: 'Resume the run in this folder', kind: 'localPath' },
   seed: { doc: 'Seed of all random numbers', default: 1, kind: 'wholeNumber' },
 } as const satisfies OptionTable
 

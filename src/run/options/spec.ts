@@ -10,7 +10,7 @@ import type { ScheduleSpec } from '../../nn/schedule.ts'
 import type { LossName } from '../../nn/losses.ts'
 import type { MetricName } from '../../nn/metrics.ts'
 import type { AnySystem } from '../../systems/define.ts'
-import type { Count, NotNegative, Positive, WholeNumber } from '../../base/option-checks.ts'
+import type { Count, LocalPath, NotNegative, Positive, WholeNumber } from '../../base/option-checks.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { AugmentationSpec } from '../../engine/rows/augmentation.ts'
 import type { PartitionSpec, TrainSettings } from '../../engine/job/job.ts'
@@ -52,11 +52,11 @@ export interface SpreadOptions {
   /** Make a worker fail after n communications. For example, `[{ rank: 1, kind: 'crash', afterOperations: 100 }]`. */
   readonly faults?: readonly FaultSpec[]
   /** The run folder. Without it, nothing is written. An existing record in the folder is moved to `earlier/`. */
-  readonly out?: string
+  readonly out?: LocalPath
   /** Delete an existing record in `out` instead of keeping it. @default false */
   readonly overwrite?: boolean
   /** Resume the run in this folder. */
-  readonly resume?: string
+  readonly resume?: LocalPath
   /** Seed of all random numbers. @default 1 */
   readonly seed?: WholeNumber
 }

@@ -11,6 +11,7 @@ import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { BuildFailure, Loader, Plugin } from 'esbuild'
+import { requireLocalPath } from '../../base/files/local-path.ts'
 import { cacheFolder } from '../../base/files/search-path.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { loadEsbuild } from '../../base/memory/optional-packages.ts'
@@ -34,6 +35,7 @@ const javascriptEndings = new Set(['.js', '.mjs', '.cjs'])
  * @throws {ConfigError} if the file does not exist, is neither TypeScript nor JavaScript, or does not compile
  */
 export async function prepareUserModule(file: string): Promise<UserModule> {
+  requireLocalPath('module', file)
   const source = resolve(file)
   const found = await stat(source).catch(() => undefined)
   if (found === undefined || !found.isFile())

@@ -1,4 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { makeFolder, requireWritable } from '../../../base/files/replace-file.ts'
 import type { MeasuredClaim } from '../../../experiments/measure-claims.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { availableCores } from '../../../base/memory/machine.ts'
@@ -23,6 +25,7 @@ export class ClaimsTable {
 
   /** @throws {ConfigError} if the file exists and contains something else */
   constructor(file: string) {
+    requireWritable(file)
     this.#file = file
     if (!existsSync(file)) return
     const lines = readFileSync(file, 'utf8').split('\n')
@@ -48,6 +51,7 @@ export class ClaimsTable {
       titles,
       '| --- | --- | --- | --- | --- | --- |',
     ]
+    makeFolder(dirname(this.#file))
     writeFileSync(this.#file, `${[...text, ...rows].join('\n')}\n`)
   }
 }

@@ -5,7 +5,6 @@ import { take } from '../../../data/rows/take.ts'
 import { type Explanation, explain, type RowExplanation } from '../../../estimators/explain/explain.ts'
 import { formatCount } from '../../../base/text/format.ts'
 import { showLongWork } from '../../terminal/progress.ts'
-import { cellText } from '../predict/answers.ts'
 import { inFile, rowOptions } from '../predict/file-rows.ts'
 import { type KeptRow, keptRows, nextRows } from '../predict/kept-columns.ts'
 import { RowWarnings } from '../predict/row-warnings.ts'
@@ -51,7 +50,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
         throw inFile(error, file, first)
       })
       const numbered = found.rows.map((row, i): FileRow => ({ row: first + i, ...(ids && { kept: ids[i]! }), ...row }))
-      if (isTable) await target.sink.write(csvText(numbered, found.unit, first === 0))
+      if (isTable) await target.sink.write(csvText(numbered, found.unit, first === 0, explaining))
       else for (const row of numbered) rows.push(row)
       done += block.rows
       if (done === total) break
@@ -79,7 +78,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
 const firstOf = (block: Dataset, most: number): Dataset => (block.rows > most ? take(block, most) : block)
 
 /** One line per row, with a column `NAME_contribution` for each column of the table. */
-function csvText(rows: readonly FileRow[], unit: string, hasHeader: boolean): string {
+function csvText(rows: readonly FileRow[], unit: string, hasHeader: boolean, { cells }: Explaining): string {
   const short = (value: number): number => Number(value.toPrecision(9))
   const cellsOf = (row: FileRow): (readonly [string, string | number])[] => [
     ...Object.entries(row.kept ?? {}),
@@ -97,6 +96,6 @@ function csvText(rows: readonly FileRow[], unit: string, hasHeader: boolean): st
   ]
   const header = hasHeader ? [cellsOf(rows[0]!).map(([name]) => name)] : []
   return [...header, ...rows.map((row) => cellsOf(row).map(([, cell]) => cell))]
-    .map((cells) => `${cells.map(cellText).join(',')}\n`)
+    .map((line) => `${line.map(cells.text).join(',')}\n`)
     .join('')
 }

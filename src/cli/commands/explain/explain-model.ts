@@ -3,7 +3,6 @@ import { resolve } from 'node:path'
 import { explain } from '../../../estimators/explain/explain.ts'
 import { type Dependence, partialDependence } from '../../../estimators/explain/partial-dependence.ts'
 import { showLongWork } from '../../terminal/progress.ts'
-import { cellText } from '../predict/answers.ts'
 import type { Explaining } from './explaining.ts'
 import { modelPictures } from './pictures.ts'
 import { dependenceText, importanceText, methodText } from './wording.ts'
@@ -41,9 +40,9 @@ export async function explainModel(explaining: Explaining): Promise<void> {
   )
   const facts = { model: opened.name, method, unit, backgroundRows, rows: background.rows, importances, partialDependence: curves }
   if (target) {
-    const lines = ['column,importance', ...importances.map(({ column, importance }) => `${cellText(column)},${importance}`)]
+    const lines = (): string => importances.map(({ column, importance }) => `${explaining.cells.text(column)},${importance}\n`).join('')
     await target.sink.write(
-      target.format === '.csv' ? `${lines.join('\n')}\n` : modelPictures(importances, shown, unit, explaining, target.format),
+      target.format === '.csv' ? `column,importance\n${lines()}` : modelPictures(importances, shown, unit, explaining, target.format),
     )
     await target.sink.finish()
     output.result({ ...facts, file: resolve(flags.output!) }, () => `${flags.output}: the explanation of ${explaining.title}`)

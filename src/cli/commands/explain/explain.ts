@@ -1,3 +1,4 @@
+import { exactFlag } from '../../../data/cell-text.ts'
 import { fabricNames, type FabricName } from '../../../fabric/launch.ts'
 import type { Method } from '../../../estimators/explain/split-rows.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -11,6 +12,7 @@ export interface ExplainFlags extends ReadingFlags {
   readonly background?: string
   readonly method?: Method
   readonly rows?: number
+  readonly exact?: boolean
   readonly top: number
   readonly workers?: number
   readonly fabric?: FabricName
@@ -47,6 +49,7 @@ export const addExplain: AddCommand = (program, context) => {
     .option('--rows <n>', 'explain only the first n rows (default: 5; all for a .csv file and for --json)', count)
     .option('--top <k>', 'number of columns to show', count, 8)
     .option('--keep <column>', 'column that identifies a row, such as an id: name, or number from 0; may be repeated', repeatable(String))
+    .option(...exactFlag)
     .option('--workers <n>', 'number of workers, which divide the rows (default: 1)', count)
     .option('--fabric <name>', `where workers run: ${fabricNames.join(', ')} (default: threads)`, argument(parseOneOf(fabricNames)))
   addReadingFlags(command)

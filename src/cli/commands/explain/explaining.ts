@@ -1,3 +1,4 @@
+import type { CsvCells } from '../../../data/cell-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import type { ExplainOptions } from '../../../estimators/explain/explain.ts'
 import type { Output } from '../../terminal/output.ts'
@@ -26,6 +27,7 @@ export interface Explaining extends Reading {
   readonly title: string
   /** The name of a column for people. */
   readonly nameOf: (column: string) => string
+  readonly cells: CsvCells
   /** The file of `--output`. */
   readonly target: { readonly sink: AnswerFile; readonly format: '.csv' | '.svg' | '.html' } | undefined
 }

@@ -1,10 +1,10 @@
 /** Opens the model and the background of `tutti explain`, and explains the rows of a file or the whole model. */
 import { basename, extname, resolve } from 'node:path'
+import { CsvCells } from '../../../data/cell-text.ts'
 import { ConfigError, TuttiError } from '../../../base/errors.ts'
 import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
 import { findModelToUse } from '../../../engine/records/find-model.ts'
-import { requireOtherFile } from '../../files/same-file.ts'
 import { namesInFile } from '../../../data/preprocessing/table.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { openAnswerFile } from '../predict/answer-file.ts'
@@ -32,8 +32,6 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
   if (flags.output !== undefined && format === undefined)
     throw new ConfigError(`explain: unknown format of --output — expected a file that ends in ${formats.join(', ')}, got ${flags.output}`)
   const source = findModelToUse('explain', from)
-  for (const read of [file, flags.background])
-    if (read !== undefined && flags.output !== undefined) requireOtherFile('explain', read, flags.output)
   await using opened = await openModel(source, { batchSize: 256, top: 1 })
   using stop = context.interrupts()
   // Ctrl-C must leave no incomplete file and no worker.
@@ -54,8 +52,10 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
     image,
     nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background),
     target: sink && format && { sink, format },
+    cells: new CsvCells(flags),
   }
   await (file === undefined ? explainModel(explaining) : explainFile(explaining, file))
+  explaining.cells.report((text) => output.note(text))
 }
 
 /** The channels, height and width of the input, if the model is a network for images. */

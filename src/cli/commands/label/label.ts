@@ -1,3 +1,4 @@
+import { exactFlag } from '../../../data/cell-text.ts'
 import { strategies } from '../../../systems/few-labels/parts/uncertainty.ts'
 import { addOptions, readingOptions, runOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
@@ -31,6 +32,7 @@ export const addLabel: AddCommand = (program, context) => {
   addOptions(command, shared)
     .optionsGroup('Output:')
     .option('-o, --output <file>', 'also write these rows with all their columns to a CSV file')
+    .option(...exactFlag)
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
     .action(async (flags: LabelFlags) => {

@@ -1,3 +1,4 @@
+import { CsvCells } from '../../../data/cell-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { changeDataset } from '../../../data/make-dataset.ts'
 import { classNumbers, rowsThatAre } from '../../../data/rows/unlabelled.ts'
@@ -6,7 +7,6 @@ import { Pipeline } from '../../../estimators/pipeline.ts'
 import type { Strategy } from '../../../systems/few-labels/parts/uncertainty.ts'
 import { rowsToLabel, type RowToLabel } from '../../../estimators/model-selection/rows-to-label.ts'
 import { noteAssumptions, readUserFile } from '../../files/load-data.ts'
-import { isSameFile } from '../../files/same-file.ts'
 import { type RunOption, type RunSettings, settingsOf, spreadOf } from '../../options/run-options.ts'
 import type { CommandContext } from '../../terminal/context.ts'
 import { formatCount, formatPercent } from '../../../base/text/format.ts'
@@ -14,7 +14,6 @@ import { formatTable } from '../../terminal/table.ts'
 import { isTable } from '../../../data/is-table.ts'
 import { chooseEstimator } from '../../../estimators/workflow/choose-estimator.ts'
 import { openCsvFile } from '../predict/answer-file.ts'
-import { cellText } from '../predict/answers.ts'
 import { partFiles } from '../../../data/files/part-files.ts'
 import { csvColumns } from '../../../data/readers/csv-blocks.ts'
 import { csvRecords } from '../../../data/readers/csv-records.ts'
@@ -35,6 +34,7 @@ export interface LabelFlags extends Readonly<Record<string, unknown>> {
   readonly estimator: string
   readonly set?: readonly (readonly [string, unknown])[]
   readonly output?: string
+  readonly exact?: boolean
 }
 
 /** A row to label. `row` counts from 1, and `line` exists for text files. */
@@ -47,8 +47,6 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   using stop = interrupts()
   const settings = settingsOf(flags, shared) as RunSettings
   const { seed } = settings
-  if (flags.output !== undefined && isSameFile(flags.output, flags.data))
-    throw new ConfigError(`--output: ${flags.output} is the table itself — expected another file, because only the named rows are written`)
   await using file = flags.output === undefined ? undefined : await openCsvFile(flags.output, output)
   const data = await readUserFile(flags.data, { ...settings, unlabelled: 'keep' }, output)
   await noteAssumptions(data, undefined, output, isTable(data) ? data : undefined)
@@ -79,7 +77,9 @@ export async function suggestRows(flags: LabelFlags, shared: readonly RunOption[
   const labelled = rowsThatAre('labelled', classNumbers(data)).length
   output.result({ labelled, unlabelled: data.rows - labelled, rows }, () => textOf(data, labelled, rows))
   if (!file) return
-  await file.write(csvOf(rows, lines))
+  const cells = new CsvCells(flags)
+  await file.write(csvOf(rows, lines, cells))
+  cells.report((text) => output.note(text))
   await file.finish()
   output.print(`\nsaved  ${flags.output}`)
 }
@@ -103,7 +103,7 @@ function textOf({ name, rows: all }: Dataset, labelled: number, rows: readonly S
   return `${counts} Label these next:\n\n${table}`
 }
 
-function csvOf(rows: readonly Suggestion[], lines: FileLines | undefined): string {
+function csvOf(rows: readonly Suggestion[], lines: FileLines | undefined, cells: CsvCells): string {
   const head = [lines ? 'line' : 'row', 'guess', 'certainty', ...(lines?.names ?? [])]
   const body = rows.map(({ line, row, guess = '', certainty }) => [
     line ?? row,
@@ -111,7 +111,7 @@ function csvOf(rows: readonly Suggestion[], lines: FileLines | undefined): strin
     certainty?.toFixed(4) ?? '',
     ...(lines?.rows.get(row - 1)?.cells ?? []),
   ])
-  return [head, ...body].map((cells) => `${cells.map(cellText).join(',')}\n`).join('')
+  return [head, ...body].map((line) => `${line.map(cells.text).join(',')}\n`).join('')
 }
 
 /**

@@ -28,10 +28,10 @@ afterEach(async () => {
 const files = (): string[] => readdirSync(home).sort()
 
 describe('the file of predict --output', () => {
-  it('may be the input file', async () => {
+  it('may be the input file, which is kept under another name', async () => {
     expect((await tutti('predict', model, rows, '-o', rows)).exitCode).toBe(0)
     expect(await readFile(rows, 'utf8')).toBe('value\n1\n2\n')
-    expect(files()).toEqual(['answers.csv', 'rows.csv', 'same.onnx'])
+    expect(files()).toEqual(['answers.csv', 'rows-original.csv', 'rows.csv', 'same.onnx'])
   })
 
   it('must not be the model', async () => {
@@ -87,4 +87,8 @@ describe('the file of predict --output', () => {
     )
     expect(exitCode).toBe(1)
   })
+})
+
+it('predicts with a batch size that would not fit into memory', async () => {
+  expect(await tutti('predict', model, rows, '--batch-size', '100000000000')).toMatchObject({ exitCode: 0, stdout: '1\n2\n' })
 })

@@ -2,7 +2,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { shownText } from '../../../base/text/fault-text.ts'
-import { Replacement, requireWritable, writeError } from '../../../base/files/replace-file.ts'
+import { Replacement, writeError } from '../../../base/files/replace-file.ts'
 import type { Output } from '../../terminal/output.ts'
 
 /** The file of `--output`. An existing file is replaced only by `finish`. */
@@ -16,15 +16,17 @@ export interface AnswerFile extends AsyncDisposable {
  * @throws {ConfigError} {@link StorageError} if the file cannot be written
  */
 export async function openAnswerFile(path: string): Promise<AnswerFile> {
-  requireWritable(path)
   const isThere = existsSync(path)
   if (isThere && !statSync(path).isFile()) return openDevice(path)
   // A symbolic link is kept, and its target is replaced.
-  const file = new Replacement(isThere ? realpathSync(path) : path)
+  const target = isThere ? realpathSync(path) : path
+  // A signal may end the process before the first write, and must leave no temporary file.
+  let file: Replacement | undefined
+  const opened = (): Replacement => (file ??= new Replacement(target))
   return {
-    write: async (text) => file.write(Buffer.from(text)),
-    finish: async () => file.finish(),
-    [Symbol.asyncDispose]: async () => file[Symbol.dispose](),
+    write: async (text) => opened().write(Buffer.from(text)),
+    finish: async () => opened().finish(),
+    [Symbol.asyncDispose]: async () => file?.[Symbol.dispose](),
   }
 }
 

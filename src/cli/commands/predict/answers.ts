@@ -1,9 +1,7 @@
-import { cellText } from '../../../data/cell-text.ts'
+import type { CsvCells } from '../../../data/cell-text.ts'
 import { ConfigError } from '../../../base/errors.ts'
 import { type Answers, probabilitiesAt, valuesAt } from '../../../nn/inference/prediction.ts'
 import type { KeptRow } from './kept-columns.ts'
-
-export { cellText }
 
 /**
  * The prediction for one row: the most likely classes with their probabilities, the output values, or generated text. `kept` has the
@@ -34,23 +32,23 @@ export function requireTop(top: number, classes: Answers['classes'] = []): void 
 }
 
 /** Formats a prediction as one CSV line, such as `7,0.998231` or `0.25,-1.5`. */
-export function answerText(answer: Answer): string {
-  return [...Object.values(answer.kept ?? {}).map(cellText), ...cellsOf(answer)].join(',')
+export function answerText(answer: Answer, cells: CsvCells): string {
+  return [...Object.values(answer.kept ?? {}).map(cells.text), ...cellsOf(answer, cells)].join(',')
 }
 
-function cellsOf(answer: Answer): readonly (number | string)[] {
+function cellsOf(answer: Answer, cells: CsvCells): readonly (number | string)[] {
   if ('values' in answer) return answer.values
   // Without quotes, readers would skip an empty text as a blank line, and trim the spaces around a text.
-  if ('text' in answer) return [cellText(answer.text).replace(/^(?!").*/s, '"$&"')]
+  if ('text' in answer) return [cells.text(answer.text).replace(/^(?!").*/s, '"$&"')]
   return answer.classes.flatMap(({ class: k, probability }) => [
-    cellText(k),
+    cells.text(k),
     ...(probability === undefined ? [] : [Number(probability.toPrecision(6))]),
   ])
 }
 
 /** Names of the columns of {@link answerText}. */
-export function answerColumns(answer: Answer): string {
-  return [...Object.keys(answer.kept ?? {}).map(cellText), ...columnsOf(answer)].join(',')
+export function answerColumns(answer: Answer, cells: CsvCells): string {
+  return [...Object.keys(answer.kept ?? {}).map(cells.text), ...columnsOf(answer)].join(',')
 }
 
 function columnsOf(answer: Answer): readonly string[] {

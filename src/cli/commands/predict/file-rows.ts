@@ -8,6 +8,9 @@ import type { ReadingFlags } from './reading-flags.ts'
 import { type RowOptions, type Rows, rowBlocks } from './row-blocks.ts'
 import { knowsTables, tableBlocks } from './table-blocks.ts'
 
+/** Maximum number of values in a block, whatever the batch size is. */
+const blockValues = 2 ** 22
+
 /** Reads a file in blocks, in the form that a model takes. @throws {ConfigError} for a flag that does not apply to the model */
 export function fileRows(
   file: string,
@@ -19,7 +22,8 @@ export function fileRows(
   const options = { ...rowOptions(flags), ...(flags.indexBase !== undefined && { indexBase: Number(flags.indexBase) as 0 | 1 }) }
   if (knowsTables(table, options))
     return tableBlocks(file, table, input, { ...options, ...notFeatures(flags), missingValues: flags.missingValues ?? [] }, context)
-  if (!flags.missingValues) return rowBlocks(file, input, flags.batchSize, { ...options, ...notFeatures(flags) }, context)
+  const blockRows = Math.min(flags.batchSize, Math.max(256, Math.floor(blockValues / input.width)))
+  if (!flags.missingValues) return rowBlocks(file, input, blockRows, { ...options, ...notFeatures(flags) }, context)
   const what = 'predict: --missing-values does not apply to this model'
   throw new ConfigError(`${what} — expected one that learned from a table, got one that takes numbers (leave the option out)`)
 }

@@ -1,12 +1,12 @@
 import { basename, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import { CsvCells, exactFlag } from '../../../data/cell-text.ts'
 import { isDataset } from '../../../data/dataset.ts'
 import type { DataProgress } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
 import type { AddCommand, CommandContext } from '../../terminal/context.ts'
 import { formatCount } from '../../../base/text/format.ts'
 import { findModelToUse, isPretrained } from '../../../engine/records/find-model.ts'
-import { requireOtherFile } from '../../files/same-file.ts'
 import { shownLines } from '../../terminal/output.ts'
 import { argument, parseCount, repeatable } from '../../terminal/parse.ts'
 import { type Asked, refuseFlags } from './answering.ts'
@@ -19,6 +19,7 @@ import { createProgress } from '../../terminal/progress.ts'
 
 interface PredictOptions extends ReadingFlags, Asked {
   readonly output?: string
+  readonly exact?: boolean
 }
 
 /** `tutti predict` predicts the rows of files with a trained model. */
@@ -44,9 +45,10 @@ export const addPredict: AddCommand = (program, context) => {
       'column to copy in front of the predictions, such as an id: name, or number from 0; may be repeated',
       repeatable(String),
     )
+    .option(...exactFlag)
     .option(
       '--batch-size <n>',
-      'rows to compute at once; a pretrained model takes 16 texts or 4 images unless this is set',
+      'maximum rows to compute at once; a pretrained model takes 16 texts or 4 images unless this is set',
       argument(parseCount),
       256,
     )
@@ -89,7 +91,6 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   const { fileRows, inFile, rowOptions } = await parts.rows()
   const { answerColumns, answerText } = await parts.answers()
   const source = isPretrained(from) ? undefined : findModelToUse('predict', from)
-  if (source !== undefined && options.output !== undefined) requireOtherFile('predict', source, options.output)
   await using model = await openPredicting(source ?? from, options, output)
   const { table } = model
   if (!table.text) refuseFlags(options, textFlags, model.name, 'a pretrained text model', 'another model')
@@ -103,8 +104,12 @@ async function run(from: string, files: readonly string[], options: PredictOptio
   const { idColumn, keptRows, nextRows } = await parts.kept()
   const checks = new (await parts.warnings()).RowWarnings(source, model, output)
   let rows = 0
+  let id: string | undefined
+  const isPrinted = options.output?.startsWith('/dev/') ?? true
+  const cells = new CsvCells({ exact: options.exact, isPrinted })
+  const linesOf = (answers: readonly Answer[]): string => answers.map((answer) => answerText(answer, cells)).join('\n')
   // JSON and devices such as /dev/stdout would pass some control characters of generated text on to the terminal.
-  const isShown = output.stdout.isTTY === true && (options.output?.startsWith('/dev/') ?? true)
+  const isShown = output.stdout.isTTY === true && isPrinted
   const harmless = (answer: Answer): Answer => (isShown && 'text' in answer ? { text: shownLines(answer.text) } : answer)
   for (const file of input ? ['--input'] : files) {
     let rowsBefore = 0
@@ -125,22 +130,24 @@ async function run(from: string, files: readonly string[], options: PredictOptio
       const answers = inFront?.map((row, i) => ({ kept: row, ...plain[i]! })) ?? plain
       if (isDataset(values)) checks.add(values, rowsBefore === 0 ? file : undefined)
       if (sink !== undefined) {
-        if (rows === 0) await sink.write(`${answerColumns(answers[0] as Answer)}\n`)
-        await sink.write(`${answers.map(answerText).join('\n')}\n`)
+        // After the first write, the unfinished output may look like a part of the input.
+        if (rows === 0 && !keep && table.preparation) id = await idColumn(file, table.preparation.fitted, rowOptions(options))
+        if (rows === 0) await sink.write(`${answerColumns(answers[0] as Answer, cells)}\n`)
+        await sink.write(`${linesOf(answers)}\n`)
         // Signals arrive only between turns of the event loop.
         await setImmediate()
         stop.signal.throwIfAborted()
-      } else if (output.json) predictions.push(...answers)
-      else output.print(answers.map(answerText).join('\n'))
+      } else if (output.json) for (const answer of answers) predictions.push(answer)
+      else output.print(linesOf(answers))
       rows += count
       rowsBefore += count
     }
   }
   if (rows === 0)
     throw new DataError(`predict: there are no rows in ${files.map((file) => basename(file)).join(', ')} — expected at least one`)
+  cells.report((text) => output.note(text))
   const warnings = checks.report()
   if (sink !== undefined) {
-    const id = keep || !table.preparation ? undefined : await idColumn(files[0]!, table.preparation.fitted, rowOptions(options))
     if (id !== undefined) output.note(`--keep ${id} would put that column in front, to identify the rows`)
     await sink.finish()
     const result = { model: model.name, rows, file: resolve(options.output as string), warnings }

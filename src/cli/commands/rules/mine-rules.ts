@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { CsvCells } from '../../../data/cell-text.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { shownText } from '../../../base/text/fault-text.ts'
 import type { Item } from '../../../data/convert/from-baskets.ts'
@@ -9,7 +10,6 @@ import { AssociationRules } from '../../../estimators/association/association-ru
 import type { AssociationOptions, AssociationRule } from '../../../estimators/association/find-rules.ts'
 import { showLoading } from '../../files/load-data.ts'
 import { requireFreeRunFolder } from '../../files/record-folder.ts'
-import { isSameFile } from '../../files/same-file.ts'
 import { asTyped } from '../../options/as-typed.ts'
 import { type RunOption, settingsOf, spreadOf } from '../../options/run-options.ts'
 import { systemNamed } from '../../options/user-system.ts'
@@ -18,7 +18,6 @@ import { formatCount, formatPercent, formatRatio } from '../../../base/text/form
 import { flagOf } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { openCsvFile } from '../predict/answer-file.ts'
-import { cellText } from '../predict/answers.ts'
 
 /** The parsed flags of `tutti rules`. */
 export interface RulesFlags extends Readonly<Record<string, unknown>>, BasketFileOptions, AssociationOptions {
@@ -27,6 +26,7 @@ export interface RulesFlags extends Readonly<Record<string, unknown>>, BasketFil
   readonly set?: readonly (readonly [string, unknown])[]
   readonly top: number
   readonly output?: string
+  readonly exact?: boolean
   readonly out?: string
   readonly resume?: boolean
   readonly force?: boolean
@@ -38,8 +38,6 @@ const ruleOptions = ['minSupport', 'minConfidence', 'maxLength', 'maxResults']
 export async function mineRules(flags: RulesFlags, shared: readonly RunOption[], { output, interrupts }: CommandContext): Promise<void> {
   using stop = interrupts()
   const { data: path, out } = flags
-  if (flags.output !== undefined && isSameFile(flags.output, path))
-    throw new ConfigError(`--output: ${flags.output} has the baskets — expected another file`)
   if (flags.resume && out === undefined)
     throw new ConfigError('--resume: there is no folder to resume — expected --out, as in the first run')
   if (out !== undefined && !flags.resume && !flags.force) requireFreeRunFolder(out)
@@ -63,7 +61,9 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
     })
     const { rules_: rules, itemsets_: sets } = found
     const counts = { baskets: data.rows, items: found.nFeaturesIn_, itemsets: sets.length }
-    await file?.write(csvOf(rules))
+    const cells = new CsvCells(flags)
+    await file?.write(csvOf(rules, cells))
+    cells.report((text) => output.note(text))
     await file?.finish()
     output.result({ ...counts, rules }, () => textOf(data.name, counts, rules, flags.top))
   } catch (error) {
@@ -108,9 +108,9 @@ function textOf(
   return `${head}\n\n${table}${rules.length > top ? `\n… and ${formatCount(rules.length - top)} more (raise --top, or add --output)` : ''}`
 }
 
-function csvOf(rules: readonly AssociationRule[]): string {
+function csvOf(rules: readonly AssociationRule[], cells: CsvCells): string {
   const lines = rules.map(({ items, others, support, confidence, lift }) =>
-    [items.join(' + '), others.join(' + '), support, confidence, lift].map(cellText).join(','),
+    [items.join(' + '), others.join(' + '), support, confidence, lift].map(cells.text).join(','),
   )
   return `${['items,others,support,confidence,lift', ...lines].join('\n')}\n`
 }

@@ -1,3 +1,4 @@
+import { exactFlag } from '../../../data/cell-text.ts'
 import { addOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { argument, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
@@ -40,6 +41,7 @@ export const addRules: AddCommand = (program, context) => {
     .optionsGroup('Record and output:')
     .option('--top <n>', 'number of rules to print', count, 20)
     .option('-o, --output <file>', 'also write all rules to a CSV file')
+    .option(...exactFlag)
     .option('--out <dir>', 'write the record and checkpoints to this folder')
     .option('--resume', 'continue from the checkpoint in --out')
     .option('--force', 'overwrite the record in --out')
