@@ -36,6 +36,26 @@ it('names the columns that raised and lowered each prediction', async () => {
   expect(many.stderr).toContain('people.csv has more rows')
 })
 
+it('finds the effects of a flag and a category that 100 random rows lack', async () => {
+  const lines = Array.from({ length: 3000 }, (_, i) => {
+    const [recall, isVan, age] = [Number(i % 500 === 137), i % 1000 === 5, (i * 37) % 11]
+    return [recall, isVan ? 'van' : 'car', age, 100 * recall + 100 * Number(isVan) + 0.01 * age].join()
+  })
+  writeFileSync(at('cars.csv'), `recall,kind,age,cost\n${lines.join('\n')}\n`)
+  await tutti('fit', '--data', at('cars.csv'), '--task', 'values', '--estimator', 'decision-tree', '--out', at('cars'))
+  for (const flags of [[], ['--background', at('cars.csv')]]) {
+    const { importances, partialDependence } = JSON.parse((await tutti('explain', at('cars'), '--json', ...flags)).stdout)
+    expect(importances.slice(0, 2)).toEqual([
+      { column: 'recall', importance: expect.closeTo(0.2) },
+      { column: 'kind', importance: expect.closeTo(0.1) },
+    ])
+    expect(partialDependence[0]).toMatchObject({ values: [0, 1], average: [expect.closeTo(0, 0), expect.closeTo(100, 0)] })
+  }
+  const { rare: _, ...older } = JSON.parse(readFileSync(at('cars/background.json'), 'utf8'))
+  writeFileSync(at('cars/background.json'), JSON.stringify(older))
+  expect((await tutti('explain', at('cars'))).stderr).toContain('only one value of recall, kind')
+})
+
 it('writes all rows as CSV, with contributions that add up', async () => {
   await tutti('explain', run, people, '--keep', 'id', '--class', 'no', '-o', at('why.csv'))
   const [header, ...lines] = readFileSync(at('why.csv'), 'utf8').trimEnd().split('\n')

@@ -1,4 +1,5 @@
 /** Explanations mix the values of different rows, so all rows first get the same columns and the same category codes. */
+import { concatenate } from '../../base/memory/concatenate.ts'
 import { type Dataset, isDataset } from '../../data/dataset.ts'
 import { textOfDays } from '../../data/dates/day-count.ts'
 import { changeDataset, makeDataset } from '../../data/make-dataset.ts'
@@ -59,6 +60,12 @@ export function withValues(like: Dataset, values: Dataset['features']['values'])
   const { dtype, shape } = like.features
   const features = { dtype, shape: [values.length / widthOf(like), ...shape.slice(1)], values } as Dataset['features']
   return changeDataset(like, { features, target: undefined, classes: undefined, source: undefined, test: undefined })
+}
+
+/** Joins sets of aligned rows. */
+export function joinAligned(sets: readonly Dataset[]): Dataset {
+  const parts = sets.map(({ features }) => features.values as Float64Array)
+  return withValues(sets[0], concatenate(parts[0].constructor as Float64ArrayConstructor, parts))
 }
 
 /** A view of the rows `[start, end)` of dense rows. */

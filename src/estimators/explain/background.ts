@@ -8,7 +8,8 @@ import { DataError } from '../../base/errors.ts'
 import type { ColumnInfo } from '../../data/preprocessing/table.ts'
 import { objectIn } from '../../base/files/object-in.ts'
 import { replaceFile } from '../../base/files/replace-file.ts'
-import { alignRows, datasetOf, layoutOf, type RowLayout, sampleRows } from './aligned-rows.ts'
+import { datasetOf, layoutOf, type RowLayout, sampleRows } from './aligned-rows.ts'
+import { type Background, withRareRows } from './rare-rows.ts'
 
 /** The name of the file in a run folder. */
 export const backgroundFile = 'background.json'
@@ -21,25 +22,33 @@ const mostColumns = 4096
 
 const format = 'tutti-background'
 
+/** Numbers and category codes. Null is a missing value. */
+type SavedRows = readonly (readonly (number | null)[])[]
+
 interface BackgroundJSON extends RowLayout {
   readonly format: typeof format
   readonly version: 1
   readonly columnNumbers?: Dataset['columnNumbers']
-  /** Numbers and category codes. Null is a missing value. */
-  readonly rows: readonly (readonly (number | null)[])[]
+  readonly rows: SavedRows
+  /** Absent in files of version 0.3.0. */
+  readonly rare?: readonly { readonly column: string; readonly share: number; readonly rows: SavedRows }[]
 }
 
 /**
- * Saves at most 100 random rows of `data` in a run folder, without their targets. It saves nothing for more than 4096 columns.
+ * Saves at most 100 random and 100 rare rows of `data` in a run folder, without their targets. It saves nothing for more than 4096 columns.
  * @param data - The training rows, before any preprocessing
  * @throws {ConfigError} {@link StorageError} if the file cannot be written
  */
 export function saveBackground(dir: string, data: Dataset): void {
   const width = widthOf(data)
   if (width > mostColumns) return
-  const [sample] = alignRows('background', [sampleRows(data, backgroundSize)])
-  const rows = Array.from({ length: sample.rows }, (_, row) => Array.from(sample.features.values.subarray(row * width, (row + 1) * width)))
-  const layout = layoutOf(sample)
+  const found = withRareRows(sampleRows(data, backgroundSize), data)
+  const listsOf = ({ rows, features }: Dataset): number[][] =>
+    Array.from({ length: rows }, (_, row) => Array.from(features.values.subarray(row * width, (row + 1) * width)))
+  const sample = listsOf(found.sample)
+  const rare = found.rare.map((group) => ({ ...group, rows: listsOf(group.rows) }))
+  const rows = [...sample, ...rare.flatMap((group) => group.rows)]
+  const layout = layoutOf(found.sample)
   // The file must not name the categories of other rows, which may be ids or whole texts.
   const columns = layout.columns.map((column, at): ColumnInfo => {
     const { words } = column
@@ -48,7 +57,7 @@ export function saveBackground(dir: string, data: Dataset): void {
     for (const row of rows) if (!Number.isNaN(row[at])) row[at] = codes.indexOf(row[at])
     return { ...column, words: codes.map((code) => words[code]) }
   })
-  const json: BackgroundJSON = { format, version: 1, ...layout, columns, columnNumbers: data.columnNumbers, rows }
+  const json: BackgroundJSON = { format, version: 1, ...layout, columns, columnNumbers: data.columnNumbers, rows: sample, rare }
   replaceFile(join(dir, backgroundFile), new TextEncoder().encode(`${JSON.stringify(json)}\n`))
 }
 
@@ -58,14 +67,22 @@ export function saveBackground(dir: string, data: Dataset): void {
  * @throws {DataError} if the file is damaged
  */
 export function readBackground(dir: string): Dataset | undefined {
+  return readWithRareRows(dir)?.sample
+}
+
+/** Like {@link readBackground}, with the rare rows. */
+export function readWithRareRows(dir: string): Background | undefined {
   const path = join(dir, backgroundFile)
   if (!existsSync(path)) return undefined
   try {
     const json = objectIn(readFileSync(path, 'utf8')) as unknown as BackgroundJSON
-    const isComplete = json.rows.length > 0 && json.rows.every((row) => row.length === json.columns.length)
-    if (json.format !== format || json.version !== 1 || !isComplete) throw new Error('wrong format')
-    const values = json.rows.flat().map((value) => value ?? Number.NaN)
-    return changeDataset(datasetOf(json, values), { columnNumbers: json.columnNumbers })
+    if (json.format !== format || json.version !== 1) throw new Error('wrong format')
+    const datasetFrom = (rows: SavedRows): Dataset => {
+      if (rows.length === 0 || rows.some((row) => row.length !== json.columns.length)) throw new Error('incomplete rows')
+      const values = rows.flat().map((value) => value ?? Number.NaN)
+      return changeDataset(datasetOf(json, values), { columnNumbers: json.columnNumbers })
+    }
+    return { sample: datasetFrom(json.rows), rare: (json.rare ?? []).map((group) => ({ ...group, rows: datasetFrom(group.rows) })) }
   } catch (cause) {
     throw new DataError(`explain: cannot read ${path} — expected the sample of rows that tutti saved (delete the file)`, { path }, cause)
   }

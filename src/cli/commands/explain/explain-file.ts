@@ -45,7 +45,7 @@ export async function explainFile(explaining: Explaining, file: string): Promise
       const ids = kept && (await nextRows(kept, block.rows))
       const onProgress = (step: { done: number; total: number }): void =>
         report({ done: first + Math.round((block.rows * step.done) / step.total), total })
-      const how = { ...options, background, onProgress, ...(flags.method && { method: flags.method }) }
+      const how = { ...options, background: background.sample, onProgress, ...(flags.method && { method: flags.method }) }
       found = await explain(opened.model, block, how).catch((error: unknown) => {
         throw inFile(error, file, first)
       })

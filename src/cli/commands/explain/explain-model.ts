@@ -1,35 +1,31 @@
 /** Explains a whole model on its background rows. */
 import { resolve } from 'node:path'
-import { explain } from '../../../estimators/explain/explain.ts'
-import { type Dependence, partialDependence } from '../../../estimators/explain/partial-dependence.ts'
+import { listed } from '../../../base/text/fault-text.ts'
+import { constantColumns } from '../../../estimators/explain/rare-rows.ts'
+import { backgroundDependence, explainBackground } from '../../../estimators/explain/whole-model.ts'
+import type { Dependence } from '../../../estimators/explain/partial-dependence.ts'
 import { showLongWork } from '../../terminal/progress.ts'
 import type { Explaining } from './explaining.ts'
 import { modelPictures } from './pictures.ts'
 import { dependenceText, importanceText, methodText } from './wording.ts'
-
-/** A mean over all rows needs less precision for each row. */
-const maxEvaluations = 1000
 
 export async function explainModel(explaining: Explaining): Promise<void> {
   const { flags, output, opened, background, options, target } = explaining
   const { method, unit, backgroundRows, importances, rows } = await showLongWork(
     output,
     { title: 'importances', unit: 'steps' },
-    (onProgress) =>
-      explain(opened.model, background, {
-        ...options,
-        background,
-        maxEvaluations,
-        onProgress,
-        ...(flags.method && { method: flags.method }),
-      }),
+    (onProgress) => explainBackground(opened.model, background, { ...options, onProgress, ...(flags.method && { method: flags.method }) }),
   )
+  const constant = new Set(explaining.image ? [] : constantColumns(background))
+  const unknown = importances.flatMap(({ column }) => (constant.has(column) ? [explaining.nameOf(column)] : []))
+  if (unknown.length > 0)
+    output.note(`the background rows have only one value of ${listed(unknown)}, so no effect is shown (for other rows, add --background)`)
   const columns = importances.flatMap(({ column, importance }, at) => (at < flags.top && importance > 0 ? [column] : []))
   const curves =
     columns.length === 0 || explaining.image
       ? []
       : await showLongWork(output, { title: 'partial dependence', unit: 'columns' }, (onProgress) =>
-          partialDependence(opened.model, background, { ...options, columns, onProgress }),
+          backgroundDependence(opened.model, background, { ...options, columns, onProgress }),
         )
   // With several classes, each column is shown for the class that it changes most.
   const shown = columns.flatMap((column) =>
@@ -38,7 +34,7 @@ export async function explainModel(explaining: Explaining): Promise<void> {
       .sort((a, b) => rangeOf(b) - rangeOf(a))
       .slice(0, 1),
   )
-  const facts = { model: opened.name, method, unit, backgroundRows, rows: background.rows, importances, partialDependence: curves }
+  const facts = { model: opened.name, method, unit, backgroundRows, rows: background.sample.rows, importances, partialDependence: curves }
   if (target) {
     const lines = (): string => importances.map(({ column, importance }) => `${explaining.cells.text(column)},${importance}\n`).join('')
     await target.sink.write(

@@ -1,5 +1,5 @@
 import type { CsvCells } from '../../../data/cell-text.ts'
-import type { Dataset } from '../../../data/dataset.ts'
+import type { Background } from '../../../estimators/explain/rare-rows.ts'
 import type { ExplainOptions } from '../../../estimators/explain/explain.ts'
 import type { Output } from '../../terminal/output.ts'
 import type { AnswerFile } from '../predict/answer-file.ts'
@@ -18,7 +18,7 @@ export interface Reading {
 
 /** Everything that is known before the first explanation. */
 export interface Explaining extends Reading {
-  readonly background: Dataset
+  readonly background: Background
   /** The options that all library calls get. */
   readonly options: Pick<ExplainOptions, 'signal' | 'workers' | 'fabric' | 'class'>
   /** The channels, height and width of a row, if it is an image. */

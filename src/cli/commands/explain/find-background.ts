@@ -1,11 +1,12 @@
 /** Finds the rows that explanations compare with. */
 import { basename, dirname } from 'node:path'
+import { type Background, searchedRows, withRareRows } from '../../../estimators/explain/rare-rows.ts'
 import type { Dataset } from '../../../data/dataset.ts'
 import { fromArrays } from '../../../data/convert/from-arrays.ts'
 import { take } from '../../../data/rows/take.ts'
 import { ConfigError } from '../../../base/errors.ts'
-import { alignRows, withValues } from '../../../estimators/explain/aligned-rows.ts'
-import { backgroundSize, readBackground } from '../../../estimators/explain/background.ts'
+import { alignRows, joinAligned } from '../../../estimators/explain/aligned-rows.ts'
+import { backgroundSize, readWithRareRows } from '../../../estimators/explain/background.ts'
 import { knownColumns } from '../../../estimators/explain/model-inputs.ts'
 import { TrainedModel } from '../../../nn/inference/trained-model.ts'
 import { inputType } from '../../../nn/model.ts'
@@ -20,20 +21,20 @@ const fewestRows = 20
  * Returns the first that exists: a sample of `--background`, the sample in the run folder, a black image, or a sample of the explained file.
  * @throws {ConfigError} if there is none
  */
-export async function findBackground(reading: Reading, file: string | undefined): Promise<Dataset> {
+export async function findBackground(reading: Reading, file: string | undefined): Promise<Background> {
   const { source, flags, output, opened } = reading
   if (flags.background !== undefined) return sampleOfFile({ ...reading, flags: { ...flags, keep: undefined } }, flags.background)
-  const saved = /^(model|best)\.(onnx|safetensors)$/.test(basename(source)) ? readBackground(dirname(source)) : undefined
+  const saved = /^(model|best)\.(onnx|safetensors)$/.test(basename(source)) ? readWithRareRows(dirname(source)) : undefined
   if (saved) return saved
   const { model, input } = opened
   const isImage = model instanceof TrainedModel && inputType(Object.values(model.model.inputs)[0]!).shape.length > 1
   if (file !== undefined && isImage) {
     output.note('the rows are compared with an input of zeros (to compare with real rows, use --background)')
-    return fromArrays({ features: new Float32Array(input.width), shape: [1, input.width] })
+    return { sample: fromArrays({ features: new Float32Array(input.width), shape: [1, input.width] }), rare: [] }
   }
   const own = file === undefined ? undefined : await sampleOfFile(reading, file)
-  if (own && own.rows >= fewestRows) {
-    output.note(`the model has no sample of its training rows, so the rows are compared with ${own.rows} rows of ${basename(file!)}`)
+  if (own && own.sample.rows >= fewestRows) {
+    output.note(`the model has no sample of its training rows, so the rows are compared with ${own.sample.rows} rows of ${basename(file!)}`)
     return own
   }
   throw new ConfigError(
@@ -42,25 +43,26 @@ export async function findBackground(reading: Reading, file: string | undefined)
 }
 
 /** Draws rows from a file of any size: each row gets a random key, and the rows with the lowest keys stay. */
-async function sampleOfFile(reading: Reading, file: string): Promise<Dataset> {
+async function sampleOfFile(reading: Reading, file: string): Promise<Background> {
   const random = rng(1)
-  const lowest = (keys: readonly number[]): number[] =>
-    [...keys.keys()]
-      .sort((a, b) => keys[a]! - keys[b]!)
-      .slice(0, backgroundSize)
-      .sort((a, b) => a - b)
-  let sample: Dataset | undefined
+  let sets: Dataset[] = []
   let keys: number[] = []
+  let highestKey = 1
+  const keepLowest = (count: number): Dataset => {
+    highestKey = Float64Array.from(keys).sort()[count - 1] ?? highestKey
+    const places = [...keys.keys()].filter((row) => keys[row]! <= highestKey)
+    const kept = take(joinAligned(align(sets)), places)
+    ;[sets, keys] = [[kept], places.map((row) => keys[row]!)]
+    return kept
+  }
+  const align = (some: readonly Dataset[]): Dataset[] => alignRows('explain', some, knownColumns(reading.opened.model))
   for await (const block of readBlocks(reading, file)) {
     const drawn = Array.from({ length: block.rows }, () => random.uniform())
-    const places = lowest(drawn)
-    const sets = alignRows('explain', [...(sample ? [sample] : []), take(block, places)], knownColumns(reading.opened.model))
-    const { values } = sets[0]!.features
-    const joined = (values.constructor as Float64ArrayConstructor).from(sets.flatMap(({ features }) => [...features.values]))
-    const all = [...keys, ...places.map((row) => drawn[row]!)]
-    const kept = lowest(all)
-    sample = take(withValues(sets[0]!, joined), kept)
-    keys = kept.map((row) => all[row]!)
+    const places = [...drawn.keys()].filter((row) => drawn[row]! <= highestKey)
+    if (places.length > 0) sets.push(...align([take(block, places)]))
+    for (const row of places) keys.push(drawn[row]!)
+    if (keys.length > 2 * searchedRows(block)) keepLowest(searchedRows(block))
   }
-  return sample!
+  const pool = keepLowest(searchedRows(sets[0]!))
+  return withRareRows(keepLowest(backgroundSize), pool)
 }

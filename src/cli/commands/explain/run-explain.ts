@@ -50,7 +50,7 @@ async function run(from: string, file: string | undefined, flags: ExplainFlags, 
     background,
     options: { signal, ...(workers && { workers }), ...(fabric && { fabric }), ...(flags.class !== undefined && { class: flags.class }) },
     image,
-    nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background),
+    nameOf: image ? (name) => pixelName(Number(name.slice(1)), image) : namesInFile(background.sample),
     target: sink && format && { sink, format },
     cells: new CsvCells(flags),
   }
