@@ -17,7 +17,7 @@ import { inferenceGraph } from './training-graph.ts'
 
 /** Options of {@link Predictor.open}. */
 export interface PredictorOptions {
-  /** Number of rows that are computed at once; the last batch of a call is padded (default: 64; for a pretrained model 16 texts or 4 images). */
+  /** Maximum number of rows that are computed at once; the last batch of a call is padded (default: 64; for a pretrained model 16 texts or 4 images). */
   readonly batchSize?: number
   /** Number of threads that compute one operator (default: 1). */
   readonly intraOpThreads?: number

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
-import { replaceFile, temporaryName } from './replace-file.ts'
+import { runCleanups } from '../before-exit.ts'
+import { Replacement, replaceFile, temporaryName } from './replace-file.ts'
 
 const dir = tempFolder('replace')
 
@@ -15,6 +16,13 @@ describe('replaceFile', () => {
     expect([...readFileSync(path)]).toEqual([2])
     expect(readdirSync(join(dir, 'deep'))).toEqual(['file.bin'])
     expect(() => replaceFile(join(path, 'below'), Uint8Array.of(3))).toThrow(/^out: cannot write/)
+  })
+
+  it('leaves no temporary file if the process must end at once', () => {
+    using _ = new Replacement(join(dir, 'ended', 'file.bin'))
+    expect(readdirSync(join(dir, 'ended'))).toHaveLength(1)
+    runCleanups()
+    expect(readdirSync(join(dir, 'ended'))).toEqual([])
   })
 
   it('uses a temporary name that is unique to the host, process and thread', () => {
