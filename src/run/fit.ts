@@ -1,3 +1,4 @@
+import { withoutGroups } from './prepare/group-partition.ts'
 import { type Dataset, isDataset } from '../data/dataset.ts'
 import { requireFinite } from '../data/require-finite.ts'
 import { joined } from '../data/rows/row-numbers.ts'
@@ -78,7 +79,7 @@ export async function planFit(spec: FitSpec, { workload }: RunOptions = {}): Pro
   const described = {
     workload: workload ?? (rows ? `${system.id}/${rows.rows.name}` : system.id),
     samplesPerStep: 'stream' in system ? undefined : (rows?.rows.rows ?? 0),
-    options: { maxSteps, ...(partition && { partition }), ...(sampleWeight && { weighted: true }) },
+    options: { maxSteps, ...(partition && { partition: withoutGroups(partition) }), ...(sampleWeight && { weighted: true }) },
   }
   return await planRoles(system, spec, { spread, options, input, rows, maxSteps, ...(program && { program }), described })
 }

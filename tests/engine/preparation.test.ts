@@ -89,10 +89,13 @@ describe('train({ prepare })', () => {
   })
 
   it('partitions rows by a column of the raw table', async () => {
-    const by = (column: string | number) =>
-      train({ ...spec, data: table, workers: 2, partition: { kind: 'byGroup', column }, until: { steps: 3 }, reproducible: true })
+    const by = (column: string | number, more = {}) =>
+      train({ ...spec, data: table, workers: 2, partition: { kind: 'byGroup', column, ...more }, until: { steps: 3 }, reproducible: true })
     expect((await by(1)).model.values).toEqual((await by('size')).model.values)
-    await expect(by(2)).rejects.toThrow('has no column town')
+    const groups = Float64Array.from({ length: table.rows }, (_, row) => table.features.values[row * table.features.shape[1]! + 2]!)
+    const { values } = (await by('size', { groups })).model
+    for (const column of [2, 'town']) expect((await by(column)).model.values).toEqual(values)
+    await expect(by('city')).rejects.toThrow(/has no column city — expected one of .*size, town/)
   })
 
   it('rejects invalid options', async () => {

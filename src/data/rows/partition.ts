@@ -181,6 +181,8 @@ function groups(
       faultText(`partition: ${name} has no column ${column}`, expected, column, 'name the column that identifies the groups'),
     )
   }
+  if (given && given.length !== rows)
+    throw new ConfigError(faultText(`partition: groups does not match ${name}`, `${rows} values`, given.length, 'give one for each row'))
   const byValue = new Map<number, number[]>()
   for (let row = 0; row < rows; row++) {
     const value = given ? given[row] : features!.values[row * width + place]

@@ -35,6 +35,6 @@ export function clientRows(
 
 /** Replaces the name of the column in a `byGroup` partition by its number, because workers do not know the names. */
 export function withColumnNumber(spec: PartitionSpec, { featureNames = [] }: Pick<Dataset, 'featureNames'>): PartitionSpec {
-  const column = spec.kind === 'byGroup' && typeof spec.column === 'string' ? featureNames.indexOf(spec.column) : -1
+  const column = spec.kind === 'byGroup' && !spec.groups && typeof spec.column === 'string' ? featureNames.indexOf(spec.column) : -1
   return column < 0 ? spec : { kind: 'byGroup', column }
 }

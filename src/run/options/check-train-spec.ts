@@ -34,7 +34,7 @@ const partitions = {
   contiguous: { kind: true },
   byLabel: { kind: true },
   dirichlet: { kind: true, alpha: kinds.positive },
-  byGroup: { kind: true, column: true },
+  byGroup: { kind: true, column: true, groups: kinds.array },
 } as const
 
 /** Checks each option on its own. `check-combination.ts` checks them against each other. @throws {ConfigError} */

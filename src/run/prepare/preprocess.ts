@@ -1,8 +1,6 @@
 import { alignClasses } from '../../data/rows/align-classes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { rowLength } from '../../data/disk/lazy-tensor.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
-import type { PartitionSpec } from '../../engine/job/job.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { findSpelling } from '../../data/spellings.ts'
 import { split } from '../../data/rows/split.ts'
@@ -17,12 +15,12 @@ import { shown } from '../../base/option-checks.ts'
 import { alignColumns } from '../../data/preprocessing/align-columns.ts'
 import { automaticPreparation } from '../../data/preprocessing/automatic.ts'
 import { costlyColumns, partWidths } from '../../data/preprocessing/fitted.ts'
-import { tableOf } from '../../data/preprocessing/table.ts'
 import { requireTrainable } from '../options/check-train-spec.ts'
 import { asScaled, type ModelTable, tableOfRows } from '../../nn/inference/model-rows.ts'
 import { predictsTokens } from '../../nn/shorten.ts'
 import { asModelImages } from '../../nn/pretrained/image-rows.ts'
 import { areTokens } from '../../nn/pretrained/text-rows.ts'
+import { withGroups } from './group-partition.ts'
 import { tokenise } from './tokenise.ts'
 import type { TrainSpec } from '../options/spec.ts'
 import { TrainedModel } from '../../nn/inference/trained-model.ts'
@@ -68,7 +66,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
     const { classes } = tokens.data
     const defaults = predictsTokens(model) && ({ loss: spec.loss ?? 'cross-entropy', metric: spec.metric ?? 'perplexity' } as const)
     return {
-      spec: { ...spec, ...defaults, ...tokens, ...withGroups(spec, raw) },
+      spec: { ...spec, ...defaults, ...tokens, ...(spec.partition && { partition: withGroups(spec.partition, raw) }) },
       table: { ...pretrained, text: read, ...(classes && { classes }) },
       whole: model,
     }
@@ -93,7 +91,7 @@ export function preprocess({ prepare, model: given, data: rowsAsGiven, validatio
     spec: {
       ...spec,
       ...rows,
-      ...groupsByName(spec, raw),
+      ...(spec.partition && { partition: withGroups(spec.partition, raw, data.featureNames) }),
       model: prepare === 'auto' && model instanceof Model && spec.loss !== 'binary-cross-entropy' ? inUnitsOf(model, data) : model,
     },
     table: { preparation, ...pretrained, ...(classes ? { classes } : {}) },
@@ -124,31 +122,6 @@ function heldOut(data: Dataset, validation: TrainSpec['validation'], seed = 1): 
   if (typeof validation !== 'number') return [data, validation]
   const [rows, others] = split(data, { test: validation, stratify: data.classes !== undefined, seed })
   return [changeDataset(rows, { test: data.test }), changeDataset(others, { test: undefined })]
-}
-
-/** Tokens replace all columns, so `byGroup` takes the values of its column along. */
-function withGroups({ partition }: Pick<TrainSpec, 'partition'>, raw: Dataset): Pick<TrainSpec, 'partition'> {
-  if (partition?.kind !== 'byGroup') return {}
-  const { columns, rows, read } = tableOf(raw)
-  const names = columns.map(({ name }) => name)
-  const at = names.includes(partition.column as string) ? names.indexOf(partition.column as string) : Number(partition.column)
-  if (names[at] !== undefined) return { partition: { ...partition, groups: read(at, 0, rows) } }
-  const fix = 'name the column that identifies the groups'
-  throw new ConfigError(
-    faultText(`partition: ${raw.name} has no column ${partition.column}`, `one of ${listed(names)}`, partition.column, fix),
-  )
-}
-
-/** The partition as the user gave it, for the record. */
-export function withoutGroups(partition: PartitionSpec): PartitionSpec {
-  return partition.kind === 'byGroup' ? { kind: 'byGroup', column: partition.column } : partition
-}
-
-/** Preprocessing renumbers the columns, so `byGroup` must refer to its column by name. */
-function groupsByName({ partition }: Pick<TrainSpec, 'partition'>, raw: Dataset): Pick<TrainSpec, 'partition'> {
-  if (partition?.kind !== 'byGroup' || typeof partition.column !== 'number') return {}
-  const name = tableOf(raw).columns[partition.column]?.name
-  return name === undefined ? {} : { partition: { ...partition, column: name } }
 }
 
 /** Makes the validation and test rows match the training rows. Classes are matched by name, and `alike` adjusts the columns. */
