@@ -18,6 +18,20 @@ export function findSpelling(word: string, has: (word: string) => boolean): stri
   return spellingsOf(word).find(has)
 }
 
+/** Like {@link truthOf}, but also for the numbers 0 and 1. */
+export function flagOf(word: string): number | undefined {
+  return truthOf(word) ?? (/^[01](\.0+)?$/.test(word) ? Number(word) : undefined)
+}
+
+/** Gives booleans one spelling, if the distinct words have several for one value, or mix them with 0 and 1. Other words stay as they are. */
+export function withOneSpelling(words: readonly string[]): readonly string[] {
+  if (!words.every((word) => flagOf(word) !== undefined)) return words
+  const booleans = words.filter((word) => truthOf(word) !== undefined)
+  if (booleans.length === 0) return words
+  const style = truths[truthOf(booleans[0])!].indexOf(booleans[0])
+  return words.map((word) => booleans.find((each) => truthOf(each) === flagOf(word)) ?? truths[flagOf(word)!][style])
+}
+
 /** Returns 1 for any spelling of `true`, 0 for `false`, and undefined for other texts. */
 export function truthOf(word: string): number | undefined {
   const place = truths.findIndex((spellings) => spellings.includes(word))

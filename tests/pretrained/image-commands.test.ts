@@ -43,6 +43,15 @@ it('trains adapters with federated averaging, and predicts a CIFAR batch', slow,
   expect(stdout, stderr).toMatch(/^(test_batch\.bin,(red|blue),.*\n){3}"a, b\.png",(red|blue),.*\n$/)
 })
 
+it('leaves out a broken photo of a folder, and names it', slow, async () => {
+  mkdirSync(join(folder, 'album'))
+  writeFileSync(join(folder, 'album/a.png'), readFileSync(picture).subarray(0, 500))
+  writeFileSync(join(folder, 'album/b.png'), readFileSync(picture))
+  const { stdout, stderr } = await tutti('predict', tinyModel('vit'), 'album')
+  expect(stdout, stderr).toMatch(/^album\/b\.png,.*\n$/)
+  expect(stderr).toContain('left out, here 1: album/a.png')
+})
+
 it('explains each wrong input in one line', slow, async () => {
   mkdirSync(join(folder, 'empty'))
   writeFileSync(join(folder, 'cut.png'), readFileSync(picture).subarray(0, 500))

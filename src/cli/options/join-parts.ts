@@ -24,7 +24,7 @@ export function joinParts(args: readonly string[]): readonly string[] {
 }
 
 function patternFor(given: readonly string[]): string {
-  const paths = given.map(normalize).filter((path) => !/(^|[/\\])_(SUCCESS|temporary|\w*metadata)$/.test(path))
+  const paths = given.map(normalize).filter((path) => !/(^|[/\\])_(SUCCESS|temporary|delta_log|change_data|\w*metadata)$/.test(path))
   const names = paths.map((path) => path.split(sep))
   const wildcards = (names[0] ?? []).map((_, depth) => wildcardFor(names.map((each) => each[depth] ?? ''))).join(sep)
   const list = paths.length === 1 ? paths[0]! : `{${paths.join(',')}}`

@@ -5,6 +5,8 @@ import type { Dataset, FeatureDType, TargetDType, Tensor } from '../dataset.ts'
 import { makeDataset } from '../make-dataset.ts'
 import { faultText } from '../../base/text/fault-text.ts'
 import { flatten, isListOfRows, isWhole, narrowed, type Numbers, storedNumbers } from '../numbers.ts'
+import { scaleAndShift } from '../readers/reader.ts'
+import { warnOfTargetOptions, warnOfUnused } from '../readers/unused-options.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
 
 type Targets = Numbers | readonly (string | null)[]
@@ -52,7 +54,7 @@ export const arraysOptions = {
   classes: { ...kinds.array, expected: "the names of the classes, such as ['no', 'yes']" },
   unlabelled: oneOf('error', 'keep'),
   featureNames: kinds.array,
-  normalize: kinds.object,
+  normalize: scaleAndShift,
   name: kinds.text,
   test: kinds.object,
 } as const satisfies Record<keyof Required<ArraysOptions>, Kind>
@@ -79,7 +81,7 @@ export function fromArrays(given: ArraysOptions): Dataset {
       faultText(`fromArrays: wrong number of feature names for ${name}`, shape[1], featureNames.length, 'give one name per column'),
     )
   }
-  return makeDataset({
+  const dataset = makeDataset({
     name,
     features: { dtype: dtypeOf(values), shape, values } as Tensor<FeatureDType>,
     target: labelled?.target,
@@ -88,6 +90,11 @@ export function fromArrays(given: ArraysOptions): Dataset {
     normalize: options.normalize ?? { scale: 1, shift: 0 },
     test,
   })
+  warnOfTargetOptions('fromArrays', given, dataset)
+  if (given.rowShape?.join() !== shape.slice(1).join()) warnOfUnused('fromArrays', given, ['rowShape'], 'shape differs from it')
+  if (given.targetWidth !== options.targetWidth)
+    warnOfUnused('fromArrays', given, ['targetWidth'], 'the lists of target have another length')
+  return dataset
 }
 
 function shapeOf(options: ArraysOptions, length: number, nestedRows: number | undefined, name: string): readonly number[] {

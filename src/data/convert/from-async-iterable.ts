@@ -9,6 +9,7 @@ import { type ArraysOptions, arraysOptions, fromArrays } from './from-arrays.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { hasBlurred, losesRange } from '../needs-float64.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
+import { warnOfTargetOptions } from '../readers/unused-options.ts'
 import { faultText, listed } from '../../base/text/fault-text.ts'
 import { flatten, isListOfRows, isWhole, type Numbers, storedNumbers } from '../numbers.ts'
 
@@ -108,19 +109,19 @@ export async function fromAsyncIterable(
       ),
     )
   }
-  const { maxRows: _, rowShape = [rowSize!], ...rest } = options
+  const { maxRows: _, targetWidth: __, task, classes, rowShape = [rowSize!], ...rest } = options
   const all = features.finish(rowShape) as Dataset['features']
   // The first row is enough to check the options against the shape.
   const { values, shape } = copiedRows(all, { start: 0, end: 1 })
   const first = fromArrays({ ...rest, name, features: values, shape })
-  if (numbers.length === 0) return changeDataset(first, { features: all })
-  const target = numbers.finish(targetWidth === 1 ? [] : [targetWidth])
-  const { task, classes } = options
+  const target = numbers.length > 0 && numbers.finish(targetWidth === 1 ? [] : [targetWidth])
   const areClasses = texts.size > 0 || (task !== 'regression' && (integers || classes !== undefined || task === 'classification'))
-  return changeDataset(first, {
+  const dataset = changeDataset(first, {
     features: all,
-    ...(areClasses ? asClasses(target, [...texts.keys()], classes, name) : asValues(target, name)),
+    ...(target && (areClasses ? asClasses(target, [...texts.keys()], classes, name) : asValues(target, name))),
   })
+  warnOfTargetOptions('fromAsyncIterable', options, dataset)
+  return dataset
 }
 
 function copied<D extends DType>(tensor: Tensor, dtype: D, part: 'features' | 'target'): RowWriter<D> {

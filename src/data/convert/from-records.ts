@@ -10,6 +10,7 @@ import { usualLast } from '../readers/json.ts'
 import { Parts } from '../readers/parts.ts'
 import { checkOptions } from '../readers/read-file.ts'
 import { type TableOptions, tableOptions, withTargetAs } from '../readers/table-options.ts'
+import { warnOfTargetOptions } from '../readers/unused-options.ts'
 
 const area = 'fromRecords'
 const path = 'records'
@@ -38,7 +39,9 @@ export function fromRecords(records: readonly object[], given: TableOptions = {}
       const columns = keys.map((key) => some.map((record, i) => valueIn(record, key, start + i)))
       if (reader.add([{ path, columns, rows: some.length, line: start + 1 }])) break
     }
-    return reader.finish()
+    const dataset = reader.finish()
+    warnOfTargetOptions(area, options, dataset)
+    return dataset
   } catch (error) {
     throw withRowNumber(error)
   }

@@ -1,12 +1,13 @@
-import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs'
-import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+import { type Dirent, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, extname, join, relative, resolve, sep } from 'node:path'
 import { fileFault, openFault } from './file-fault.ts'
+import { icebergVersions, withoutOldParts } from './lake-tables.ts'
 
 /** Matches the names of image files. */
 export const imageFile = /\.(png|jpe?g|jfif|webp|gif|tiff?|bmp|p[bgp]m)$/i
 
 /** Files that Spark, Hive and others write beside the parts: `_SUCCESS`, `_temporary`, `.part-0.crc`. */
-const marker = /^\.|^_[^=]*$|\.crc$|_\$folder\$$/
+const marker = /^\.|^_[^=]*$|\.crc$|_\$folder\$$|^deletion_vector_.*\.bin$/
 /** Files that describe a dataset. */
 const description = /^(readme|licen[cs]e)(\.txt)?$|\.md$/i
 const wildcard = /[*?]|\[.+\]|\{.*,.*\}/
@@ -17,7 +18,8 @@ function isPattern(path: string): boolean {
 }
 
 /**
- * Lists the files of a pattern or a folder in natural order (`part-2` before `part-10`). Empty files are left out.
+ * Lists the files of a pattern or a folder in natural order (`part-2` before `part-10`). Empty files are left out, and a file
+ * counts once, however many links lead to it.
  * @returns undefined for a single file, and for a folder that has images or no files
  * @throws {DataError} if a pattern matches nothing, or if the files have different extensions
  */
@@ -32,7 +34,7 @@ export function partFiles(path: string): readonly string[] | undefined {
         if (!description.test(basename(file))) found.add(file)
       }
     if (!hasWildcards && found.size === 0) return undefined
-    const files = naturalOrder([...found].filter((file) => sizeOf(file) > 0))
+    const files = naturalOrder(distinctFiles([...found].filter((file) => sizeOf(file) > 0)))
     if (!hasWildcards) refuseTestRows(path, files)
     if (files.length > 0) return sameFormat(path, files)
     const got = found.size > 0 ? 'only empty files' : 'no file that matches'
@@ -42,20 +44,50 @@ export function partFiles(path: string): readonly string[] | undefined {
   }
 }
 
+/** Like {@link partFiles}, but without the old files of a Delta table. Use it to read or count rows. */
+export async function currentParts(path: string): Promise<readonly string[] | undefined> {
+  const files = partFiles(path)
+  return files && (await withoutOldParts(path, files))
+}
+
+/** Of several paths to one file, this keeps the most direct one, so that a link such as `latest` does not change the order of the rows. */
+function distinctFiles(files: readonly string[]): readonly string[] {
+  const linksIn = (path: string): number => (dirname(path) === path ? 0 : Number(lstatSync(path).isSymbolicLink()) + linksIn(dirname(path)))
+  const byTarget = new Map<string, string>()
+  for (const file of files) {
+    const target = realpathSync.native(file)
+    const other = byTarget.get(target)
+    if (other === undefined || (linksIn(other) - linksIn(file) || extname(file).length - extname(other).length) > 0)
+      byTarget.set(target, file)
+  }
+  return [...byTarget.values()]
+}
+
+const trainWord = /^train(ing)?(set|data)?$/i
+const testWord = /^(test(ing)?|val(id(ation|ate)?)?|dev|eval(uation)?|holdout|heldout)(set|data)?$/i
+
+/** Names a file of training rows and one of test or validation rows, if there are both. */
+export function trainAndTest(files: readonly string[]): string | undefined {
+  let common = dirname(files[0] ?? '')
+  while (common !== dirname(common) && !files.every((file) => file.startsWith(`${common}${sep}`))) common = dirname(common)
+  const names = files.map((file) => relative(common, file))
+  const has = (word: RegExp, name: string): boolean => name.split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/).some((each) => word.test(each))
+  const train = names.find((name) => has(trainWord, name))
+  const test = train && names.find((name) => has(testWord, name) && !has(trainWord, name))
+  return test && `${train} and ${test}`
+}
+
 /** Joining `train.csv` and `test.csv` would make a model learn from its test rows. */
 function refuseTestRows(path: string, files: readonly string[]): void {
-  const names = files.map((file) => relative(path, file))
-  const [train, test] = [/(?<![a-z])train(ing)?(?![a-z])/i, /(?<![a-z])(test|valid(ation)?)(?![a-z])/i].map((word) =>
-    names.find((name) => word.test(name)),
-  )
-  if (train === undefined || test === undefined || train === test) return
+  const got = trainAndTest(files)
+  if (got === undefined) return
   const mend = 'name the training file, or a pattern for the files to join'
   throw fileFault({
     area: 'data',
     path,
     what: 'the folder has training and test rows',
     expected: 'parts of one table',
-    got: `${train} and ${test}`,
+    got,
     mend,
   })
 }
@@ -99,7 +131,8 @@ function sameFormat(path: string, files: readonly string[]): readonly string[] {
 }
 
 function entriesOf(folder: string): readonly Dirent[] {
-  return isFolder(folder) ? readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !marker.test(name)) : []
+  const isData = ({ name }: Dirent): boolean => !marker.test(name) && !(name === 'metadata' && icebergVersions(folder).length > 0)
+  return isFolder(folder) ? readdirSync(folder, { withFileTypes: true }).filter(isData) : []
 }
 
 /** Links to folders are not followed, because they may form a loop. */

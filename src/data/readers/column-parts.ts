@@ -1,9 +1,10 @@
 import { basename } from 'node:path'
+import { DataError } from '../../base/errors.ts'
 import type { Assumption } from '../assumption.ts'
 import type { Dataset } from '../dataset.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { requireRoomToStore } from '../disk/row-writer.ts'
-import { type ColumnBlock, readColumns, type Wanted } from './column-table.ts'
+import { type ColumnBlock, firstValues, readColumns, sampledRows, type Wanted } from './column-table.ts'
 import { extrapolate } from './estimate-lines.ts'
 import { columnOrder, partFault, type Parts } from './parts.ts'
 import { nameOfColumn } from './table-columns.ts'
@@ -22,13 +23,14 @@ export interface ColumnFile extends AsyncDisposable {
 }
 
 /** Reads one or several files as one table, and matches columns by name. @throws {DataError} if a file has different columns */
-export function readColumnFiles(
+export async function readColumnFiles(
   { area, path, parts }: { readonly area: string; readonly path: string; readonly parts: Parts },
   open: (file: string) => Promise<ColumnFile>,
   options: TableOptions,
 ): Promise<Dataset> {
   const { files, settled } = parts
   let first: Pick<ColumnFile, 'rows' | 'width' | 'names' | 'days' | 'assumed'> | undefined
+  let late: LateColumns = new Map()
 
   async function expectedRows({ rows, width }: ColumnFile): Promise<number> {
     const limit = options.rows ?? Number.POSITIVE_INFINITY
@@ -49,12 +51,13 @@ export function readColumnFiles(
       if (file.rows === 0) continue
       const like = first ?? (settled ? { names: settled.columns.names, width: settled.columns.roles.length } : file)
       const order = columnOrder(area, name, namesOf(like), namesOf(file))
-      const days = new Map(order.flatMap((place, column) => (file.days.has(place) ? [[column, file.days.get(place)!] as const] : [])))
-      first ??= { names: like.names, width: like.width, days, assumed: file.assumed ?? [], rows: await expectedRows(file) }
+      const days = daysOf(order.map((place) => file.days.get(place)))
+      const ofTable = daysOf(order.map((_, column) => (late.has(column) ? late.get(column)!.days : days.get(column))))
+      first ??= { names: like.names, width: like.width, days: ofTable, assumed: file.assumed ?? [], rows: await expectedRows(file) }
       const others = [...order.keys()].filter((column) => days.get(column) !== first!.days.get(column))
       for await (const block of file.blocks(order, wanted)) {
         // A column without any value may have any type.
-        const other = others.find((column) => !wanted.ignored?.has(column) && hasValues(block.columns[column]))
+        const other = others.find((column) => !wanted.ignored?.has(column) && firstValues(block, column, block.rows).some(isPresent))
         if (other !== undefined)
           throw partFault(area, name, `${kindOf(first.days.get(other))} in ${nameOfColumn(like.names, other)}`, kindOf(days.get(other)))
         yield { ...block, path: name }
@@ -62,15 +65,65 @@ export function readColumnFiles(
     }
   }
 
-  return readColumns({ area, path, parts, blocks, facts: () => first! }, options)
+  const read = (): Promise<Dataset> => readColumns({ area, path, parts, blocks, facts: () => ({ ...first!, late }) }, options)
+  try {
+    return await read()
+  } catch (error) {
+    // The search takes an extra pass, so it starts only after the types of the first rows have failed.
+    if (error instanceof DataError && first) late = await lateColumns(area, files, open, namesOf(first)).catch(() => late)
+    if (late.size === 0) throw error
+    first = undefined
+    parts.restart()
+    return await read()
+  }
+}
+
+interface LateColumn {
+  readonly values: readonly unknown[]
+  readonly days: DateOrder | undefined
+}
+
+type LateColumns = ReadonlyMap<number, LateColumn>
+
+/** Finds the first values and the type of each column that is missing in all of the first rows. */
+async function lateColumns(
+  area: string,
+  files: readonly string[],
+  open: (file: string) => Promise<ColumnFile>,
+  names: readonly string[],
+): Promise<LateColumns> {
+  const late = new Map<number, LateColumn>()
+  const found = new Set<number>()
+  let isFirst = true
+  for (const name of files) {
+    await using file = await open(name)
+    if (file.rows === 0) continue
+    const order = columnOrder(area, name, names, namesOf(file))
+    for await (const block of file.blocks(order, { skip: 0, ignored: found })) {
+      for (const [column, place] of order.entries()) {
+        const all = found.has(column) ? [] : firstValues(block, column, block.rows)
+        const row = all.findIndex(isPresent)
+        if (row < 0) continue
+        found.add(column)
+        if (!isFirst || row >= sampledRows) late.set(column, { values: all.slice(row, row + sampledRows), days: file.days.get(place) })
+      }
+      if (found.size === names.length) return late
+      isFirst = false
+    }
+  }
+  return late
+}
+
+function daysOf(orders: readonly (DateOrder | undefined)[]): ReadonlyMap<number, DateOrder> {
+  return new Map(orders.flatMap((order, column) => (order ? [[column, order] as const] : [])))
 }
 
 function namesOf({ names, width }: Pick<ColumnFile, 'names' | 'width'>): readonly string[] {
   return names ?? Array.from({ length: width }, (_, column) => String(column))
 }
 
-function hasValues(column: ArrayLike<unknown> | undefined): boolean {
-  return column === undefined || Array.from(column).some((value) => value !== null && value !== undefined && !Number.isNaN(value))
+function isPresent(value: unknown): boolean {
+  return value !== null && value !== undefined && !Number.isNaN(value)
 }
 
 function kindOf(order: DateOrder | undefined): string {

@@ -36,6 +36,8 @@ interface ColumnFacts {
   readonly names: readonly string[] | undefined
   /** For each column, the values from which its type is detected (default: those of the first rows). */
   readonly sample?: readonly ArrayLike<unknown>[]
+  /** The same for some columns, whose first rows are all missing. */
+  readonly late?: ReadonlyMap<number, { readonly values: readonly unknown[] }>
   /** Columns whose numbers are days, because the format has types for dates and times. */
   readonly days?: ReadonlyMap<number, DateOrder>
   readonly assumed?: readonly Assumption[]
@@ -79,18 +81,19 @@ async function* sampleFirst(blocks: AsyncIterable<ColumnBlock>): AsyncGenerator<
   if (held.length > 0) yield held
 }
 
-function firstValues({ columns, cells, rows }: ColumnBlock, c: number, most: number): unknown[] {
+/** The first values of column `c`, whether they are cells or not. */
+export function firstValues({ columns, cells, rows }: Omit<ColumnBlock, 'path'>, c: number, most: number): unknown[] {
   return Array.from({ length: Math.min(rows, most) }, (_, r) => (columns[c] ? columns[c][r] : cells!.cells[c * cells!.columnStep + r]))
 }
 
 function judgeColumns({ area, path, facts }: Described, blocks: readonly ColumnBlock[], options: TableOptions): TableColumns {
-  const { names, sample, days } = facts()
+  const { names, sample, late, days } = facts()
   const { columns, line } = blocks[0]
   // Numeric columns need only a small sample, unless the first column may be an index.
   const areNumbers = columns.every((column) => column === undefined) && !mayBeIndex(names?.[0] ?? '0')
   const allRows = blocks.reduce((sum, block) => sum + block.rows, 0)
   const length = Math.min(allRows, areNumbers ? 20 : sampledRows)
-  const judged = sample ?? columns.map((_, c) => blocks.flatMap((block) => firstValues(block, c, length)))
+  const judged = sample ?? columns.map((_, c) => late?.get(c)?.values ?? blocks.flatMap((block) => firstValues(block, c, length)))
   // Infinity is treated as empty here, so that it does not make its column categorical. It is rejected later, with its row.
   const textAt = (r: number, c: number): string => {
     const value = judged[c][r]

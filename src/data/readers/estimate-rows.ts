@@ -1,5 +1,5 @@
 import { TuttiError } from '../../base/errors.ts'
-import { partFiles } from '../files/part-files.ts'
+import { currentParts } from '../files/part-files.ts'
 import type { CsvOptions } from './csv-options.ts'
 import { estimateLines, extrapolate } from './estimate-lines.ts'
 import { startsWithRecord } from './json.ts'
@@ -16,7 +16,7 @@ export { sourceBytes } from '../files/part-files.ts'
 export async function estimateRows(path: string, options: ReadFileOptions = {}): Promise<number | undefined> {
   try {
     const { id } = await findReader(path)
-    const files = partFiles(path) ?? [path]
+    const files = (await currentParts(path)) ?? [path]
     const rowsOf = await counterOf(options.reader ?? id, files[0], options as CsvOptions)
     if (!rowsOf) return undefined
     const { rows = Number.POSITIVE_INFINITY, skipRows = 0 } = options

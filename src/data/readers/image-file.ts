@@ -1,5 +1,7 @@
 /** Decodes one image file with sharp, which is loaded on demand because other formats do not need it. */
 import { readFile, stat } from 'node:fs/promises'
+import { DataError } from '../../base/errors.ts'
+import { listed, shownText } from '../../base/text/fault-text.ts'
 import { loadSharp } from '../../base/memory/optional-packages.ts'
 import { fileFault, openFault } from '../files/file-fault.ts'
 import { imageResizer, type ImageResize, scaledSize } from '../image-resize.ts'
@@ -16,8 +18,11 @@ export interface ColourImage {
 
 type Image = ReturnType<Awaited<ReturnType<typeof loadSharp>>>
 
-/** Files that may be CMYK images. */
-const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
+/** Many cameras write files that cause a harmless warning. A truncated file is still an error. */
+const decoding = { ignoreIcc: true, failOn: 'error' } as const
+
+/** The first byte of a PNG file. Its colours are always grey or RGB. */
+const pngMark = 0x89
 
 /**
  * The stored pixels, with the channels of each pixel next to each other. Transparency and the EXIF orientation are ignored.
@@ -25,10 +30,11 @@ const mayBePrint = /\.(jpe?g|jfif|tiff?)$/i
  */
 export async function storedPixels(file: string, size?: readonly [height: number, width: number]): Promise<ColourImage> {
   const sharp = await loadSharp()
+  const bytes = await bytesOf(file)
   try {
-    const isPrint = mayBePrint.test(file) && (await sharp(file).metadata()).space === 'cmyk'
-    const image = sharp(file, { ignoreIcc: true }).removeAlpha()
-    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, isPrint)
+    const image = sharp(bytes, decoding).removeAlpha()
+    const space = bytes[0] === pngMark ? 'srgb' : (await image.metadata()).space
+    return await pixelsOf(size ? image.resize(size[1], size[0], { fit: 'fill' }) : image, space)
   } catch (error) {
     throw unreadable(file, error)
   }
@@ -46,13 +52,13 @@ export async function resizedPixels(file: string, resize: ImageResize): Promise<
   const sharp = await loadSharp()
   const bytes = await bytesOf(file)
   try {
-    const image = sharp(bytes, { ignoreIcc: true, autoOrient: true })
+    const image = sharp(bytes, { ...decoding, autoOrient: true })
     const { space, hasAlpha, autoOrient: upright } = await image.metadata()
     const scaled = scaledSize(upright.height, upright.width, resize)
     const [height, width] = [Math.min(upright.height, mostDetail * scaled[0]), Math.min(upright.width, mostDetail * scaled[1])]
     if (upright.height * upright.width > mostExactPixels) image.resize(width, height, { fit: 'fill' })
     if (hasAlpha) image.flatten({ background: 'white' })
-    const whole = await pixelsOf(image, space === 'cmyk')
+    const whole = await pixelsOf(image, space)
     const data = new Uint8Array(3 * resize.size[0] * resize.size[1])
     imageResizer({ ...whole, channels: 3, isInterleaved: true }, resize, scaled)(whole.data, data)
     return { data, height: resize.size[0], width: resize.size[1] }
@@ -75,7 +81,10 @@ async function bytesOf(path: string): Promise<Uint8Array> {
   }
 }
 
-async function pixelsOf(image: Image, isPrint: boolean): Promise<ColourImage> {
+async function pixelsOf(image: Image, space: string): Promise<ColourImage> {
+  const isPrint = space === 'cmyk'
+  // sharp hangs or gives wrong colours if it processes Lab pixels before it converts them.
+  if (space.startsWith('lab')) image.pipelineColourspace('srgb')
   if (isPrint) image.pipelineColourspace('cmyk')
   const { data, info } = await image
     .toColourspace(isPrint ? 'cmyk' : 'srgb')
@@ -91,6 +100,37 @@ function unreadable(path: string, error: unknown): Error {
     { area: 'images', path, what: 'the image cannot be read', expected: `a complete ${imageFormats} image`, got, mend },
     error,
   )
+}
+
+/** Collects the images that cannot be read, so that one broken photo does not end the reading of a folder. */
+export class BrokenImages {
+  readonly #errors = new Map<string, DataError>()
+
+  get files(): readonly string[] {
+    return [...this.#errors.keys()].sort()
+  }
+
+  /** The error of the first file. */
+  get error(): DataError | undefined {
+    return this.#errors.get(this.files[0])
+  }
+
+  get note(): string | undefined {
+    const { files } = this
+    if (files.length === 0) return undefined
+    return shownText(`images that cannot be read are left out, here ${files.length}: ${listed(files)} (save them again as PNG or JPEG)`)
+  }
+
+  /** Returns undefined if the file is broken. */
+  async skip<T>(file: string, decoded: Promise<T>): Promise<T | undefined> {
+    try {
+      return await decoded
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error
+      this.#errors.set(file, error)
+      return undefined
+    }
+  }
 }
 
 /** Converts CMYK to RGB, rounded as in Pillow. */

@@ -1,8 +1,10 @@
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { inflateSync } from 'node:zlib'
 import sharp, { type Sharp } from 'sharp'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
+import { readAround } from '../registry/read-rows.ts'
 import { resolveSource } from '../registry/resolve-source.ts'
 import { readFile } from './read-file.ts'
 
@@ -10,6 +12,11 @@ import { readFile } from './read-file.ts'
 const printed =
   '/9j/7gAOQWRvYmUAZAAAAAAA/9sAQwABAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB/8AAFAgAAQABBEMRAE0R' +
   'AFkRAEsRAP/EABUAAQEAAAAAAAAAAAAAAAAAAAoI/8QAFBABAAAAAAAAAAAAAAAAAAAAAP/aAA4EQwBNAFkASwAAPwB/A262CYH/2Q=='
+
+/** 40 × 30 pixels of the colour 200, 30, 40, saved as TIFF in Lab colours by Pillow, and deflated. */
+const lab =
+  'eNrtzDEKgDAQBMA9IyIWooXaiLXkFbb5ja+w8tHuyRX+wSWzZAm5KyWjBdABVsPYdsaib0xlCYn3xSR2f/c00X16jP83M8W7z8yfPUv0oQfWzx68O/ycRxYRERER' +
+  'EZEfegCSEwFY'
 
 describe('images', () => {
   const folder = tempFolder('images')
@@ -58,6 +65,37 @@ describe('images', () => {
     expect([...dataset.features.values.subarray(0, 24)]).toEqual([...Array(8).fill(255), ...Array(16).fill(0)])
     expect([...dataset.features.values.subarray(48)]).toEqual([...Array(8).fill(0), ...Array(8).fill(255), ...Array(8).fill(0)])
     expect((await resolveSource(dataset.source!)).hash).toBe(dataset.hash)
+  })
+
+  it('decodes a JPEG with extraneous bytes, and leaves out broken photos, also for workers', async () => {
+    for (const file of ['cat/c.jpg', 'dog/d.jpg']) await paint(`broken/${file}`, 'red', 64, 64)
+    const photo = await sharp(join(folder, 'broken/cat/c.jpg')).jpeg().toBuffer()
+    const scan = photo.indexOf('ffda', 0, 'hex')
+    await writeFile(join(folder, 'broken/cat/a.jpg'), photo.subarray(0, -12))
+    await writeFile(join(folder, 'broken/cat/b.jpg'), Buffer.concat([photo.subarray(0, scan), Buffer.of(1, 2, 3), photo.subarray(scan)]))
+    await writeFile(join(folder, 'broken/dog/a.png'), '')
+    const whole = await readFile(join(folder, 'broken'))
+    expect([...whole.target!.values]).toEqual([0, 0, 1])
+    expect(whole.assumed![0].text).toMatch(/left out, here 2: .*cat\/a\.jpg, .*dog\/a\.png/)
+    const { dataset } = await readAround(whole.source!, { ...whole, width: 3 * 64 * 64, targetDtype: 'int32' }, { start: 2, end: 3 })
+    expect([...dataset.target!.values]).toEqual([1])
+    expect((await readFile(join(folder, 'broken'), { rows: 2 })).rows).toBe(2)
+  })
+
+  it('converts a TIFF in Lab colours', async () => {
+    await mkdir(join(folder, 'lab'))
+    await writeFile(join(folder, 'lab/a.tif'), inflateSync(Buffer.from(lab, 'base64')))
+    for (const options of [{}, { size: 8 }]) {
+      const { values } = (await readFile(join(folder, 'lab'), options)).features
+      for (const [plane, level] of [200, 30, 40].entries()) expect(Math.abs(values[(plane * values.length) / 3] - level)).toBeLessThan(5)
+    }
+  })
+
+  it('follows links to the folders of classes, unless they repeat images', async () => {
+    await paint('linked/cat/a.png', 'red', 4, 2)
+    for (const [name, target] of Object.entries({ dog: '../pets/dog', latest: 'cat', 'cat/up': '..' }))
+      await symlink(target, join(folder, 'linked', name))
+    expect(await readFile(join(folder, 'linked'))).toMatchObject({ classes: ['cat', 'dog'], rows: 2 })
   })
 
   it('resizes to size, and converts to grey with channels: 1', async () => {

@@ -1,5 +1,5 @@
-import { type Dirent, readdirSync, statSync } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
+import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, join, relative, sep } from 'node:path'
 import { throwIfAborted } from '../../base/abort.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds, oneOf } from '../../base/option-checks.ts'
@@ -7,13 +7,13 @@ import type { Dataset, Tensor } from '../dataset.ts'
 import { requireRoomToStore, RowWriter } from '../disk/row-writer.ts'
 import { listed, shownText } from '../../base/text/fault-text.ts'
 import { fileFault } from '../files/file-fault.ts'
-import { imageFile } from '../files/part-files.ts'
+import { imageFile, isFolder } from '../files/part-files.ts'
 import { type ImageResize, resizeKind } from '../image-resize.ts'
 import { changeDataset, makeDataset } from '../make-dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
-import { type ColourImage, imageFormats, resizedPixels, storedPixels } from './image-file.ts'
-import { type Reader, type ReadOptions, readOptions } from './reader.ts'
+import { BrokenImages, type ColourImage, imageFormats, resizedPixels, storedPixels } from './image-file.ts'
+import { type Reader, type ReadOptions, readOptions, textList } from './reader.ts'
 
 /** Options for reading a folder of images. */
 export interface ImagesOptions extends ReadOptions {
@@ -28,6 +28,8 @@ export interface ImagesOptions extends ReadOptions {
   readonly channels?: 1 | 3
   /** With `keep`, images in a folder `unlabelled` or next to the class folders get the class −1 (default: `drop`, which ignores the latter). */
   readonly unlabelled?: 'drop' | 'keep'
+  /** Images to leave out, by their paths within the folder. */
+  readonly skipFiles?: readonly string[]
 }
 
 const unlabelledFolder = /^unlabell?ed$/i
@@ -55,6 +57,7 @@ export const images: Reader<ImagesOptions> = {
     resize: resizeKind,
     channels: { expected: '1 or 3', fits: (value) => value === 1 || value === 3 },
     unlabelled: oneOf('drop', 'keep'),
+    skipFiles: textList,
   },
   detect: () => false,
   read: readImages,
@@ -63,8 +66,26 @@ export const images: Reader<ImagesOptions> = {
 async function readImages(path: string, options: ImagesOptions = {}, context: ReadContext = {}): Promise<Dataset> {
   if (options.resize && (options.size !== undefined || options.channels === 1))
     throw new ConfigError('images: resize sets the size and the channels — expected neither size nor channels with it (leave them out)')
-  const folders = entriesOf(path).filter((entry) => entry.isDirectory())
-  const named = (...names: readonly string[]): string | undefined => folders.find(({ name }) => names.includes(name.toLowerCase()))?.name
+  const broken = new BrokenImages()
+  const skipped = new Set(options.skipFiles?.map((name) => join(path, name)))
+  const dataset = await readSplits(path, options, { ...context, broken, skipped })
+  if (broken.note === undefined) return dataset
+  // Workers find their rows by counting files, so the source must name those that gave no row.
+  const skipFiles = [...skipped, ...broken.files].map((file) => relative(path, file))
+  return changeDataset(dataset, {
+    assumed: [...(dataset.assumed ?? []), { kind: 'rows', text: broken.note }],
+    source: { kind: 'file', path, reader: 'images', options: { skipFiles } },
+  })
+}
+
+interface Reading extends ReadContext {
+  readonly broken: BrokenImages
+  readonly skipped: ReadonlySet<string>
+}
+
+async function readSplits(path: string, options: ImagesOptions, context: Reading): Promise<Dataset> {
+  const folders = subfolders(path)
+  const named = (...names: readonly string[]): string | undefined => folders.find((name) => names.includes(name.toLowerCase()))
   const [train, test] = [named('train', 'training'), named('test', 'testing', 'val', 'valid', 'validation')]
   if (train === undefined || test === undefined) return readClasses(path, options, context)
   const dataset = await readClasses(join(path, train), options, context, [path])
@@ -75,12 +96,12 @@ async function readImages(path: string, options: ImagesOptions = {}, context: Re
 }
 
 /** @param above - Other folders that may contain unlabelled images */
-async function readClasses(path: string, options: ImagesOptions, context: ReadContext, above: readonly string[] = []): Promise<Dataset> {
+async function readClasses(path: string, options: ImagesOptions, context: Reading, above: readonly string[] = []): Promise<Dataset> {
   const keeps = options.unlabelled === 'keep'
   const entries = entriesOf(path)
-  const found = entries.filter((entry) => entry.isDirectory() && !(keeps && unlabelledFolder.test(entry.name))).map(({ name }) => name)
+  const found = subfolders(path).filter((name) => !(keeps && unlabelledFolder.test(name)))
   const classes = options.classes ?? found.filter((name) => filesIn(join(path, name)).length > 0)
-  const unknown = options.classes && found.find((name) => !classes.includes(name))
+  const unknown = options.classes && found.find((name) => !classes.includes(name) && imagesBelow(join(path, name)).length > 0)
   if (unknown !== undefined) {
     const expected = `one of the classes ${listed(classes)}`
     throw fileFault({
@@ -97,8 +118,7 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   )
   const others = keeps ? [path, ...above].flatMap(unlabelledIn) : labelled.length > 0 ? [] : filesIn(path)
   const all = [...labelled, ...others.map((file) => ({ file, label: unlabelled }))]
-  const skip = options.skipRows ?? 0
-  const some = all.slice(skip, skip + (options.rows ?? all.length))
+  const some = all.filter(({ file }) => !context.skipped.has(file)).slice(options.skipRows)
   if (some.length === 0) {
     const expected = `${imageFormats} files, in a folder for each class`
     const file = entries.find((entry) => entry.isFile() && !entry.name.startsWith('_'))?.name
@@ -118,62 +138,77 @@ async function readClasses(path: string, options: ImagesOptions, context: ReadCo
   )
   const folders = found.map((name) => join(path, name))
   const notes = [noteOfOtherImages([path, ...folders]), noteOfDeeperImages(path, folders)].filter((note) => note !== undefined)
-  const target = labelled.length > 0 ? Int32Array.from(some, ({ label }) => label) : undefined
+  const broken = new Set(context.broken.files)
+  const read = some.filter(({ file }) => !broken.has(file)).slice(0, options.rows)
+  const target = labelled.length > 0 ? Int32Array.from(read, ({ label }) => label) : undefined
   return makeDataset({
     name: options.name ?? basename(path),
     features,
-    target: target && { dtype: 'int32', shape: [some.length], values: target },
+    target: target && { dtype: 'int32', shape: [read.length], values: target },
     classes: target && classes,
     normalize: options.normalize ?? { scale: 1 / 255, shift: 0 },
     assumed: notes.length === 0 ? undefined : notes.map((text) => ({ kind: 'rows', text })),
   })
 }
 
-/** Decodes all images, each as consecutive channel planes. */
-async function decodeAll(
+/** Yields the first `rows` images that can be read, in the order of the files. */
+async function* decoded(
   files: readonly string[],
-  { size: asked, resize, channels = 3 }: ImagesOptions,
-  { signal, onProgress }: ReadContext,
-): Promise<Tensor<'uint8'>> {
+  { size: asked, resize, rows = files.length }: ImagesOptions,
+  { signal, broken }: Reading,
+): AsyncGenerator<ColourImage & { readonly file: string }> {
   const decode = (file: string): Promise<ColourImage> =>
     resize ? resizedPixels(file, resize) : storedPixels(file, typeof asked === 'number' ? [asked, asked] : asked)
-  const { height, width } = await decode(files[0])
-  const pixels = height * width
-  requireRoomToStore(files.length, channels * pixels, `${files.length.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
-  const writer = new RowWriter('uint8', files.length * channels * pixels)
-  const blockRows = Math.min(files.length, Math.max(atOnce, Math.floor(2 ** 23 / (channels * pixels))))
-  const values = new Uint8Array(blockRows * channels * pixels)
-  let next = 0
-  const worker = async (end: number): Promise<void> => {
-    while (next < end) {
-      const row = next++
-      throwIfAborted(signal, 'data: reading images')
-      const image = await decode(files[row])
-      if (image.height !== height || image.width !== width) {
-        throw fileFault({
-          area: 'images',
-          path: files[row],
-          what: 'the images have different sizes',
-          expected: `${height} × ${width}, like the first image`,
-          got: `${image.height} × ${image.width}`,
-          mend: `resize all of them with size: [${height}, ${width}]`,
-        })
-      }
-      const { data } = image
-      let at = (row % blockRows) * channels * pixels
-      if (resize) values.set(data, at)
-      else if (channels === 1)
-        for (let from = 0; from < data.length; from += 3) values[at++] = luma(data[from], data[from + 1], data[from + 2])
-      else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) values[at++] = data[from]
-      onProgress?.({ phase: 'read', name: 'images', done: row + 1, total: files.length, unit: 'rows' })
+  const pending: Promise<ColourImage>[] = []
+  for (let at = 0, left = rows; at < files.length && left > 0; at++) {
+    throwIfAborted(signal, 'data: reading images')
+    while (pending.length < Math.min(atOnce, left, files.length - at)) {
+      const next = decode(files[at + pending.length])
+      // The error is handled when its file has its turn.
+      next.catch(() => undefined)
+      pending.push(next)
     }
+    const image = await broken.skip(files[at], pending.shift()!)
+    if (!image) continue
+    left--
+    yield { ...image, file: files[at] }
   }
-  for (let start = 0; start < files.length; start += blockRows) {
-    const end = Math.min(files.length, start + blockRows)
-    await Promise.all(Array.from({ length: atOnce }, () => worker(end)))
-    writer.append(values.subarray(0, (end - start) * channels * pixels))
+}
+
+/** Decodes the images, each as consecutive channel planes. @throws {DataError} if all are broken */
+async function decodeAll(files: readonly string[], options: ImagesOptions, context: Reading): Promise<Tensor<'uint8'>> {
+  const { resize, channels = 3, rows = files.length } = options
+  const total = Math.min(rows, files.length)
+  const all = decoded(files, options, context)
+  let next = await all.next()
+  if (next.done) throw context.broken.error
+  const { height, width } = next.value
+  const values = new Uint8Array(channels * height * width)
+  requireRoomToStore(total, values.length, `${total.toLocaleString('en')} images of ${channels} × ${height} × ${width}`)
+  const writer = new RowWriter('uint8', total * values.length)
+  for (let done = 1; !next.done; next = await all.next(), done++) {
+    const image = next.value
+    if (image.height !== height || image.width !== width) {
+      throw fileFault({
+        area: 'images',
+        path: image.file,
+        what: 'the images have different sizes',
+        expected: `${height} × ${width}, like the first image`,
+        got: `${image.height} × ${image.width}`,
+        mend: `resize all of them with size: [${height}, ${width}]`,
+      })
+    }
+    writer.append(resize ? image.data : asPlanes(image.data, channels, values))
+    context.onProgress?.({ phase: 'read', name: 'images', done, total, unit: 'rows' })
   }
   return writer.finish([channels, height, width])
+}
+
+function asPlanes(data: Uint8Array, channels: 1 | 3, into: Uint8Array): Uint8Array {
+  let at = 0
+  if (channels === 1) for (let from = 0; from < data.length; from += 3) into[at++] = luma(data[from], data[from + 1], data[from + 2])
+  else for (let channel = 0; channel < 3; channel++) for (let from = channel; from < data.length; from += 3) into[at++] = data[from]
+  return into
 }
 
 /** The brightness of a colour by ITU-R BT.601, rounded as in Pillow. */
@@ -183,8 +218,8 @@ function luma(red: number, green: number, blue: number): number {
 
 /** The images that are directly in a folder, and those in its folder `unlabelled`. */
 function unlabelledIn(folder: string): readonly string[] {
-  const below = entriesOf(folder).filter((entry) => entry.isDirectory() && unlabelledFolder.test(entry.name))
-  return [folder, ...below.map(({ name }) => join(folder, name))].flatMap(filesIn)
+  const below = subfolders(folder).filter((name) => unlabelledFolder.test(name))
+  return [folder, ...below.map((name) => join(folder, name))].flatMap(filesIn)
 }
 
 /** The images in a folder and in all folders below it, sorted by name. */
@@ -193,9 +228,24 @@ export function imagesBelow(folder: string): readonly string[] {
 }
 
 /** A folder and all folders below it. */
-export function foldersFrom(folder: string): readonly string[] {
-  const below = entriesOf(folder).filter((entry) => entry.isDirectory())
-  return [folder, ...below.flatMap(({ name }) => foldersFrom(join(folder, name)))]
+export function foldersFrom(folder: string, seen = new Set<string>()): readonly string[] {
+  const below = subfolders(folder)
+  const real = realpathSync.native(folder)
+  if (seen.has(real)) return []
+  seen.add(real)
+  return [folder, ...below.flatMap((name) => foldersFrom(join(folder, name), seen))]
+}
+
+/** The names of the folders in a folder. A link counts, unless it leads above or into this folder, which would repeat images. */
+function subfolders(folder: string): readonly string[] {
+  const leadsElsewhere = (link: string): boolean => {
+    const [own, target] = [folder, link].map((path) => join(realpathSync.native(path), sep))
+    return !own.startsWith(target) && !target.startsWith(own)
+  }
+  const isLinked = (path: string): boolean => !imageFile.test(path) && isFolder(path) && leadsElsewhere(path)
+  return entriesOf(folder)
+    .filter((entry) => entry.isDirectory() || (entry.isSymbolicLink() && isLinked(join(folder, entry.name))))
+    .map(({ name }) => name)
 }
 
 /** Says how many photos in these folders have a format that is not read. Undefined if there are none. */

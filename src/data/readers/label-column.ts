@@ -2,7 +2,7 @@ import type { Tensor, TargetDType } from '../dataset.ts'
 import { storedValues } from '../disk/blocks.ts'
 import { RowWriter } from '../disk/row-writer.ts'
 import { listed } from '../../base/text/fault-text.ts'
-import { spellingsOf } from '../spellings.ts'
+import { flagOf, spellingsOf, withOneSpelling } from '../spellings.ts'
 import { unlabelled } from '../rows/unlabelled.ts'
 import { numberOf } from './number-text.ts'
 import type { ReadOptions } from './reader.ts'
@@ -17,7 +17,8 @@ export const noLabel = 'a value'
 
 /**
  * Collects the target column, and decides at the end whether it contains classes or regression values. If all targets are plain numbers,
- * `+1`, `1.0` and `1` are the same class. Otherwise the texts are kept exactly: `01` differs from `1`, and `5E1` from `50`.
+ * `+1`, `1.0` and `1` are the same class. If all are booleans, 0 or 1, so are `true` and `1`.
+ * Otherwise the texts are kept exactly: `01` differs from `1`, and `5E1` from `50`.
  */
 export class LabelColumn {
   readonly #task: 'auto' | 'classification' | 'regression'
@@ -70,7 +71,8 @@ export class LabelColumn {
   /** Adds the next target. Returns undefined on success, and otherwise a description of what was expected. */
   add(text: string): string | undefined {
     if (this.#fixed) {
-      const code = this.#fixed.get(text) ?? (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined)
+      const code =
+        this.#fixed.get(text) ?? (isPlain(text) ? this.#fixed.get(canonical(text)) : undefined) ?? flagCode(this.#classNames!, text)
       if (code === undefined) return `one of the classes ${listed(this.#classNames!)}`
       this.#rowCodes!.push(code)
       this.#rows++
@@ -151,7 +153,7 @@ export class LabelColumn {
     }
     const found = [...this.#codes.keys()]
     const arePlain = found.every(isPlain)
-    const names = arePlain ? found.map(canonical) : found
+    const names = arePlain ? found.map(canonical) : withOneSpelling(found)
     const areNumbers = !this.#numbers.some(Number.isNaN)
     const classes = [...new Set(names)].sort()
     if (areNumbers) classes.sort((a, b) => this.#read(a) - this.#read(b))
@@ -162,6 +164,13 @@ export class LabelColumn {
     })
     return { target, classes }
   }
+}
+
+/** The class of `1` among `false` and `true`, or of `true` among `0` and `1`. */
+function flagCode(classes: readonly string[], text: string): number | undefined {
+  const flags = classes.map(flagOf)
+  const code = flags.includes(undefined) ? -1 : flags.indexOf(flagOf(text))
+  return code < 0 ? undefined : code
 }
 
 /** Whether a text is an integer with leading zeros, which indicates a code. */

@@ -16,6 +16,12 @@ import type { StoredArray } from './numpy-array.ts'
 import { partFault, type Parts } from './parts.ts'
 import type { TableOptions } from './table-options.ts'
 
+/** Options for arrays with separate labels. */
+export interface ArrayOptions extends TableOptions {
+  /** The dtype of regression targets in a separate array (default: that of the option `dtype`, or float32). */
+  readonly labelsDtype?: 'float32' | 'float64'
+}
+
 /** Opens the arrays of one part. */
 export type OpenArrays = (file: string) => Promise<ArchiveArrays & AsyncDisposable>
 
@@ -29,7 +35,7 @@ export interface DenseSource {
 }
 
 /** Bytes stay bytes. Other numbers become float32; if that turns out to lose too much, they are read again as float64. */
-export async function denseDataset(source: DenseSource, options: TableOptions, isExact = false): Promise<Dataset> {
+export async function denseDataset(source: DenseSource, options: ArrayOptions, isExact = false): Promise<Dataset> {
   const { path, parts, open, first } = source
   const [row, width] = [first.rows.shape.slice(1), rowLength(first.rows)]
   const dtype = first.rows.elements[0].isByte ? 'uint8' : (options.dtype ?? (isExact ? 'float64' : 'float32'))
@@ -70,10 +76,12 @@ export async function denseDataset(source: DenseSource, options: TableOptions, i
   return makeDataset({
     name: options.name ?? basename(path),
     features: writer.finish(row.length > 0 ? row : [1]),
-    ...(first.labels && labels.finish('float32')),
+    ...(first.labels && labels.finish(options.labelsDtype ?? options.dtype ?? 'float32')),
     normalize: options.normalize ?? { scale: dtype === 'uint8' && row.length > 1 ? 1 / 255 : 1, shift: 0 },
     // A range of rows may not reveal that float32 loses too much, so the source records the dtype.
-    source: isExact ? { kind: 'file', path, reader: 'numpy', options: { dtype } } : undefined,
+    source: isExact
+      ? { kind: 'file', path, reader: 'numpy', options: { dtype, ...(first.labels && { labelsDtype: options.labelsDtype ?? 'float32' }) } }
+      : undefined,
   })
 }
 
@@ -82,7 +90,7 @@ export async function sparseDataset(
   path: string,
   matrix: StoredMatrix,
   labels: StoredArray | undefined,
-  options: TableOptions,
+  options: ArrayOptions,
 ): Promise<Dataset> {
   const { width, rows } = await matrix.loadSparse()
   const all = rows.starts.length - 1
@@ -95,7 +103,7 @@ export async function sparseDataset(
   return makeDataset({
     name,
     features: sparseFeatures(options.dtype === 'float64' ? { ...some, values: Float64Array.from(some.values) } : some, width, name),
-    ...(labels && column.finish('float32')),
+    ...(labels && column.finish(options.labelsDtype ?? options.dtype ?? 'float32')),
     normalize: options.normalize ?? { scale: 1, shift: 0 },
   })
 }

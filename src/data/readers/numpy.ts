@@ -12,13 +12,13 @@ import type { ReadContext } from '../read-context.ts'
 import { type ColumnFile, readColumnFiles } from './column-parts.ts'
 import { type ArchiveArrays, archiveArrays } from './numpy-archive.ts'
 import { type NumpyArray, openArray, type StoredArray } from './numpy-array.ts'
-import { denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
+import { type ArrayOptions, denseDataset, type OpenArrays, sparseDataset } from './numpy-rows.ts'
 import { partFault, Parts } from './parts.ts'
 import type { Reader } from './reader.ts'
-import { type TableOptions, tableOptions } from './table-options.ts'
+import { numbersAmong, tableOptions } from './table-options.ts'
 
 /** Options for reading NumPy files. The column options apply to structured arrays, and to 2-D arrays whose `target` is a column. */
-export interface NumpyOptions extends TableOptions {
+export interface NumpyOptions extends ArrayOptions {
   /** A `.npy` file with the targets, or the name of their array in an `.npz` archive. */
   readonly labels?: string
 }
@@ -31,7 +31,7 @@ export const numpy: Reader<NumpyOptions> = {
   id: 'numpy',
   title: 'NumPy arrays (.npy, .npz), sparse matrices of SciPy (.npz)',
   extensions: ['.npy', '.npz'],
-  options: { ...tableOptions, labels: kinds.text },
+  options: { ...tableOptions, labels: kinds.text, labelsDtype: tableOptions['dtype'] },
   detect: (head) => isArray(head) || isArchive(head),
   joinsParts: true,
   read: readNumpy,
@@ -100,10 +100,13 @@ function datasetOf(
 ): Promise<Dataset> {
   const { rows: array, labels } = first
   if ('loadSparse' in array) return sparseDataset(path, array, labels, options)
-  const { target = 'none', ignore, missing } = options
+  const { target = 'none', ignore, missing, categorical, missingValues = [] } = options
   const hasColumns = target !== 'none' || ignore !== undefined || missing === 'drop' || missing === 'mean' || array.elements[0]?.isText
-  if (array.names || (array.shape.length === 2 && hasColumns && !labels))
-    return readColumnFiles({ area: 'numpy', path, parts }, async (file) => columnFile(file, await open(file)), options)
+  const byColumns = (own: NumpyOptions): Promise<Dataset> =>
+    readColumnFiles({ area: 'numpy', path, parts }, async (file) => columnFile(file, await open(file)), own)
+  const isTable = array.shape.length === 2 && !labels
+  if (array.names || (isTable && hasColumns)) return byColumns(options)
+  if (isTable && (Array.isArray(categorical) || numbersAmong(missingValues).length > 0)) return byColumns({ ...options, target })
   return denseDataset({ path, parts, open, first: { rows: array, labels } }, options)
 }
 

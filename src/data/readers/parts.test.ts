@@ -1,13 +1,14 @@
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gzipSync, inflateSync } from 'node:zlib'
+import { tableFromArrays, tableToIPC } from '@uwdata/flechette'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { tempFolder } from '../../../tests/temp-folder.ts'
 import { blocks } from '../rows/blocks.ts'
 import type { Dataset } from '../dataset.ts'
 import { copiedRows } from '../disk/blocks.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
-import { partFiles } from '../files/part-files.ts'
+import { currentParts, partFiles } from '../files/part-files.ts'
 import { fromAsyncIterable } from '../convert/from-async-iterable.ts'
 import { readAround } from '../registry/read-rows.ts'
 import { isSparse, widthOf } from '../sparse.ts'
@@ -133,6 +134,96 @@ describe('parts', () => {
     ['2.json', '{"a":1}', /the parts have different formats — .* got .*2\.json/],
   ])('that differ from the first are named in the error: %s %j', async (name, text, message) => {
     await expect(readFile(folderOf({ '1.csv': 'a,b,y\n1,2,3\n4,5,6\n', [name]: text }))).rejects.toThrow(message)
+  })
+})
+
+describe('untidy parts', () => {
+  const noDays = unpack(
+    'eNpFjz0LwkAMhtP2ODoWIYeBDl16KLRFRXHpUEc3cXY5akHBj1qr4h9z8seZK4qEBPLmeUOyWqzHKFGg2NjCATZ7IQAI4EmAwearyv/Ecbl6DgrKZ9CX13JXHQ2y' +
+      'wY3dvrc1z8ObAQTunCcoQSElGkJ0KZZAHYEsq6maan8Z8nq2Qj6UpAUbwbJAKIntHVioQucdKH8gWFK1SmhftTCIatNcblWblnWdmqY5P6J71Vz351M0mWejbEQJ' +
+      'n26vf3Gu+O8P5coitQ==',
+  )
+  const days = unpack(
+    'eNoLcAwyFGUTFREViRFlEWWAYSEZBgYGFkZGIMkExEAVKqIq2FQwQAGMIcoiaWPKIMFWnJyRmpsoysIgyqTKJMGcklipyuOTA1YA5DNWMoixSMpI6qgxyIgySaqy' +
+      'MUiC1YgChcVcxFzUODxlgNYANTPYaLJJqjGwAHWC1LJA1DJCVIaIhaj5YFEpNoNRjEWNA0gxaCgUJBYVlqaW6CYXFOgmFhXllyuUpRYVZ+bnKRiZ6xnoGUjqAH0C' +
+      '8sxuIA4ABgcAvIMjbA==',
+  )
+
+  it('count once, whatever links lead to them', async () => {
+    const folder = folderOf({ 'v1/a.csv': 'x,y\n1,a\n', 'v2/a.csv': 'x,y\n2,b\n' })
+    symlinkSync('v2', join(folder, 'latest'))
+    symlinkSync('v2/a.csv', join(folder, 'current'))
+    for (const path of [folder, join(folder, '*/*.csv')]) expect([...(await readFile(path)).features.values]).toEqual([1, 2])
+  })
+
+  it.each(['val-0', 'dev', 'split=eval/0', 'TestSet'])('of training rows are joined with %s only by a pattern', async (name) => {
+    const folder = folderOf({ 'train-0.csv': 'x,y\n1,a\n', [`${name}.csv`]: 'x,y\n2,b\n' })
+    await expect(readFile(folder)).rejects.toThrow(`got train-0.csv and ${name}.csv`)
+    expect((await readFile(join(folder, '*'))).assumed!.at(-1)!.text).toContain('may learn from test rows')
+    expect((await readFile(join(folder, 'train*'), { target: 'y' })).assumed).toBeUndefined()
+  })
+
+  it('may lack all dates at first, and have booleans or 0 and 1 as the target', async () => {
+    const whole = await readFile(folderOf({ '0.parquet': noDays, '1.parquet': days, '2.parquet': noDays }))
+    expect(whole).toMatchObject({ dates: ['year'], classes: ['false', 'true'] })
+    expect([...whole.features.values]).toEqual([NaN, NaN, 1, 2, NaN, NaN])
+    expect([...whole.target!.values]).toEqual([1, 0, 0, 1, 1, 0])
+    for (const start of [0, 2, 4]) await expectRange(whole, start, 6)
+  })
+
+  it('may lack all texts in many rows', async () => {
+    const part = (city: readonly (string | null)[]) => tableToIPC(tableFromArrays({ city: [...city], y: city.map(() => 1) }), {})!
+    const whole = await readFile(folderOf({ '0.arrow': part(Array(1200).fill(null)), '1.arrow': part(['Rome', 'Bonn']) }))
+    expect([whole.categories, ...whole.features.values.slice(1199)]).toEqual([[['Bonn', 'Rome']], NaN, 1, 0])
+  })
+
+  const commit = (version: number, ...actions: object[]) => ({
+    [`_delta_log/${String(version).padStart(20, '0')}.json`]: lines(actions.length, (at) => JSON.stringify(actions[at])),
+  })
+  const both = { 'old.parquet': noDays, 'new 1.parquet': days }
+  const [old, fresh] = [{ path: 'old.parquet' }, { path: 'new%201.parquet' }]
+  const checkpoint = {
+    '_delta_log/00000000000000000007.checkpoint.parquet': unpack(
+      'eNo1T00LgkAQHWwRISEIZnFhD15WvCgWWRcv3Qo6SOcuiwoGpaaW/pP+bmPU4Q3z9ea9SffnFZp4wMMFGcIfSwkAzJhTrG952Oj28Sz6BZVVMah1tPq3kIkkBsfs' +
+        'srK4azQgNpyZznPK0FaGwxrdlwpO0z3OhBTSA4m2UCYIf1r8LiDN+MhHzzpKMgDETvhGmGJLLibmyJln8RF896cbZE0T6LatB/dVtN21rtz1LozCSMhJ6k1I6bUP' +
+        'kw0qdQ==',
+    ),
+  }
+  const iceberg = (summary: object) => ({
+    'metadata/v9.metadata.json': '{}',
+    'metadata/v10.metadata.json': JSON.stringify({ 'current-snapshot-id': 1, snapshots: [{ 'snapshot-id': 1, summary }] }),
+  })
+  const hudi = { '.hoodie/001.commit': '{}', '.hoodie/002.commit': '{}', 'a-0_1-2-3_001.parquet': days }
+
+  it.each([
+    ['an overwritten Delta table', { ...both, ...commit(0, { add: old }), ...commit(1, { remove: old }, { add: fresh }) }],
+    ['a Delta table with an uncommitted file', { ...both, ...commit(0, { add: fresh }) }],
+    ['a Delta table whose log starts with a checkpoint', { ...both, ...checkpoint, ...commit(8, { remove: old }) }],
+    ['an unchanged Hudi table', hudi],
+    ['an unchanged Iceberg table', { 'data/a.parquet': days, ...iceberg({ 'total-data-files': '1' }) }],
+  ])('of %s give its current rows', async (_, files) => {
+    const folder = folderOf(files)
+    for (const path of [folder, join(folder, '**/*.parquet')]) {
+      expect([...(await readFile(path)).features.values]).toEqual([1, 2])
+      expect(await estimateRows(path)).toBe(2)
+    }
+  })
+
+  it.each([
+    [/Delta .* deletion vectors \(export it/, { ...both, ...commit(0, { add: { ...old, deletionVector: { storageType: 'u' } } }) }],
+    [/Delta .* column mapping/, { ...both, ...commit(0, { metaData: { configuration: { 'delta.columnMapping.mode': 'id' } } }) }],
+    [/Delta .* the feature future/, { ...both, ...commit(0, { protocol: { readerFeatures: ['future'] } }) }],
+    [/Delta .* missing commits/, { ...both, ...commit(1, { add: old }) }],
+    [/Delta .* damaged log file/, { ...both, ...commit(0) }],
+    [/there are no rows/, { ...both, ...commit(0, { add: old }), ...commit(1, { remove: old }) }],
+    [/Hudi .* earlier versions/, { ...hudi, 'a-0_4-5-6_002.parquet': days }],
+    [/Hudi .* has no commit/, { ...hudi, 'b-0_4-5-6_003.parquet': days }],
+    [/Hudi .* log files/, { ...hudi, '.a-0_001.log.1_0-1-2': 'changes' }],
+    [/Iceberg .* 2 files, but 1/, { ...both, ...iceberg({ 'total-data-files': '1' }) }],
+    [/Iceberg .* deleted rows/, { ...both, ...iceberg({ 'total-data-files': '2', 'total-delete-files': '1' }) }],
+  ])('are refused with %s', async (message, files) => {
+    const folder = folderOf(files)
+    for (const path of [folder, join(folder, '*.parquet')]) await expect(currentParts(path)).rejects.toThrow(message)
   })
 })
 

@@ -30,6 +30,23 @@ it.each([
   [',tea,jam\n0,True,False\n1,True,True\n', {}, ['tea', 'jam|tea']],
   ['order;tea;jam\n1;yes;no\n2;no;yes\n', {}, ['tea', 'jam']],
   ['0 1\n1 0\n', {}, ['0|1', '0|1']],
+  ['tea,jam\n1,1\n2,0\n0,3\n', {}, ['jam|tea', 'tea', 'jam']],
+  ['tea,jam\n1,\n,\n1.0,1.0\n', {}, ['tea', '', 'jam|tea']],
+  ['tea\tjam\nx\t\n\t\n\tx\n', {}, ['tea', '', 'jam']],
+  ['tea,jam,total\nt,?,high\n?,t,low\n', {}, ['tea', 'jam']],
+  ['tea,jam,order\nY,N,0\nY,Y,7\n', {}, ['tea', 'jam|tea']],
+  ['"tea","jam"\n"1",TRUE,NA\n"2",,TRUE\n', {}, ['tea', 'jam']],
+  ['Sales\n\ntea,jam\n1,0\ntea,jam\n1,1\n,\n', {}, ['tea', 'jam|tea']],
+  ['10,20,30\n1,1,0\n0,0,2\n0,1,0\n', {}, ['10|20', '30', '20']],
+  ['10,20,30\n1,20,\n0,,\n', {}, ['10|20|30', '1|20', '0']],
+  ['a,x,y\nb,x,\nt,x,y\n', {}, ['a|x|y', 'b|x', 't|x|y']],
+  ['tea,jam,egg\ntea,,\n', {}, ['egg|jam|tea', 'tea']],
+  ['item,price,order\ntea,$2.50,1\njam,$3,1\n', { basket: 'order', item: 'item' }, ['jam|tea']],
+  ['item,price,order\ntea,$2.50,1\njam,$3,1\n', { basket: 2, item: '0' }, ['jam|tea']],
+  ['1,tea,5%\n1,jam,7%\n2,tea,none\n', { basket: 0, item: 1 }, ['jam|tea', 'tea']],
+  ['0,1\n1,tea\n1,jam\n2,tea\n', { basket: '0', item: '1' }, ['jam|tea', 'tea']],
+  ['order,item\nA1,tea\nA1,jam\nB2,tea\n', { basket: 0, item: 1 }, ['jam|tea', 'tea']],
+  ['{"order":1,"item":"tea","tags":[1]}\n', { basket: 'order', item: 'item' }, ['tea']],
 ])('splits the lines of %j', async (text, options, baskets) => {
   expect(await read('lines.txt', text, options)).toEqual(baskets)
 })
@@ -58,6 +75,8 @@ it.each([
   ['["a"]\n["b",\n', {}, /the JSON is invalid/],
   ['\x7FELF\0\0\0\0\0\x01', {}, /the file is not text/],
   ['order,item\n1,a\n', { basket: 'order' }, /needs two columns — .* got no item/],
+  ['order,item\n1,a\n', { basket: 'order', item: 0 }, /got order for both/],
+  ['tea,jam\n1,0\n0,1\n1,maybe\n', {}, /basket 3 has an invalid cell for jam — .* got 'maybe'/],
 ])('rejects %j', async (text, options, message) => {
   await expect(read('wrong.txt', text, options)).rejects.toThrow(message)
 })

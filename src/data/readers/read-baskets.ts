@@ -1,23 +1,31 @@
 import { basename } from 'node:path'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, requireOptions } from '../../base/option-checks.ts'
+import { present } from '../../base/present.ts'
 import type { Dataset } from '../dataset.ts'
-import { faultText, listed } from '../../base/text/fault-text.ts'
+import { faultText, listed, shownText } from '../../base/text/fault-text.ts'
 import { openByteStream } from '../files/byte-stream.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { currentParts } from '../files/part-files.ts'
+import { changeDataset } from '../make-dataset.ts'
 import { Letters, textBytes } from '../files/text-bytes.ts'
 import { mostTextBytes } from '../files/whole-limit.ts'
 import { fromBaskets } from '../convert/from-baskets.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
 import { basketsOfText, unnamedColumns } from './basket-text.ts'
-import { findReader, readFile } from './read-file.ts'
+import type { FoundBaskets } from './basket-flags.ts'
+import type { CsvOptions } from './csv-options.ts'
+import { Parts } from './parts.ts'
+import { findReader, readParts } from './read-file.ts'
+import { columnIndex } from './table-columns.ts'
+import { column, type SelectingOptions } from './table-options.ts'
 
 /** Options of {@link readBaskets}. Set both `basket` and `item` for a table with one row per item, and neither for a text file. */
 export interface BasketFileOptions {
-  /** The name of the column that identifies the basket. */
-  readonly basket?: string
-  /** The name of the column with the item. */
-  readonly item?: string
+  /** The column that identifies the basket: a name, or a number from 0. */
+  readonly basket?: string | number
+  /** The column with the item: a name, or a number from 0. */
+  readonly item?: string | number
   /** The character between items or columns; `' '` means any run of spaces (default: the first of tab, comma, semicolon and space that occurs). */
   readonly delimiter?: string
   /** The text encoding, such as `windows-1250` (default: detects UTF-8, UTF-16 or Windows-1252). */
@@ -34,15 +42,23 @@ const delimiter = { expected: 'one character', fits: (value: unknown) => typeof 
  */
 export async function readBaskets(path: string, given: BasketFileOptions & ReadContext = {}, outer: ReadContext = {}): Promise<Dataset> {
   const [options, context] = splitContext<BasketFileOptions>('readBaskets', given, outer)
-  requireOptions('readBaskets', options, { basket: kinds.text, item: kinds.text, delimiter, encoding: kinds.text })
+  requireOptions('readBaskets', options, { basket: column, item: column, delimiter, encoding: kinds.text })
   const { basket, item, ...syntax } = options
   if (basket === undefined && item === undefined)
-    return fromBaskets(basketsOfText(path, await readText(path, options.encoding, context), options.delimiter), basename(path))
-  if (basket === undefined || item === undefined || basket === item) {
-    const got = basket === item ? `${basket} for both` : `no ${basket === undefined ? 'basket' : 'item'}`
-    throw new ConfigError(`baskets: a table needs two columns — expected different names as basket and item, got ${got}`)
-  }
-  return fromBaskets(await readLongTable(path, [basket, item], syntax, context), basename(path))
+    return datasetOf(basketsOfText(path, await readText(path, options.encoding, context), options.delimiter), basename(path))
+  if (basket === undefined || item === undefined) throw notTwoColumns(`no ${basket === undefined ? 'basket' : 'item'}`)
+  return datasetOf(await readLongTable(path, [basket, item], syntax, context), basename(path))
+}
+
+function notTwoColumns(got: string): ConfigError {
+  return new ConfigError(`baskets: a table needs two columns — expected different names as basket and item, got ${got}`)
+}
+
+function datasetOf({ baskets, notes = [] }: FoundBaskets, name: string): Dataset {
+  const dataset = fromBaskets(baskets, name)
+  return notes.length === 0
+    ? dataset
+    : changeDataset(dataset, { assumed: notes.map((text) => ({ kind: 'header', text: shownText(text) })) })
 }
 
 async function readText(path: string, encoding: string | undefined, context: ReadContext): Promise<string> {
@@ -61,32 +77,48 @@ async function readText(path: string, encoding: string | undefined, context: Rea
   return new Letters(path, encoding !== undefined).decode(Buffer.concat(pieces))
 }
 
+const isNumber = (name: string | number): boolean => /^-?\d+$/.test(String(name))
+
 async function readLongTable(
   path: string,
-  wanted: readonly string[],
-  { delimiter: between, encoding }: BasketFileOptions,
+  wanted: readonly (string | number)[],
+  syntax: BasketFileOptions,
   context: ReadContext,
-): Promise<string[][]> {
-  const isCsv = 'header' in (await findReader(path)).options
-  const syntax = {
-    target: 'none',
-    ...(isCsv && { header: true }),
-    ...(between !== undefined && { delimiter: between }),
-    ...(encoding !== undefined && { encoding }),
+): Promise<FoundBaskets> {
+  const reader = await findReader(path)
+  let places: readonly number[] = []
+  const select: SelectingOptions['select'] = (width, names) => {
+    const unknown = wanted.find((name) => !isNumber(name) && !names?.includes(String(name).normalize()))
+    if (names && unknown !== undefined)
+      throw new ConfigError(
+        faultText(`baskets: unknown column in ${basename(path)}`, `one of ${listed(names)}`, unknown, 'correct the name'),
+      )
+    places = wanted.map((name) => columnIndex('baskets', name, width, names))
+    if (places[0] === places[1]) throw notTwoColumns(`${wanted[0]} for both`)
+    return places
   }
-  const { featureNames: all = [] } = await readFile(path, { ...syntax, rows: 1 })
-  const unknown = wanted.find((name) => !all.includes(name))
-  if (unknown !== undefined)
-    throw new ConfigError(faultText(`baskets: unknown column in ${basename(path)}`, `one of ${listed(all)}`, unknown, 'correct the name'))
+  requireOptions(reader.id, present(syntax), reader.options)
+  const files = await currentParts(path)
   // Only empty cells are missing, because an item may be called `None` or `NA`.
-  const columns = { categorical: wanted, ignore: all.filter((name) => !wanted.includes(name)), missingValues: [''] }
-  const { features, featureNames = [], categories = [], rows } = await readFile(path, { ...syntax, ...columns }, context)
-  const [ofBasket, ofItem] = wanted.map((name) => featureNames.indexOf(name))
+  const options: SelectingOptions = { ...present(syntax), target: 'none', select, categorical: wanted, missingValues: [''] }
+  const read = (more: CsvOptions): Promise<Dataset> => readParts(reader, path, { ...options, ...more }, context, files && new Parts(files))
+  // A text such as '0' is a name if the first line has it, and otherwise a position.
+  const areNames = async (): Promise<boolean> => {
+    if (!wanted.every(isNumber)) return true
+    const { featureNames = [] } = await read({ header: true, rows: 1 })
+    return wanted.every((name) => featureNames.includes(name as string))
+  }
+  const hasHeader = 'header' in reader.options && (await areNames().catch(() => false))
+  const { features, categories = [], rows, assumed = [] } = await read(hasHeader ? { header: true } : {})
+  if (places.length === 0)
+    throw new ConfigError(faultText(`baskets: ${basename(path)} has no columns`, 'a table', `the format ${reader.id}`, 'save it as CSV'))
+  const [ofBasket, ofItem] = places[0] < places[1] ? [0, 1] : [1, 0]
   const { values } = features
   const baskets = (categories[ofBasket] ?? []).map((): string[] => [])
   for (let row = 0; row < rows; row++) {
     const item = categories[ofItem]?.[values[2 * row + ofItem]]
     if (item !== undefined) baskets[values[2 * row + ofBasket]]?.push(item)
   }
-  return baskets.filter((items) => items.length > 0)
+  const notes = assumed.filter(({ kind }) => kind === 'header' || kind === 'rows').map(({ text }) => text)
+  return { baskets: baskets.filter((items) => items.length > 0), notes }
 }

@@ -7,7 +7,7 @@ import { withOrigin } from '../disk/row-writer.ts'
 import { readHead } from '../files/byte-stream.ts'
 import { refuseKnownKind } from '../files/file-kinds.ts'
 import { fileFault, openFault } from '../files/file-fault.ts'
-import { isFolder, partFiles, sourceName } from '../files/part-files.ts'
+import { currentParts, isFolder, partFiles, sourceName, trainAndTest } from '../files/part-files.ts'
 import { changeDataset } from '../make-dataset.ts'
 import { type ReadContext, splitContext } from '../read-context.ts'
 import type { CsvOptions } from './csv-options.ts'
@@ -17,7 +17,8 @@ import type { LibsvmOptions } from './libsvm.ts'
 import { Parts } from './parts.ts'
 import type { Reader, ReadOptions } from './reader.ts'
 import { type TableOptions, withTargetAs } from './table-options.ts'
-import { faultText } from '../../base/text/fault-text.ts'
+import { checkUnusedOptions } from './unused-options.ts'
+import { faultText, shownText } from '../../base/text/fault-text.ts'
 
 /** Options of {@link readFile}: those of the reader, and `reader` itself (default: detected from the file name and the content). */
 export type ReadFileOptions<R extends ReaderId = ReaderId> = { readonly reader?: R } & ReaderOptions[R]
@@ -73,9 +74,10 @@ async function readWith<O extends ReadOptions>(
   }
   requireOptions(reader.id, options, reader.options)
   checkOptions(reader.id, options)
-  const files = reader.id === 'images' ? undefined : partFiles(path)
+  const files = reader.id === 'images' ? undefined : await currentParts(path)
   const parts = files && new Parts(files)
   const dataset = await readParts(reader, path, files ? { name: sourceName(path), ...options } : options, context, parts)
+  checkUnusedOptions(reader.id, options, dataset)
   // The reader chose these options after it saw all rows, so they also apply to any range of rows.
   const settled = dataset.source?.kind === 'file' ? dataset.source.options : {}
   // The paths are absolute, because another process may have a different working directory.
@@ -86,7 +88,7 @@ async function readWith<O extends ReadOptions>(
   // If no row was dropped, workers can find their rows by counting lines.
   const { unlabelled, ...strict } = source.options as TableOptions
   const needsOption = unlabelled === 'keep' || dataset.assumed?.some(({ kind }) => kind === 'unlabelled') === true
-  const assumed = [...(dataset.assumed ?? []), ...partitionNote(files ?? [], dataset)]
+  const assumed = [...(dataset.assumed ?? []), ...testRowsNote(files ?? []), ...partitionNote(files ?? [], dataset)]
   const noted = changeDataset(dataset, { source, assumed: assumed.length > 0 ? assumed : undefined })
   return withOrigin(noted, needsOption ? source : { ...source, options: strict })
 }
@@ -107,6 +109,13 @@ export async function readParts<O extends ReadOptions>(
   return await reader.read(files.length === 1 ? files[0] : path, options, context, parts).catch((error: unknown) => {
     throw openFault(path, error)
   })
+}
+
+/** A pattern may join such files on purpose, so it is not refused like a folder. */
+function testRowsNote(files: readonly string[]): Assumption[] {
+  const both = trainAndTest(files)
+  if (both === undefined) return []
+  return [{ kind: 'rows', text: shownText(`${both} are joined, so a model may learn from test rows (use a narrower pattern)`) }]
 }
 
 /** Spark and Hive move a partition column from the files to the names of folders, such as `year=2024`. */

@@ -1,4 +1,4 @@
-import { kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
+import { type Kind, kinds, type KnownOptions, oneOf } from '../../base/option-checks.ts'
 import type { Dataset } from '../dataset.ts'
 import type { ReadContext } from '../read-context.ts'
 import type { Parts } from './parts.ts'
@@ -22,14 +22,26 @@ export interface ReadOptions {
   readonly normalize?: { readonly scale: number; readonly shift: number }
 }
 
+/** The check of an option with a list of texts. */
+export const textList: Kind = {
+  expected: "an array of strings, such as ['0', 'none']",
+  fits: (value) => Array.isArray(value) && value.every((each) => typeof each === 'string'),
+}
+
+/** The check of the option `normalize`. */
+export const scaleAndShift: Kind = {
+  expected: 'an object with the numbers scale and shift',
+  fits: (value) => kinds.object.fits(value) && kinds.number.fits((value as { scale?: unknown }).scale),
+}
+
 /** {@link ReadOptions}, for {@link Reader.options}. */
 export const readOptions: KnownOptions = {
   name: kinds.text,
   rows: true,
   skipRows: true,
-  classes: kinds.array,
+  classes: textList,
   task: oneOf('auto', 'classification', 'regression'),
-  normalize: kinds.object,
+  normalize: scaleAndShift,
 }
 
 /** The reader of a file format. Each reader passes `testReader` of tests/contracts/reader-contract.ts. */

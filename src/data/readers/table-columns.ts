@@ -6,7 +6,7 @@ import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
 import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
-import type { TableOptions } from './table-options.ts'
+import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns } from './detected.ts'
 
@@ -106,8 +106,16 @@ const mostWords = 10
  * @throws {ConfigError} if an option names an unknown column
  * @throws {DataError} if the type of a column is ambiguous
  */
-export function findColumns(sample: TableSample, options: TableOptions): TableColumns {
+export function findColumns(sample: TableSample, options: SelectingOptions): TableColumns {
   const { area, path, width, names, rows, point, days } = sample
+  // The last column may be a target, which needs no name.
+  if (names && names.length < width - 1)
+    throw new ConfigError(faultText(`${area}: columns has too few names`, width, names.length, 'name every column of the file'))
+  const selected = options.select?.(width, names)
+  if (selected) {
+    const roles = Array.from({ length: width }, (_, column): ColumnRole => (selected.includes(column) ? 'categorical' : 'ignored'))
+    return settledColumns(area, path, { names, point, roles, amounts: [], percents: [], dates: [] })
+  }
   const assumed: Assumption[] = []
   const missing = new Set(options.missingValues ?? missingWords)
   const columnOf = (column: string | number): number => columnIndex(area, column, width, names)
@@ -168,6 +176,7 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
   const dates = new Map<number, DateOrder>()
   const perhapsDates = new Set<number>()
   const told = typeof options.dates === 'object' ? [...options.dates] : undefined
+  const categories = [...(options.categories ?? [])]
   const roles = columns.map((texts, column): ColumnRole => {
     const present = texts.filter((text) => !missing.has(text))
     if (column === label) {
@@ -191,6 +200,8 @@ export function findColumns(sample: TableSample, options: TableOptions): TableCo
     if (ignored.has(column) || dropped.has(column)) return 'ignored'
     const typed = words?.has(column) ? undefined : days?.get(column)
     const order = told?.shift() ?? typed
+    // The given categories also apply if this file has only those that look like numbers.
+    if (categories.shift()) return 'categorical'
     if (order) {
       dates.set(column, order)
       if (!told && present.length > 0)

@@ -1,8 +1,10 @@
 import { getHeapStatistics } from 'node:v8'
 import type { NumericArray } from '../../base/memory/dtype.ts'
+import { listed } from '../../base/text/fault-text.ts'
 import type { Assumption } from '../assumption.ts'
 import type { DateOrder } from '../dates/date-text.ts'
 import { fileFault } from '../files/file-fault.ts'
+import { withOneSpelling } from '../spellings.ts'
 import { dateColumn } from './date-column.ts'
 import { columnIndex, named, nameOfColumn, type TableColumns } from './table-columns.ts'
 import type { TableOptions } from './table-options.ts'
@@ -96,6 +98,10 @@ export function factsOf(
   if (!texts || isClosed) return { words: texts, date: dates.get(column), notes: [] }
   const found = perhapsDates.has(column) ? dateColumn(texts, options) : undefined
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}` }] : []
+  if (texts.length > 2 && withOneSpelling(texts) !== texts) {
+    const text = `${nameOfColumn(names, column)} has ${listed(texts)}: each is a category of its own (write the booleans in one way)`
+    notes.push({ kind: 'numbers', column, text })
+  }
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
     const text = `${nameOfColumn(names, column)} has times that float32 rounds to about three minutes: dtype: 'float64' keeps seconds`
     notes.push({ kind: 'precision', column, text })

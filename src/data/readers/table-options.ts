@@ -1,7 +1,7 @@
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, type Kind, type KnownOptions, oneOf, shown } from '../../base/option-checks.ts'
 import type { DateOrder } from '../dates/date-text.ts'
-import { type ReadOptions, readOptions } from './reader.ts'
+import { type ReadOptions, readOptions, textList } from './reader.ts'
 
 /** Options for the columns of a table in any format. */
 export interface TableOptions extends ReadOptions {
@@ -46,7 +46,19 @@ export interface TableOptions extends ReadOptions {
   readonly dtype?: 'float32' | 'float64'
 }
 
-const column: Kind = {
+/** The options of a caller inside the package that needs only a few columns. */
+export interface SelectingOptions extends TableOptions {
+  /** Chooses the columns to read as categories. All others are left out, whatever they contain. */
+  readonly select?: (width: number, names: readonly string[] | undefined) => readonly number[]
+}
+
+/** The numbers among the texts of `missingValues`, such as −999. */
+export function numbersAmong(texts: Iterable<string>): number[] {
+  return [...texts].filter((text) => text.trim() !== '' && Number.isFinite(Number(text))).map(Number)
+}
+
+/** The check of an option that names one column. */
+export const column: Kind = {
   expected: 'the name or the number of a column',
   fits: (value) => typeof value === 'string' || Number.isInteger(value),
 }
@@ -62,9 +74,12 @@ export const tableOptions: KnownOptions = {
   ignore: columns,
   categorical: { expected: `'auto' or ${columns.expected}`, fits: (value) => value === 'auto' || columns.fits(value) },
   numeric: columns,
-  categories: kinds.array,
+  categories: {
+    expected: 'an array with the names of the categories, or null, for each column',
+    fits: (value) => Array.isArray(value) && value.every((names) => !names || Array.isArray(names)),
+  },
   dates: { expected: "'day' or 'month'", fits: (value) => value === 'day' || value === 'month' || Array.isArray(value) },
-  missingValues: kinds.array,
+  missingValues: textList,
   missing: oneOf('nan', 'mean', 'drop', 'error'),
   unlabelled: oneOf('error', 'drop', 'keep'),
   stripLabel: kinds.text,

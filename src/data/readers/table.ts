@@ -16,7 +16,7 @@ import { LabelColumn, noLabel } from './label-column.ts'
 import { idNote, missingLabels, missingWords, nameOfColumn, refusesNumbers, type TableColumns, valueIn } from './table-columns.ts'
 import type { PlainColumns } from './detected.ts'
 import { CategoryLimit, codeReplacer, factsOf, type Feature, manyTexts, sortCodes } from './table-feature.ts'
-import type { TableOptions } from './table-options.ts'
+import { numbersAmong, type TableOptions } from './table-options.ts'
 import { unreadableField } from './unreadable-field.ts'
 
 /** The categories are sorted after this many rows. If no new ones follow, the rows need not be rewritten at the end. */
@@ -62,7 +62,7 @@ export class Table {
     this.#targets = new KnownTargets(this.label)
     this.#missing = new Set(options.missingValues ?? missingWords)
     this.#missingLabels = new Set(options.missingValues ?? missingLabels)
-    this.#missingNumbers = new Set([...this.#missing].filter((text) => text.trim() !== '' && Number.isFinite(Number(text))).map(Number))
+    this.#missingNumbers = new Set(numbersAmong(this.#missing))
     this.#features = roles
       .flatMap((role, column) => (role === 'numeric' || role === 'categorical' ? [column] : []))
       .map((column, at) => {

@@ -41,16 +41,17 @@ export async function* tableBlocks(
   context: ReadContext,
 ): AsyncGenerator<{ readonly count: number; readonly values: Dataset }> {
   const like = preparation?.fitted ?? (columns && { columns, isNamed: true })
+  const isText = await isSeparatedText(path)
   const options: CsvOptions = {
     ...given,
     target: given.target ?? 'none',
     ...(preparation ? { dtype: preparation.fitted.dtype } : { missing: 'error' }),
     ...(like ? { missingValues: [...missingTexts(like.columns), ...missingValues] } : {}),
-    ...(like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
+    ...(isText && like?.columns.some(({ decimal }) => decimal) ? { usualDecimal: ',' } : {}),
   }
   const used = preparation && new Set(preparation.fitted.parts.flatMap((part) => part.columns))
   const libsvm = { dims: like?.columns.length ?? input.width, ...(indexBase !== undefined && { indexBase }) }
-  const datasets = (await isSeparatedText(path))
+  const datasets = isText
     ? csvBlocks(path, { ...options, ...(await columnOptions(path, like, options, used, kept)) }, context)
     : [
         await ((await findReader(path)).id === 'libsvm'

@@ -8,6 +8,7 @@ import { sparseOf } from '../../../data/sparse.ts'
 import { ConfigError, errorFromJSON, TuttiError } from '../../../base/errors.ts'
 import { AssociationRules } from '../../../estimators/association/association-rules.ts'
 import type { AssociationOptions, AssociationRule } from '../../../estimators/association/find-rules.ts'
+import { assumptions } from '../../files/column-facts.ts'
 import { showLoading } from '../../files/load-data.ts'
 import { requireFreeRunFolder } from '../../files/record-folder.ts'
 import { asTyped } from '../../options/as-typed.ts'
@@ -47,6 +48,7 @@ export async function mineRules(flags: RulesFlags, shared: readonly RunOption[],
   const data = await showLoading(output, basename(path), (onProgress) =>
     readBaskets(path, given('basket', 'item', 'delimiter'), { onProgress }),
   )
+  for (const text of assumptions(data)) output.note(text)
   if (flags.basket === undefined && hasEqualLines(data))
     output.note(`all lines of ${data.name} have equally many items; if it is a table with one item per row, add --basket and --item`)
 

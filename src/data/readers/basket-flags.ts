@@ -1,0 +1,89 @@
+/** Recognises a table with one column per item, whose cells are flags or counts. */
+import { listed } from '../../base/text/fault-text.ts'
+import type { ItemLists } from '../convert/from-baskets.ts'
+import { excerpt, fileFault } from '../files/file-fault.ts'
+import { numberOf } from './number-text.ts'
+import { missingWords } from './table-columns.ts'
+
+/** The baskets of a file, and what the reader had to assume. */
+export interface FoundBaskets {
+  readonly baskets: ItemLists
+  readonly notes?: readonly string[]
+}
+
+type Cells = readonly string[]
+
+const yes = /^(1([.,]0+)?|t|true|y|yes|x|✓|✔|wahr|ja|vrai|oui|verdadero|s[ií])$/i
+const no = /^(0([.,]0+)?|f|false|n|no|-|–|falsch|nein|faux|non|falso)$/i
+const idName = /^(|unnamed: 0|index|t?id|.*[ _]id|(order|basket|transaction|invoice|receipt|customer|user)[ _]?(id|no|number)?)$/i
+const missing = new Set(missingWords)
+
+const isUnset = (cell: string): boolean => missing.has(cell) || no.test(cell)
+const isFlag = (cell: string): boolean => isUnset(cell) || yes.test(cell)
+const countOf = (cell: string): number => (isUnset(cell) ? 0 : yes.test(cell) ? 1 : numberOf(cell.replace(',', '.')))
+const isCount = (cell: string): boolean => !Number.isNaN(countOf(cell))
+const filled = (cells: Cells): Cells => cells.filter((cell) => cell !== '')
+const shareOf = (cells: Cells, fits: (cell: string) => boolean): number => cells.filter(fits).length / Math.max(1, cells.length)
+
+/**
+ * Reads a header of items above rows of flags or counts. Other columns, such as ids, are left out.
+ * @returns undefined if the lines are lists of items
+ * @throws {DataError} if a cell or a row does not fit such a table
+ */
+export function basketsOfFlags(path: string, lines: readonly Cells[]): FoundBaskets | undefined {
+  const start = lines.findIndex((line) => filled(line).length > 1)
+  if (start < 0) return undefined
+  const names = lines[start]
+  const below = lines.slice(start + 1).filter((row) => !names.every((name, at) => name === row[at]))
+  // R writes no name for its index, so the header is shorter.
+  const header = below.every((row) => row.length === names.length + 1) && below.some((row) => row.at(-1) !== '') ? ['', ...names] : names
+  if (!looksLikeTable(header, below.slice(0, 1000))) return undefined
+  // An empty row is a basket only if the table has no other mark for an absent item.
+  const hasZeros = below.some((row) => filled(row.slice(1)).some(isUnset))
+  const rows = hasZeros ? below.filter((row) => filled(row).length > 0) : below
+  const columns = header.map((name, at) => ({ name, at, cells: rows.map((row) => row[at] ?? '') }))
+  const items = columns.filter(({ name, cells, at }) => isItem(name, cells, at === 0))
+  if (items.length < 2) return undefined
+
+  const fault = (what: string, expected: string, got: string): Error =>
+    fileFault({ area: 'baskets', path, what, expected, got: excerpt(got), mend: 'correct or remove the row' })
+  const long = rows.find((row) => filled(row.slice(header.length)).length > 0)
+  if (long) throw fault('a row is longer than the header', `${header.length} cells`, long.join())
+  for (const { name, cells } of items) {
+    const row = cells.findIndex((cell) => !isCount(cell))
+    if (row >= 0) throw fault(`basket ${row + 1} has an invalid cell for ${name}`, 'a flag or a count, such as 0 or 1', cells[row])
+  }
+  const others = filled(columns.filter((column) => !items.includes(column)).map(({ name }) => name))
+  const counts = items.filter(({ cells }) => !cells.every(isFlag)).map(({ name }) => name)
+  const notes = [
+    ...(start > 0 ? ['the lines above the header are left out'] : []),
+    ...(others.length > 0 ? [`columns that do not look like flags or counts are left out: ${listed(others)}`] : []),
+    ...(counts.length > 0 ? [`a number above 0 puts the item into the basket, in the columns ${listed(counts)}`] : []),
+  ]
+  return { baskets: rows.map((_, row) => items.filter(({ cells }) => countOf(cells[row]) > 0).map(({ name }) => name)), notes }
+}
+
+/** Lists of items may also be numbers or letters, and may be padded with empty cells. */
+function looksLikeTable(header: Cells, rows: readonly Cells[]): boolean {
+  // The first column may be an id.
+  const names = filled(header.slice(1))
+  const cells = rows.flatMap((row) => filled(row.slice(1)))
+  if (shareOf(cells, isCount) < 1 / 3 || filled(header).every((name) => /^([01](\.0)?|true|false|yes|no)$/i.test(name))) return false
+  const repeatsFlag = rows.map((row) => filled(row).filter(isFlag)).some((flags) => new Set(flags).size < flags.length)
+  const distinct = new Set(cells)
+  const recurs = names.some((name) => distinct.has(name))
+  const areFlags = cells.every(isFlag) && rows.every((row) => row.length >= header.length)
+  if (areFlags && !recurs) return true
+  if (recurs || names.every((name) => /^\d+$/.test(name))) return repeatsFlag && shareOf(cells, isFlag) > 0.75
+  const hasGap = rows.some((row) => row.slice(0, filled(row).length).includes(''))
+  return repeatsFlag || hasGap || cells.some(isUnset)
+}
+
+function isItem(name: string, cells: Cells, isFirst: boolean): boolean {
+  if (name === '') return false
+  if (cells.every(isFlag)) return true
+  if (idName.test(name) || shareOf(filled(cells), isCount) <= 0.5) return false
+  const numbersRows = cells.every((cell, row) => Number(cell) === Number(cells[0]) + row)
+  if (isFirst && (numbersRows || (cells.length > 5 && new Set(cells).size > 0.9 * cells.length))) return false
+  return cells.some(isUnset) || shareOf(cells, isFlag) >= 0.25
+}
