@@ -2,6 +2,7 @@
  * Checks the claims of systems on this machine. A claim can run workloads on real workers, with a simulated network, or simulate a Program
  * on more workers than the machine has. The bench records what each claim used, so a claim cannot misreport it.
  */
+import { linkText } from '../fabric/link-costs.ts'
 import type { Dataset } from '../data/dataset.ts'
 import { ConfigError, type ErrorCode, TuttiError } from '../base/errors.ts'
 import type { LinkShape } from '../fabric/launch.ts'
@@ -131,7 +132,7 @@ async function simulated(
   system: AnySystem,
   { instead, ...trial }: SimulatedTrial,
   id: string,
-  { latencyMs, bandwidthBytesPerS }: Required<LinkShape>,
+  { latencyMs, bandwidthBytesPerS }: Record<keyof typeof lan, number>,
   data: Dataset,
 ): ReturnType<ClaimBench['simulate']> {
   const workload = findWorkload(id)
@@ -147,12 +148,4 @@ async function simulated(
   })
   const bytes = traffic.flatMap(({ links }) => links).reduce((sum, link) => sum + link.bytes, 0)
   return { seconds, busy, bytes }
-}
-
-function linkText({ latencyMs, bandwidthBytesPerS }: LinkShape): string {
-  const parts = [
-    ...(latencyMs === undefined ? [] : [`${latencyMs} ms`]),
-    ...(bandwidthBytesPerS === undefined ? [] : [`${(bandwidthBytesPerS * 8) / 1e6} Mbit/s`]),
-  ]
-  return parts.join(' and ')
 }

@@ -10,3 +10,12 @@ export function linkCosts({ latencyMs = 0, bandwidthBytesPerS = Number.POSITIVE_
 } {
   return { latencySeconds: latencyMs / 1000, secondsPerByte: 1 / (dataShare * bandwidthBytesPerS) }
 }
+
+/** `0.2 ms and 100 Mbit/s`. */
+export function linkText({ latencyMs, bandwidthBytesPerS }: LinkShape): string {
+  const parts = [
+    ...(latencyMs === undefined ? [] : [`${latencyMs} ms`]),
+    ...(bandwidthBytesPerS === undefined ? [] : [`${(bandwidthBytesPerS * 8) / 1e6} Mbit/s`]),
+  ]
+  return parts.join(' and ')
+}

@@ -1,5 +1,5 @@
 import { counted } from '../../base/text/format.ts'
-import type { Workload } from '../../experiments/workloads/workload.ts'
+import type { Scoring, Workload } from '../../experiments/workloads/workload.ts'
 import type { AddCommand } from '../terminal/context.ts'
 import { formatFacts, formatTable } from '../terminal/table.ts'
 
@@ -63,7 +63,15 @@ function formatWorkload(workload: Workload): string {
     const options = describe(workload.systemOptions)
     if (options.length > 0) facts.push(['options', options.join(', ')])
   }
+  if (workload.kind === 'statistic' && workload.scoring) facts.push(['score', scoringText(workload.scoring)])
   return `${workload.id}: ${workload.title}\n\n${formatFacts(facts)}`
+}
+
+function scoringText(scoring: Scoring): string {
+  if ('none' in scoring) return `none, because ${scoring.none}`
+  return 'metric' in scoring
+    ? `${scoring.metric} on the ${scoring.on ?? 'test'} rows`
+    : 'prequential: each row is predicted before it is learned'
 }
 
 function systemsText({ defaultSystems: [alone, together] }: Workload): string {

@@ -317,6 +317,7 @@ const compared = ofCompare({
   workers: { value: '1,2,4', parse: parseListOf(parseCount) },
   rows: { value: '1k,10k', parse: parseListOf(parseSize) },
   repeat: {},
+  reach: { value: 'metric=value', takes: 'such as accuracy=0.98', parse: parseUntil },
 })
 
 const limits = {

@@ -165,6 +165,17 @@ export interface PrivacySpent {
   readonly isSeeded: boolean
 }
 
+/** The quality of a model, measured in the same way for all systems on a workload. */
+export interface Score {
+  readonly name: string
+  readonly better: 'higher' | 'lower'
+  /** The scored rows. `prequential` means each row of a stream, before the model learned from it. */
+  readonly on: 'test' | 'validation' | 'prequential' | 'training'
+  readonly value: number
+  /** The number of scored rows, for classical workloads. */
+  readonly rows?: number
+}
+
 /** How a run ended. */
 export interface RunSummary {
   readonly status: 'done' | 'failed' | 'interrupted'
@@ -184,7 +195,13 @@ export interface RunSummary {
   readonly samplesPerSecond: number
   readonly cpuSeconds: number
   readonly peakRssBytes: number
+  /** The last evaluation. For a classical system, it is the system's own figure, such as its training objective. */
   readonly finalMetric?: number
+  /** The score that a classical workload gave the model, or the reason why it gave none. */
+  readonly score?: Score
+  readonly whyUnscored?: string
+  /** In a comparison: the cores that other programs left idle, as the lower of two samples before and after the run. */
+  readonly idleCores?: number
   readonly finalLoss?: number
   /** Present if the system trained with differential privacy. */
   readonly privacy?: PrivacySpent

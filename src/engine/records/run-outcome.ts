@@ -27,6 +27,7 @@ export function isFaulty(config: RunConfig): boolean {
 interface Fault {
   readonly rank?: number
   readonly kind: string
+  readonly factor?: number
 }
 
 function injectedFaults(config: RunConfig): Fault[] {
@@ -34,11 +35,18 @@ function injectedFaults(config: RunConfig): Fault[] {
   const list = Array.isArray(option) ? option : option === undefined || option === null || option === false ? [] : [option]
   return list.map((fault: unknown) => {
     if (typeof fault === 'object' && fault !== null) {
-      const { rank, kind } = fault as Record<string, unknown>
-      return { kind: String(kind ?? 'crash'), ...(typeof rank === 'number' ? { rank } : {}) }
+      const { rank, kind, factor } = fault as Record<string, unknown>
+      return { kind: String(kind ?? 'crash'), ...(typeof rank === 'number' ? { rank } : {}), ...(typeof factor === 'number' && { factor }) }
     }
     return { kind: String(fault) }
   })
+}
+
+/** `rank 1 slowed 3 ×`, if all injected faults only slow workers down. */
+export function slowdownOf(config: RunConfig): string | undefined {
+  const faults = injectedFaults(config)
+  if (faults.length === 0 || !faults.every(({ kind }) => kind.startsWith('slow'))) return undefined
+  return faults.map(({ rank = '?', factor }) => `rank ${rank} slowed${factor === undefined ? '' : ` ${factor} ×`}`).join(', ')
 }
 
 /** The outcome of a run that lost a worker; undefined if it lost none. A slow worker does not count as lost. */

@@ -1,6 +1,8 @@
 /** Reduces a record to one row with the numbers that tables, charts and verdicts use. Times are in seconds, and sizes in bytes. */
+import { present } from '../../base/present.ts'
+import { scoreOfRun } from './run-score.ts'
 import type { MetricRow, PrivacySpent, RunConfig, RunRecord, RunSummary } from './record.ts'
-import { type RankLoss, declaredTarget, isFaulty, rankLoss } from './run-outcome.ts'
+import { type RankLoss, declaredTarget, isFaulty, rankLoss, slowdownOf } from './run-outcome.ts'
 import { type StepCheck, stepCheck } from './step-check.ts'
 import { mean } from '../../base/statistics.ts'
 
@@ -38,13 +40,15 @@ export interface RankShare {
 export interface RunRow
   extends Pick<RunConfig, 'id' | 'workload' | 'rows' | 'system' | 'systemOptions' | 'seed' | 'globalBatchSize' | 'startedAt'>,
     Pick<RunConfig, 'paradigm' | 'fabric' | 'workers' | 'processes' | 'threadsPerProcess'>,
-    Pick<RunSummary, 'status' | 'error' | 'checkpoint'>,
+    Pick<RunSummary, 'status' | 'error' | 'checkpoint' | 'score' | 'whyUnscored' | 'idleCores'>,
     Pick<RunSummary, 'steps' | 'epochs' | 'trainSeconds' | 'totalSeconds' | 'samplesPerSecond' | 'cpuSeconds'> {
   readonly hosts: number
   /** The simulated network, as given in the run's options. */
   readonly network?: string
-  /** Whether faults were injected. Such a run is excluded from cost comparisons. */
+  /** Whether faults were injected. Such a run is not compared, unless it is `slowed`. */
   readonly faulty: boolean
+  /** Describes the injected faults, if they only slow workers down. */
+  readonly slowed?: string
   /** Present if the run lost a worker, through an injected fault or otherwise. */
   readonly loss?: RankLoss
   /** The largest number of workers on one machine. If it exceeds `cores`, workers share cores. */
@@ -60,6 +64,8 @@ export interface RunRow
   readonly privacy?: PrivacySpent
   /** The score that the run's `until` asks for. */
   readonly target?: number
+  /** The score that `reach` of a comparison asks for. It does not stop the run. */
+  readonly reach?: number
   readonly curve: readonly CurvePoint[]
   /** Bytes that all workers send per step for training. `bytesBetweenProcesses` is the part that leaves a process. */
   readonly bytesPerStep: number
@@ -125,6 +131,8 @@ export function summarizeRun(record: RunRecord): RunRow {
     ...(summary.finalLoss === undefined ? {} : { finalLoss: summary.finalLoss }),
     ...(summary.privacy && { privacy: summary.privacy }),
     ...(target === undefined ? {} : { target }),
+    ...scoreOfRun(record),
+    ...present({ slowed: slowdownOf(config), idleCores: summary.idleCores, reach: config.options.reach as number | undefined }),
     curve: curveOf(record),
     ...trafficOf(record),
     ...sharesOf(record),
@@ -158,7 +166,8 @@ function curveOf(record: RunRecord): CurvePoint[] {
   return points
 }
 
-function networkOf(config: RunConfig): string | undefined {
+/** The simulated network of a run, as text. */
+export function networkOf(config: RunConfig): string | undefined {
   const network = config.options.network ?? config.options.shape
   if (network === undefined || network === null) return undefined
   return typeof network === 'string' ? network : JSON.stringify(network)

@@ -4,6 +4,10 @@
  */
 import { existsSync, readdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { present } from '../../base/present.ts'
+import { rewritten } from '../workloads/run.ts'
+import { checkReach, reachOf } from './reach.ts'
+import { measureIdleCores } from './idle-cores.ts'
 import { throwIfAborted } from '../../base/abort.ts'
 import { writeReport, type WrittenReport } from './report/write-report.ts'
 import { type RunRow, summarizeRun } from '../../engine/records/summary.ts'
@@ -52,6 +56,11 @@ export interface Comparison {
 
 const isSolo = (system: string | AnySystem): boolean => findSystem(system).isSerial === true
 
+/** With one worker, all real fabrics are alike, so one run is enough. Simulated times need their own baseline. */
+function fabricsFor(workers: number, { fabrics = ['threads'] }: CompareSpec): readonly CompareCase['fabric'][] {
+  return workers === 1 ? [...new Set(fabrics.map((fabric) => (fabric === 'virtual' ? fabric : 'threads')))] : fabrics
+}
+
 /** Lists every combination of the lists in a spec once. */
 export function casesOf(spec: CompareSpec): CompareCase[] {
   const repeats = Array.from({ length: spec.repeat ?? 1 }, (_, n) => n + 1)
@@ -67,13 +76,11 @@ export function casesOf(spec: CompareSpec): CompareCase[] {
           for (const system of systems) {
             // `solo` is the baseline, so it runs once with one worker, even if `workers` does not contain 1.
             if (isSolo(system) ? workers > 1 : !counts.includes(workers)) continue
-            for (const fabric of spec.fabrics ?? ['threads']) {
-              // With one worker the fabric makes no difference, so one run is enough.
-              if (workers === 1 && fabric !== (spec.fabrics?.[0] ?? 'threads')) continue
+            for (const fabric of fabricsFor(workers, spec)) {
               cases.push({
                 workload,
                 system,
-                fabric: workers === 1 ? 'threads' : fabric,
+                fabric,
                 workers,
                 seed,
                 ...(rows === undefined ? {} : { rows }),
@@ -111,10 +118,12 @@ export async function compare(
   const { signal, onProgress } = options
   using _ = spec.out === undefined ? undefined : holdFolder(spec.out)
   const cases = casesOf(spec)
+  checkReach(cases, spec)
   const records: RunRecord[] = []
   const skipped = [...(spec.skipped ?? [])]
   const shelf = new DataShelf(signal)
   let ended = 0
+  let idleCores: number | undefined
   try {
     throwIfAborted(signal)
     for (const planned of await planCases(cases, spec, shelf)) {
@@ -127,7 +136,12 @@ export async function compare(
       } else {
         const dir = spec.out === undefined ? undefined : join(spec.out, name)
         const onStart = (pid?: number) => tell({ type: 'begin', ...(pid === undefined ? {} : { pid }) })
-        const record = await runCase(planned, shelf, { dir, signal, onStart, onEvent: tell })
+        const idleBefore = idleCores ?? (await measureIdleCores())
+        throwIfAborted(signal)
+        const run = await runCase(planned, shelf, { dir, signal, onStart, onEvent: tell })
+        idleCores = await measureIdleCores()
+        const config = { ...run.config, options: { ...run.config.options, ...present({ reach: reachOf(one, spec) }) } }
+        const record = rewritten({ ...run, config, summary: { ...run.summary, idleCores: Math.min(idleBefore, idleCores) } }, dir)
         tell({ type: 'end', record })
         if (record.summary.status !== 'done') throwIfAborted(signal)
         records.push(record)
@@ -181,7 +195,8 @@ function holdFolder(dir: string): Disposable {
 function leftOut(cases: readonly CompareCase[], reason: string): Skipped[] {
   const missing = new Map<string, Skipped>()
   for (const { workload, fabric, workers } of cases) {
-    const paradigm = workers === 1 ? 'solo' : fabric === 'threads' ? 'parallel' : fabric === 'mpi' ? 'distributed' : fabric
+    const paradigm =
+      workers === 1 && fabric !== 'virtual' ? 'solo' : fabric === 'threads' ? 'parallel' : fabric === 'mpi' ? 'distributed' : fabric
     missing.set(`${workload} ${paradigm}`, { workload, paradigm, reason })
   }
   return [...missing.values()]

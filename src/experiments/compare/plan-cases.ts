@@ -54,9 +54,14 @@ export async function planCases(cases: readonly CompareCase[], spec: CompareSpec
             return { reason: error.message.startsWith(system.id) ? error.message : `${system.id}: ${error.message}` }
           })
         : { reason }
-    planned.push({ case: one, name: nameOf(one, system), system, options, plan })
+    planned.push({ case: one, name: unusedName(nameOf(one, system), planned), system, options, plan })
   }
   if (refused[0] !== undefined && planned.every(({ plan }) => 'reason' in plan)) throw refused[0]
+  if (spec.network && planned.every(({ options }) => !options.network))
+    process.emitWarning(
+      'compare: the network slows no run, because it only links processes (add the fabric mpi or virtual)',
+      'TuttiWarning',
+    )
   return planned
 }
 
@@ -90,7 +95,7 @@ export class DataShelf {
     return this.#dataset
   }
 
-  /** Frees the dataset, because a case in a child process loads its own. */
+  /** Frees the dataset, because each case loads its own, as part of its total time. */
   clear(): void {
     this.#dataset = undefined
   }
@@ -101,8 +106,21 @@ function nameOf({ workload, fabric, workers, rows, faults, seed }: CompareCase, 
   return parts.filter((part) => part !== undefined).join('-')
 }
 
+/** Cases may differ only in fields that their names lack, such as the factor of a fault. */
+function unusedName(name: string, planned: readonly PlannedCase[]): string {
+  const numEarlier = planned.filter((other) => other.name === name || other.name.startsWith(`${name}-`)).length
+  return numEarlier === 0 ? name : `${name}-${numEarlier + 1}`
+}
+
+/** Threads share memory, so the network limits only the links between processes. */
+function networkOn(fabric: FabricName, { network }: CompareSpec): CompareSpec['network'] {
+  if (network === undefined || fabric === 'threads') return undefined
+  return fabric === 'hybrid' ? { ...network, onlyBetweenProcesses: true } : network
+}
+
 function optionsOf({ workload: _, ...spread }: CompareCase, system: AnySystem, spec: CompareSpec): WorkloadOptions {
-  const { network, hosts, mpirunArgs, timeoutMs, reproducible, train } = spec
+  const network = networkOn(spread.fabric, spec)
+  const { hosts, mpirunArgs, timeoutMs, reproducible, train } = spec
   const systemOptions = spec.systemOptions && ownOptions(system, spec.systemOptions)
   const all = { network, hosts, mpirunArgs, timeoutMs, reproducible, systemOptions, train, ...spread, system }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))

@@ -31,8 +31,8 @@ export interface RunCaseOptions {
  */
 export async function runCase(planned: PlannedCase, shelf: DataShelf, options: RunCaseOptions): Promise<RunRecord> {
   const system = referenceToSystem(planned.system)
-  if (system === undefined || (await ranksAreHere(planned))) return runHere(planned, shelf, options)
   shelf.clear()
+  if (system === undefined || (await ranksAreHere(planned))) return runHere(planned, options)
   const temporary = options.dir === undefined
   const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'tutti-case-'))
   try {
@@ -49,12 +49,11 @@ async function ranksAreHere({ case: { fabric } }: PlannedCase): Promise<boolean>
   return residentWorld() !== undefined
 }
 
-async function runHere(planned: PlannedCase, shelf: DataShelf, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
+async function runHere(planned: PlannedCase, { dir, signal, onStart, onEvent }: RunCaseOptions): Promise<RunRecord> {
   const own = { ...planned.options, ...(dir === undefined ? {} : { out: dir, overwrite: true }) }
-  const data = await shelf.take(planned.case)
   onStart()
   try {
-    return await runWorkload(planned.case.workload, own, { ...(signal ? { signal } : {}), onEvent }, data)
+    return await runWorkload(planned.case.workload, own, { ...(signal ? { signal } : {}), onEvent })
   } catch (error) {
     const record = error instanceof TuttiError ? (error as { record?: RunRecord }).record : undefined
     if (record === undefined) throw error

@@ -16,7 +16,7 @@ export interface CompareCase {
   readonly rows?: number
   readonly until?: WorkloadOptions['until']
   readonly seed?: number
-  /** Faults to inject. Such a run shows what happens when a worker is lost, so its cost is not compared. */
+  /** Faults to inject. A slowed run is compared like any other. A run that loses a worker counts only for the verdict on lost workers. */
   readonly faults?: readonly FaultSpec[]
 }
 
@@ -40,6 +40,8 @@ export interface CompareSpec extends Pick<SpreadOptions, 'network' | 'hosts' | '
   readonly repeat?: Count
   /** When to stop. @default set by the workload */
   readonly until?: WorkloadOptions['until']
+  /** Compare the time until this score, without stopping the runs. It applies to the workloads that have this metric. */
+  readonly reach?: { readonly metric: string; readonly value: number }
   /** Skip runs that need more memory than this on this machine. */
   readonly memoryLimitBytes?: Positive
   /** Options of the systems, by name. Each system receives those that it has. */

@@ -7,6 +7,7 @@ const texts = {
   defaultSystems: ['boost-mr-grid', 'boost-mr-grid'],
   systemOptions: {},
   source: 'Sarnovsky, Vronc 2014',
+  scoring: { metric: 'accuracy' },
 } as const
 
 export const boostingWorkloads: readonly StatisticWorkload[] = [
@@ -19,6 +20,7 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['boost-lo-par', 'boost-lo-par'],
     maxSteps: 60,
     systemOptions: {},
+    scoring: { metric: 'accuracy' },
     source: 'Lazarevic, Obradovic 2002',
   },
   {
@@ -30,6 +32,7 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['boost-preweak', 'boost-preweak'],
     maxSteps: 60,
     systemOptions: { depth: 1, localRounds: 60 },
+    scoring: { metric: 'accuracy' },
     source: 'Cooper, Reyzin 2017',
   },
   {
@@ -41,6 +44,7 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['gbt-hist', 'gbt-hist'],
     maxSteps: 50,
     systemOptions: {},
+    scoring: { metric: 'accuracy' },
     source: 'Breiman 1996',
   },
   {
@@ -53,6 +57,7 @@ export const boostingWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 100,
     systemOptions: {},
     quickTest: { rows: 6000, steps: 8, score: 0.01, systemOptions: { rounds: 24, sample: 20 } },
+    scoring: { metric: 'accuracy' },
     source: 'Filmus, Mehalel, Moran 2022',
   },
   {

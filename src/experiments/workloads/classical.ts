@@ -1,14 +1,35 @@
 /** Workloads for classical systems. */
+import type { Dataset } from '../../data/dataset.ts'
+import { widthOf } from '../../data/sparse.ts'
+import { batchesOf } from '../../systems/decomposition/pca-incremental.ts'
 import type { StatisticWorkload, WorkloadRow } from './workload.ts'
 
 // The settings that the workloads of one method share.
-const kMeans = { defaultSystems: ['km-lloyd', 'km-lloyd'], maxSteps: 20, source: 'Lloyd 1982' } as const
-const leastSquares = { defaultSystems: ['lin-ols', 'lin-ols'], maxSteps: 100, source: 'Gauss 1823' } as const
-const linear = { defaultSystems: ['lin-lbfgs', 'lin-lbfgs'], maxSteps: 100 } as const
-const pca = { defaultSystems: ['pca-dist', 'la-rsvd'], maxSteps: 5, source: 'Pearson 1901' } as const
-const naiveBayes = { defaultSystems: ['nb-sums', 'nb-sums'], maxSteps: 1, source: 'Maron 1961' } as const
-const neighbours = { defaultSystems: ['knn-search', 'knn-search'], maxSteps: 1, source: 'Cover, Hart 1967' } as const
-const svm = { defaultSystems: ['svm-dpsvm', 'svm-dpsvm'], maxSteps: 40 } as const
+const kMeans = {
+  defaultSystems: ['km-lloyd', 'km-lloyd'],
+  maxSteps: 20,
+  source: 'Lloyd 1982',
+  scoring: { metric: 'inertiaPerRow' },
+} as const
+const leastSquares = { defaultSystems: ['lin-ols', 'lin-ols'], maxSteps: 100, source: 'Gauss 1823', scoring: { metric: 'rmse' } } as const
+const linear = { defaultSystems: ['lin-lbfgs', 'lin-lbfgs'], maxSteps: 100, scoring: { metric: 'accuracy' } } as const
+const pca = {
+  defaultSystems: ['pca-dist', 'la-rsvd'],
+  maxSteps: 5,
+  source: 'Pearson 1901',
+  scoring: { metric: 'explainedVariance' },
+  // A step of `pca-incremental` is one batch, and it needs all of them.
+  stepsOf: (system: string, data: Dataset, options: object) =>
+    system === 'pca-incremental' ? batchesOf(data.rows, widthOf(data), options).batches : undefined,
+} as const
+const naiveBayes = { defaultSystems: ['nb-sums', 'nb-sums'], maxSteps: 1, source: 'Maron 1961', scoring: { metric: 'accuracy' } } as const
+const neighbours = {
+  defaultSystems: ['knn-search', 'knn-search'],
+  maxSteps: 1,
+  source: 'Cover, Hart 1967',
+  scoring: { none: 'the result is an exact computation and no model' },
+} as const
+const svm = { defaultSystems: ['svm-dpsvm', 'svm-dpsvm'], maxSteps: 40, scoring: { metric: 'accuracy' } } as const
 
 const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptions'>[] = [
   {
@@ -45,6 +66,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['gmm-em', 'gmm-em'],
     maxSteps: 20,
     systemOptions: { k: 5, tol: 0 },
+    scoring: { metric: 'logLikelihood' },
     source: 'Dempster, Laird, Rubin 1977',
     quickTest: { rows: 1000, steps: 20, score: -16 },
   },
@@ -56,6 +78,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['dbscan-pds', 'dbscan-pds'],
     maxSteps: 1,
     systemOptions: { eps: 0.15 },
+    scoring: { none: 'the result clusters only the training rows, and cannot predict others' },
     source: 'Ester, Kriegel, Sander, Xu 1996',
     quickTest: { rows: 1000, steps: 5, score: 0.8 },
   },
@@ -66,6 +89,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     dataOptions: { rows: 20_000, testRows: 0, dims: 20, classes: 50 },
     defaultSystems: ['hac-chain', 'hac-chain'],
     maxSteps: 1,
+    scoring: { none: 'the result clusters only the training rows, and cannot predict others' },
     source: 'Ward 1963',
     quickTest: { rows: 300, steps: 5, score: 8 },
   },
@@ -108,6 +132,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['mlp-adam', 'mlp-adam'],
     maxSteps: 20,
     quickTest: { rows: 600, steps: 20, score: 0.6 },
+    scoring: { metric: 'accuracy' },
     source: 'Breiman et al. 1984',
   },
   {
@@ -164,6 +189,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['boost-lo-dist', 'boost-lo-dist'],
     maxSteps: 60,
     quickTest: { rows: 600, steps: 8, score: 0.6 },
+    scoring: { metric: 'accuracy' },
     source: 'Lazarevic, Obradovic 2002',
   },
   {
@@ -172,6 +198,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     data: 'covtype',
     defaultSystems: ['gbt-hist', 'gbt-hist'],
     maxSteps: 50,
+    scoring: { metric: 'accuracy' },
     source: 'Lazarevic, Obradovic 2002',
   },
   {
@@ -181,6 +208,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     dataOptions: { rows: 200_000, testRows: 0 },
     defaultSystems: ['gbt-hist', 'gbt-hist'],
     maxSteps: 50,
+    scoring: { metric: 'accuracy' },
     source: 'Friedman 2001',
   },
   {
@@ -192,6 +220,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     maxSteps: 100,
     systemOptions: { features: 4 },
     quickTest: { rows: 600, steps: 8, score: 0.4 },
+    scoring: { metric: 'accuracy' },
     source: 'Breiman 2001',
   },
   {
@@ -220,6 +249,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     maxSteps: 20,
     systemOptions: { factors: 20, rate: 0.02, slowing: 0.01, decay: 0.08 },
     quickTest: { rows: 20_000, steps: 8, score: 1.1 },
+    scoring: { metric: 'rmse' },
     source: 'Koren, Bell, Volinsky 2009',
   },
   {
@@ -230,6 +260,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['automl-autofit', 'automl-autofit'],
     maxSteps: 1000,
     quickTest: { rows: 120, steps: 15, score: -0.9, systemOptions: { trials: 2 } },
+    scoring: { none: 'the search has its own candidates and validation rows, which no other system shares' },
     source: 'Breiman et al. 1984',
   },
   {
@@ -240,6 +271,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['automl-tpe', 'automl-tpe'],
     maxSteps: 1000,
     quickTest: { rows: 120, steps: 14, score: 0.5, systemOptions: { folds: 2 } },
+    scoring: { metric: 'accuracy' },
     source: 'Breiman et al. 1984',
   },
   {
@@ -250,6 +282,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['automl-asha', 'automl-asha'],
     maxSteps: 200,
     quickTest: { rows: 400, steps: 12, score: 1, systemOptions: { trials: 6, rungs: 2 } },
+    scoring: { none: 'the search has its own candidates and validation rows, which no other system shares' },
     source: 'Breiman et al. 1984',
   },
   {
@@ -260,6 +293,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['treeshap', 'treeshap'],
     maxSteps: 40,
     quickTest: { rows: 120, steps: 8, score: 0.005 },
+    scoring: { none: 'explanations have no true values to compare with' },
     source: 'Breiman et al. 1984',
   },
 ]

@@ -1,7 +1,7 @@
 /** Workloads for the systems that cluster columns, samples or classifiers, and for the pixels of an image. */
 import type { StatisticWorkload } from './workload.ts'
 
-const kMeans = { kind: 'statistic', defaultSystems: ['km-lloyd', 'km-lloyd'], maxSteps: 100 } as const
+const kMeans = { kind: 'statistic', defaultSystems: ['km-lloyd', 'km-lloyd'], maxSteps: 100, scoring: { metric: 'inertiaPerRow' } } as const
 
 export const clusteringWorkloads: readonly StatisticWorkload[] = [
   {
@@ -21,6 +21,7 @@ export const clusteringWorkloads: readonly StatisticWorkload[] = [
     data: 'yearprediction',
     dataOptions: { testRows: 0 },
     systemOptions: { k: 10 },
+    scoring: { metric: 'inertiaPerRow', on: 'training' },
     source: 'Ding, Liu, Huang, Li 2016',
   },
   {
@@ -52,6 +53,7 @@ export const clusteringWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 2,
     systemOptions: {},
     quickTest: { steps: 5, score: 0.5 },
+    scoring: { metric: 'accuracy' },
     source: 'Tsoumakas, Angelis, Vlahavas 2004',
   },
 ]

@@ -23,8 +23,18 @@ export function forFixmatch(workload: OwnWorkload, { rows }: Dataset): OwnWorklo
   return { ...workload, recipe: { ...fixmatchRecipe, globalBatchSize }, epochs }
 }
 
-const propagation = { kind: 'statistic', defaultSystems: ['ssl-labelprop', 'ssl-labelprop'], source: 'Zhou et al. 2003' } as const
-const active = { kind: 'statistic', defaultSystems: ['al-pool', 'al-pool'], source: 'Settles 2009' } as const
+const propagation = {
+  kind: 'statistic',
+  defaultSystems: ['ssl-labelprop', 'ssl-labelprop'],
+  source: 'Zhou et al. 2003',
+  scoring: { none: 'the result labels only the training rows, and the system scores these against the hidden labels' },
+} as const
+const active = {
+  kind: 'statistic',
+  defaultSystems: ['al-pool', 'al-pool'],
+  source: 'Settles 2009',
+  scoring: { none: 'the result is a list of rows to label and no model' },
+} as const
 const pendigits = { data: 'pendigits', dataOptions: { testRows: 0 } } as const
 const waveform = { data: 'waveform-21', dataOptions: { rows: 4000, testRows: 0 } } as const
 

@@ -12,6 +12,7 @@ export const matrixWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 2048,
     systemOptions: {},
     quickTest: { rows: 46, steps: 8, score: 0.99999 },
+    scoring: { none: 'the result is an exact computation and no model' },
     source: 'van de Geijn, Watts 1997',
   },
   {
@@ -23,6 +24,7 @@ export const matrixWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['la-tsqr', 'la-tsqr'],
     maxSteps: 1,
     systemOptions: {},
+    scoring: { metric: 'rmse' },
     source: 'Demmel, Grigori, Hoemmen, Langou 2012',
   },
 ]

@@ -12,6 +12,7 @@ export const miningWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 30,
     systemOptions: { minSupport: 0.005 },
     quickTest: { rows: 600, steps: 30, score: 500, systemOptions: { minSupport: 0.01 } },
+    scoring: { none: 'the result is an exact computation and no model' },
     source: 'Agrawal, Srikant 1994',
   },
   {
@@ -24,6 +25,7 @@ export const miningWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 100,
     systemOptions: {},
     quickTest: { rows: 100, steps: 10, score: 400, systemOptions: { splits: 4, jobBytes: 2000 } },
+    scoring: { none: 'the result is an exact computation and no model' },
     source: 'Dean, Ghemawat 2004',
   },
   {
@@ -36,6 +38,7 @@ export const miningWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 100,
     systemOptions: { jobs: 1000 },
     quickTest: { rows: 150, steps: 10, score: 0.15, systemOptions: { jobs: 90, count: 2, batch: 20 } },
+    scoring: { none: 'the result is an exact computation and no model' },
     source: 'Dicky, Erwin, Ipung 2021',
   },
 ]

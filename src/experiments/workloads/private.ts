@@ -64,6 +64,7 @@ export const privateWorkloads: readonly Workload[] = [
     defaultSystems: ['km-lloyd', 'km-private'],
     maxSteps: 100,
     systemOptions: { k: 13 },
+    scoring: { metric: 'inertiaPerRow', on: 'training' },
     source: 'Patel, Patel, Jinwala 2013',
   },
 ]

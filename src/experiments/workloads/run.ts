@@ -1,4 +1,5 @@
 /** Runs workloads: converts a workload and its options into a call of `train`, `fit` or `trainAgent`. */
+import { writeFailure } from '../../base/files/replace-file.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { fromArrays } from '../../data/convert/from-arrays.ts'
 import { linearCoefficients } from '../../data/generators/linear.ts'
@@ -6,8 +7,8 @@ import { load, type LoadArguments } from '../../data/registry/load.ts'
 import { widthOf } from '../../data/sparse.ts'
 import { ConfigError } from '../../base/errors.ts'
 import type { Model } from '../../nn/model.ts'
-import type { RunConfig, RunRecord } from '../../engine/records/record.ts'
-import { RunFolder } from '../../engine/records/run-folder.ts'
+import type { RunConfig, RunRecord, RunSummary } from '../../engine/records/record.ts'
+import { readSummary, RunFolder } from '../../engine/records/run-folder.ts'
 import { installedVersions } from '../../base/files/versions.ts'
 import { type AnySystem, resolveOptions } from '../../systems/define.ts'
 import { findSystem } from '../../systems/index.ts'
@@ -31,12 +32,17 @@ export type { WorkloadOptions }
 /** A placeholder dataset for agents, which use no rows. */
 const noRows = fromArrays({ features: new Float32Array(1), shape: [1, 1], name: 'none' })
 
+/** The results of {@link workloadData}. Any other dataset is the caller's own. */
+const listedData = new WeakSet<Dataset>()
+
 /** Loads the dataset of a workload. @throws {DataError} if it can be neither found nor downloaded */
 export async function workloadData(workload: Workload, rows: number | undefined, loading: LoadArguments = {}): Promise<Dataset> {
   if (workload.kind === 'agent') return noRows
   const options = { ...workload.dataOptions, ...(rows === undefined ? {} : { rows }) }
   const data = await load(workload.data, { ...options, ...loading })
-  return workload.kind === 'statistic' && workload.convert ? workload.convert(data) : data
+  const converted = workload.kind === 'statistic' && workload.convert ? workload.convert(data) : data
+  listedData.add(converted)
+  return converted
 }
 
 /** The record of a run, with the learned arrays by name. */
@@ -48,15 +54,42 @@ export type WholeRun = RunRecord & {
   readonly best?: TrainRun['best']
 }
 
-/** Like {@link runWhole}, but returns only the record. */
+/**
+ * Runs a workload and scores its model. The total time of the record includes loading the rows and scoring.
+ * @param started - The value of `performance.now()` at which the total time starts
+ */
 export async function runWorkload(
   id: string | AnyWorkload,
   options: WorkloadOptions = {},
   run: RunOptions = {},
   data?: Dataset,
+  started = performance.now(),
 ): Promise<RunRecord & Pick<WholeRun, 'best'>> {
-  const { learned: _, ofRows: __, ...record } = await runWhole(id, options, run, data)
+  const workload = typeof id === 'string' ? findWorkload(id) : id
+  const dataset = data ?? (await loadFor(workload, options, run))
+  const earlier = typeof options.resume === 'string' ? readSummary(options.resume) : undefined
+  const { learned: state, ofRows: _, ...record } = await runWhole(workload, options, run, dataset)
+  const { config, summary } = record
+  // A finished run with nothing left to do keeps its record.
+  if (summary.totalSeconds === earlier?.totalSeconds) return record
+  let scored: Partial<RunSummary> = {}
+  if (workload.kind === 'statistic' && summary.status === 'done') {
+    const { scoreRun } = await import('./score-run.ts')
+    const learned = { system: findSystem(systemOf(workload, options)), options: config.systemOptions, state, data: dataset }
+    scored = await scoreRun(workload, { ...learned, finalMetric: summary.finalMetric, hasOtherData: !listedData.has(dataset) })
+  }
+  const totalSeconds = Math.max(summary.totalSeconds, (earlier?.totalSeconds ?? 0) + (performance.now() - started) / 1000)
+  return rewritten({ ...record, summary: { ...summary, ...scored, totalSeconds } }, options.out)
+}
+
+/** Replaces the record in a run folder. If the disk is full, the folder keeps the earlier record, and the caller still gets the new one. */
+export function rewritten<Complete extends RunRecord>(record: Complete, dir: string | undefined): Complete {
+  if (dir !== undefined) writeFailure(() => new RunFolder(dir).finish(record))
   return record
+}
+
+function loadFor({ id }: AnyWorkload, { rows }: WorkloadOptions, { signal }: RunOptions): Promise<Dataset> {
+  return workloadData(findWorkload(id), rows, signal ? { signal } : {})
 }
 
 /** Runs a workload, and returns the record and the learned arrays. Pass `data` if the dataset is already loaded. */
@@ -67,7 +100,7 @@ export async function runWhole(
   data?: Dataset,
 ): Promise<WholeRun> {
   const workload = typeof id === 'string' ? findWorkload(id) : id
-  const dataset = data ?? (await workloadData(findWorkload(workload.id), options.rows, run.signal ? { signal: run.signal } : {}))
+  const dataset = data ?? (await loadFor(workload, options, run))
   const named = { ...run, workload: workload.id }
   if (workload.kind === 'deep') {
     const { model, ...record } = await train(trainSpec(workload, options, dataset), named)
@@ -83,8 +116,7 @@ export async function runWhole(
   const whole = { learned: state, ofRows }
   if (workload.data !== 'linear' || state['coef']?.values.length !== widthOf(dataset)) return { ...record, ...whole }
   const complete = withRelativeError(record, stateArray({ ...record, state, ofRows: {} }, 'coef') as Float64Array)
-  if (options.out !== undefined) new RunFolder(options.out).finish(complete)
-  return { ...complete, ...whole }
+  return { ...rewritten(complete, options.out), ...whole }
 }
 
 /**
@@ -162,7 +194,9 @@ function fitSpec(workload: StatisticWorkload, options: WorkloadOptions, data: Da
   const { rows: _, until, train, ...spread } = options
   const system = systemOf(workload, options)
   const systemOptions = { ...recipeOptions(workload, system), ...spread.systemOptions }
-  return { ...spread, ...train, system, systemOptions, data, maxSteps: until?.steps ?? workload.maxSteps }
+  const found = findSystem(system)
+  const maxSteps = until?.steps ?? workload.stepsOf?.(found.id, data, resolveOptions(found, systemOptions)) ?? workload.maxSteps
+  return { ...spread, ...train, system, systemOptions, data, maxSteps }
 }
 
 /** With only `steps`, the agent trains for all of them. Otherwise it stops when it reaches the target return. */

@@ -12,18 +12,21 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     dataOptions: { rows: 50_000, testRows: 0 },
     systemOptions: { batchRows: 32 },
     quickTest: { rows: 2000, steps: 20, score: 0.6 },
+    scoring: { metric: 'accuracy' },
   },
   {
     ...sea,
     id: 'stream/sea-drift',
     title: 'a stream whose classes change three times, 60,000 generated rows of SEA',
     data: 'sea-drift',
+    scoring: { prequential: 'classification' },
   },
   {
     id: 'stream/logistic',
     title: 'a stream from a logistic model, 20,000 generated rows × 10',
     data: 'logistic',
     defaultSystems: ['st-ogd', 'st-ogd'],
+    scoring: { metric: 'accuracy' },
     source: 'Zinkevich 2003',
   },
   {
@@ -33,6 +36,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'dataOptions' | 'systemOptio
     defaultSystems: ['st-kmeans', 'st-kmeans'],
     systemOptions: { k: 5 },
     quickTest: { rows: 2000, steps: 20, score: 0.5 },
+    scoring: { prequential: 'clustering' },
     source: 'Freeman 2015',
   },
 ]

@@ -8,8 +8,14 @@ const bits = 18
 /** Knuth's multiplicative hash. */
 const columnOf = (key: number): number => Math.imul(key, 0x9e3779b1) >>> (32 - bits)
 
-const kernel = { kind: 'statistic', defaultSystems: ['svm-smo', 'svm-dks'], maxSteps: 10_000 } as const
-const linearSvm = { kind: 'statistic', defaultSystems: ['lin-dual', 'svm-ke'], maxSteps: 1000, systemOptions: { l2: 100 } } as const
+const kernel = { kind: 'statistic', defaultSystems: ['svm-smo', 'svm-dks'], maxSteps: 10_000, scoring: { metric: 'accuracy' } } as const
+const linearSvm = {
+  kind: 'statistic',
+  defaultSystems: ['lin-dual', 'svm-ke'],
+  maxSteps: 1000,
+  systemOptions: { l2: 100 },
+  scoring: { metric: 'accuracy' },
+} as const
 const waveform = { data: 'waveform-21', dataOptions: { rows: 6000, testRows: 0 }, source: 'Breiman et al. 1984' } as const
 
 /** The error of a global SVR differs widely between scenes, so there are several. */
@@ -20,6 +26,7 @@ const coast = (seed: number): Omit<StatisticWorkload, 'id'> => ({
   dataOptions: { rows: 3000, testRows: 0, seed },
   defaultSystems: ['svm-spatial', 'svm-spatial'],
   systemOptions: { C: 10, epsilon: 0.05 },
+  scoring: { metric: 'rmse' },
   source: 'Wang, Liu, Su, Wang 2019',
 })
 
@@ -69,6 +76,7 @@ export const svmWorkloads: readonly StatisticWorkload[] = [
     maxSteps: 20,
     systemOptions: { loss: 'logLoss' },
     quickTest: { rows: 900, steps: 8, score: 0.15 },
+    scoring: { metric: 'accuracy' },
     source: 'Breiman 1996',
   },
   {
@@ -81,6 +89,7 @@ export const svmWorkloads: readonly StatisticWorkload[] = [
     defaultSystems: ['lin-terascale', 'lin-terascale'],
     maxSteps: 100,
     systemOptions: { l2: 10 },
+    scoring: { metric: 'accuracy' },
     source: 'Agarwal, Chapelle, Dudik, Langford 2014',
   },
 ]

@@ -9,6 +9,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'systemOptions' | 'maxSteps'
     dataOptions: { rows: 50_000, testRows: 0 },
     defaultSystems: ['st-vfdt', 'st-hht'],
     quickTest: { rows: 5000, steps: 30, score: 0.7 },
+    scoring: { metric: 'accuracy' },
     source: 'Street, Kim 2001',
   },
   {
@@ -17,6 +18,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'systemOptions' | 'maxSteps'
     data: 'waveform-21',
     dataOptions: { rows: 200_000, testRows: 0 },
     defaultSystems: ['st-vfdt', 'st-hht'],
+    scoring: { metric: 'accuracy' },
     source: 'Breiman et al. 1984',
   },
   {
@@ -25,6 +27,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'systemOptions' | 'maxSteps'
     data: 'mnist',
     dataOptions: { testRows: 0 },
     defaultSystems: ['st-vfdt', 'st-vht'],
+    scoring: { metric: 'accuracy' },
     source: 'LeCun, Bottou, Bengio, Haffner 1998',
   },
   {
@@ -34,6 +37,7 @@ const rows: readonly WorkloadRow<StatisticWorkload, 'systemOptions' | 'maxSteps'
     dataOptions: { testRows: 0 },
     defaultSystems: ['ad-hst', 'ad-hst'],
     quickTest: { rows: 4000, steps: 12, score: 0.8, systemOptions: { nTrees: 6, height: 8, windowSize: 100, blockRows: 500 } },
+    scoring: { metric: 'auc' },
     source: 'Tan, Ting, Liu 2011',
   },
 ]

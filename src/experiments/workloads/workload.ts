@@ -56,12 +56,28 @@ export type Recipe = Pick<TrainSpec, 'optimizer' | 'loss' | 'metric' | 'gradClip
   readonly globalBatchSize: number
 }
 
+/** The metrics of classical workloads. */
+export type ScoreName = 'accuracy' | 'rmse' | 'auc' | 'inertiaPerRow' | 'logLikelihood' | 'explainedVariance'
+
+/** How a classical workload scores the models of all systems. */
+export type Scoring =
+  /** On the test rows. Only a clustering of a dataset without test rows uses the training rows. */
+  | { readonly metric: ScoreName; readonly on?: 'training' }
+  /** For rows that drift: each row is predicted before the model learns from it. */
+  | { readonly prequential: 'classification' | 'clustering' }
+  /** The reason why there is no score, as a clause that can follow "because". */
+  | { readonly none: string }
+
 /** A classical learner to fit. */
 export interface StatisticWorkload extends WorkloadBase {
   readonly kind: 'statistic'
   /** Converts the loaded dataset to the rows that the system gets. */
   readonly convert?: (data: Dataset) => Dataset
   readonly maxSteps: number
+  /** Replaces `maxSteps` for a system whose steps are not passes over all rows. */
+  readonly stepsOf?: (system: string, data: Dataset, systemOptions: Readonly<Record<string, unknown>>) => number | undefined
+  /** Every listed workload has it. */
+  readonly scoring?: Scoring
   readonly systemOptions: Readonly<Record<string, unknown>>
 }
 

@@ -35,5 +35,5 @@ export function lifeOn({ control, index }: Lane, { run, role, life = 0 }: BeginM
 
 /** Wraps the channel in a simulated network if the run has a `shape`. */
 export function shaped(channel: Channel, begin: BeginMessage): Channel {
-  return begin.run.shape === undefined ? channel : new ShapedChannel(channel, begin.run.shape)
+  return begin.run.shape === undefined ? channel : new ShapedChannel(channel, begin.run.shape, begin.process.ranks)
 }

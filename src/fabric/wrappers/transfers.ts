@@ -24,9 +24,10 @@ export function bookTransfers(
   )
 }
 
-/** Waits for as long as a link of this shape needs for the messages between different ranks. */
-export function* lasting(transfers: readonly Transfer[], shape: LinkShape): Steps {
-  const leaving = transfers.filter(({ from, to }) => from !== to)
+/** Waits for as long as a link of this shape needs for the messages between different ranks. `neighbours` are the ranks in this process. */
+export function* lasting(transfers: readonly Transfer[], shape: LinkShape, neighbours: readonly number[] = []): Steps {
+  const exempt = shape.onlyBetweenProcesses ? neighbours : []
+  const leaving = transfers.filter(({ from, to }) => from !== to && !(exempt.includes(from) && exempt.includes(to)))
   if (leaving.length === 0) return
   const bytes = leaving.reduce((sum, each) => sum + each.bytes, 0)
   const { latencySeconds, secondsPerByte } = linkCosts(shape)

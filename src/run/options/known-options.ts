@@ -12,4 +12,10 @@ export const trainOptions = { ...checksOf(table.trainSpec), ...spreadOptions }
 /** Options of `fit`. They include those of `run`, because estimators take both in one object. */
 export const fitOptions = { ...checksOf(table.fitSpec), ...spreadOptions, ...run }
 /** Options of `compare`. */
-export const compareOptions = { ...checksOf(table.compareSpec), network: kinds.object, until: kinds.object, train: kinds.object }
+export const compareOptions = {
+  ...checksOf(table.compareSpec),
+  network: kinds.object,
+  until: kinds.object,
+  reach: kinds.object,
+  train: kinds.object,
+}

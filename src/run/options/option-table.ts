@@ -126,6 +126,7 @@ export const compareSpec = {
   rows: { doc: 'Numbers of training rows', default: 'set by the workload', kind: 'array' },
   repeat: { doc: 'Runs per combination, with seeds 1, 2, …', default: 1, kind: 'count' },
   until: { doc: 'When to stop', default: 'set by the workload' },
+  reach: { doc: 'Compare the time until this score, without stopping the runs' },
   memoryLimitBytes: { doc: 'Skip runs that need more memory than this on this machine', kind: 'positive' },
   systemOptions: { doc: 'Options of the systems, by name', kind: 'object' },
   train: { doc: 'Options of `train` that override those of the workloads' },

@@ -66,7 +66,7 @@ function checkRowsPerWorker({ recipe: { globalBatchSize }, spread: { workers } }
 function checkStopping({ spec, system }: Training, program: Program): void {
   if (isAsynchronous(program) && (spec.until.metric !== undefined || spec.earlyStopping))
     throw new ConfigError(
-      `${system.id}: scores its snapshots after the run — expected a synchronous system, such as bsp, for until.metric and earlyStopping`,
+      `${system.id}: scores its snapshots after the run — expected a synchronous system, such as bsp, for until.metric and earlyStopping (in a comparison, use --reach)`,
     )
 }
 

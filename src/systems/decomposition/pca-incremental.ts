@@ -27,7 +27,7 @@ export const pcaIncremental = defineRoleSystem({
   fabrics: ['virtual', 'threads', 'mpi', 'hybrid'],
   rung: '1e-9',
   maxStaleness: '0',
-  evaluates: 'the fraction of the variance that the components explain',
+  evaluates: 'the fraction of the variance that the components explain, in the batches so far',
   bytesPerStep: '(d(d+1)/2 + p(d+1))·8·2(p−1)/p',
   faultOutcome: 2,
   workloads: ['pca/mnist', 'pca/waveform'],
@@ -55,9 +55,7 @@ export const pcaIncremental = defineRoleSystem({
     *site(site) {
       const { memory, width: d, rows, range, options } = site
       const { matrix } = memory.eigen
-      const size = options.batchRows || 5 * d
-      // The last batch must have at least as many rows as there are components.
-      const batches = Math.max(1, Math.floor((rows - Math.max(1, options.components)) / size) + 1)
+      const { size, batches } = batchesOf(rows, d, options)
       const ownPlace = (row: number): number => Math.min(range.end, Math.max(range.start, row - (site.data.firstRow ?? 0)))
       let state = site.resumed ?? site.input.before ?? {}
       let before = 'totals' in state ? componentsFrom(state) : undefined
@@ -89,6 +87,12 @@ export const pcaIncremental = defineRoleSystem({
     },
   },
 })
+
+/** The size and the number of the batches. The last batch must have at least as many rows as there are components. */
+export function batchesOf(rows: number, d: number, { batchRows = 0, components = 0 }): { readonly size: number; readonly batches: number } {
+  const size = batchRows || 5 * d
+  return { size, batches: Math.max(1, Math.floor((rows - Math.max(1, components)) / size) + 1) }
+}
 
 /** S += factor·xxᵀ, on and below the diagonal. */
 function addTo(matrix: Float64Array, d: number, x: Float64Array, factor: number): void {

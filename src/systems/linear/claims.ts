@@ -1,7 +1,7 @@
 import { multiplyRows } from '../../data/metrics/multiply-rows.ts'
 import { bytesSent, type Claim, type ClaimBench, finalScore, type Tried } from '../claim.ts'
 import { sameAsOneWorker } from '../shared/claims/same-result.ts'
-import { accuracyOf, testRowsOf } from '../shared/claims/svm-accuracy.ts'
+import { accuracyOf, testRowsOf } from '../shared/claims/test-rows.ts'
 
 /** The loss after each pass over the rows. */
 const lossesOf = ({ metrics }: Tried): number[] => metrics.flatMap((row) => (row.kind === 'evaluation' ? [row.metric] : []))

@@ -1,16 +1,14 @@
-import type { Dataset } from '../../data/dataset.ts'
+import { rootMeanSquaredError } from '../../data/metrics/regression.ts'
+import { predictionsOf, testRowsOf } from '../shared/claims/test-rows.ts'
 import { generate } from '../../data/generators/generate.ts'
-import { factorsFrom, ratingsOf } from './parts/factors.ts'
 import { type Claim, finalScore, type Tried } from '../claim.ts'
 import { sameAsOneWorker } from '../shared/claims/same-result.ts'
 import { fastest, ms } from '../shared/claims/fastest-run.ts'
 
 /** The RMSE on the test ratings of the default workload. */
-async function testRmse({ learned }: Tried): Promise<number> {
-  const { load } = await import('../../data/registry/load.ts')
-  const { features, target, rows } = (await load('movielens')).test as Required<Dataset>
-  const errors = ratingsOf(factorsFrom(learned as never), features.values).map((rating, row) => rating - target.values[row])
-  return Math.sqrt(errors.reduce((sum, error) => sum + error ** 2, 0) / rows)
+async function testRmse(tried: Tried): Promise<number> {
+  const test = await testRowsOf('movielens')
+  return rootMeanSquaredError(test.target!.values, predictionsOf(tried, test))
 }
 
 export const recommendation: Readonly<Record<string, readonly Claim[]>> = {

@@ -1,10 +1,7 @@
-import { deciderOf, machineFrom } from './parts/kernel-machine.ts'
-import { spatialFrom, voterOf } from './parts/spatial-machine.ts'
 import { mean } from '../../base/statistics.ts'
-import type { State } from '../../engine/roles/role.ts'
 import { bytesSent, type Claim, type ClaimBench, type Trial, type Tried } from '../claim.ts'
 import { sameAsOneWorker } from '../shared/claims/same-result.ts'
-import { accuracyOf, answersOf, testRowsOf } from '../shared/claims/svm-accuracy.ts'
+import { accuracyOf, predictionsOf, testRowsOf } from '../shared/claims/test-rows.ts'
 
 /** The test errors of a regression, in metres: the RMSE, and the mean error in the shallowest and in the deepest tenth. */
 type DepthErrors = Readonly<Record<'rmse' | 'shallow' | 'deep', number>>
@@ -13,10 +10,10 @@ type DepthErrors = Readonly<Record<'rmse' | 'shallow' | 'deep', number>>
 async function depthErrors(run: ClaimBench['run'], trial: Trial): Promise<DepthErrors> {
   const all: DepthErrors[] = []
   for (const [at, workload] of ['svr/bathymetry', 'svr/bathymetry-2', 'svr/bathymetry-3'].entries()) {
-    const state = (await run({ ...trial, workload, fabric: 'virtual' })).learned as State
+    const tried = await run({ ...trial, workload, fabric: 'virtual' })
     const test = await testRowsOf('bathymetry', 1000, { seed: at + 1 })
     const depths = test.target!.values
-    const predicted = answersOf(test, 'grid' in state ? voterOf(spatialFrom(state)) : deciderOf(machineFrom(state)))
+    const predicted = Array.from(predictionsOf(tried, test))
     const errors = [...predicted.keys()].sort((a, b) => depths[a] - depths[b]).map((row) => predicted[row] - depths[row])
     all.push({
       rmse: Math.sqrt(mean(errors.map((error) => error ** 2))),

@@ -1,3 +1,4 @@
+import { predictionsOf, testRowsOf } from '../shared/claims/test-rows.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { LoadArguments } from '../../data/registry/load.ts'
 import type { DatasetId } from '../../data/registry/registry.ts'
@@ -27,9 +28,9 @@ async function rowsOf(id: DatasetId, options: LoadArguments = { part: 'test', te
 }
 
 /** The accuracy of a run's vote on the test rows of a generator. */
-export async function testAccuracy({ learned }: Tried, id: DatasetId = 'waveform-21'): Promise<number> {
-  const { x, y, d, K } = await rowsOf(id)
-  return accuracyScore(y, highestClass(committeeShares(committeeFrom(learned as State), x, d), K))
+export async function testAccuracy(tried: Tried, id: DatasetId = 'waveform-21'): Promise<number> {
+  const test = await testRowsOf(id, 5000)
+  return accuracyScore(test.target!.values, predictionsOf(tried, test))
 }
 
 /** The test accuracy after each round, as the mean of three seeds. */

@@ -1,3 +1,4 @@
+import { reportedText, scoreOfRun, scoreText } from '../../../engine/records/run-score.ts'
 import { unsavedText } from '../../../run/options/events.ts'
 import type { CompareCase, CompareProgress } from '../../../experiments/compare/compare.ts'
 import { rankLoss } from '../../../engine/records/run-outcome.ts'
@@ -70,7 +71,7 @@ export class CompareDisplay implements Disposable {
 
 /** For example, `lenet-5/mnist · bsp · mpi ×2 · 10,000 rows`. Mentions injected faults, too. */
 export function caseTitle({ workload, system, fabric, workers, rows, faults }: CompareCase): string {
-  const spread = workers === 1 ? 'solo' : `${fabric} ×${workers}`
+  const spread = workers === 1 && fabric !== 'virtual' ? 'solo' : `${fabric} ×${workers}`
   const size = rows === undefined ? '' : ` · ${rows.toLocaleString('en-US')} rows`
   const loss = faults?.some((fault) => fault.kind !== 'slow') ? ' · a worker is lost on purpose' : ''
   const id = typeof system === 'string' ? system : system.id
@@ -86,8 +87,9 @@ function endText(record: RunRecord): string {
     return `${who} at step ${loss.step}; ${loss.level === 2 ? 'resumable' : 'not resumable'}`
   }
   if (summary.status === 'failed') return `failed: ${summary.error?.message ?? 'no reason given'}`
-  const score =
-    summary.finalMetric === undefined ? '' : `${config.metric.name} ${formatMetric(config.metric.name, summary.finalMetric)} in `
+  const { score } = scoreOfRun(record)
+  const reported = summary.finalMetric === undefined ? undefined : reportedText(config.metric.name, summary.finalMetric)
+  const result = score ? scoreText(score) : reported
   const time = formatTrainTime(summary.trainSeconds, config.paradigm === 'virtual')
-  return `${score}${time}${summary.status === 'interrupted' ? ' (interrupted)' : ''}`
+  return `${result ? `${result} in ` : ''}${time}${summary.status === 'interrupted' ? ' (interrupted)' : ''}`
 }

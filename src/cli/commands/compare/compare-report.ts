@@ -1,15 +1,20 @@
 import { relative } from 'node:path'
+import { networkText } from '../../../experiments/compare/verdict/cell-label.ts'
+import { reportedText, scoreText } from '../../../engine/records/run-score.ts'
 import type { ResultsDocument } from '../../../experiments/compare/report/results.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { Skipped } from '../../../experiments/compare/verdict/missing.ts'
 import { dimensionTitles } from '../../../experiments/compare/verdict/verdict.ts'
-import { formatBytes, formatCount, formatMetric, formatNumber, formatSeconds } from '../../../base/text/format.ts'
+import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../base/text/format.ts'
 import { formatFacts, formatTable } from '../../terminal/table.ts'
 
 interface TableRow {
   readonly workload: string
   readonly rows: number
   readonly metric: string
+  readonly score: ResultsDocument['cases'][number]['score']
+  /** The simulated network and the slowed workers. */
+  readonly conditions: readonly string[]
   readonly cell: ResultsDocument['cases'][number]['cells'][number]
   /** Text that replaces the figures of a run with an injected fault, because such a run is not compared. */
   readonly loss?: string
@@ -24,12 +29,13 @@ export interface ReportPaths {
 /** Formats the table of results, the overall verdicts, the skipped runs and the paths of the report. */
 export function formatComparison(results: ResultsDocument, paths: ReportPaths, skipped: readonly Skipped[] = []): string {
   const runs = new Map(results.rows.map((row) => [row.id, row]))
-  const rows = results.cases.flatMap(({ workload, rows: numRows, metric, cells }) =>
+  const rows = results.cases.flatMap(({ workload, rows: numRows, metric, score, cells }) =>
     cells.map((cell): TableRow => {
       const losses = cell.runs.flatMap((id) => runs.get(id)?.loss ?? [])
       const loss = losses.find((one) => one.injected)
-      const { metricName = metric.name } = runs.get(cell.runs[0] ?? '') ?? {}
-      return { workload, rows: numRows, metric: metricName, cell, ...(loss ? { loss: lossText(loss) } : {}) }
+      const { metricName = metric.name, network } = runs.get(cell.runs[0] ?? '') ?? {}
+      const conditions = [network && networkText(network), cell.slowed].flatMap((text) => text ?? [])
+      return { workload, rows: numRows, metric: metricName, score, conditions, cell, ...(loss ? { loss: lossText(loss) } : {}) }
     }),
   )
   const table = formatTable(rows, [
@@ -38,9 +44,10 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
     { title: 'system', value: (row) => row.cell.system },
     {
       title: 'mode',
-      value: (row) => spreadOf(row.cell),
+      value: (row) => [spreadOf(row.cell), ...row.conditions].join(', '),
     },
     { title: 'result', value: resultOf, rest: (row) => row.loss },
+    ...(rows.some(({ cell }) => cell.reached !== undefined) ? [{ title: 'target', value: targetOf }] : []),
     {
       title: 'train clock',
       value: (row) => simulated(row, row.cell.trainSeconds && formatSeconds(row.cell.trainSeconds.median)),
@@ -52,7 +59,7 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
       value: (row) => simulated(row, row.cell.samplesPerSecond && formatNumber(row.cell.samplesPerSecond.median)),
       align: 'right',
     },
-    { title: 'speed-up', value: (row) => row.cell.speedup?.toFixed(2), align: 'right' },
+    { title: 'speed-up', value: (row) => simulated(row, row.cell.speedup?.toFixed(2)), align: 'right' },
     {
       title: 'total sent/step',
       value: (row) => (row.cell.workers === 1 ? undefined : row.cell.bytesPerStep && formatBytes(Math.round(row.cell.bytesPerStep.median))),
@@ -68,7 +75,8 @@ export function formatComparison(results: ResultsDocument, paths: ReportPaths, s
     ({ on, overall }) => `Systems, ${on}:\n${factsOf(overall.filter(({ outcome }) => outcome !== 'not measured'))}`,
   )
   const files = formatFacts([...leftOut(skipped), ['report', shortPath(paths.reportPath)], ['results', shortPath(paths.resultsPath)]])
-  return [[table, ...notes].join('\n'), factsOf(results.overall), ...between, files].join('\n\n')
+  const warnings = results.warnings.map((warning) => `Warning: ${warning}`).join('\n')
+  return [[table, ...notes].join('\n'), factsOf(results.overall), ...between, warnings, files].filter(Boolean).join('\n\n')
 }
 
 /** `solo`, `parallel, threads ×2`, `hybrid ×4`. */
@@ -77,8 +85,16 @@ function spreadOf({ workers, paradigm, fabric }: TableRow['cell']): string {
   return `${paradigm === fabric ? '' : `${paradigm}, `}${fabric} ×${workers}`
 }
 
-function resultOf({ cell, metric }: TableRow): string | undefined {
-  return cell.finalMetric && `${metric} ${formatMetric(metric, cell.finalMetric.median)}`
+function resultOf({ cell, metric, score }: TableRow): string | undefined {
+  if (score && cell.score) return scoreText({ ...score, value: cell.score.median })
+  return cell.finalMetric && reportedText(metric, cell.finalMetric.median)
+}
+
+/** `2 of 3 reached, in 1.20 s`. */
+function targetOf(row: TableRow): string | undefined {
+  const { reached, runs, secondsToTarget } = row.cell
+  const time = secondsToTarget ? `, in ${simulated(row, formatSeconds(secondsToTarget.median))}` : ''
+  return reached === undefined ? undefined : `${reached} of ${runs.length} reached${time}`
 }
 
 /** `rank 1 lost on purpose at step 48; resumable`. */

@@ -16,6 +16,7 @@ Examples:
   tutti compare --workloads lenet-5/mnist --systems solo,bsp,local --fabrics threads,mpi --workers 1,2 --repeat 3
   tutti compare --workloads ols/linear --fabrics threads,mpi --workers 1,2,4 --rows 1k,10k,100k,1M
   tutti compare --workloads mlp/mnist --fabrics mpi --workers 2 --network 100mbit --epochs 1
+  tutti compare --workloads mlp/waveform --systems bsp,ssp,asp --workers 2 --reach accuracy=0.85 --repeat 3
   tutti compare --environment cart-pole --systems rl-a3c,rl-impala,rl-ppo --workers 2 --repeat 3
 
 Writes one record per run, report.html (opens from disk, needs no network) and results.json.`

@@ -19,8 +19,8 @@ import { present } from '../../../base/present.ts'
  * MPI it skips the distributed runs, and without MNIST it uses generated data.
  */
 export async function planComparison(settings: CompareSettings, output: Output): Promise<CompareSpec> {
-  const { systems: named, workloads, environment, fabrics, workers, rows, repeat, set } = settings
-  const common = { ...limitsOf(settings), ...present({ repeat, systemOptions: set && Object.fromEntries(set) }) }
+  const { systems: named, workloads, environment, fabrics, workers, rows, repeat, reach, set } = settings
+  const common = { ...limitsOf(settings), ...present({ repeat, reach, systemOptions: set && Object.fromEntries(set) }) }
   const systems = named && (await systemsOf(named))
   if (environment !== undefined) {
     if (workloads !== undefined)

@@ -1,3 +1,4 @@
+import { scoreText } from '../../../engine/records/run-score.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import type { PrivacySpent, RunRecord } from '../../../engine/records/record.ts'
 import { originText } from '../../../engine/records/origin-text.ts'
@@ -36,7 +37,8 @@ export function formatRun(row: RunRow, dir: string | undefined, details: Details
     ['began with', origin && originText(origin)],
     ['workers', `${row.workers} on ${row.fabric} (${row.paradigm})`],
     ['backend', formatBackend(options)],
-    [metricName, score],
+    ['score', row.score?.rows === undefined ? undefined : `${scoreText(row.score)} on ${formatCount(row.score.rows)} rows`],
+    [metricName, score && row.score?.rows !== undefined ? `${score} (self-reported during training)` : score],
     ['privacy', row.privacy && formatPrivacy(row.privacy)],
     ['best', best && `${formatMetric(metricName, best.metric)} at step ${formatCount(best.step)}, kept as best.onnx`],
     // On `virtual`, the time of a step is assumed, not measured.

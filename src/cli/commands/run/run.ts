@@ -166,9 +166,12 @@ async function run(flags: RunFlags, { output, interrupts, endWith }: CommandCont
   }
   // A worker measures the environment before the run starts.
   if (workload.kind === 'agent') stop.listen()
-  const record = await api.runWhole(workload, { ...options, ...spread }, { signal: stop.signal, onEvent }, data).catch((error: unknown) => {
-    throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
-  })
+  // The total time starts at 0, with the process.
+  const record = await api
+    .runWorkload(workload, { ...options, ...spread }, { signal: stop.signal, onEvent }, data, 0)
+    .catch((error: unknown) => {
+      throw asTyped(withWhatIsSaved(error, { dir, isResumed: goesOn, keepBest: settings.keepBest === true }))
+    })
   display.close()
   if (!listed && !isFineTuning) {
     const { describeNetworkRows } = await import('../../../estimators/workflow/describe-rows.ts')

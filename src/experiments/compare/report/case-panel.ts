@@ -1,5 +1,6 @@
+import { plottedOf } from './view.ts'
 import type { MachineInfo } from '../../../engine/records/record.ts'
-import { type Case, isOfAgents } from '../verdict/case.ts'
+import { type Case, isOfAgents, losesOnPurpose } from '../verdict/case.ts'
 import { counted, formatRows, formatShort } from '../../../base/text/format.ts'
 import type { Skipped } from '../verdict/missing.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
@@ -25,8 +26,8 @@ export function casePanel(
 ): Markup {
   const { case: of, verdicts, others } = judged
   const missing = Object.values(missingOf(of, machine, skipped))
-  const metric = of.metricTitle
-  const lost = of.cells.some((cell) => cell.runs.every((run) => run.faulty)) ? ' Runs with an injected fault are excluded.' : ''
+  const { title: metric, better } = plottedOf(of)
+  const lost = of.cells.some((cell) => cell.runs.every(losesOnPurpose)) ? ' Runs that lose a worker on purpose are excluded.' : ''
   const [progress, meaning] =
     of.rows === 0
       ? ['steps', 'Environment steps, summed over all workers.']
@@ -46,7 +47,7 @@ ${verdictList(contest.verdicts)}</details>`,
 ${animations(of, animationOf)}
 <div class="legend" data-legend></div>
 <div class="charts">
-${chart('metric-time', `${metric} against time`, `Train clock, evaluation ${isOfAgents(of) ? 'included' : 'excluded'}; ${of.better} is better. One line per run${virtual}.${lost}`)}
+${chart('metric-time', `${metric} against time`, `Train clock, evaluation ${isOfAgents(of) ? 'included' : 'excluded'}; ${better} is better. One line per run${virtual}.${lost}`)}
 ${chart('metric-epoch', `${metric} against ${progress}`, meaning)}
 ${chart('throughput', 'Throughput against workers', 'Samples/s by system and fabric. The dashed line is perfect scaling. Hollow markers mean that workers share cores.')}
 ${chart('efficiency', 'Efficiency against workers', 'Samples/s ÷ (workers × samples/s of one worker). At 0.5, half of the computing power is wasted.')}
@@ -83,7 +84,7 @@ function facts(of: Case): string {
       ? [`${epochs.map((value) => formatShort(value)).join(', ')} ${epochs.at(-1) === 1 ? 'epoch' : 'epochs'}`]
       : []),
     `${counted(of.cells.length, 'configuration')}, ${counted(runs.length, 'run')}`,
-    `judged by ${of.metricTitle} (${of.better} is better)`,
+    of.score ? `judged by ${of.metricTitle} (${of.better} is better)` : 'no score',
   ]
   return parts.join(' · ')
 }

@@ -6,7 +6,7 @@ import { html } from '../../../base/text/html.ts'
 const entries: readonly (readonly [name: string, meaning: string])[] = [
   [
     'Clocks',
-    'The train clock starts after launch, compilation, data loading and warm-up, and excludes evaluation. The total time starts with the command.',
+    'The train clock starts after launch, compilation, data loading and warm-up, and excludes evaluation. The total time includes all of these.',
   ],
   [
     'Modes',
@@ -26,6 +26,7 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   [
     'Cost',
     'Time on the train clock. If all runs end with the same score, it covers the whole run; otherwise it ends at the best score that all of them reached. ' +
+      'With a target, it ends there, and more runs that reach the target beat a shorter time. Classical models are scored only at the end. ' +
       'The total time, including start-up and evaluation, is shown next to it.',
   ],
   [
@@ -34,7 +35,8 @@ const entries: readonly (readonly [name: string, meaning: string])[] = [
   ],
   [
     'Accuracy',
-    'The final score. It is a tie if the difference is within half a percentage point (1 % for other metrics), or within the range of the repeats.',
+    'The score of the final model, which the workload measures in the same way for all systems. A self-reported figure, such as a training objective, is never ranked. ' +
+      'It is a tie if the difference is within half a percentage point (1 % for other metrics), or within the range of the repeats.',
   ],
   [
     'Communication',

@@ -1,3 +1,5 @@
+import { networkOf } from '../../../engine/records/summary.ts'
+import { networkText } from '../verdict/cell-label.ts'
 import type { MachineInfo, RunRecord } from '../../../engine/records/record.ts'
 import { counted, formatBytes, formatRows, joinWords } from '../../../base/text/format.ts'
 import { type Markup, html } from '../../../base/text/html.ts'
@@ -13,6 +15,7 @@ export function head(records: readonly RunRecord[], title: string, command: stri
   })
   const seeds = distinct(configs.map((config) => config.seed)).sort((a, b) => a - b)
   const workers = distinct(configs.map((config) => config.workers)).sort((a, b) => a - b)
+  const networks = distinct(configs.flatMap((config) => networkOf(config) ?? []).map(networkText))
   const machines = uniqueMachines(records)
   return html`<header class="head">
 <div class="bar"><span class="mark">tutti <span>compare</span></span>
@@ -23,6 +26,7 @@ ${fact('Workloads', workloads.join(', '), true)}
 ${fact('Systems', distinct(configs.map((config) => config.system)).join(', '))}
 ${fact('Fabrics', distinct(configs.map((config) => config.fabric)).join(', '))}
 ${fact('Workers', `${workers.join(', ')}; ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds.join(', ')}`}`)}
+${networks.length > 0 && fact('Simulated network', networks.join('; '))}
 ${fact('When', period(configs.map((config) => config.startedAt)))}
 ${machines.map((machine, i) => fact(machines.length > 1 ? `Machine ${i + 1}` : 'Machine', machineWords(machine), true))}
 ${fact('Versions', versionWords(configs[0]?.version, machines), true)}

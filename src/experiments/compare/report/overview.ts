@@ -1,3 +1,4 @@
+import { warningsOf } from '../verdict/warnings.ts'
 import { comparedParadigms } from '../verdict/case.ts'
 import type { JudgedCase } from '../verdict/judge.ts'
 import type { OverallVerdict } from '../verdict/overall.ts'
@@ -13,6 +14,7 @@ export function overview(judged: readonly JudgedCase[], overall: readonly Overal
   const present = comparedParadigms.filter((one) => judged.some(({ case: of }) => of.cells.some((cell) => cell.paradigm === one)))
   return html`<section id="glance">
 <h2>At a glance</h2>
+${warningsOf(judged.map((entry) => entry.case)).map((warning) => html`<p class="caution"><b>Warning:</b> ${warning}</p>`)}
 ${scrollFrame(html`<table class="matrix">
 <thead><tr><th scope="col">Case</th>${dimensions.map((dimension) => html`<th scope="col">${dimensionTitles[dimension]}${dimension === 'cost' && html`<small>train clock</small>`}</th>`)}</tr></thead>
 <tbody>${judged.map(
@@ -31,7 +33,7 @@ ${
     (entry) => html`<div><dt>${dimensionTitles[entry.dimension]}</dt><dd>${entry.sentence}</dd></div>`,
   )}</dl></div>`
 }
-${chart('speedup', 'Speed-up over solo', 'Measured on the train clock, for each case and configuration. Above 1, several workers are faster than one.')}
+${chart('speedup', 'Speed-up over solo', 'On the train clock, for each case and configuration. Crosses are simulated. Above 1, several workers are faster than one.')}
 </div>
 </section>`
 }

@@ -52,7 +52,7 @@ ${head(records, title, command)}
 ${overview(judged, overall)}
 <section id="all">
 <h2>All configurations</h2>
-<p class="lead">${repeats(judged)} Speed-up refers to the fastest solo run of the same case, on the train clock.</p>
+<p class="lead">${repeats(judged)} Speed-up refers to the fastest solo run of the same case, on the train clock. Simulated runs refer to one simulated worker.</p>
 ${summaryTable(judged.map((entry) => entry.case))}
 </section>
 <section id="cases">

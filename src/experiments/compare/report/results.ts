@@ -1,3 +1,5 @@
+import { present } from '../../../base/present.ts'
+import { warningsOf } from '../verdict/warnings.ts'
 import type { MachineInfo, RunRecord } from '../../../engine/records/record.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, type ComparedParadigm, comparedParadigms, paradigms } from '../verdict/case.ts'
@@ -24,6 +26,8 @@ export interface ResultsDocument {
   readonly startedAt: string
   readonly lastStartedAt: string
   readonly machines: readonly MachineInfo[]
+  /** The reasons to distrust the verdicts, such as single runs or a busy machine. */
+  readonly warnings: readonly string[]
   /** One object per run. */
   readonly rows: readonly RunRow[]
   readonly cases: readonly CaseResult[]
@@ -33,9 +37,10 @@ export interface ResultsDocument {
 }
 
 /** One workload at one size. */
-export interface CaseResult {
+export interface CaseResult extends Pick<Case, 'score' | 'target'> {
   readonly workload: string
   readonly rows: number
+  /** The figure that the first system reports. The verdicts use `score`. */
   readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
   readonly cells: readonly CellResult[]
   /** The label of the configuration that represents each mode, and each system if `verdicts` compares systems. */
@@ -78,8 +83,9 @@ export function resultsDocument(
     startedAt: starts[0] ?? '',
     lastStartedAt: starts.at(-1) ?? '',
     machines,
+    warnings: warningsOf(judged.map((entry) => entry.case)),
     rows,
-    cases: judged.map((entry) => caseResult(entry, machines[0] as MachineInfo, options.skipped)),
+    cases: judged.map((entry) => caseResult(entry, rows, machines[0] as MachineInfo, options.skipped)),
     overall,
     systems: paradigms.flatMap((on) => {
       const contests = judged.flatMap((entry) => entry.others.flatMap((other) => (other.on === on ? [{ ...other, case: entry.case }] : [])))
@@ -96,13 +102,16 @@ export function uniqueMachines(records: readonly RunRecord[]): MachineInfo[] {
 
 function caseResult(
   { case: of, among, chosen, verdicts, others }: JudgedCase,
+  rows: readonly RunRow[],
   machine: MachineInfo,
   skipped: readonly Skipped[],
 ): CaseResult {
+  const first = rows.find((row) => row.workload === of.workload && row.rows === of.rows) as RunRow
   return {
     workload: of.workload,
     rows: of.rows,
-    metric: { name: of.metricName, better: of.better },
+    metric: { name: first.metricName, better: first.better },
+    ...present({ score: of.score, target: of.target }),
     cells: of.cells.map(({ key: _key, index: _index, runs, done, ...cell }) => ({
       ...cell,
       runs: runs.map((run) => run.id),

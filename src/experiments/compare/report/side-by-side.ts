@@ -27,6 +27,8 @@ interface Line {
   readonly among?: JudgedContest['among']
   /** The row exists only for agents. */
   readonly isForAgents?: boolean
+  /** The row exists only if the case has a target. */
+  readonly needsTarget?: boolean
   readonly text: (cell: Cell, of: Case, lost: string) => string
 }
 
@@ -42,11 +44,16 @@ const shared = (cell: Cell, text: () => string) => (cell.workers === 1 ? '–' :
 const lines: readonly Line[] = [
   { title: 'Configuration', text: (cell) => cell.label },
   { title: 'Time, train clock', dimension: 'cost', quantity: 'train', text: (cell) => formatSeconds(cell.trainSeconds?.median) },
+  {
+    title: 'Time to the target',
+    needsTarget: true,
+    text: (cell) => `${formatSeconds(cell.secondsToTarget?.median)} (${cell.reached} of ${cell.runs.length} reached)`,
+  },
   { title: 'Total time, with start-up', dimension: 'cost', quantity: 'total', text: (cell) => formatSeconds(cell.totalSeconds?.median) },
   { title: 'Speed-up over solo', text: (cell) => formatFactor(cell.speedup) },
   { title: 'Throughput', text: (cell) => formatRate(cell.samplesPerSecond?.median) },
   { title: 'Efficiency', dimension: 'scalability', text: (cell, of) => formatShare(efficiencyOf(cell, of)) },
-  { title: 'Metric', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.finalMetric?.median) },
+  { title: 'Score', dimension: 'accuracy', text: (cell, of) => formatMetric(of.metricName, cell.score?.median) },
   { title: 'Environment steps', isForAgents: true, text: (cell) => formatShort(middle(cell, (run) => run.steps)) },
   { title: 'Policy lag, in updates', isForAgents: true, text: (cell) => ifKnown(cell, (run) => run.policyLag, formatNumber) },
   {
@@ -100,7 +107,9 @@ export function sideBySide(of: Case, { chosen, verdicts, nameOf, among }: Judged
     const text = line.text(cell, of, lossWords(of, name, nameOf))
     return marked(line, name) ? html`<td class="best">${text}</td>` : html`<td>${text}</td>`
   }
-  const shown = lines.filter(({ isForAgents }) => isForAgents !== true || isOfAgents(of))
+  const shown = lines.filter(
+    ({ isForAgents, needsTarget }) => (!isForAgents || isOfAgents(of)) && (!needsTarget || of.target !== undefined),
+  )
   if (columns.length === 0) return html`<p class="note">No run of this case finished.</p>`
   return scrollFrame(html`<table class="sides">
 <thead><tr><th scope="col"><span class="quiet">fastest of each${among === 'systems' && ' system'}</span></th>

@@ -1,6 +1,8 @@
+import { reportedText } from '../../../engine/records/run-score.ts'
+import { isNoisy } from '../verdict/warnings.ts'
 import { replacementText } from '../../../engine/records/run-outcome.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
-import type { Case, Cell } from '../verdict/case.ts'
+import { type Case, type Cell, losesOnPurpose } from '../verdict/case.ts'
 import {
   formatBytes,
   formatFactor,
@@ -22,7 +24,7 @@ const columns = [
   'Total time',
   'Speed-up',
   'Samples/s',
-  'Metric',
+  'Score',
   'Bytes/step',
   'CPU',
   'Memory',
@@ -38,7 +40,7 @@ ${cases.map(
   (of) =>
     html`<tbody>
 <tr class="group"><th colspan="${columns.length}" scope="rowgroup">
-<span>${of.title} · ${of.metricTitle}, ${of.better} is better</span></th></tr>
+<span>${of.title} · ${of.score ? `${of.metricTitle}, ${of.better} is better` : 'no score'}</span></th></tr>
 ${of.cells.map((cell) => row(cell, of))}</tbody>`,
 )}
 </table>`,
@@ -51,7 +53,7 @@ function columnHead(name: string): Markup {
 }
 
 function row(cell: Cell, of: Case): Markup {
-  if (cell.runs.every((run) => run.faulty)) return faultyRow(cell)
+  if (cell.runs.every(losesOnPurpose)) return faultyRow(cell)
   const rate = cell.samplesPerSecond && formatRate(cell.samplesPerSecond.median).replace(' samples/s', '')
   const simulated = cell.paradigm === 'virtual' && cell.done.length > 0 && html`<small>simulated</small>`
   return html`<tr data-row="${cell.index}">
@@ -59,14 +61,20 @@ function row(cell: Cell, of: Case): Markup {
 <td class="label" title="${cell.label}">${cell.label}</td>
 <td>${spread(cell.trainSeconds, formatSeconds)}${simulated}</td>
 <td>${spread(cell.totalSeconds, formatSeconds)}</td>
-<td>${formatFactor(cell.speedup)}</td>
+<td>${formatFactor(cell.speedup)}${cell.speedup !== undefined && simulated}</td>
 <td>${rate ?? '–'}${rate !== undefined && simulated}</td>
-<td>${spread(cell.finalMetric, (value) => formatMetric(of.metricName, value), isShareMetric(of.metricName))}</td>
+<td>${spread(cell.score, (value) => formatMetric(of.metricName, value), isShareMetric(of.metricName))}${scoreNote(cell)}</td>
 <td>${cell.workers === 1 ? '–' : formatBytes(cell.bytesPerStep?.median)}</td>
 <td>${spread(cell.cpuSeconds, formatSeconds)}</td>
 <td>${formatBytes(cell.peakBytesPerHost?.median)}</td>
 <td class="status">${status(cell)}</td>
 </tr>`
+}
+
+/** The runs that reached the target, or the system's own figure if there is no score. */
+function scoreNote({ score, finalMetric, reached, runs }: Cell): Markup | false {
+  if (!score && finalMetric) return html`<small>${reportedText(runs[0]!.metricName, finalMetric.median)}</small>`
+  return reached !== undefined && html`<small>${reached} of ${runs.length} reached</small>`
 }
 
 /**
@@ -80,7 +88,7 @@ function spread(values: Spread | undefined, format: (value: number) => string, p
   return html`${format(values.median)}<small>± ${around}</small>`
 }
 
-/** A run with injected faults is not compared, so its row has a note instead of numbers. */
+/** A run that loses a worker on purpose is not compared, so its row has a note instead of numbers. */
 function faultyRow(cell: Cell): Markup {
   const unique = (words: (run: RunRow) => string) => [...new Set(cell.runs.map(words))].join(', ')
   return html`<tr data-row="${cell.index}">
@@ -98,6 +106,7 @@ function status(cell: Cell): Markup {
   const notes = [
     ...new Set(bad.map((run) => (run.error ? `${outcome(run)}: ${run.error.code}` : outcome(run)))),
     ...cell.runs.flatMap(({ loss }) => loss?.replaced?.map(replacementText) ?? []),
+    ...(cell.done.some(isNoisy) ? ['busy machine'] : []),
     ...(cell.oversubscribed ? ['workers share cores'] : []),
   ]
   return html`<span class="${mood}">${words}</span>${notes.map((note) => html`<small>${note}</small>`)}`
@@ -105,7 +114,7 @@ function status(cell: Cell): Markup {
 
 /** Explains why a row has no numbers: `rank 1 was lost on purpose at step 48`. */
 function lossWords({ loss }: RunRow): string {
-  if (!loss) return 'a worker was slowed down on purpose'
+  if (!loss) return 'a fault was injected'
   if (loss.replaced) return loss.replaced.map(replacementText).join('; ')
   return `rank ${loss.ranks.join(', ') || '?'} was lost on purpose${loss.level === 3 ? '' : ` at step ${loss.step}`}`
 }

@@ -1,7 +1,7 @@
 /** The data that the page's script draws. It is already aggregated, so the script computes only positions. */
 import type { RunRecord } from '../../../engine/records/record.ts'
 import type { RunRow } from '../../../engine/records/summary.ts'
-import type { Case, Cell } from '../verdict/case.ts'
+import { type Case, type Cell, isClassical, losesOnPurpose, scoreCurve, stepsDiffer } from '../verdict/case.ts'
 import { isShareMetric } from '../../../base/text/format.ts'
 import { efficiencyOf } from '../verdict/scalability.ts'
 import type { Spread } from '../../../base/statistics.ts'
@@ -66,10 +66,18 @@ export function buildView(cases: readonly Case[], recordOf: ReadonlyMap<RunRow, 
   return { cases: cases.map((of) => caseView(of, recordOf)) }
 }
 
-/** The charts exclude runs with injected faults, because their few steps would distort every axis. */
+/** The charts exclude runs that lose a worker on purpose, because their few steps would distort every axis. */
 function drawn(of: Case): readonly Cell[] {
-  const sound = of.cells.filter((cell) => !cell.runs.every((run) => run.faulty))
+  const sound = of.cells.filter((cell) => !cell.runs.every(losesOnPurpose))
   return sound.length > 0 ? sound : of.cells
+}
+
+/** The quantity in the learning curves. Objectives of classical systems differ, so one is drawn only if the case has a single system. */
+export function plottedOf(of: Case): Omit<CaseView['metric'], 'share'> & { curveOf(run: RunRow): RunRow['curve'] } {
+  const first = of.cells[0]!.runs[0]!
+  if (!isClassical(first) || stepsDiffer(of.cells))
+    return { title: of.score ? of.metricTitle : 'score', name: of.metricName, better: of.better, curveOf: scoreCurve }
+  return { title: `self-reported ${first.metricName}`, name: first.metricName, better: first.better, curveOf: (run) => run.curve }
 }
 
 function caseView(of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>): CaseView {
@@ -78,17 +86,18 @@ function caseView(of: Case, recordOf: ReadonlyMap<RunRow, RunRecord>): CaseView 
   const traced = cells.flatMap((cell) => traceSeconds(recordOf.get(shownRun(cell))))
   const windowSeconds = Math.min(stepsInTimeline * Math.max(0, ...steps), Math.max(0, ...traced))
   const progress = of.rows === 0 ? 'step' : 'epoch'
+  const { curveOf, ...metric } = plottedOf(of)
   const oneRate = of.baseline?.samplesPerSecond?.median
   return {
     title: of.title,
-    metric: { title: of.metricTitle, name: of.metricName, better: of.better, share: isShareMetric(of.metricName) },
+    metric: { ...metric, share: isShareMetric(metric.name) },
     progress,
     cells: cells.map((cell) => cellView(cell, of, recordOf, windowSeconds)),
     curves: cells.flatMap((cell) =>
       cell.runs.map((run) => ({
         cell: cell.index,
         name: cell.runs.length > 1 ? `${cell.label}, seed ${run.seed}` : cell.label,
-        points: thin(run.curve).map((point) => [point.time, point[progress], point.metric] as const),
+        points: thin(curveOf(run)).map((point) => [point.time, point[progress], point.metric] as const),
       })),
     ),
     ...(oneRate === undefined ? {} : { oneRate }),

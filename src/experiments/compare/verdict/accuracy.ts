@@ -17,16 +17,20 @@ export function accuracyBand(metricName: string, values: readonly number[]): num
   return metricName === 'relativeError' ? Math.max(onePercent, exactError) : onePercent
 }
 
-/** The verdict on the final metric. */
+/** The verdict on the scores. The figures that classical systems report themselves are never ranked. */
 export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
-  const contenders = contendersOf(chosen, (run) => run.finalMetric)
+  const contenders = contendersOf(chosen, (run) => run.score?.value)
   const values = valuesOf('metric', contenders)
   const only = contenders[0]
-  if (!only) return notMeasured('accuracy', `no finished run has a final ${of.metricTitle}`)
+  const unscored = Object.entries(chosen).flatMap(([name, { done }]) => {
+    const reason = done.find((run) => run.whyUnscored)?.whyUnscored
+    return reason === undefined ? [] : [{ name, reason }]
+  })
+  if (!only) return notMeasured('accuracy', unscored[0]?.reason ?? `no finished run has a final ${of.metricTitle}`)
   if (contenders.length < 2) {
     return noContest('accuracy', only.name, `its ${of.metricTitle} is ${formatMetric(of.metricName, only.value)}`, values)
   }
-  const kinds = [...new Set(Object.values(chosen).flatMap(({ done }) => done.map(({ metricName }) => metricName)))]
+  const kinds = [...new Set(Object.values(chosen).flatMap(({ done }) => done.flatMap(({ score }) => score?.name ?? [])))]
   if (kinds.length > 1) return notMeasured('accuracy', `the systems report different metrics: ${joinWords(kinds)}`, values)
   const solved = isOfAgents(of) ? solvedSentences(of, chosen) : undefined
   if (solved) return { dimension: 'accuracy', outcome: 'tie', leaders: contenders.map(({ name }) => name), sentences: solved, values }
@@ -47,6 +51,7 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
     const best = level.length === 1 ? 'has the best' : 'have the best'
     sentences.push(`${capital(joinWords(level.map(name)))} ${best} ${of.metricTitle}; ${worse}.`)
   }
+  for (const { name, reason } of unscored) sentences.push(`${capital(name)} has runs without a score, because ${reason}.`)
   if (contenders.some((entry) => entry.samples.length === 1))
     sentences.push('Some configurations ran only once, so their variation across seeds is unknown.')
   return { dimension: 'accuracy', outcome: ranking.outcome, leaders: ranking.leaders, sentences, values }

@@ -2,6 +2,9 @@
  * Groups runs for comparison. A *case* is one workload at one size, and a *cell* is the repeats of one configuration in a case. Time,
  * quality and memory are compared only within a case. A *mode* (`paradigm` in the code) is solo, parallel, distributed, hybrid or virtual.
  */
+import { present } from '../../../base/present.ts'
+import { scoreTitle } from '../../../engine/records/run-score.ts'
+import type { Score } from '../../../engine/records/record.ts'
 import type { Paradigm, RunRow } from '../../../engine/records/summary.ts'
 import { cellLabels } from './cell-label.ts'
 import { formatRows, metricTitle } from '../../../base/text/format.ts'
@@ -27,19 +30,26 @@ export interface Cell {
   readonly workers: number
   readonly processes: number
   readonly threadsPerProcess: number
+  /** Describes the workers that were slowed on purpose. */
+  readonly slowed?: string
   readonly runs: readonly RunRow[]
-  /** The runs that finished without injected faults. Only these are compared. */
+  /** The runs that finished without losing a worker on purpose. Only these are compared. */
   readonly done: readonly RunRow[]
   /** Whether a machine had more workers than cores. If so, the time is not representative of the mode. */
   readonly oversubscribed: boolean
   readonly trainSeconds?: Spread
   readonly totalSeconds?: Spread
   readonly samplesPerSecond?: Spread
+  /** The figure that the system reports. Compare systems by `score` instead. */
   readonly finalMetric?: Spread
+  readonly score?: Spread
+  /** If the case has a target: the number of runs that reached it, and their time on the train clock until then. */
+  readonly reached?: number
+  readonly secondsToTarget?: Spread
   readonly cpuSeconds?: Spread
   readonly peakBytesPerHost?: Spread
   readonly bytesPerStep?: Spread
-  /** Solo's time ÷ this time, for the same number of epochs. */
+  /** Solo's time ÷ this time, for the same work. On `virtual`, both times are simulated. */
   readonly speedup?: number
   /** Samples/s ÷ (workers × solo's samples/s). */
   readonly efficiency?: number
@@ -51,6 +61,10 @@ export interface Case {
   readonly title: string
   readonly workload: string
   readonly rows: number
+  /** How the models were scored. It is absent if no run has a score; the metric is then that of the first system. */
+  readonly score?: Omit<Score, 'value'>
+  /** The score that `reach` or `until` asks for. */
+  readonly target?: number
   readonly metricName: string
   readonly metricTitle: string
   readonly better: 'higher' | 'lower'
@@ -64,6 +78,38 @@ export interface Case {
 /** Whether the runs of a case train agents. */
 export function isOfAgents({ rows, metricName }: Case): boolean {
   return rows === 0 && metricName === 'return'
+}
+
+/** Classical systems have no batches. Their curves show their own objectives. */
+export function isClassical({ rows, globalBatchSize }: RunRow): boolean {
+  return rows > 0 && globalBatchSize === undefined
+}
+
+/** Whether a run has an injected fault other than a slow worker. */
+export function losesOnPurpose({ faulty, slowed }: RunRow): boolean {
+  return faulty && slowed === undefined
+}
+
+/** The scores of a run over time. A classical model is scored once, at the end. */
+export function scoreCurve(run: RunRow): RunRow['curve'] {
+  if (run.score === undefined) return []
+  return isClassical(run) ? [{ time: run.trainSeconds, epoch: run.epochs, step: run.steps, metric: run.score.value }] : run.curve
+}
+
+/** Train seconds until the score of a run reaches the target. Undefined if it never does. */
+export function timeToScore(run: RunRow, target: number): number | undefined {
+  return run.score && timeToReach({ curve: scoreCurve(run), better: run.score.better }, target)
+}
+
+/** Train seconds until the metric first reaches the target, interpolated between evaluations. Undefined if it never does. */
+export function timeToReach(run: Pick<RunRow, 'curve' | 'better'>, target: number): number | undefined {
+  const reached = (metric: number) => (run.better === 'higher' ? metric >= target : metric <= target)
+  const index = run.curve.findIndex((point) => reached(point.metric))
+  const point = run.curve[index]
+  const before = run.curve[index - 1]
+  if (!point || !before) return point?.time
+  const part = point.metric === before.metric ? 1 : (target - before.metric) / (point.metric - before.metric)
+  return before.time + part * (point.time - before.time)
 }
 
 /** Groups rows into cases. Workloads are in order of appearance, and their sizes are ascending. */
@@ -93,27 +139,47 @@ function buildCase(rows: readonly RunRow[], showSize: boolean, firstIndex: numbe
   const labels = cellLabels(ordered.map(([, runs]) => runs[0] as RunRow))
   const plain = ordered.map(([key, runs], i) => buildCell(key, runs, labels[i] as string, firstIndex + i))
   const baseline = fastest(plain.filter((cell) => cell.paradigm === 'solo'))
-  const cells = plain.map((cell) => withBaseline(cell, baseline))
+  const simulated = fastest(plain.filter((cell) => cell.paradigm === 'virtual' && cell.workers === 1))
+  const score = scoringOf(rows)
+  const { name, better } = score ?? { name: first.metricName, better: first.better }
+  const targets = rows.flatMap((row) => row.reach ?? row.target ?? [])
+  const target = targets.length === 0 ? undefined : Math[better === 'higher' ? 'min' : 'max'](...targets)
+  const cells = plain.map((cell) => withTarget(withBaseline(cell, cell.paradigm === 'virtual' ? simulated : baseline), target))
   const withSpeedup = baseline && cells.find((cell) => cell.key === baseline.key)
   return {
     key: `${first.workload}#${first.rows}`,
     title: showSize ? `${first.workload} · ${formatRows(first.rows)} rows` : first.workload,
     workload: first.workload,
     rows: first.rows,
-    metricName: first.metricName,
-    metricTitle: metricTitle(first.metricName),
-    better: first.better,
+    ...present({ score, target }),
+    metricName: name,
+    metricTitle: score && isClassical(first) ? scoreTitle(score) : metricTitle(name),
+    better,
     cells,
     ...(withSpeedup ? { baseline: withSpeedup } : {}),
     losses: rows.filter((row) => row.loss),
   }
 }
 
+function scoringOf(rows: readonly RunRow[]): Case['score'] {
+  const score = rows.find((row) => row.score)?.score
+  if (score === undefined) return undefined
+  const { value: _, ...scoring } = score
+  return scoring
+}
+
+function withTarget(cell: Cell, target: number | undefined): Cell {
+  if (target === undefined) return cell
+  const times = cell.done.flatMap((run) => timeToScore(run, target) ?? [])
+  return { ...cell, reached: times.length, ...present({ secondsToTarget: spreadOf(times) }) }
+}
+
 /** A key that is equal for the repeats of one configuration. */
 function cellKey(row: RunRow): string {
   const options = Object.entries(row.systemOptions).sort(([a], [b]) => (a < b ? -1 : 1))
-  const { system, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network, faulty } = row
-  return JSON.stringify([system, options, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network, faulty])
+  const { system, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network } = row
+  const faults = row.slowed ?? row.faulty
+  return JSON.stringify([system, options, paradigm, fabric, workers, processes, threadsPerProcess, hosts, globalBatchSize, network, faults])
 }
 
 function byPlace(a: RunRow, b: RunRow): number {
@@ -127,7 +193,7 @@ function byPlace(a: RunRow, b: RunRow): number {
 
 function buildCell(key: string, runs: readonly RunRow[], label: string, index: number): Cell {
   const first = runs[0] as RunRow
-  const done = runs.filter((run) => run.status === 'done' && !run.faulty)
+  const done = runs.filter((run) => run.status === 'done' && !losesOnPurpose(run))
   const spread = (name: keyof Cell & keyof RunRow, pick: (run: RunRow) => number | undefined) => {
     const found = spreadOf(done.flatMap((run) => pick(run) ?? []))
     return found ? { [name]: found } : {}
@@ -142,6 +208,7 @@ function buildCell(key: string, runs: readonly RunRow[], label: string, index: n
     workers: first.workers,
     processes: first.processes,
     threadsPerProcess: first.threadsPerProcess,
+    ...present({ slowed: first.slowed }),
     runs,
     done,
     oversubscribed: first.paradigm !== 'virtual' && runs.some((run) => run.ranksPerHost > run.cores),
@@ -149,6 +216,7 @@ function buildCell(key: string, runs: readonly RunRow[], label: string, index: n
     ...spread('totalSeconds', (run) => run.totalSeconds),
     ...spread('samplesPerSecond', (run) => run.samplesPerSecond),
     ...spread('finalMetric', (run) => run.finalMetric),
+    ...spread('score', (run) => run.score?.value),
     ...spread('cpuSeconds', (run) => run.cpuSeconds),
     ...spread('peakBytesPerHost', (run) => run.peakBytesPerHost),
     ...spread('bytesPerStep', (run) => run.bytesPerStep),
@@ -156,9 +224,12 @@ function buildCell(key: string, runs: readonly RunRow[], label: string, index: n
 }
 
 function withBaseline(cell: Cell, baseline: Cell | undefined): Cell {
-  if (!baseline || cell.done.length === 0 || cell.paradigm === 'virtual') return cell
-  const speedup = middle(baseline, secondsPerEpoch) / middle(cell, secondsPerEpoch)
-  const rate = (cell.samplesPerSecond?.median ?? Number.NaN) / (baseline.samplesPerSecond?.median ?? Number.NaN)
+  if (!baseline || cell.done.length === 0) return cell
+  const seconds = comparableSeconds([baseline, cell])
+  const speedup = middle(baseline, seconds) / middle(cell, seconds)
+  const rate = stepsDiffer([baseline, cell])
+    ? speedup
+    : (cell.samplesPerSecond?.median ?? Number.NaN) / (baseline.samplesPerSecond?.median ?? Number.NaN)
   return {
     ...cell,
     ...(Number.isFinite(speedup) ? { speedup } : {}),
@@ -171,9 +242,18 @@ export function secondsPerEpoch(run: RunRow): number {
   return run.epochs > 0 ? run.trainSeconds / run.epochs : run.trainSeconds
 }
 
-/** The cell with the smallest median time per epoch among those that finished. */
+/** Whether the cells have several classical systems. A step of one may be a tree, and that of another a batch or a whole solve. */
+export function stepsDiffer(cells: readonly Cell[]): boolean {
+  return new Set(cells.filter((cell) => cell.runs.some(isClassical)).map((cell) => cell.system)).size > 1
+}
+
+function comparableSeconds(cells: readonly Cell[]): (run: RunRow) => number {
+  return stepsDiffer(cells) ? (run) => run.trainSeconds : secondsPerEpoch
+}
+
+/** The cell with the smallest median time for the same work, among those that finished. */
 export function fastest(cells: readonly Cell[]): Cell | undefined {
-  const time = (cell: Cell) => middle(cell, secondsPerEpoch)
+  const time = (cell: Cell) => middle(cell, comparableSeconds(cells))
   return cells
     .filter((cell) => cell.done.length > 0)
     .reduce<Cell | undefined>((best, cell) => (best && time(best) <= time(cell) ? best : cell), undefined)

@@ -1,4 +1,6 @@
 import type { RunRow } from '../../../engine/records/summary.ts'
+import type { LinkShape } from '../../../fabric/launch.ts'
+import { linkText } from '../../../fabric/link-costs.ts'
 
 /** The shortest labels that distinguish the configurations of a case: `solo`, `bsp · threads × 2`, `ssp · mpi × 4 · staleness 3`. */
 export function cellLabels(rows: readonly RunRow[]): string[] {
@@ -6,8 +8,14 @@ export function cellLabels(rows: readonly RunRow[]): string[] {
   return rows.map((row) => {
     const facts = factsOf(row)
     const extra = varying.flatMap((name) => (facts.has(name) ? [facts.get(name) as string] : []))
-    return [...base(row), ...extra].join(' · ')
+    const conditions = [row.network && networkText(row.network), row.slowed].filter(Boolean)
+    return [...base(row), ...extra, ...conditions].join(' · ')
   })
+}
+
+/** Describes the `network` of a row: `0.2 ms and 100 Mbit/s`. */
+export function networkText(network: string): string {
+  return network.startsWith('{') ? linkText(JSON.parse(network) as LinkShape) : network
 }
 
 function base(row: RunRow): string[] {
@@ -23,9 +31,8 @@ function factsOf(row: RunRow): Map<string, string> {
     facts.set(`${row.system}.${name}`, `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`)
   }
   if (row.globalBatchSize !== undefined) facts.set('batch', `batch ${row.globalBatchSize}`)
-  if (row.network !== undefined) facts.set('network', row.network)
   if (row.hosts > 1) facts.set('hosts', `${row.hosts} hosts`)
-  if (row.faulty) facts.set('faulty', faultWords(row))
+  if (row.faulty && row.slowed === undefined) facts.set('faulty', faultWords(row))
   return facts
 }
 

@@ -2,6 +2,7 @@
  * Chooses what is compared in a case. If several modes were measured, each is represented by its fastest configuration of the system that
  * ran in the most modes. This compares the modes and not the systems. Systems are compared within one mode, each by its fastest
  * configuration. If a case ran in only one mode, that is its main contest. Solo takes part in both kinds of contest.
+ * Simulated runs are compared only with each other.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { type Case, type Cell, comparedParadigms, fastest, paradigms } from './case.ts'
@@ -16,16 +17,21 @@ export interface Contest {
   readonly on?: Cell['paradigm']
   readonly chosen: Chosen
   /** The contender that a run belongs to, if any. */
-  nameOf(run: Pick<RunRow, 'paradigm' | 'system'>): string | undefined
+  nameOf(run: Pick<RunRow, 'paradigm' | 'system' | 'workers' | 'slowed'>): string | undefined
 }
 
 /** The contests of a case, the main one first. */
 export function contestsOf(of: Case): readonly [Contest, ...Contest[]] {
   const ways = amongWays(of)
-  const finished = of.cells.filter((cell) => cell.done.length > 0 && cell.paradigm !== 'solo')
-  const spread = paradigms.filter((paradigm) => finished.some((cell) => cell.paradigm === paradigm))
-  const several = spread.filter((paradigm) => new Set(finished.flatMap((cell) => (cell.paradigm === paradigm ? cell.system : []))).size > 1)
-  const systems = several.map((paradigm) => amongSystems(of, paradigm))
+  const finished = paradigms.filter((paradigm) => of.cells.some((cell) => cell.paradigm === paradigm && cell.done.length > 0))
+  const spread = finished.length > 1 ? finished.filter((paradigm) => paradigm !== 'solo') : finished
+  const systems = spread
+    .map((paradigm) => amongSystems(of, paradigm))
+    .filter(({ on, chosen }) => {
+      const contenders = Object.values(chosen).filter((cell) => cell.paradigm === on)
+      // The contest between modes leaves out `virtual`, so it cannot show a case that has nothing else.
+      return contenders.length > 1 || (on === 'virtual' && finished.length === 1)
+    })
   const [first, ...others] = systems
   return first !== undefined && spread.length === 1 ? [first, ...others] : [ways, ...systems]
 }
@@ -58,7 +64,13 @@ export function amongWays(of: Case): Contest {
 }
 
 function amongSystems(of: Case, on: Cell['paradigm']): Contest {
-  const nameOf: Contest['nameOf'] = ({ paradigm, system }) => (paradigm === on ? system : paradigm === 'solo' ? 'solo' : undefined)
+  const runs = of.cells.flatMap((cell) => (cell.paradigm === on ? cell.done : []))
+  const nameOf: Contest['nameOf'] = ({ paradigm, system, workers, slowed }) => {
+    if ((paradigm === 'virtual') !== (on === 'virtual')) return undefined
+    if (workers === 1 && runs.some((run) => run.workers > 1)) return 'solo'
+    if (paradigm !== on) return undefined
+    return slowed && runs.some((run) => run.system === system && run.workers > 1 && !run.slowed) ? `${system} slowed` : system
+  }
   const names = inOrder([...new Set(of.cells.flatMap((cell) => nameOf(cell) ?? []))])
   const chosen = names.flatMap((name) => {
     const cell = fastest(poolOf(of, (candidate) => nameOf(candidate) === name))

@@ -1,11 +1,11 @@
 /**
  * The verdict on cost compares the time on the train clock to reach the same result, and also reports the total time. If all contenders end
  * with the same score, it compares whole runs. Otherwise, or if the runs have a target, it compares the time until the target is first
- * reached, interpolated between evaluations.
+ * reached, interpolated between evaluations. A run that fails or misses the target has an infinite time, so more successful runs beat a shorter time.
  */
 import type { RunRow } from '../../../engine/records/summary.ts'
 import { accuracyBand } from './accuracy.ts'
-import { type Case, type Cell, samples, secondsPerEpoch } from './case.ts'
+import { type Case, type Cell, samples, scoreCurve, secondsPerEpoch, stepsDiffer, timeToScore } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatMetric, formatSeconds, formatShort, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
@@ -31,9 +31,13 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
     fitting.map(({ cell }) => cell),
   )
   const contenders = fitting.flatMap(({ name, cell }) => contender(name, cell, basis.seconds))
-  const missed = fitting.filter(({ cell }) => samples(cell, basis.seconds).length === 0)
-  const ranking = rankByRatio(contenders, { better: 'lower' })
-  const contested = contenders.length > 1
+  const successOf = ({ cell }: Present[number]): number => samples(cell, basis.seconds).length / cell.runs.length
+  const bestSuccess = Math.max(0, ...fitting.map(successOf))
+  const reliable = contenders.filter((entry) => successOf(entry) === bestSuccess)
+  const ranking = rankByRatio(reliable, { better: 'lower' })
+  const contested = reliable.length > 1
+  const counts = bySuccess(fitting, reliable, bestSuccess, basis)
+  const { outcome, leaders } = counts ?? ranking
   const main = rankingSentence(ranking, {
     wins: (time) => `was fastest on the train clock, ${time} ${basis.words}`,
     gap: (factor, other, time) => `${factor} as fast as ${other} (${time})`,
@@ -42,9 +46,10 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
     format: (seconds) => formatSeconds(seconds),
   })
   const sentences = [
-    contested ? main + basis.why : uncontested(contenders[0], basis),
+    counts?.sentence ?? (contested ? main + basis.why : uncontested(contenders[0], basis)),
     on === 'virtual' ? 'The times are simulated.' : '',
-    ...missed.map(({ name }) => `${capital(name)} never reached ${formatMetric(of.metricName, basis.target)}.`),
+    ...misses(of, fitting, basis),
+    ...present.flatMap(({ name, cell }) => (cell.slowed ? [`${capital(name)} ran with ${cell.slowed}.`] : [])),
     ...(contested && basis.wholeRun ? [totalClock(fitting, contenders, ranking)] : []),
     outweighed(fitting),
     ...(contested ? [cpuCost(fitting)] : []),
@@ -56,6 +61,7 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
       name,
       {
         ...pick('seconds', contenders.find((entry) => entry.name === name)?.value),
+        ...(basis.target !== undefined && { reached: samples(cell, basis.seconds).length, runs: cell.runs.length }),
         ...pick('trainSeconds', cell.trainSeconds?.median),
         ...pick('totalSeconds', cell.totalSeconds?.median),
         ...pick('cpuSeconds', cell.cpuSeconds?.median),
@@ -63,8 +69,43 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
       },
     ]),
   )
-  const ahead = { ...winnerOf('train', ranking), ...(basis.wholeRun ? winnerOf('total', totalRanking(fitting)) : {}) }
-  return { dimension: 'cost', outcome: ranking.outcome, leaders: ranking.leaders, ahead, sentences, values }
+  const ahead = { ...winnerOf('train', { outcome, leaders }), ...(basis.wholeRun ? winnerOf('total', totalRanking(reliable)) : {}) }
+  return { dimension: 'cost', outcome, leaders, ahead, sentences, values }
+}
+
+type Decision = Pick<Ranking, 'outcome' | 'leaders'>
+
+/**
+ * Decides by the number of successful runs. Undefined if the times must decide.
+ * @param reliable - The contenders with the highest fraction of successful runs, which is `success`
+ */
+function bySuccess(
+  all: Present,
+  reliable: readonly Contender[],
+  success: number,
+  basis: Basis,
+): (Decision & { readonly sentence: string }) | undefined {
+  const [best] = reliable
+  if (best === undefined || all.length < 2) return undefined
+  const succeeded = basis.target === undefined ? 'finished' : 'reached the target'
+  if (success <= 0.5) {
+    const sentence = `The fastest is unclear, because none ${succeeded} in more than half of its runs.`
+    return { outcome: 'unclear', leaders: all.map(({ name }) => name), sentence }
+  }
+  if (reliable.length > 1) return undefined
+  const often = `${best.samples.length} of ${counted(best.cell.runs.length, 'run')}`
+  const sentence = `${capital(best.name)} ${succeeded} most often, in ${often}: ${formatSeconds(best.value)} ${basis.words}.`
+  return { outcome: 'wins', leaders: [best.name], sentence }
+}
+
+function misses(of: Case, all: Present, basis: Basis): string[] {
+  if (basis.target === undefined) return []
+  const target = formatMetric(of.metricName, basis.target)
+  return all.flatMap(({ name, cell }) => {
+    const reached = samples(cell, basis.seconds).length
+    if (reached === 0) return [`${capital(name)} never reached ${target}.`]
+    return reached < cell.runs.length ? [`${capital(name)}: ${reached} of ${cell.runs.length} reached ${target}.`] : []
+  })
 }
 
 function totalRanking(fitting: Present): Ranking {
@@ -72,7 +113,7 @@ function totalRanking(fitting: Present): Ranking {
   return rankByRatio(contenders, { better: 'lower' })
 }
 
-function winnerOf(clock: 'train' | 'total', { outcome, leaders }: Ranking): NonNullable<Verdict['ahead']> {
+function winnerOf(clock: 'train' | 'total', { outcome, leaders }: Decision): NonNullable<Verdict['ahead']> {
   return outcome === 'wins' && leaders[0] ? { [clock]: leaders[0] } : {}
 }
 
@@ -86,18 +127,18 @@ function uncontested(only: Contender | undefined, basis: Basis): string {
 }
 
 function basisOf(of: Case, cells: readonly Cell[]): Basis {
-  const targets = cells.flatMap((cell) => cell.done.flatMap((run) => run.target ?? []))
-  if (targets.length > 0)
-    return targetBasis(of, Math[of.better === 'higher' ? 'min' : 'max'](...targets), ' This is the target of the runs.')
-  const finals = cells.flatMap((cell) => (cell.finalMetric ? [cell.finalMetric.median] : []))
-  const entries = cells.flatMap((cell) => contender('solo', cell, (run) => run.finalMetric))
+  if (of.target !== undefined) return targetBasis(of, of.target, ' This is the target of the runs.')
+  const finals = cells.flatMap((cell) => (cell.score ? [cell.score.median] : []))
+  const entries = cells.flatMap((cell) => contender('solo', cell, (run) => run.score?.value))
   const quality = rankByDifference(entries, of.better, accuracyBand(of.metricName, finals))
   const apart = entries.length > 1 && quality.leaders.length < entries.length
-  if (apart && cells.some((cell) => cell.done.some((run) => run.curve.length > 1))) {
-    const reached = cells.flatMap((cell) => samples(cell, (run) => run.finalMetric).map((sample) => sample.value))
+  if (apart && cells.some((cell) => cell.done.some((run) => scoreCurve(run).length > 1))) {
+    const reached = cells.flatMap((cell) => samples(cell, (run) => scoreCurve(run).at(-1)?.metric).map((sample) => sample.value))
     const worst = of.better === 'higher' ? Math.min(...reached) : Math.max(...reached)
     return targetBasis(of, worst, ' Their final scores differ, so the time is measured up to the score that all of them reached.')
   }
+  const caveat = apart ? ' Their scores differ, so the faster one may have learned less.' : ''
+  if (stepsDiffer(cells)) return { words: 'for the whole run', why: caveat, wholeRun: true, seconds: (run) => run.trainSeconds }
   const epochs = cells.flatMap((cell) => cell.done.map((run) => run.epochs))
   const same = epochs.every((value) => Math.abs(value - (epochs[0] as number)) <= 0.01 * (epochs[0] as number))
   if (!same)
@@ -108,7 +149,7 @@ function basisOf(of: Case, cells: readonly Cell[]): Basis {
       seconds: secondsPerEpoch,
     }
   const budget = epochs[0] === undefined || epochs[0] === 0 ? 'for the whole run' : `for ${epochWords(epochs[0])}`
-  return { words: budget, why: '', wholeRun: true, seconds: (run) => run.trainSeconds }
+  return { words: budget, why: caveat, wholeRun: true, seconds: (run) => run.trainSeconds }
 }
 
 function epochWords(epochs: number): string {
@@ -117,18 +158,7 @@ function epochWords(epochs: number): string {
 
 function targetBasis(of: Case, target: number, why: string): Basis {
   const words = `to ${of.metricTitle} ${formatMetric(of.metricName, target)}`
-  return { target, words, why, wholeRun: false, seconds: (run) => timeToReach(run, target) }
-}
-
-/** Train seconds until the metric first reaches the target, interpolated between evaluations. Undefined if it never does. */
-export function timeToReach(run: Pick<RunRow, 'curve' | 'better'>, target: number): number | undefined {
-  const reached = (metric: number) => (run.better === 'higher' ? metric >= target : metric <= target)
-  const index = run.curve.findIndex((point) => reached(point.metric))
-  const point = run.curve[index]
-  const before = run.curve[index - 1]
-  if (!point || !before) return point?.time
-  const part = point.metric === before.metric ? 1 : (target - before.metric) / (point.metric - before.metric)
-  return before.time + part * (point.time - before.time)
+  return { target, words, why, wholeRun: false, seconds: (run) => timeToScore(run, target) }
 }
 
 type Present = readonly { readonly name: string; readonly cell: Cell }[]
@@ -173,6 +203,6 @@ function oversubscribed(name: string, cell: Cell): string {
 function partlyFailed(present: Present): string[] {
   return present.flatMap(({ name, cell }) => {
     const tried = cell.runs.length
-    return cell.done.length < tried ? [`${capital(name)}: ${cell.done.length} of ${tried} runs finished; the others are left out.`] : []
+    return cell.done.length < tried ? [`${capital(name)}: ${cell.done.length} of ${tried} runs finished; the others count as misses.`] : []
   })
 }

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { syntheticRecord, type SyntheticOptions } from '../../../../tests/compare/synthetic-record.ts'
 import { summarizeRun } from '../../../engine/records/summary.ts'
-import { type Case, groupCases } from './case.ts'
-import { timeToReach } from './cost.ts'
+import { type Case, groupCases, timeToReach } from './case.ts'
 import { judge } from './judge.ts'
 import type { Dimension, Verdict } from './verdict.ts'
 

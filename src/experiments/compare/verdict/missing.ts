@@ -1,6 +1,6 @@
 import type { MachineInfo } from '../../../engine/records/record.ts'
 import type { Paradigm } from '../../../engine/records/summary.ts'
-import type { Case, ComparedParadigm } from './case.ts'
+import { type Case, type ComparedParadigm, losesOnPurpose } from './case.ts'
 import { capital, counted } from '../../../base/text/format.ts'
 
 /** A mode that a comparison skipped, and the reason. */
@@ -31,7 +31,7 @@ export function whyMissing(
   if (runs.length > 0) {
     const failed = runs.filter((run) => run.status === 'failed').length
     const how = failed === 0 ? 'none finished' : runs.length === 1 ? 'the only one failed' : `${failed} of ${runs.length} failed`
-    return runs.every((run) => run.faulty) ? `${name} ran only with faults injected.` : `${name} has no finished run: ${how}.`
+    return runs.every(losesOnPurpose) ? `${name} ran only with faults injected.` : `${name} has no finished run: ${how}.`
   }
   const needsMpi = paradigm === 'distributed' || paradigm === 'hybrid'
   const ranOnMpi = of.cells.some((cell) => cell.fabric === 'mpi' || cell.fabric === 'hybrid')

@@ -2,7 +2,8 @@
  * The verdict on scalability uses the efficiency E(p) = samples/s with p workers ÷ (p × samples/s with one). The largest p with E ≥ 0.5
  * wins, and for equal p, the higher throughput. Runs whose workers share cores are shown but not judged.
  */
-import type { Case, Cell } from './case.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
+import { type Case, type Cell, stepsDiffer } from './case.ts'
 import type { Contest } from './contest.ts'
 import { capital, counted, formatFactor, formatRate, formatShare, joinWords } from '../../../base/text/format.ts'
 import { rankingSentence } from './ranking-words.ts'
@@ -41,11 +42,11 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
       `${name} ${formatShare(efficiency)} at ${counted(cell.workers, 'worker')} (${formatFactor(efficiency * cell.workers)} one worker)`,
   )
   if (reaches.every((reach) => reach.workers === 0)) {
-    const leaders = of.baseline ? ['solo'] : []
+    const leaders = 'solo' in chosen ? ['solo'] : []
     const main = 'No tested number of workers reaches an efficiency of 50 %, so one worker makes better use of the cores.'
     return {
       dimension: 'scalability',
-      outcome: of.baseline ? 'wins' : 'tie',
+      outcome: leaders.length > 0 ? 'wins' : 'tie',
       leaders,
       sentences: [main, `Efficiency: ${joinWords(facts)}.`],
       values,
@@ -61,8 +62,10 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
     const main = `${capital(winner.name)} scales furthest: ${counted(best, 'worker')} with an efficiency of at least 50 %.`
     return { dimension: 'scalability', outcome: 'wins', leaders: [winner.name], sentences: [main, detail], values }
   }
+  const countsRowsOnce = stepsDiffer(top.map(({ cell }) => cell))
+  const rateOf = (run: RunRow): number => (countsRowsOnce ? run.rows / run.trainSeconds : run.samplesPerSecond)
   const ranking = rankByRatio(
-    top.flatMap(({ name, cell }) => contender(name, cell, (run) => run.samplesPerSecond)),
+    top.flatMap(({ name, cell }) => contender(name, cell, rateOf)),
     { better: 'higher' },
   )
   const main = rankingSentence(ranking, {
@@ -76,12 +79,13 @@ export function scalabilityVerdict(of: Case, { chosen }: Contest): Verdict {
 }
 
 function reachOf(of: Case, name: string, chosen: Cell): Reach[] {
-  if (chosen.paradigm === 'solo') return []
+  if (chosen.workers === 1) return []
   const points = of.cells
     .filter(
       (cell) =>
         cell.paradigm === chosen.paradigm &&
         cell.system === chosen.system &&
+        cell.slowed === chosen.slowed &&
         cell.workers > 1 &&
         cell.done.length > 0 &&
         !cell.oversubscribed,
@@ -117,7 +121,7 @@ function tried(reaches: readonly Reach[]): string {
 }
 
 function scalabilityMissing(of: Case): string {
-  const spread = of.cells.filter((cell) => cell.workers > 1 && cell.done.length > 0 && cell.paradigm !== 'virtual')
+  const spread = of.cells.filter((cell) => cell.workers > 1 && cell.done.length > 0)
   if (spread.length === 0) return 'no finished run used more than one worker'
   if (spread.every((cell) => cell.oversubscribed)) return 'every run with more than one worker had more workers than cores'
   return 'there is no run with one worker to compare with'

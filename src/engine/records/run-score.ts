@@ -1,0 +1,30 @@
+/** Tells the score of a model from the objective that its system reports. */
+import { formatMetric, metricTitle } from '../../base/text/format.ts'
+import type { RunRecord, RunSummary, Score } from './record.ts'
+
+/** The score that a workload has stored, or else the last evaluation on held-out rows. */
+export function scoreOfRun({ config, summary, metrics }: RunRecord): Pick<RunSummary, 'score' | 'whyUnscored'> {
+  if (summary.score) return { score: summary.score }
+  if (summary.whyUnscored !== undefined) return { whyUnscored: summary.whyUnscored }
+  const scores = metrics.flatMap((row) =>
+    row.kind === 'evaluation' && row.split !== 'train' ? [{ on: row.split, value: row.metric }] : [],
+  )
+  const last = scores.at(-1)
+  if (last) return { score: { ...config.metric, ...last } }
+  return summary.status === 'done' ? { whyUnscored: 'the record has only the figure that the system reported' } : {}
+}
+
+/** `test accuracy`, `training inertia per row`. */
+export function scoreTitle({ on, name }: Pick<Score, 'on' | 'name'>): string {
+  return `${on} ${metricTitle(name)}`
+}
+
+/** `test accuracy 81.00 %`. */
+export function scoreText(score: Score): string {
+  return `${scoreTitle(score)} ${formatMetric(score.name, score.value)}`
+}
+
+/** The figure of a system, such as its training objective: `self-reported error 0.4740`. */
+export function reportedText(name: string, value: number): string {
+  return `self-reported ${name} ${formatMetric(name, value)}`
+}

@@ -1,0 +1,41 @@
+import { counted, joinWords } from '../../../base/text/format.ts'
+import type { RunRow } from '../../../engine/records/summary.ts'
+import { type Case, isClassical, losesOnPurpose } from './case.ts'
+
+/** Whether other programs took more than half a core from the workers of a run. */
+export function isNoisy(run: RunRow): boolean {
+  const { idleCores = run.cores, paradigm } = run
+  // On `virtual`, networks have fixed costs, but most classical systems are timed.
+  if (paradigm === 'virtual') return isClassical(run) && idleCores < 0.5
+  return idleCores < Math.min(run.ranksPerHost, run.cores) - 0.5
+}
+
+/** The reasons to distrust the verdicts of a comparison, as sentences. */
+export function warningsOf(cases: readonly Case[]): string[] {
+  const cells = cases.flatMap((of) => of.cells)
+  const runs = cells.flatMap((cell) => cell.done)
+  const single = cells.filter((cell) => cell.done.length === 1).length
+  const noisy = runs.filter(isNoisy).length
+  const warnings: string[] = []
+  if (single > 0 && cells.length > 1)
+    warnings.push(`${counted(single, 'configuration')} had only a single run, so a verdict may be chance. Use --repeat 3 or more.`)
+  if (noisy > 0)
+    warnings.push(
+      `The machine was busy with other programs around ${noisy} of ${counted(runs.length, 'run')}, so the times are unreliable. Compare again when it is idle.`,
+    )
+  return [...warnings, ...cases.flatMap(unfinished), ...cases.flatMap(unscored)]
+}
+
+function unfinished({ title, cells }: Case): string[] {
+  return cells
+    .filter(({ runs, done }) => done.length < runs.length && !runs.some(losesOnPurpose))
+    .map(({ label, runs, done }) => `In ${title}, ${label} finished ${done.length} of ${counted(runs.length, 'run')}.`)
+}
+
+function unscored({ title, cells }: Case): string[] {
+  const runs = cells.flatMap((cell) => cell.done)
+  return [...new Set(runs.flatMap((run) => run.whyUnscored ?? []))].map((reason) => {
+    const systems = new Set(runs.filter((run) => run.whyUnscored === reason).map((run) => run.system))
+    return `In ${title}, runs of ${joinWords([...systems])} have no score, because ${reason}.`
+  })
+}
