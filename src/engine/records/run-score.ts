@@ -10,8 +10,13 @@ export function scoreOfRun({ config, summary, metrics }: RunRecord): Pick<RunSum
     row.kind === 'evaluation' && row.split !== 'train' ? [{ on: row.split, value: row.metric }] : [],
   )
   const last = scores.at(-1)
-  if (last) return { score: { ...config.metric, ...last } }
+  if (last) return finiteScore({ ...config.metric, ...last })
   return summary.status === 'done' ? { whyUnscored: 'the record has only the figure that the system reported' } : {}
+}
+
+/** NaN cannot be ranked, and JSON cannot store it. So a model that diverged has no score. */
+export function finiteScore(score: Score): Pick<RunSummary, 'score' | 'whyUnscored'> {
+return Number.isFinite(score.value) ? { score } : { whyUnscored: `the score of its model is ${score.value ?? Number.NaN}` }
 }
 
 /** `test accuracy`, `training inertia per row`. */

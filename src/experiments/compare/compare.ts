@@ -58,7 +58,7 @@ const isSolo = (system: string | AnySystem): boolean => findSystem(system).isSer
 
 /** With one worker, all real fabrics are alike, so one run is enough. Simulated times need their own baseline. */
 function fabricsFor(workers: number, { fabrics = ['threads'] }: CompareSpec): readonly CompareCase['fabric'][] {
-  return workers === 1 ? [...new Set(fabrics.map((fabric) => (fabric === 'virtual' ? fabric : 'threads')))] : fabrics
+return [...new Set(fabrics.map((fabric) => (workers > 1 || fabric === 'virtual' ? fabric : 'threads')))]
 }
 
 /** Lists every combination of the lists in a spec once. */
@@ -66,12 +66,12 @@ export function casesOf(spec: CompareSpec): CompareCase[] {
   const repeats = Array.from({ length: spec.repeat ?? 1 }, (_, n) => n + 1)
   if (spec.cases) return spec.cases.flatMap((one) => repeats.map((seed) => ({ seed, ...one })))
   const cases: CompareCase[] = []
-  for (const workload of spec.workloads ?? []) {
+  for (const workload of new Set(spec.workloads)) {
     const { defaultSystems } = findWorkload(workload)
-    const systems = spec.systems ?? [...new Set(defaultSystems)]
-    for (const rows of spec.rows ?? [undefined]) {
+    const systems = new Set(spec.systems ?? defaultSystems)
+    for (const rows of new Set<number | undefined>(spec.rows ?? [undefined])) {
       for (const seed of repeats) {
-        const counts = spec.workers ?? [1, 2]
+        const counts = [...new Set(spec.workers ?? [1, 2])]
         for (const workers of spec.systems?.some(isSolo) ? [...new Set([1, ...counts])] : counts) {
           for (const system of systems) {
             // `solo` is the baseline, so it runs once with one worker, even if `workers` does not contain 1.

@@ -1,4 +1,5 @@
 /** Scores the model of a classical run. Each system reports its own objective, so only this score can compare different systems. */
+import { finiteScore } from '../../engine/records/run-score.ts'
 import { metricTitle } from '../../base/text/format.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { load } from '../../data/registry/load.ts'
@@ -25,8 +26,7 @@ type Scored = Pick<RunSummary, 'score' | 'whyUnscored'>
 export async function scoreRun(workload: StatisticWorkload, run: FinishedRun): Promise<Scored> {
   try {
     const scored = await measure(workload, run)
-    const value = scored.score?.value ?? 0
-    return Number.isFinite(value) ? scored : { whyUnscored: `the score of its model is ${value}` }
+return scored.score ? finiteScore(scored.score) : scored
   } catch (error) {
     return { whyUnscored: `scoring its model failed: ${(error as Error).message}` }
   }

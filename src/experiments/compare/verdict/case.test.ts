@@ -46,7 +46,7 @@ describe('groupCases', () => {
     const of = cases(
       { paradigm: 'parallel' },
       { paradigm: 'parallel', seed: 2, status: 'failed' },
-      { paradigm: 'parallel', options: { fault: 'slow' } },
+      { paradigm: 'parallel', options: { fault: 'crash' } },
     )[0]
     expect(of?.cells.map((cell) => [cell.runs.length, cell.done.length])).toEqual([
       [2, 1],

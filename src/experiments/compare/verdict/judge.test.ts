@@ -68,7 +68,7 @@ describe('cost', () => {
     expect(shared.leaders).not.toContain('hybrid')
     expect(shared.text).toContain('Hybrid ran 4 workers on 2 cores, so its time is shown but not judged.')
     const partly = verdict('cost', {}, { paradigm: 'parallel' }, { paradigm: 'parallel', seed: 2, status: 'failed' })
-    expect(partly.text).toContain('Parallel: 1 of 2 runs finished; the others are left out.')
+    expect(partly.text).toContain('Parallel: 1 of 2 runs finished; the others count as misses.')
   })
 
   it('reports a different winner by total time', () => {

@@ -1,0 +1,124 @@
+/** A workload scores the model of every system with one function. */
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { runWhole, runWorkload } from '../../dist/experiments/workloads/run.js'
+import { compare, data, readRun, systems, workloads } from '../../dist/index.js'
+import { hasMpi } from '../contracts/built.ts'
+import { hasData } from '../has-data.ts'
+import { slow } from '../slow.ts'
+
+const virtual = { fabric: 'virtual', workers: 2 } as const
+const folder = (): string => mkdtempSync(join(tmpdir(), 'tutti-scores-'))
+
+it('every workload has a score, or states why it has none', () => {
+  const lacking = Object.values(workloads).filter((workload) => {
+    if (workload.kind !== 'statistic') return workload.dataOptions.testRows === 0
+    return workload.scoring === undefined || ('none' in workload.scoring && workload.scoring.none === '')
+  })
+  expect(lacking.map(({ id }) => id)).toEqual([])
+})
+
+describe('every system gets the score of its workload', slow, () => {
+  /** The ranges at the size of `quickTest`. A constant prediction is outside of each. */
+  const ranges: Readonly<Record<string, readonly [number, number]>> = {
+    accuracy: [0.7, 1],
+    auc: [0.9, 1],
+    rmse: [0.5, 1],
+    distance: [0.2, 0.4],
+    explainedVariance: [0.64, 0.65],
+    logLikelihood: [-16.5, -15.5],
+    // Per column. The noise of the blobs has a variance of 1.
+    inertiaPerRow: [0.95, 1.6],
+  }
+  for (const system of Object.values(systems)) {
+    const workload =
+      workloads[system.id === 'ad-iforest' ? 'anomalies/blobs' : (system.workloads.find((id) => workloads[id]?.quickTest) ?? '')]
+    if (workload?.kind !== 'statistic' || 'none' in workload.scoring!) continue
+    it(system.id, async ({ skip }) => {
+      skip(!(await hasData(workload.data)), 'its dataset is missing')
+      const { rows, steps = 1, systemOptions = {} } = workload.quickTest!
+      const small = { ...workload, maxSteps: steps, systemOptions: { ...workload.systemOptions, ...systemOptions } }
+      const { summary } = await runWorkload(small, { ...virtual, system, workers: system.exampleWorkers ?? 2, ...(rows && { rows }) })
+      expect(summary.whyUnscored).toBeUndefined()
+      const { name, value } = summary.score!
+      const unit = name === 'inertiaPerRow' ? workload.dataOptions.dims! : 1
+      expect(value / unit).toBeGreaterThan(ranges[name]![0])
+      expect(value / unit).toBeLessThanOrEqual(ranges[name]![1])
+    })
+  }
+})
+
+it('scores the test rows, and stores the score and the whole time', async () => {
+  const options = { ...virtual, rows: 100 }
+  const { coef, intercept } = (await runWhole('ols/linear-small', options)).learned
+  const { features, target } = await data.load('linear', { dims: 50, part: 'test', testRows: 5000 })
+  const predict = (row: number) => [...coef!.values].reduce((sum, w, j) => sum + w * features.values[50 * row + j]!, intercept!.values[0]!)
+  const squares = [...target!.values].reduce((sum, y, row) => sum + (y - predict(row)) ** 2, 0)
+  const out = folder()
+  const anHourAgo = performance.now() - 3_600_000
+  const { summary } = await runWorkload('ols/linear-small', { ...options, out }, {}, undefined, anHourAgo)
+  expect(summary.score).toEqual({
+    name: 'rmse',
+    better: 'lower',
+    on: 'test',
+    rows: 5000,
+    value: expect.closeTo(Math.sqrt(squares / 5000), 5),
+  })
+  expect(summary.totalSeconds).toBeGreaterThan(3600)
+  expect(readRun(out).summary).toEqual(summary)
+})
+
+it("scores the caller's dataset only on its own test rows", async () => {
+  const summaryWith = async (testRows: number) =>
+    (await runWorkload('ols/linear-small', virtual, {}, await data.load('linear', { rows: 50, dims: 3, testRows }))).summary
+  expect((await summaryWith(20)).score?.rows).toBe(20)
+  expect((await summaryWith(0)).whyUnscored).toBe('the given dataset has no test rows')
+})
+
+it('pca-incremental reads all rows, and explains no more of their variance than the exact solution', async () => {
+  const exact = (await runWorkload('pca/waveform', { ...virtual, system: 'pca-dist' })).summary
+  const { summary } = await runWorkload('pca/waveform', { ...virtual, system: 'pca-incremental' })
+  expect(summary.steps).toBe(Math.ceil(6000 / 105))
+  expect(summary.finalMetric).toBeLessThanOrEqual(exact.finalMetric!)
+  expect(summary.score?.value).toBeCloseTo(exact.score!.value, 2)
+})
+
+describe('compare', () => {
+  const network = { workloads: ['mlp/waveform'], fabrics: ['virtual'], rows: [600], until: { epochs: 3 } } as const
+
+  it('shows the test accuracy of two forms of boosting', slow, async () => {
+    const lists = { workloads: ['boosting/waveform'], systems: ['boost-adaboost', 'boost-preweak'], workers: [2] }
+    const { rows } = await compare({ ...lists, fabrics: ['virtual'], systemOptions: { depth: 3, localRounds: 60 } })
+// AdaBoostClassifier has these scores with the same options.
+    expect(rows.map(({ score }) => score?.value.toFixed(3))).toEqual(['0.810', '0.818'])
+  })
+
+  it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {
+    const comparison = await compare({ ...network, systems: ['solo', 'asp'], workers: [2], rows: [600, 600], reach: { metric: 'accuracy', value: 0.4 } })
+    expect(comparison.rows).toMatchObject(
+      [1, 2].map((workers) => ({ workers, fabric: 'virtual', epochs: 3, idleCores: expect.any(Number) })),
+    )
+    const { results } = await comparison.write(folder())
+    expect(results.cases[0]?.cells[1]).toMatchObject({ reached: 1, speedup: expect.any(Number) })
+  })
+
+  it('rejects a reach that cannot be met', async () => {
+    await expect(compare({ ...network, reach: { metric: 'rmse', value: 1 } })).rejects.toThrow('expected accuracy')
+    await expect(compare({ ...network, reach: { metric: 'accuracy', value: 98 } })).rejects.toThrow('from 0 to 1, got 98')
+  })
+
+  it.skipIf(!hasMpi)('limits no link between threads', slow, async () => {
+    const common = { workload: 'ols/linear-small', system: 'lin-ols', rows: 200, workers: 2 }
+    const cases = [
+      { ...common, fabric: 'threads' },
+      { ...common, fabric: 'hybrid', threadsPerProcess: 2 },
+      { ...common, fabric: 'virtual' },
+    ] as const
+    // With a latency of an hour, a run would not end if one real message were delayed.
+    const { rows } = await compare({ cases, network: { latencyMs: 3_600_000 } })
+    expect(rows.map(({ status }) => status)).toEqual(['done', 'done', 'done'])
+    expect(rows[2]?.trainSeconds).toBeGreaterThan(3600)
+  })
+})
