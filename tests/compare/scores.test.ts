@@ -91,12 +91,18 @@ describe('compare', () => {
   it('shows the test accuracy of two forms of boosting', slow, async () => {
     const lists = { workloads: ['boosting/waveform'], systems: ['boost-adaboost', 'boost-preweak'], workers: [2] }
     const { rows } = await compare({ ...lists, fabrics: ['virtual'], systemOptions: { depth: 3, localRounds: 60 } })
-// AdaBoostClassifier has these scores with the same options.
+    // AdaBoostClassifier has these scores with the same options.
     expect(rows.map(({ score }) => score?.value.toFixed(3))).toEqual(['0.810', '0.818'])
   })
 
   it('reads reach from the curve of asp, simulates the baseline, and runs a repeated entry once', slow, async () => {
-    const comparison = await compare({ ...network, systems: ['solo', 'asp'], workers: [2], rows: [600, 600], reach: { metric: 'accuracy', value: 0.4 } })
+    const comparison = await compare({
+      ...network,
+      systems: ['solo', 'asp'],
+      workers: [2],
+      rows: [600, 600],
+      reach: { metric: 'accuracy', value: 0.4 },
+    })
     expect(comparison.rows).toMatchObject(
       [1, 2].map((workers) => ({ workers, fabric: 'virtual', epochs: 3, idleCores: expect.any(Number) })),
     )

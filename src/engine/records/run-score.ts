@@ -16,7 +16,7 @@ export function scoreOfRun({ config, summary, metrics }: RunRecord): Pick<RunSum
 
 /** NaN cannot be ranked, and JSON cannot store it. So a model that diverged has no score. */
 export function finiteScore(score: Score): Pick<RunSummary, 'score' | 'whyUnscored'> {
-return Number.isFinite(score.value) ? { score } : { whyUnscored: `the score of its model is ${score.value ?? Number.NaN}` }
+  return Number.isFinite(score.value) ? { score } : { whyUnscored: `the score of its model is ${score.value ?? Number.NaN}` }
 }
 
 /** `test accuracy`, `training inertia per row`. */

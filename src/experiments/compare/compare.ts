@@ -58,7 +58,7 @@ const isSolo = (system: string | AnySystem): boolean => findSystem(system).isSer
 
 /** With one worker, all real fabrics are alike, so one run is enough. Simulated times need their own baseline. */
 function fabricsFor(workers: number, { fabrics = ['threads'] }: CompareSpec): readonly CompareCase['fabric'][] {
-return [...new Set(fabrics.map((fabric) => (workers > 1 || fabric === 'virtual' ? fabric : 'threads')))]
+  return [...new Set(fabrics.map((fabric) => (workers > 1 || fabric === 'virtual' ? fabric : 'threads')))]
 }
 
 /** Lists every combination of the lists in a spec once. */

@@ -26,7 +26,7 @@ type Scored = Pick<RunSummary, 'score' | 'whyUnscored'>
 export async function scoreRun(workload: StatisticWorkload, run: FinishedRun): Promise<Scored> {
   try {
     const scored = await measure(workload, run)
-return scored.score ? finiteScore(scored.score) : scored
+    return scored.score ? finiteScore(scored.score) : scored
   } catch (error) {
     return { whyUnscored: `scoring its model failed: ${(error as Error).message}` }
   }

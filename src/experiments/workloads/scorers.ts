@@ -11,7 +11,7 @@ import { workbench } from '../../data/metrics/workbench.ts'
 import { widthOf } from '../../data/sparse.ts'
 import type { State } from '../../engine/roles/role.ts'
 import { fit } from '../../run/fit.ts'
-import { factorMixture, isDiagonal, layOutMixture, mixtureFrom } from '../../systems/clustering/parts/mixture.ts'
+import { blockRows, factorMixture, isDiagonal, layOutMixture, mixtureFrom } from '../../systems/clustering/parts/mixture.ts'
 import type { AnySystem } from '../../systems/define.ts'
 import { searchHistory } from '../../systems/search/parts/define-search.ts'
 import { mapBlocks, predictLearned, rowsPerBlock } from '../../systems/shared/predict-learned.ts'
@@ -129,11 +129,12 @@ function logLikelihood({ state }: Learned, test: Dataset): number | undefined {
   const memory = workbench((allocate) => layOutMixture(mixture.type, mixture.weights.length, widthOf(test), allocate))
   memory.means.set(mixture.means)
   factorMixture(mixture, memory)
-  const scores = mapBlocks(test, (x, d) => {
+  const scoreBlock = (x: Float64Array, d: number): Float64Array => {
     memory.block.set(x)
     scoreMixture(memory, x.length / d, isDiagonal(mixture.type), Number.POSITIVE_INFINITY)
     return memory.scores.slice(0, x.length / d)
-  })
+  }
+  const scores = mapBlocks(test, scoreBlock, blockRows)
   return sum(scores) / test.rows
 }
 

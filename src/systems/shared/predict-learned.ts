@@ -20,13 +20,13 @@ import { committeeFrom, committeeMedians, committeeShares } from '../trees/parts
 import { forestFrom, forestMeans } from '../trees/parts/forest.ts'
 import { highestClass } from './highest-class.ts'
 
-/** The largest number of rows that {@link mapBlocks} passes at a time. */
+/** The default number of rows that {@link mapBlocks} passes at a time. */
 export const rowsPerBlock = 256
 
 /** Applies a function to blocks of dense, normalised rows `[n, d]`, and joins its results. */
-export function mapBlocks(data: Dataset, apply: (x: Float64Array, d: number) => Float64Array): Float64Array {
+export function mapBlocks(data: Dataset, apply: (x: Float64Array, d: number) => Float64Array, blockRows = rowsPerBlock): Float64Array {
   const numbers = Int32Array.from({ length: data.rows }, (_, row) => row)
-  const blocks = [...cutRange({ start: 0, end: data.rows }, rowsPerBlock)]
+  const blocks = [...cutRange({ start: 0, end: data.rows }, blockRows)]
   const results = blocks.map(({ start, end }) => apply(readRows(data, numbers.subarray(start, end)), widthOf(data)))
   return concatenate(Float64Array, results)
 }

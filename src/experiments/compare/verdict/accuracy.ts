@@ -54,10 +54,16 @@ export function accuracyVerdict(of: Case, { chosen }: Contest): Verdict {
   for (const { name, reason } of unscored) sentences.push(`${capital(name)} has runs without a score, because ${reason}.`)
   if (contenders.some((entry) => entry.samples.length === 1))
     sentences.push('Some configurations ran only once, so their variation across seeds is unknown.')
-if (level.every(({ samples, cell }) => samples.length <= cell.runs.length / 2)) {
-const doubt = 'The best is unclear, because the best score comes from at most half of the runs of its configuration.'
-return { dimension: 'accuracy', outcome: 'unclear', leaders: ranking.order.map((entry) => entry.name), sentences: [doubt, ...sentences], values }
-}
+  if (level.every(({ samples, cell }) => samples.length <= cell.runs.length / 2)) {
+    const doubt = 'The best is unclear, because the best score comes from at most half of the runs of its configuration.'
+    return {
+      dimension: 'accuracy',
+      outcome: 'unclear',
+      leaders: ranking.order.map((entry) => entry.name),
+      sentences: [doubt, ...sentences],
+      values,
+    }
+  }
   return { dimension: 'accuracy', outcome: ranking.outcome, leaders: ranking.leaders, sentences, values }
 }
 

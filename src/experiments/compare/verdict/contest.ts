@@ -79,11 +79,13 @@ function amongSystems(of: Case, on: Cell['paradigm']): Contest {
   return { among: 'systems', on, chosen: Object.fromEntries(chosen), nameOf }
 }
 
-/** The finished configurations. If some have a core for every worker, only those are returned. */
+/** The finished configurations. Those with a core for every worker are preferred, and then those that reach the target most often. */
 function poolOf(of: Case, belongs: (cell: Cell) => boolean): readonly Cell[] {
   const cells = of.cells.filter((cell) => belongs(cell) && cell.done.length > 0)
   const fitting = cells.filter((cell) => !cell.oversubscribed)
-  return fitting.length > 0 ? fitting : cells
+  const pool = fitting.length > 0 ? fitting : cells
+  const successOf = ({ reached = 0, runs }: Cell): number => reached / runs.length
+  return pool.filter((cell) => successOf(cell) === Math.max(...pool.map(successOf)))
 }
 
 /** The system with finished multi-worker runs in the most modes. In a tie, the one with the fastest run. */

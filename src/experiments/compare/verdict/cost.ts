@@ -38,6 +38,9 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
   const contested = reliable.length > 1
   const counts = bySuccess(fitting, reliable, bestSuccess, basis)
   const { outcome, leaders } = counts ?? ranking
+  // On `virtual`, the total time is that of the simulator, and says nothing about the systems.
+  const isSimulated = on === 'virtual'
+  const hasTotals = basis.wholeRun && !isSimulated
   const main = rankingSentence(ranking, {
     wins: (time) => `was fastest on the train clock, ${time} ${basis.words}`,
     gap: (factor, other, time) => `${factor} as fast as ${other} (${time})`,
@@ -47,11 +50,11 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
   })
   const sentences = [
     counts?.sentence ?? (contested ? main + basis.why : uncontested(contenders[0], basis)),
-    on === 'virtual' ? 'The times are simulated.' : '',
+    isSimulated ? 'The times are simulated.' : '',
     ...misses(of, fitting, basis),
     ...present.flatMap(({ name, cell }) => (cell.slowed ? [`${capital(name)} ran with ${cell.slowed}.`] : [])),
-    ...(contested && basis.wholeRun ? [totalClock(fitting, contenders, ranking)] : []),
-    outweighed(fitting),
+    ...(contested && hasTotals ? [totalClock(fitting, contenders, ranking)] : []),
+    isSimulated ? '' : outweighed(fitting),
     ...(contested ? [cpuCost(fitting)] : []),
     ...present.filter(({ cell }) => cell.oversubscribed).map(({ name, cell }) => oversubscribed(name, cell)),
     ...partlyFailed(present),
@@ -69,14 +72,14 @@ export function costVerdict(of: Case, { chosen, on }: Contest): Verdict {
       },
     ]),
   )
-  const ahead = { ...winnerOf('train', { outcome, leaders }), ...(basis.wholeRun ? winnerOf('total', totalRanking(reliable)) : {}) }
+  const ahead = { ...winnerOf('train', { outcome, leaders }), ...(hasTotals ? winnerOf('total', totalRanking(reliable)) : {}) }
   return { dimension: 'cost', outcome, leaders, ahead, sentences, values }
 }
 
 type Decision = Pick<Ranking, 'outcome' | 'leaders'>
 
 /**
- * Decides by the number of successful runs. Undefined if the times must decide.
+ * Decides by the number of successful runs. Undefined if the ratio of the times can decide.
  * @param reliable - The contenders with the highest fraction of successful runs, which is `success`
  */
 function bySuccess(
@@ -92,6 +95,12 @@ function bySuccess(
     const sentence = `The fastest is unclear, because none ${succeeded} in more than half of its runs.`
     return { outcome: 'unclear', leaders: all.map(({ name }) => name), sentence }
   }
+  if (reliable.length > 1 && reliable.some((entry) => entry.samples.some(({ value }) => value === 0)))
+    return {
+      outcome: 'unclear',
+      leaders: reliable.map(({ name }) => name),
+      sentence: 'The fastest is unclear, because a run took no measurable time.',
+    }
   if (reliable.length > 1) return undefined
   const often = `${best.samples.length} of ${counted(best.cell.runs.length, 'run')}`
   const sentence = `${capital(best.name)} ${succeeded} most often, in ${often}: ${formatSeconds(best.value)} ${basis.words}.`

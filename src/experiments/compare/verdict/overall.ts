@@ -20,11 +20,12 @@ export interface OverallVerdict {
 }
 
 /** The fields of a judged case that the summary needs. */
-type Judged = Pick<JudgedCase, 'case' | 'verdicts'>
+type Judged = Pick<JudgedCase, 'case' | 'verdicts' | 'on'>
 
 interface Entry {
   readonly of: Case
   readonly verdict: Verdict
+  readonly isSimulated: boolean
 }
 
 /** The overall verdicts, one per dimension. */
@@ -35,7 +36,7 @@ export function overallVerdicts(judged: readonly Judged[]): OverallVerdict[] {
 function overall(dimension: Dimension, judged: readonly Judged[]): OverallVerdict {
   const found = judged.flatMap((entry) => {
     const verdict = entry.verdicts.find((candidate) => candidate.dimension === dimension)
-    return verdict ? [{ of: entry.case, verdict }] : []
+    return verdict ? [{ of: entry.case, verdict, isSimulated: entry.on === 'virtual' }] : []
   })
   const groups = byWinner(found)
   const decided = groups.reduce((sum, group) => sum + group.entries.length, 0)
@@ -177,7 +178,7 @@ function sizeSentence(found: readonly Entry[]): string[] {
 }
 
 function startUpSentence(found: readonly Entry[]): string[] {
-  const small = found.filter(({ verdict }) => Object.values(verdict.values).some(startUpOutweighs))
+  const small = found.filter(({ verdict, isSimulated }) => !isSimulated && Object.values(verdict.values).some(startUpOutweighs))
   if (small.length === 0) return []
   return [
     `${capital(placeOf(small, found.length))}, start-up takes longer than training in at least one mode, so compare the total times there.`,

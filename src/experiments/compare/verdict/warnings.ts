@@ -19,7 +19,7 @@ export function warningsOf(cases: readonly Case[]): string[] {
   const runs = cells.flatMap((cell) => cell.done)
   const single = cells.filter((cell) => cell.done.length === 1).length
   const noisy = runs.filter(isNoisy).length
-const short = runs.filter((run) => run.paradigm !== 'virtual' && run.trainSeconds < shortSeconds).length
+  const short = runs.filter((run) => run.paradigm !== 'virtual' && run.trainSeconds < shortSeconds).length
   const warnings: string[] = []
   if (single > 0 && cells.length > 1)
     warnings.push(`${counted(single, 'configuration')} had only a single run, so a verdict may be chance. Use --repeat 3 or more.`)
@@ -27,7 +27,8 @@ const short = runs.filter((run) => run.paradigm !== 'virtual' && run.trainSecond
     warnings.push(
       `The machine was busy with other programs around ${noisy} of ${counted(runs.length, 'run')}, so the times are unreliable. Compare again when it is idle.`,
     )
-if (short > 0) warnings.push(`${counted(short, 'run')} trained for less than ${shortSeconds} s, which is too short to time. Use more rows or steps.`)
+  if (short > 0)
+    warnings.push(`${counted(short, 'run')} trained for less than ${shortSeconds} s, which is too short to time. Use more rows or steps.`)
   return [...warnings, ...cases.flatMap(unfinished), ...cases.flatMap(unscored)]
 }
 
