@@ -18,9 +18,14 @@ const no = /^(0([.,]0+)?|f|false|n|no|-|–|falsch|nein|faux|non|falso)$/i
 const idName = /^(|unnamed: 0|index|t?id|.*[ _]id|(order|basket|transaction|invoice|receipt|customer|user)[ _]?(id|no|number)?)$/i
 const missing = new Set(missingWords)
 
-const isUnset = (cell: string): boolean => missing.has(cell) || no.test(cell)
-const isFlag = (cell: string): boolean => isUnset(cell) || yes.test(cell)
-const countOf = (cell: string): number => (isUnset(cell) ? 0 : yes.test(cell) ? 1 : numberOf(cell.replace(',', '.')))
+/** The most common cells, for which a look-up is faster than the patterns. */
+const usual = new Map(Object.entries({ 0: 0, 1: 1, '': 0, False: 0, True: 1 }))
+
+const flagOf = (cell: string): number | undefined =>
+  usual.get(cell) ?? (missing.has(cell) || no.test(cell) ? 0 : yes.test(cell) ? 1 : undefined)
+const isUnset = (cell: string): boolean => flagOf(cell) === 0
+const isFlag = (cell: string): boolean => flagOf(cell) !== undefined
+const countOf = (cell: string): number => flagOf(cell) ?? numberOf(cell.replace(',', '.'))
 const isCount = (cell: string): boolean => !Number.isNaN(countOf(cell))
 const filled = (cells: Cells): Cells => cells.filter((cell) => cell !== '')
 const shareOf = (cells: Cells, fits: (cell: string) => boolean): number => cells.filter(fits).length / Math.max(1, cells.length)
@@ -40,8 +45,14 @@ export function basketsOfFlags(path: string, lines: readonly Cells[]): FoundBask
   if (!looksLikeTable(header, below.slice(0, 1000))) return undefined
   // An empty row is a basket only if the table has no other mark for an absent item.
   const hasZeros = below.some((row) => filled(row.slice(1)).some(isUnset))
-  const rows = hasZeros ? below.filter((row) => filled(row).length > 0) : below
-  const columns = header.map((name, at) => ({ name, at, cells: rows.map((row) => row[at] ?? '') }))
+  const body = hasZeros ? below.filter((row) => row.some((cell) => cell !== '')) : below
+  const last = body.at(-1)!
+  const hasFooter = /^((grand )?total|sum|all)$/i.test(last[0]) || (last.length === 1 && !isCount(last[0]))
+  const rows = hasFooter ? body.slice(0, -1) : body
+  const irregular = new Set<number>()
+  for (const row of rows) for (let at = 0; at < row.length; at++) if (!isFlag(row[at])) irregular.add(at)
+  // Only the columns with other cells than flags need a closer look.
+  const columns = header.map((name, at) => ({ name, at, cells: irregular.has(at) ? rows.map((row) => row[at] ?? '') : [] }))
   const items = columns.filter(({ name, cells, at }) => isItem(name, cells, at === 0))
   if (items.length < 2) return undefined
 
@@ -54,13 +65,14 @@ export function basketsOfFlags(path: string, lines: readonly Cells[]): FoundBask
     if (row >= 0) throw fault(`basket ${row + 1} has an invalid cell for ${name}`, 'a flag or a count, such as 0 or 1', cells[row])
   }
   const others = filled(columns.filter((column) => !items.includes(column)).map(({ name }) => name))
-  const counts = items.filter(({ cells }) => !cells.every(isFlag)).map(({ name }) => name)
+  const counts = items.filter(({ at }) => irregular.has(at)).map(({ name }) => name)
   const notes = [
     ...(start > 0 ? ['the lines above the header are left out'] : []),
+    ...(hasFooter ? [`the last line, ${excerpt(last[0])}, is left out`] : []),
     ...(others.length > 0 ? [`columns that do not look like flags or counts are left out: ${listed(others)}`] : []),
     ...(counts.length > 0 ? [`a number above 0 puts the item into the basket, in the columns ${listed(counts)}`] : []),
   ]
-  return { baskets: rows.map((_, row) => items.filter(({ cells }) => countOf(cells[row]) > 0).map(({ name }) => name)), notes }
+  return { baskets: rows.map((row) => items.filter(({ at }) => countOf(row[at] ?? '') > 0).map(({ name }) => name)), notes }
 }
 
 /** Lists of items may also be numbers or letters, and may be padded with empty cells. */
@@ -74,14 +86,17 @@ function looksLikeTable(header: Cells, rows: readonly Cells[]): boolean {
   const recurs = names.some((name) => distinct.has(name))
   const areFlags = cells.every(isFlag) && rows.every((row) => row.length >= header.length)
   if (areFlags && !recurs) return true
-  if (recurs || names.every((name) => /^\d+$/.test(name))) return repeatsFlag && shareOf(cells, isFlag) > 0.75
+  const isRagged = rows.filter((row) => row.length !== header.length).length > Math.max(1, rows.length / 10)
+  const areCodes = shareOf(names, (name) => /^\d+$/.test(name)) > 0.5
+  if (isRagged || recurs || areCodes) return repeatsFlag && shareOf(cells, isFlag) > 0.75
   const hasGap = rows.some((row) => row.slice(0, filled(row).length).includes(''))
   return repeatsFlag || hasGap || cells.some(isUnset)
 }
 
+/** @param cells - Empty if the column has only flags */
 function isItem(name: string, cells: Cells, isFirst: boolean): boolean {
   if (name === '') return false
-  if (cells.every(isFlag)) return true
+  if (cells.length === 0) return true
   if (idName.test(name) || shareOf(filled(cells), isCount) <= 0.5) return false
   const numbersRows = cells.every((cell, row) => Number(cell) === Number(cells[0]) + row)
   if (isFirst && (numbersRows || (cells.length > 5 && new Set(cells).size > 0.9 * cells.length))) return false

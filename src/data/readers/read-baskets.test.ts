@@ -47,6 +47,8 @@ it.each([
   ['0,1\n1,tea\n1,jam\n2,tea\n', { basket: '0', item: '1' }, ['jam|tea', 'tea']],
   ['order,item\nA1,tea\nA1,jam\nB2,tea\n', { basket: 0, item: 1 }, ['jam|tea', 'tea']],
   ['{"order":1,"item":"tea","tags":[1]}\n', { basket: 'order', item: 'item' }, ['tea']],
+  ['order,tea,jam\nA,1,0\nB,1,1\nTotal,2,1\n', {}, ['tea', 'jam|tea']],
+  ['85A,71,84B\n22,0\n21,,23,24\n', {}, ['71|84B|85A', '0|22', '21|23|24']],
 ])('splits the lines of %j', async (text, options, baskets) => {
   expect(await read('lines.txt', text, options)).toEqual(baskets)
 })

@@ -5,7 +5,7 @@ import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
-import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
+import { amountOf, type DecimalPoint, isAmount, isBookedNegative, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns } from './detected.ts'
@@ -170,6 +170,11 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
     })
   }
   const noteUnits = (column: number, present: readonly string[]): void => {
+    const negative = numeric.has(column) ? undefined : present.find(isBookedNegative)
+    if (negative !== undefined && present.every((text) => !Number.isNaN(amountOf(text, point)))) {
+      const text = `${nameOf(column)} has texts such as ${excerpt(negative)}: numeric: [${named(names, column)}] reads them as negative numbers`
+      assumed.push({ kind: 'numbers', column, text })
+    }
     const note = unitNote(present, column === label ? 'classes' : 'categories')
     if (note) assumed.push({ kind: 'numbers', column, text: `${nameOf(column)} ${note}` })
   }
