@@ -19,6 +19,7 @@ import { inputKind, lowerFirstStep, lowerStep } from './lower-steps.ts'
 import { takesUnlabelled } from './few-labels/partly-labelled.ts'
 import { isEmptyList, noRows, type PartialTarget, type Rows, rowsAsDataset, type Target } from './matrix.ts'
 import { type ModelNotes, packModel, unpackModel } from './nested-files.ts'
+import type { GroupedFitOptions } from './model-selection/groups.ts'
 import { registerModels } from './registry.ts'
 import { type AnyEstimator, knownModels } from './table.ts'
 
@@ -66,8 +67,8 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
    * @param how - Options for the last step. Earlier steps use the same workers.
    * @returns the pipeline itself
    */
-  fit(x: RawRows, how?: FitOptions): Promise<this>
-  fit(x: RawRows, y: PartialTarget | undefined, how?: FitOptions): Promise<this>
+  fit(x: RawRows, how?: GroupedFitOptions): Promise<this>
+  fit(x: RawRows, y: PartialTarget | undefined, how?: GroupedFitOptions): Promise<this>
   async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {
     const { y, how } = afterRows(second as Target | FitOptions | undefined, third)
     const last = this.#last.clone()
@@ -263,6 +264,16 @@ function transformed(step: Preparing, rows: Dataset | TableRows): Dataset {
 }
 
 /** The options for the earlier steps, without those that apply only to the run of the last step. */
-function spreadOnly({ system: _, systemOptions, sampleWeight, partition, out, overwrite, resume, ...spread }: FitOptions): FitOptions {
+function spreadOnly({
+  system: _,
+  systemOptions,
+  sampleWeight,
+  partition,
+  out,
+  overwrite,
+  resume,
+  groups,
+  ...spread
+}: GroupedFitOptions): FitOptions {
   return spread
 }

@@ -1,8 +1,11 @@
+import { kinds, oneOf } from '../../base/option-checks.ts'
+import { checkOptions, commonOptions } from './options.ts'
 import { type ClassOptions, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
 import { warn } from './warn.ts'
 
 /** The fraction of rows that are predicted correctly. */
 export function accuracyScore(truth: Truth, predictions: ArrayLike<Label>, options: ClassOptions = {}): number {
+  checkOptions('accuracyScore', options)
   const { truth: right, predictions: given, weightOf } = pairsOf('accuracyScore', truth, predictions, options)
   let [hits, all] = [0, 0]
   for (let row = 0; row < right.length; row++) {
@@ -15,6 +18,7 @@ export function accuracyScore(truth: Truth, predictions: ArrayLike<Label>, optio
 
 /** The mean recall of all classes, so that a small class counts as much as a large one. */
 export function balancedAccuracyScore(truth: Truth, predictions: ArrayLike<Label>, options: ClassOptions = {}): number {
+  checkOptions('balancedAccuracyScore', options)
   const { hits, support } = countClasses(pairsOf('balancedAccuracyScore', truth, predictions, options))
   const shares = hits.map((count, label) => count / support[label]).filter((share) => !Number.isNaN(share))
   if (shares.length < support.length) warn('balancedAccuracyScore: a class has no rows — expected rows of every class that was predicted')
@@ -31,6 +35,7 @@ export interface ConfusionOptions extends ClassOptions {
 
 /** Counts the rows by true class (down) and predicted class (across). `matrix[1][0]` counts rows of class 1 predicted as class 0. */
 export function confusionMatrix(truth: Truth, predictions: ArrayLike<Label>, options: ConfusionOptions = {}): number[][] {
+  checkOptions('confusionMatrix', options, { ...commonOptions, labels: kinds.array, normalize: oneOf('true', 'pred', 'all') })
   const pairs = pairsOf('confusionMatrix', truth, predictions, options)
   const all = countPairs(pairs)
   if (options.labels === undefined && pairs.labels.length === 1)
@@ -40,7 +45,7 @@ export function confusionMatrix(truth: Truth, predictions: ArrayLike<Label>, opt
   const places = placesOf(pairs, options.labels)
   const matrix = places.map((row) => places.map((column) => all[row]?.[column] ?? 0))
   const { normalize } = options
-  if (normalize === undefined) return matrix
+  if (!normalize) return matrix
   const rows = matrix.map(sumOf)
   const columns = matrix.map((_, column) => sumOf(matrix.map((row) => row[column])))
   const whole = (row: number, column: number): number =>

@@ -30,7 +30,8 @@ export function truthValues<Answer>(who: string, truth: Truth<Answer>): ArrayLik
   throw new DataError(`${who}: the rows have no target — expected a dataset with a target, or a list of the true values`)
 }
 
-const classesOf = (truth: Truth): readonly Label[] | undefined => ('length' in truth ? undefined : truth.classes)
+/** The class names of a dataset. */
+export const classesOf = (truth: Truth): readonly Label[] | undefined => ('length' in truth ? undefined : truth.classes)
 
 /**
  * Converts the true and the predicted classes to the same class numbers.

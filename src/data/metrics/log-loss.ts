@@ -1,3 +1,4 @@
+import { checkOptions } from './options.ts'
 import { DataError } from '../../base/errors.ts'
 import type { ClassOptions, Truth } from './labels.ts'
 import { type Scores, scoredRows } from './probabilities.ts'
@@ -8,6 +9,7 @@ import { weightAt } from './weights.ts'
  * @param probabilities - `[rows, classes]` as from `predictProba`, or the probability of the second of two classes
  */
 export function logLoss(truth: Truth, probabilities: Scores, options: ClassOptions = {}): number {
+  checkOptions('logLoss', options)
   const { labels, truth: right, scores, width } = scoredRows('logLoss', truth, probabilities, options)
   if (labels.length < 2)
     throw new DataError(`logLoss: all rows are of class ${labels[0]} — expected the names of all classes (pass classes: model.classes_)`)

@@ -1,6 +1,8 @@
+import { kinds, oneOf } from '../../base/option-checks.ts'
+import { checkOptions, commonOptions } from './options.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { countClasses, placesOf, sumOf } from './classification.ts'
-import { type ClassOptions, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
+import { type ClassOptions, classesOf, type Label, type Pairs, pairsOf, type Truth } from './labels.ts'
 import { warn } from './warn.ts'
 
 /** The classes to score, and the result of a division by zero. */
@@ -39,6 +41,10 @@ export interface ClassScores {
   readonly support: readonly number[]
 }
 
+/** The checks of the options that choose and score classes. */
+export const classOptions = { ...commonOptions, labels: kinds.array, zeroDivision: true } as const
+const averageOptions = { ...classOptions, average: oneOf('binary', 'macro', 'weighted', 'micro'), posLabel: true } as const
+
 type Score = (counts: Counts) => readonly [part: number, whole: number]
 
 const precision: Score = ({ hits, predicted }) => [hits, predicted]
@@ -62,6 +68,7 @@ export function f1Score(truth: Truth, predictions: ArrayLike<Label>, options: Av
 
 /** The precision, recall, F1 score and number of rows of every class. */
 export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLike<Label>, options: ScoredClasses = {}): ClassScores {
+  checkOptions('precisionRecallFscoreSupport', options, classOptions)
   const pairs = pairsOf('precisionRecallFscoreSupport', truth, predictions, options)
   const counts = countsOf(pairs, options.labels)
   const ratio = ratioOf('precisionRecallFscoreSupport', options.zeroDivision)
@@ -76,18 +83,26 @@ export function precisionRecallFscoreSupport(truth: Truth, predictions: ArrayLik
 }
 
 function averaged(who: string, score: Score, truth: Truth, predictions: ArrayLike<Label>, options: AverageOptions): number {
-  const { average = 'binary' } = options
+  checkOptions(who, options, averageOptions)
+  const { average = 'binary', classes = classesOf(truth) } = options
+  const unused = average === 'binary' ? 'labels' : 'posLabel'
+  if (options[unused] !== undefined) warn(`${who}: ${unused} has no effect with average '${average}' (leave it out, or change average)`)
   const ratio = ratioOf(who, options.zeroDivision)
   const pairs = pairsOf(who, truth, predictions, options)
-  if (average === 'binary')
-    return ratio(score(countsOf(pairs, [positive(who, pairs, options.posLabel, "average: 'macro', 'weighted' or 'micro'")])[0]))
+  if (average === 'binary') {
+    // The positive class must not depend on which of the two classes these rows happen to have.
+    const both = pairs.labels.length === 1 && classes?.length === 2 ? { labels: classes } : pairs
+    return ratio(score(countsOf(pairs, [positive(who, both, options.posLabel, "average: 'macro', 'weighted' or 'micro'")])[0]))
+  }
   const counts = countsOf(pairs, options.labels)
   if (average === 'micro') {
     const total = (of: keyof Counts): number => sumOf(counts.map((own) => own[of]))
     return ratio(score({ hits: total('hits'), predicted: total('predicted'), support: total('support') }))
   }
-  const weights = counts.map(({ support }) => (average === 'weighted' ? support : 1))
-  return ratio([sumOf(counts.map((own, at) => weights[at] * ratio(score(own)))), sumOf(weights)])
+  // With `zeroDivision: NaN`, the mean leaves out the classes without a score, as in scikit-learn.
+  const scored = counts.filter((own) => !Number.isNaN(ratio(score(own))))
+  const weights = scored.map(({ support }) => (average === 'weighted' ? support : 1))
+  return ratio([sumOf(scored.map((own, at) => weights[at] * ratio(score(own)))), sumOf(weights)])
 }
 
 function countsOf(pairs: Pairs, labels: readonly Label[] | undefined): Counts[] {
@@ -116,8 +131,8 @@ export function positive(who: string, { labels }: Pick<Pairs, 'labels'>, posLabe
 function ratioOf(who: string, zeroDivision: number | undefined): (parts: readonly [part: number, whole: number]) => number {
   return ([part, whole]) => {
     if (whole !== 0) return part / whole
-    if (zeroDivision === undefined)
-      warn(`${who}: a class was never predicted, or has no rows, and scores 0 — expected both (zeroDivision sets another score)`)
-    return zeroDivision ?? 0
+    if (typeof zeroDivision === 'number') return zeroDivision
+    warn(`${who}: a class was never predicted, or has no rows, and scores 0 — expected both (zeroDivision sets another score)`)
+    return 0
   }
 }

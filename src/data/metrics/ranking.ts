@@ -6,6 +6,8 @@
  *     hits              1    1    2    2
  *     falsePositives    0    1    1    2
  */
+import { oneOf } from '../../base/option-checks.ts'
+import { checkOptions, commonOptions } from './options.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { sumOf } from './classification.ts'
 import type { ClassOptions, Label, Truth } from './labels.ts'
@@ -18,6 +20,8 @@ import { weightAt } from './weights.ts'
 export interface RankingOptions extends ClassOptions {
   /** For more than two classes: `macro` is their mean, and `weighted` weights them by their rows (default: `macro`). */
   readonly average?: 'macro' | 'weighted'
+  /** The only class to score. One score per row is then the score of this class (default: the second of two classes). */
+  readonly posLabel?: Label
 }
 
 /** Options of {@link rocCurve} and {@link precisionRecallCurve}. */
@@ -25,6 +29,8 @@ export interface CurveOptions extends ClassOptions {
   /** The positive class (default: 1, or the second of two names). */
   readonly posLabel?: Label
 }
+
+const curveOptions = { ...commonOptions, posLabel: true } as const
 
 /** The true positives (`hits`) and the false positives at each threshold. */
 interface Cuts {
@@ -111,9 +117,13 @@ export function precisionRecallCurve(
 const precisionOf = (hits: number, falsePositives: number): number => (hits === 0 ? 0 : hits / (hits + falsePositives))
 
 function cutsOfOne(who: string, truth: Truth, scores: Scores, options: CurveOptions): Cuts {
+  checkOptions(who, options, curveOptions)
   const scored = scoredRows(who, truth, scores, options)
-  const label = scored.labels.map(String).indexOf(String(positive(who, scored, options.posLabel, 'posLabel')))
-  return cutsOf(scored, label, options)
+  return cutsOf(scored, positiveNumber(who, scored, options), options)
+}
+
+function positiveNumber(who: string, scored: Scored, { posLabel }: CurveOptions): number {
+  return scored.labels.map(String).indexOf(String(positive(who, scored, posLabel, 'posLabel')))
 }
 
 function weightsOfClasses({ labels, truth }: Scored, { sampleWeight }: ClassOptions): number[] {
@@ -124,7 +134,9 @@ function weightsOfClasses({ labels, truth }: Scored, { sampleWeight }: ClassOpti
 
 function ofEachClass(who: string, scored: Scored, options: RankingOptions, score: (cuts: Cuts) => number): number {
   const { labels } = scored
-  if (labels.length === 1) return score(cutsOf(scored, labels.indexOf(positive(who, scored, undefined, '')), options))
+  // With two classes, all averages are equal.
+  checkOptions(who, options, { ...curveOptions, average: labels.length <= 2 || oneOf('macro', 'weighted') })
+  if (labels.length === 1 || options.posLabel !== undefined) return score(cutsOf(scored, positiveNumber(who, scored, options), options))
   if (labels.length === 2) return score(cutsOf(scored, 1, options))
   const factors = options.average === 'weighted' ? weightsOfClasses(scored, options) : labels.map(() => 1)
   return sumOf(labels.map((_, label) => factors[label] * score(cutsOf(scored, label, options)))) / sumOf(factors)

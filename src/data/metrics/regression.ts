@@ -1,3 +1,4 @@
+import { checkOptions } from './options.ts'
 import { type Truth, truthValues } from './labels.ts'
 import { warn } from './warn.ts'
 import { requireComparable, type Weighted, weightAt } from './weights.ts'
@@ -7,9 +8,11 @@ function meanOf(
   who: string,
   given: Truth<number>,
   predictions: ArrayLike<number>,
-  { sampleWeight }: Weighted,
+  options: Weighted,
   cost: (truth: number, prediction: number) => number,
 ): number {
+  checkOptions(who, options)
+  const { sampleWeight } = options
   const truth = truthValues(who, given)
   requireComparable(who, truth, predictions, sampleWeight)
   let [sum, all] = [0, 0]

@@ -1,6 +1,9 @@
+import { ConfigError } from '../../base/errors.ts'
+import { kinds } from '../../base/option-checks.ts'
+import { checkOptions } from './options.ts'
 import { confusionMatrix, sumOf } from './classification.ts'
 import { type ClassOptions, type Label, pairsOf, type Truth, truthValues } from './labels.ts'
-import { type ClassScores, f1Score, precisionRecallFscoreSupport, precisionScore, recallScore } from './precision-recall.ts'
+import { type ClassScores, classOptions, f1Score, precisionRecallFscoreSupport, precisionScore, recallScore } from './precision-recall.ts'
 import { meanAbsoluteError, r2Score, rootMeanSquaredError } from './regression.ts'
 
 /** Options of {@link classificationReport}. */
@@ -17,17 +20,22 @@ export interface ReportOptions extends ClassOptions {
 
 /** A text table with the precision, recall, F1 score and number of rows of every class, and their averages. */
 export function classificationReport(truth: Truth, predictions: ArrayLike<Label>, options: ReportOptions = {}): string {
-  const { digits = 2 } = options
-  const scores = precisionRecallFscoreSupport(truth, predictions, options)
-  const names = options.targetNames ?? scores.labels.map(String)
-  const width = Math.max('weighted avg'.length, ...names.map(({ length }) => length))
+  checkOptions('classificationReport', options, { ...classOptions, targetNames: kinds.array, digits: kinds.wholeNumber })
+  const { digits = 2, targetNames, ...scored } = options
+  const scores = precisionRecallFscoreSupport(truth, predictions, scored)
+  const names = targetNames ?? scores.labels.map(String)
+  if (names.length !== scores.labels.length)
+    throw new ConfigError(
+      `classificationReport: targetNames has the wrong length — expected ${scores.labels.length}, got ${names.length} (list their classes in labels)`,
+    )
+  const width = names.reduce((most, { length }) => Math.max(most, length), 'weighted avg'.length)
   const rows = sumOf(scores.support)
   const line = (name: string, values: readonly (number | string)[], support: number | string): string =>
     [name.padStart(width) + ' ', ...values.map((value) => (typeof value === 'string' ? value : value.toFixed(digits)).padStart(9))].join(
       ' ',
     ) + ` ${String(support).padStart(9)}`
   const averages = (['micro', 'macro', 'weighted'] as const).map((average) => {
-    const own = { ...options, average }
+    const own = { ...scored, average }
     const [precision, recall, f1] = [precisionScore, recallScore, f1Score].map((score) => score(truth, predictions, own))
     const isAccuracy = average === 'micro' && coversAll(scores, truth, predictions, options)
     return isAccuracy ? line('accuracy', ['', '', f1], rows) : line(`${average} avg`, [precision, recall, f1], rows)
@@ -66,7 +74,7 @@ export function report(truth: Truth, predictions: ArrayLike<Label>, options: Cla
   // No warning is needed, because the matrix below shows which classes were never predicted.
   const scores = classificationReport(truth, predictions, { ...options, zeroDivision: 0 })
   if (labels.length > mostColumns) return scores
-  const matrix = confusionMatrix(truth, predictions, { ...options, labels })
+  const matrix = confusionMatrix(truth, predictions, { classes: options.classes, sampleWeight: options.sampleWeight, labels })
   const names = labels.map(String)
   const cells = [names, ...matrix.map((row) => row.map((count) => count.toLocaleString('en')))]
   const widths = names.map((_, column) => Math.max(...cells.map((row) => row[column].length)))

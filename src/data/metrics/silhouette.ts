@@ -1,3 +1,4 @@
+import { checkOptions } from './options.ts'
 import { type Dataset, isDataset } from '../dataset.ts'
 import { fromArrays } from '../convert/from-arrays.ts'
 import { isListOfRows, type Numbers } from '../numbers.ts'
@@ -36,8 +37,10 @@ const blockRows = 256
 export function silhouetteScore(
   x: Dataset | readonly Numbers[] | Matrix,
   labels: ArrayLike<number | string>,
-  { sampleSize, seed = 1 }: SilhouetteOptions = {},
+  options: SilhouetteOptions = {},
 ): number {
+  checkOptions('silhouetteScore', options, { sampleSize: true, seed: true })
+  const { sampleSize, seed = 1 } = options
   const whole = isDataset(x)
     ? x
     : isListOfRows(x)

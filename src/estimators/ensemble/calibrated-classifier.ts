@@ -1,3 +1,5 @@
+import { concatenate } from '../../base/memory/concatenate.ts'
+import { classesIn } from '../model-selection/fold-classes.ts'
 import { take } from '../../data/rows/take.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { kinds, oneOf, requireKind } from '../../base/option-checks.ts'
@@ -80,9 +82,20 @@ export class CalibratedClassifierCV<Inner extends Member = LinearSVC> extends Cl
         throw new ConfigError(`${who}: ${method} does not give one score per class — expected decisionFunctionShape 'ovr'`)
       return fitCalibration(this.options.method, scores, { method, classes }, labels, how.sampleWeight && own(how.sampleWeight))
     }
-    const calibrations = ensemble
-      ? await inTurn(folds, async ([, test], at) => calibrate(await ask(members[at], method, take(data, test)), test))
-      : [calibrate(await heldOutAnswers(who, { member: estimator, method, data, folds }, how))]
+    if (!ensemble) {
+      const scores = await heldOutAnswers(who, { member: estimator, method, data, folds }, how)
+      return { members, facts: { method, calibrations: [calibrate(scores)] } }
+    }
+    const tests = folds.map(([, test]) => test)
+    const scores = await inTurn(tests, (test, at) => ask(members[at], method, take(data, test)))
+    const countClasses = (rows: Int32Array): number => classesIn({ labels: data.target!.values, weights: how.sampleWeight }, rows).size
+    const tested = concatenate(Int32Array, tests)
+    const numTested = countClasses(tested)
+    // The curve of a class without rows would be flat, so a fold that lacks one is calibrated on the test rows of all folds.
+    let pooled: Calibration | undefined
+    const calibrations = tests.map((test, at) =>
+      countClasses(test) === numTested ? calibrate(scores[at], test) : (pooled ??= calibrate(concatenate(Float64Array, scores), tested)),
+    )
     return { members, facts: { method, calibrations } }
   }
 

@@ -6,13 +6,17 @@ import { ConfigError } from '../../base/errors.ts'
 import { type Kind, kinds } from '../../base/option-checks.ts'
 import type { FitOptions } from '../estimator.ts'
 import type { Member } from '../meta-estimator.ts'
+import type { Label } from '../../data/metrics/labels.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import { unseenClasses } from '../model-selection/fold-classes.ts'
+import type { GroupedFitOptions } from '../model-selection/groups.ts'
 import { requireWeights } from '../partial-fit.ts'
 import { ask, fitMember, type Method } from './members.ts'
 
 type Folds = readonly (readonly [train: Int32Array, test: Int32Array])[]
 
 /** A number of folds, which keep the class proportions for a classifier, or a splitter such as `new KFold({ shuffle: true })`. */
-export type Splitting = number | { split(x: Dataset): Folds }
+export type Splitting = number | { split(x: Dataset, y?: ArrayLike<Label>, groups?: ArrayLike<Label>): Folds }
 
 /** The check of the option `cv`. A saved file does not restore a splitter, so only {@link foldsOf} requires its method. */
 export const splitting: Kind = {
@@ -20,11 +24,25 @@ export const splitting: Kind = {
   fits: (value) => kinds.object.fits(value) || (kinds.count.fits(value) && value !== 1),
 }
 
-/** @param data - Rows with their target in memory @throws {ConfigError} if there are too few rows, or the weights are invalid */
-export function foldsOf(who: string, cv: Splitting, data: Dataset, { sampleWeight }: FitOptions): Folds {
-  if (sampleWeight !== undefined) requireWeights(who, sampleWeight, data.rows)
+/** If the models of the folds have never seen the class of more than this fraction of the rows, their answers are useless. */
+const mostUnseen = 0.25
+
+/**
+ * @param data - Rows with their target in memory
+ * @throws {ConfigError} if there are too few rows, the weights are invalid, or the folds separate the classes
+ */
+export function foldsOf(who: string, cv: Splitting, data: Dataset, { sampleWeight: weights, groups }: GroupedFitOptions): Folds {
+  if (weights !== undefined) requireWeights(who, weights, data.rows)
+  const folds = splitRows(who, cv, data, groups)
+  const unseen = data.classes && unseenClasses(who, { labels: data.target!.values, names: data.classes, weights }, folds)
+  if (unseen && unseen.share > mostUnseen) throw new ConfigError(unseen.message, { option: 'cv' })
+  if (unseen) warn(unseen.message)
+  return folds
+}
+
+function splitRows(who: string, cv: Splitting, data: Dataset, groups: GroupedFitOptions['groups']): Folds {
   if (typeof cv === 'object') {
-    if (typeof cv.split === 'function') return cv.split(data)
+    if (typeof cv.split === 'function') return cv.split(data, data.target!.values, groups)
     throw new ConfigError(`${who}: cv has no method split — expected ${splitting.expected} (saved files do not keep a splitter)`)
   }
   const byClass = data.classes && [...rowsBy<number>(data.target!.values).values()]

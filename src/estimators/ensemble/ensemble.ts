@@ -1,4 +1,6 @@
 /** The base classes of estimators that combine the answers of their members. */
+import { countRows } from '../model-selection/rows.ts'
+import { checkGroups, type GroupedFitOptions, splittersIn } from '../model-selection/groups.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { r2Score } from '../../data/metrics/regression.ts'
@@ -9,7 +11,7 @@ import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import { accuracyOf, labelsOf } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
-import type { FitOptions, Reading } from '../estimator.ts'
+import { afterRows, type Reading } from '../estimator.ts'
 import { type AsLateAs, after, type Eventually } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
 import { inputKind, lowerFirstStep } from '../lower-steps.ts'
@@ -45,10 +47,12 @@ export abstract class Ensemble<Options extends object, Facts> extends MetaEstima
   /** Adds the nodes that compute the result of a method, in float64. For `predict`, a classifier may return any scores. */
   protected abstract lowerAnswers(graph: Doubles, x: string, method: Method | undefined): Lowered
 
-  override fit(x: RawRows, how?: FitOptions): Promise<this>
-  override fit(x: RawRows, y: Target | undefined, how?: FitOptions): Promise<this>
-  override async fit(x: RawRows, second?: Target | FitOptions, third?: FitOptions): Promise<this> {
-    return super.fit(numericRows(x), second as Target, third)
+  override fit(x: RawRows, how?: GroupedFitOptions): Promise<this>
+  override fit(x: RawRows, y: Target | undefined, how?: GroupedFitOptions): Promise<this>
+  override async fit(x: RawRows, second?: Target | GroupedFitOptions, third?: GroupedFitOptions): Promise<this> {
+    const { y, how } = afterRows(second, third)
+    if (how.groups) checkGroups(this.constructor.name, how.groups, countRows(x), splittersIn(this))
+    return super.fit(numericRows(x), y, how)
   }
 
   /** Stores members that are already fitted. @throws {ConfigError} if their columns or classes differ */

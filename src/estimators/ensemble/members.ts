@@ -1,10 +1,11 @@
 /** Fits and asks the members of an ensemble, which are estimators or pipelines. */
+import { type GroupedFitOptions, optionsForRows } from '../model-selection/groups.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { take } from '../../data/rows/take.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type Kind, required } from '../../base/option-checks.ts'
 import type { Transformer } from '../../data/preprocessing/transformer.ts'
-import type { Estimator, FitOptions } from '../estimator.ts'
+import type { Estimator } from '../estimator.ts'
 import { after, type Eventually } from '../eventually.ts'
 import { type Member, memberKind } from '../meta-estimator.ts'
 import type { RawRows } from '../pipeline.ts'
@@ -47,10 +48,8 @@ export function requireTask(who: string, members: readonly Member[], task: 'clas
 }
 
 /** Fits a clone of a member. @param rows - The row numbers to fit on (default: all) */
-export function fitMember(member: Member, data: Dataset, how: FitOptions, rows?: Int32Array): Promise<Member> {
-  const { sampleWeight: weights, ...shared } = unrecorded(how)
-  const sampleWeight = weights && rows ? Float64Array.from(rows, (row) => weights[row]) : weights
-  return (member.clone() as AnyEstimator).fit(rows ? take(data, rows) : data, { ...shared, ...(sampleWeight && { sampleWeight }) })
+export function fitMember(member: Member, data: Dataset, how: GroupedFitOptions, rows?: Int32Array): Promise<Member> {
+  return (member.clone() as AnyEstimator).fit(rows ? take(data, rows) : data, optionsForRows(member, unrecorded(how), rows))
 }
 
 /** Calls a method of a fitted member. For a classifier, `predict` gives class numbers. @throws {ConfigError} if it has no such method */

@@ -1,3 +1,4 @@
+import { checkOptions } from '../../data/metrics/options.ts'
 import { blockRange } from '../../base/block-range.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -6,13 +7,13 @@ import { take } from '../../data/rows/take.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { scoresByError } from '../model-selection/scoring.ts'
 import { signalOf, throwIfAborted } from '../../base/abort.ts'
-import { kinds, requireKind } from '../../base/option-checks.ts'
+import { type Kind, kinds } from '../../base/option-checks.ts'
 import { permutation } from '../../base/rng.ts'
 import type { Work } from '../../systems/explain/parts/explaining.ts'
 import { upTo } from '../../base/up-to.ts'
 import { alignRows } from './aligned-rows.ts'
 import { type Explainable, taskOf } from './model-outputs.ts'
-import { usesWorkers, workHere, workOnWorkers, type WorkOptions } from './run-work.ts'
+import { usesWorkers, workHere, workOnWorkers, type WorkOptions, workOptions } from './run-work.ts'
 
 /** The importance of one feature to a model. */
 export interface Importance {
@@ -28,6 +29,12 @@ export interface ImportanceOptions extends WorkOptions {
   /** Number of times each feature is shuffled (default: 3). */
   readonly nRepeats?: number
 }
+
+const rowLimit: Kind = {
+  expected: kinds.count.expected,
+  fits: (value) => (kinds.number.fits(value) ? value >= 1 : value === Number.POSITIVE_INFINITY),
+}
+const known = { ...workOptions, seed: kinds.number, maxSamples: rowLimit, nRepeats: kinds.count }
 
 /** Any model that can score rows. */
 export interface Scoring {
@@ -46,8 +53,8 @@ export async function permutationImportance(
   options: ImportanceOptions = {},
 ): Promise<readonly Importance[]> {
   const who = 'permutationImportance'
-  const { maxSamples = 2000, nRepeats = 3, seed = 1, workers = 1 } = options
-  requireKind(who, 'workers', kinds.count, workers)
+  const { maxSamples = 2000, nRepeats = 3, seed = 1 } = options
+  checkOptions(who, options, known)
   throwIfAborted(signalOf(who, options))
   const evenly = (): Int32Array => Int32Array.from({ length: maxSamples }, (_, i) => Math.floor((i * rows.rows) / maxSamples))
   const some = rows.rows > maxSamples ? take(rows, evenly()) : rows

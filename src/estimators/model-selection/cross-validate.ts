@@ -1,19 +1,25 @@
-import { isDataset } from '../../data/dataset.ts'
-import { ConfigError } from '../../base/errors.ts'
+import { type Kind, kinds, requireKind } from '../../base/option-checks.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import { requireWeights } from '../partial-fit.ts'
+import { unseenClasses } from './fold-classes.ts'
+import { checkGroups, splittersIn } from './groups.ts'
+import { countRows } from './rows.ts'
+import { type Dataset, isDataset } from '../../data/dataset.ts'
+import { ConfigError, ShapeError } from '../../base/errors.ts'
 import { afterRows, type FitOptions } from '../estimator.ts'
-import type { Target } from '../matrix.ts'
+import { type Target, withTargetInMemory } from '../matrix.ts'
 import { Pipeline, type RawRows } from '../pipeline.ts'
 import type { Label } from '../../data/metrics/labels.ts'
 import { type Fold, type FoldMaker, KFold, StratifiedKFold } from './folds.ts'
-import { type FoldScore, scoreFolds } from './score-folds.ts'
+import { type FoldRun, type FoldScore, scoreFolds } from './score-folds.ts'
 import type { AnyEstimator } from '../table.ts'
-import { type AnyModel, type Scoring, scorersOf } from './scoring.ts'
+import { type AnyModel, type Scoring, scorersOf, warnOfFrequentPositive, warnOfUnweighted } from './scoring.ts'
 
 /** Options of {@link crossValidate}, in addition to those of `fit`. `workers` is the total for all folds. */
 export interface CrossValidateOptions {
   /** Number of folds, or a splitter such as `new GroupKFold()` (default: 5, stratified for classifiers). */
   readonly cv?: number | FoldMaker
-  /** The group of each row, for `GroupKFold`. */
+  /** The group of each row, for `GroupKFold`, also if it is the `cv` of the model. */
   readonly groups?: ArrayLike<Label>
   /** The metric, such as `'rocAuc'`, your own function, or a list of these (default: the `score` of the model). */
   readonly scoring?: Scoring | readonly Scoring[]
@@ -53,9 +59,9 @@ export function crossValidate(model: AnyModel, x: RawRows, how?: How): Promise<C
 export function crossValidate(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<CrossValidation>
 export async function crossValidate(model: AnyModel, x: RawRows, second?: Target | How, third?: How): Promise<CrossValidation> {
   const { y, how: given } = afterRows(second, third)
-  const { cv, groups, scoring, returnTrainScore = false, onFold, ...how } = given
+  const { cv, scoring, returnTrainScore = false, onFold, ...how } = given
   const scorers = scorersOf(model, scoring)
-  const folds = foldsOf(model, x, y, cv, groups)
+  const folds = foldsOf('crossValidate', { model, x, y, scorers, how }, cv)
   const scores = await scoreFolds({ model, x, y, folds, scorers, returnTrainScore, how, onFold })
   const columns = (of: (score: FoldScore) => Readonly<Record<string, number>>): Record<string, Float64Array> =>
     Object.fromEntries([...scorers.keys()].map((name) => [name, Float64Array.from(scores, (score) => of(score)[name])]))
@@ -75,20 +81,52 @@ export function crossValScore(model: AnyModel, x: RawRows, how?: How): Promise<F
 export function crossValScore(model: AnyModel, x: RawRows, y: Target | undefined, how?: How): Promise<Float64Array>
 export async function crossValScore(model: AnyModel, x: RawRows, second?: Target | How, third?: How): Promise<Float64Array> {
   const { y, how } = afterRows(second, third)
+  if (!how.onFold && (how.returnTrainScore || [how.scoring].flat().length > 1))
+    warn('crossValScore: returns only the test scores of the first metric (use crossValidate for returnTrainScore or several metrics)')
   return (await crossValidate(model, x, y, how)).testScore
 }
 
-/** Splits the rows into folds. If `cv` is a number and the model is a classifier, the folds are stratified. */
+/** The check of the option `cv`. */
+export const cvKind: Kind = {
+  expected: 'a number of folds or a splitter',
+  fits: (value) => kinds.count.fits(value) || (kinds.object.fits(value) && 'split' in (value as object)),
+}
+
+/** Whether a fold has a test row with a weight above 0. */
+export const hasWeight = ([, test]: Fold, weights: ArrayLike<number> | undefined): boolean =>
+  !weights || test.some((row) => weights[row] > 0)
+
+/**
+ * Splits the rows into folds, and warns if their scores will mislead. If `cv` is a number and the model is a classifier, the folds are
+ * stratified.
+ */
 export function foldsOf(
-  model: AnyModel,
-  x: RawRows,
-  y: Target | undefined,
+  who: string,
+  { model, x, y, scorers, how }: Pick<FoldRun, 'model' | 'x' | 'y' | 'scorers' | 'how'>,
   cv: CrossValidateOptions['cv'] = 5,
-  groups?: ArrayLike<Label>,
 ): readonly Fold[] {
+  const { groups, sampleWeight: weights } = how
+  const rows = countRows(x)
   const isClassifier = 'classes_' in (model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model)
   if (isClassifier && y === undefined && !(isDataset(x) && x.classes))
-    throw new ConfigError('crossValidate: the rows have no classes — expected classes as y, one per row')
-  const Kind = isClassifier ? StratifiedKFold : KFold
-  return (typeof cv === 'number' ? new Kind({ nSplits: cv }) : cv).split(x, y, groups)
+    throw new ConfigError(`${who}: the rows have no classes — expected classes as y, one per row`)
+  if (y && y.length !== rows) throw new ShapeError(`${who}: y has the wrong length — expected ${rows}, one value per row, got ${y.length}`)
+  requireKind(who, 'cv', cvKind, cv)
+  if (weights) {
+    requireWeights(who, weights, rows)
+    warnOfUnweighted(model, scorers)
+  }
+  const Splitter = isClassifier ? StratifiedKFold : KFold
+  const folds = (typeof cv === 'number' ? new Splitter({ nSplits: cv }) : cv).split(x, y, groups)
+  checkGroups(who, groups, rows, [{ owner: who, cv }, ...splittersIn(model)])
+  if (!folds.every((fold) => hasWeight(fold, weights)))
+    warn(`${who}: sampleWeight is 0 for all test rows of a fold, so that fold has no score (remove these rows, or shuffle the folds)`)
+  if (isClassifier) {
+    const data = x as Dataset
+    const classes = y ? { labels: y, weights } : { labels: withTargetInMemory(data).target!.values, names: data.classes, weights }
+    const unseen = unseenClasses(who, classes, folds)
+    if (unseen) warn(unseen.message)
+    warnOfFrequentPositive(scorers, classes)
+  }
+  return folds
 }

@@ -5,6 +5,7 @@
  *     StratifiedKFold  0 1 2 0 1 2 0 1 2      the same class proportions in each fold
  *     GroupKFold       a a b b b c c d d      each group in only one fold
  */
+import { warn } from '../../data/metrics/warn.ts'
 import { consecutiveFolds, evenSizes, rowsBy, rowsOfFolds, stratifiedFolds } from '../../data/rows/fold-numbers.ts'
 import { drawnOrder } from '../../data/rows/order.ts'
 import { ConfigError } from '../../base/errors.ts'
@@ -47,7 +48,9 @@ abstract class Folds implements FoldMaker {
       { ...given, ...(seed !== undefined && { seed }) },
       { nSplits: kinds.count, shuffle: kinds.flag, seed: kinds.wholeNumber },
     )
-    this.options = { nSplits: 5, shuffle: false, seed: seed ?? 1, ...given }
+    this.options = { nSplits: given.nSplits ?? 5, shuffle: given.shuffle ?? false, seed: given.seed ?? seed ?? 1 }
+    if ((given.seed ?? seed) !== undefined && !given.shuffle)
+      warn(`${new.target.name}: seed has no effect without shuffle (pass shuffle: true)`)
     if (this.options.nSplits < 2)
       throw new ConfigError(`${new.target.name}: nSplits is too small — expected at least 2, got ${this.options.nSplits}`)
   }
@@ -86,7 +89,10 @@ export class KFold extends Folds {
 export class StratifiedKFold extends Folds {
   protected foldOfRows(_: number, y: () => ArrayLike<Label>): Int32Array {
     const byClass = rowsBy(y())
-    this.requireEnough(Math.max(...[...byClass.values()].map(({ length }) => length)), 'rows of the largest class')
+    this.requireEnough(
+      [...byClass.values()].reduce((most, { length }) => Math.max(most, length), 0),
+      'rows of the largest class',
+    )
     return stratifiedFolds([...byClass.values()], this.options.nSplits, (numbers, label) => this.inOrder(numbers, label))
   }
 }

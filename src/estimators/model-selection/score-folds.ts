@@ -1,4 +1,4 @@
-import type { FitOptions } from '../estimator.ts'
+import { type GroupedFitOptions, optionsForRows } from './groups.ts'
 import type { Target } from '../matrix.ts'
 import type { RawRows } from '../pipeline.ts'
 import type { Fold } from './folds.ts'
@@ -30,7 +30,7 @@ export interface FoldRun {
   readonly scorers: ReadonlyMap<string, Scorer>
   readonly returnTrainScore: boolean
   /** Options for every fit. `workers` is the total for all fits. */
-  readonly how: FitOptions
+  readonly how: GroupedFitOptions
   readonly onFold?: ((score: FoldScore, done: number, all: number) => void) | undefined
 }
 
@@ -41,14 +41,13 @@ export interface FoldRun {
  * @throws the error of the first fit that fails; the other fits are aborted
  */
 export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Promise<FoldScore[]> {
-  const { workers = 1, fabric = 'threads', signal, sampleWeight, ...others } = how
+  const { workers = 1, fabric = 'threads', signal, ...others } = how
   const atOnce = fabric === 'threads' ? Math.min(workers, folds.length) : 1
   const each = { ...others, fabric, workers: Math.max(1, Math.floor(workers / atOnce)) }
   const scores: FoldScore[] = []
   let done = 0
   await inLanes(folds, { lanes: atOnce, signal }, async (rows, stop, fold) => {
-    const weights = sampleWeight && { sampleWeight: pick(sampleWeight, rows[0]) }
-    scores[fold] = { model: 0, fold, ...(await scoreFold(scored, rows, { ...each, ...weights, signal: stop })) }
+    scores[fold] = { model: 0, fold, ...(await scoreFold(scored, rows, { ...each, signal: stop })) }
     onFold?.(scores[fold], ++done, folds.length)
   })
   return scores
@@ -57,16 +56,23 @@ export async function scoreFolds({ folds, how, onFold, ...scored }: FoldRun): Pr
 async function scoreFold(
   { model, x, y, scorers, returnTrainScore }: Omit<FoldRun, 'folds' | 'how' | 'onFold'>,
   rows: Fold,
-  how: FitOptions,
+  how: GroupedFitOptions,
 ): Promise<Omit<FoldScore, 'model' | 'fold'>> {
-  const [train, test] = rows.map((numbers) => ({ x: pickRows(x, numbers), y: y && pick(y, numbers) }))
+  const [train, test] = rows.map((numbers) => ({
+    x: pickRows(x, numbers),
+    y: y && pick(y, numbers),
+    how: optionsForRows(model, how, numbers),
+  }))
   const started = performance.now()
   const estimator = model.clone() as AnyModel
-  await estimator.fit(train.x as never, train.y, how)
+  await estimator.fit(train.x as never, train.y, train.how)
   const learned = performance.now()
-  const scoresOf = async (some: { readonly x: RawRows; readonly y: Target | undefined }): Promise<Record<string, number>> => {
+  const scoresOf = async (some: typeof test): Promise<Record<string, number>> => {
     const found: Record<string, number> = {}
-    for (const [name, scorer] of scorers) found[name] = await scorer(estimator, some.x, some.y)
+    const { sampleWeight } = some.how
+    const isEmpty = sampleWeight && Array.from(sampleWeight).every((weight) => weight === 0)
+    for (const [name, scorer] of scorers)
+      found[name] = isEmpty ? Number.NaN : await scorer(estimator, some.x, some.y, sampleWeight ? { sampleWeight } : {})
     return found
   }
   const testScores = await scoresOf(test)

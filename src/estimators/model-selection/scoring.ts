@@ -1,3 +1,9 @@
+import { formatShare } from '../../base/text/format.ts'
+import { upTo } from '../../base/up-to.ts'
+import { truthValues } from '../../data/metrics/labels.ts'
+import { positive } from '../../data/metrics/precision-recall.ts'
+import { warn } from '../../data/metrics/warn.ts'
+import { classesIn, type RowClasses } from './fold-classes.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { lastStep } from '../ensemble/members.ts'
@@ -12,8 +18,8 @@ import { nearestName } from '../../base/nearest-name.ts'
 /** An estimator or a pipeline. */
 export type AnyModel = AnyEstimator | Pipeline
 
-/** Scores a fitted model on some rows. Higher is better. */
-export type Scorer = (model: AnyModel, x: RawRows, y: Target | undefined) => number | Promise<number>
+/** Scores a fitted model on some rows. Higher is better. `weighted` has the weights of these rows, if the fit has any. */
+export type Scorer = (model: AnyModel, x: RawRows, y: Target | undefined, weighted?: metrics.Weighted) => number | Promise<number>
 
 type Options = Pick<metrics.ClassOptions, 'classes'>
 type OfPredictions = (truth: metrics.Truth<never>, predictions: ArrayLike<never>, options: metrics.ClassOptions) => number
@@ -28,14 +34,14 @@ function lastOf(model: AnyModel, x: RawRows): { readonly last: AnyEstimator; rea
 
 const ofPredictions =
   (metric: OfPredictions, sign = 1, more: object = {}): Scorer =>
-  async (model, x, y) => {
+  async (model, x, y, weighted) => {
     const { last, rows, options } = lastOf(model, x)
-    return sign * metric((y ?? rows) as Dataset, (await last.predict(rows)) as ArrayLike<never>, { ...options, ...more })
+    return sign * metric((y ?? rows) as Dataset, (await last.predict(rows)) as ArrayLike<never>, { ...options, ...weighted, ...more })
   }
 
 const ofScores =
   (metric: (truth: metrics.Truth, scores: ArrayLike<number>, options: Options) => number, sign = 1, methods = ['predictProba']): Scorer =>
-  async (model, x, y) => {
+  async (model, x, y, weighted) => {
     const { last, rows, options } = lastOf(model, x)
     const method = methods.find((name) => name in last)
     if (method === undefined)
@@ -45,8 +51,19 @@ const ofScores =
     const scores = await (last as unknown as Readonly<Record<string, (x: Rows) => ArrayLike<number> | Promise<ArrayLike<number>>>>)[method](
       rows,
     )
-    return sign * metric((y ?? rows) as Dataset, scores, options)
+    return sign * metric((y ?? rows) as Dataset, scores, { ...options, ...weighted })
   }
+
+/** The average precision of the class that `f1` and `recall` score. Of the classes 1 and 2, that is the first. */
+function averagePrecision(truth: metrics.Truth, scores: ArrayLike<number>, options: Options): number {
+  const { classes: labels = [] } = options
+  if (labels.length !== 2 || positiveOf(labels) === labels[1]) return metrics.averagePrecisionScore(truth, scores, options)
+  const isOfSecond = scores.length === truthValues('averagePrecision', truth).length
+  const own = isOfSecond ? Float64Array.from(scores, (score) => -score) : scores
+  return metrics.averagePrecisionScore(truth, own, { ...options, posLabel: labels[0] })
+}
+
+const positiveOf = (labels: readonly metrics.Label[]): metrics.Label => positive('scoring', { labels }, undefined, '')
 
 const ranking = ['decisionFunction', 'predictProba']
 const { precisionScore, recallScore, f1Score } = metrics
@@ -66,7 +83,7 @@ const ofClasses = {
   f1Weighted: ofPredictions(f1Score, 1, { average: 'weighted' }),
   negLogLoss: ofScores(metrics.logLoss, -1),
   rocAuc: ofScores(metrics.rocAucScore, 1, ranking),
-  averagePrecision: ofScores(metrics.averagePrecisionScore, 1, ranking),
+  averagePrecision: ofScores(averagePrecision, 1, ranking),
 } as const
 
 const ofValues = {
@@ -95,8 +112,8 @@ export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[]
   const last = model instanceof Pipeline ? (model.steps.at(-1) as AnyEstimator) : model
   const [predictions, fitting] =
     last instanceof Regressor ? ['values', ofValues] : 'classes_' in last ? ['classes', { ...ofClasses, ...ofGroups }] : ['groups', scorers]
-  return new Map(
-    [scoring].flat().map((each) => {
+  return withUniqueNames(
+    [...new Set([scoring].flat())].map((each) => {
       if (typeof each === 'function') return [each.name === 'byItself' ? 'score' : each.name || 'score', each]
       const names = Object.keys(scorers)
       const nearest = nearestName(each, names)
@@ -112,6 +129,46 @@ export function scorersOf(model: AnyModel, scoring: Scoring | readonly Scoring[]
   )
 }
 
+/** Numbers the scorers that have the same name, such as anonymous functions: `score`, `score2`. */
+function withUniqueNames(named: readonly (readonly [string, Scorer])[]): Map<string, Scorer> {
+  const unique = new Map<string, Scorer>()
+  for (const [name, scorer] of named) {
+    let free = name
+    for (let number = 2; unique.has(free); number++) free = `${name}${number}`
+    unique.set(free, scorer)
+  }
+  return unique
+}
+
+/** Warns about the scorers that cannot use `sampleWeight`. */
+export function warnOfUnweighted(model: AnyModel, chosen: ReadonlyMap<string, Scorer>): void {
+  const hasTarget = Reflect.get(lastStep(model), 'task') !== 'nothing'
+  for (const [name, scorer] of chosen) {
+    const isWeighted = scorer === byItself ? hasTarget : scorer.length >= 4 && !Object.values(ofGroups).includes(scorer)
+    if (!isWeighted)
+      warn(`scoring: ${name} ignores sampleWeight, so only the fits are weighted (pass a function of model, x, y and { sampleWeight })`)
+  }
+}
+
+/** A positive class with more than this fraction of the rows is probably not the one to find. */
+const frequentShare = 0.6
+
+/** Names the positive class in a warning if it is the frequent one, because a model that never finds the other class then scores well. */
+export function warnOfFrequentPositive(chosen: ReadonlyMap<string, Scorer>, { labels, names }: RowClasses): void {
+  const metric = (['f1', 'precision', 'recall', 'averagePrecision'] as const).find((name) => chosen.get(name) === scorers[name])
+  if (metric === undefined) return
+  const counts = classesIn({ labels }, upTo(labels.length))
+  if (counts.size !== 2) return
+  const values = [...counts.keys()].sort((a, b) => (a < b ? -1 : 1))
+  const classes = values.map((value) => names?.[Number(value)] ?? value)
+  const scored = positiveOf(classes)
+  const share = counts.get(values[classes.indexOf(scored)])! / labels.length
+  // With the classes 0 and 1, the caller has chosen the positive one.
+  if (share <= frequentShare || String(classes[1]) === '1') return
+  const fix = 'to score the other class, pass a function that calls the metric with posLabel'
+  warn(`scoring: ${metric} scores the class '${scored}', which has ${formatShare(share)} of the rows (${fix})`)
+}
+
 /** Whether a lower `score` is better, as for the RMSE of recommenders. Such a score must not rank candidates or columns. */
 export const scoresByError = (model: object): boolean => lastStep(model as AnyModel) instanceof Recommender
 
@@ -119,8 +176,9 @@ export const scoresByError = (model: object): boolean => lastStep(model as AnyMo
 export const rankingOf = (model: AnyModel): 'negRootMeanSquaredError' | undefined =>
   scoresByError(model) ? 'negRootMeanSquaredError' : undefined
 
-const byItself: Scorer = (model, x, y) => {
+const byItself: Scorer = (model, x, y, weighted) => {
   const { last, rows } = lastOf(model, x)
-  if ('score' in last) return (last as AnyEstimator & { score(x: Rows, y?: Target): number | Promise<number> }).score(rows, y)
+  if ('score' in last)
+    return (last as { score(x: Rows, y?: Target, weighted?: metrics.Weighted): number | Promise<number> }).score(rows, y, weighted)
   throw new ConfigError(`scoring: ${last.constructor.name} has no method score — expected the option scoring, such as 'adjustedRandScore'`)
 }

@@ -4,24 +4,24 @@ import type { Prediction, PredictOptions, RowsToPredict } from '../../../nn/infe
 import { wholeRows } from '../../../data/rows/whole-rows.ts'
 import { ConfigError, NotFittedError } from '../../../base/errors.ts'
 import { lastStep } from '../../ensemble/members.ts'
-import { afterRows, Estimator, type FitOptions, type Plan, type Reading } from '../../estimator.ts'
+import { afterRows, Estimator, type Plan, type Reading } from '../../estimator.ts'
 import type { Form } from '../../form.ts'
 import { type Labelled, type Rows, type Target, type Task, toDataset } from '../../matrix.ts'
 import { memberKind } from '../../meta-estimator.ts'
 import { Pipeline, type RawRows } from '../../pipeline.ts'
 import { modelFromBytes, withOptions } from '../../recipe.ts'
-import { Regressor } from '../../regressor.ts'
 import { seenOf, valuesIn } from '../../seen.ts'
 import { drawCandidates } from '../../../systems/search/parts/draw-candidates.ts'
 import { byLoss, type Candidate, requireSpace, type Space } from '../../../systems/search/parts/space.ts'
-import type { Label } from '../../../data/metrics/labels.ts'
+import type { Weighted } from '../../../data/metrics/weights.ts'
 import { kinds, requireOptions, shown } from '../../../base/option-checks.ts'
 import { tableOf, type TableRows } from '../../../data/preprocessing/table.ts'
 import { fitOptions } from '../../../run/options/known-options.ts'
 import type { SearchSystem } from '../../../systems/search/parts/define-search.ts'
 import type { Evaluation } from '../../../systems/search/parts/search.ts'
 import { findSystem } from '../../../systems/index.ts'
-import { foldsOf } from '../cross-validate.ts'
+import { cvKind, foldsOf, hasWeight } from '../cross-validate.ts'
+import { type GroupedFitOptions, optionsForRows } from '../groups.ts'
 import type { FoldMaker } from '../folds.ts'
 import { type AnyModel, rankingOf, type Scorer, type Scoring, scorersOf } from '../scoring.ts'
 import { columnOf, type CvResults, cvResultsOf } from './cv-results.ts'
@@ -50,10 +50,7 @@ export interface SearchOptions<Model extends AnyModel = AnyModel> {
 }
 
 /** Options of the `fit` of a search. `system` names the search system, and `workers` is the number of trials that run at the same time. */
-export type SearchFitOptions = FitOptions & {
-  /** The group of each row, for `GroupKFold`. */
-  readonly groups?: ArrayLike<Label>
-}
+export type SearchFitOptions = GroupedFitOptions
 
 /** The systems of a subclass, and their options. */
 export interface SearchPlan extends Pick<Plan, 'systemOptions' | 'seed'> {
@@ -72,10 +69,7 @@ interface Found {
 const sharedDefaults = { estimator: undefined, scoring: undefined, cv: 5, refit: true, errorScore: Number.NaN, returnTrainScore: false }
 const sharedChecks: Reading['known'] = {
   estimator: memberKind,
-  cv: {
-    expected: 'a number of folds or a splitter',
-    fits: (value) => kinds.count.fits(value) || (kinds.object.fits(value) && 'split' in (value as object)),
-  },
+  cv: cvKind,
   refit: { expected: 'true, false, a metric or a function', fits: (value) => ['boolean', 'string', 'function'].includes(typeof value) },
   errorScore: { expected: 'a number or "raise"', fits: (value) => typeof value === 'number' || value === 'raise' },
   returnTrainScore: kinds.flag,
@@ -105,7 +99,7 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     this.#spaces = spaces as Space[]
     this.#scorers = withFirst(who, scorersOf(estimator, scoring ?? rankingOf(estimator)), refit)
     const last = lastStep(estimator) as Estimator<object, unknown>
-    this.task = 'classes_' in last ? 'classes' : last instanceof Regressor ? 'values' : 'nothing'
+    this.task = 'classes_' in last ? 'classes' : Reflect.get(last, 'task') === 'values' ? 'values' : 'nothing'
     this.takes = last.takes
     // Other code recognises a classifier by this property, so only classifiers have it.
     if (this.task === 'classes') Object.defineProperty(this, 'classes_', { get: () => (this.model as Pipeline).classes_ })
@@ -138,7 +132,8 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     const best = withOptions(job.model, found.results.params[found.index]) as Model
     // The results of a first search stay available even if the last fit fails.
     this.#found ??= found
-    if (this.options.refit !== false) this.keep((await best.fit(x as never, y, spread)) as Model, seenOf(labelled, this.task), run)
+    if (this.options.refit !== false)
+      this.keep((await best.fit(x as never, y, optionsForRows(best, spread))) as Model, seenOf(labelled, this.task), run)
     this.#found = found
     return this
   }
@@ -192,9 +187,9 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
   }
 
   /** Its score, by the metric that chose it. With the option `scoring`, the result is a promise. */
-  score(x: RawRows, y?: Target): number | Promise<number> {
+  score(x: RawRows, y?: Target, weighted: Weighted = {}): number | Promise<number> {
     const [scorer] = this.#scorers.values()
-    return scorer(this.bestEstimator_, x, y)
+    return scorer(this.bestEstimator_, x, y, weighted)
   }
 
   /** The file of the best estimator, so `loadEstimator` returns that estimator. The file does not contain {@link cvResults_}. */
@@ -231,11 +226,13 @@ export abstract class SearchCV<Model extends AnyModel, Options extends SearchOpt
     const { estimator: model, cv, errorScore, returnTrainScore } = this.options as Required<SearchOptions>
     const spaces = this.#spaces
     const { systems, resource, ...plan } = this.searchPlan(spaces)
-    const { system: named = systems[0], systemOptions, seed = plan.seed ?? 1, groups, ...how } = given
+    const { system: named = systems[0], systemOptions, seed = plan.seed ?? 1, ...how } = given
     const id = typeof named === 'string' ? named : named.id
     if (!systems.includes(id)) throw new ConfigError(`${who}: cannot search with ${shown(id)} — expected ${systems.join(' or ')}`)
     for (const space of spaces) requireValidCandidate(model, space, resource)
-    const folds = foldsOf(model, x, y, cv, groups).map(([train, test]) => [Int32Array.from(train), Int32Array.from(test)] as const)
+    const folds = foldsOf(who, { model, x, y, scorers: this.#scorers, how }, cv)
+      .filter((fold) => hasWeight(fold, how.sampleWeight))
+      .map(([train, test]) => [Int32Array.from(train), Int32Array.from(test)] as const)
     if (folds.length === 0) throw new ConfigError(`${who}: cv made no folds — expected at least one`)
     const system = findSystem(id) as SearchSystem
     const scoring = { scorers: this.#scorers, returnTrainScore, errorScore }

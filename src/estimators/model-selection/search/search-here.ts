@@ -16,7 +16,9 @@ import type { Searched, SearchJob } from './search-job.ts'
 export async function searchHere(job: SearchJob): Promise<Searched> {
   const { system, model, spaces, resource, seed, x, y, data, folds, scorers, returnTrainScore, errorScore, how } = job
   if (how.out !== undefined || how.resume !== undefined)
-    throw new ConfigError('search: out and resume need a search that workers can run — expected no sampleWeight, own class or function')
+    throw new ConfigError(
+      'search: out and resume need a search that workers can run — expected no sampleWeight, nested splitter, own class or function',
+    )
   const problem = { spaces, seed, rows: data.rows, classes: data.classes?.length ?? 0, folds: folds.length, resource }
   const search = new Search(system.strategy(problem, resolveOptions(system, job.systemOptions) as never), {
     folds: folds.length,

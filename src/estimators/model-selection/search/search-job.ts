@@ -1,4 +1,4 @@
-import type { FitOptions } from '../../estimator.ts'
+import type { GroupedFitOptions } from '../groups.ts'
 import type { Labelled } from '../../matrix.ts'
 import type { RawRows } from '../../pipeline.ts'
 import type { Space } from '../../../systems/search/parts/space.ts'
@@ -21,7 +21,7 @@ export interface SearchJob extends Labelled, Pick<FoldRun, 'y' | 'folds' | 'retu
   /** The first one guides the search. */
   readonly scorers: ReadonlyMap<string, Scorer>
   readonly errorScore: number | 'raise'
-  readonly how: Omit<FitOptions, 'system' | 'systemOptions' | 'seed'>
+  readonly how: Omit<GroupedFitOptions, 'system' | 'systemOptions' | 'seed'>
 }
 
 /** The result of a {@link SearchJob}. */

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { usesGroups } from '../groups.ts'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { changeDataset } from '../../../data/make-dataset.ts'
 import { ConfigError } from '../../../base/errors.ts'
@@ -20,7 +21,7 @@ export function setupOf({ model, spaces, scorers, errorScore, how, ...job }: Sea
   try {
     const isBuiltIn = ([name, scorer]: readonly [string, unknown]): boolean =>
       scorersOf(model, name === 'score' ? undefined : (name as never)).get(name) === scorer
-    if (how.sampleWeight !== undefined || ![...scorers].every(isBuiltIn)) return undefined
+    if (how.sampleWeight !== undefined || (how.groups && usesGroups(model)) || ![...scorers].every(isBuiltIn)) return undefined
     return {
       model: recipeOf(model),
       space: toPlain(spaces, true) as Space[],
@@ -45,7 +46,8 @@ export function searchRanks(how: SpreadOptions): number {
 }
 
 /** Runs a search as a run of its system. @throws The reason of an aborted `signal` */
-export async function searchOnWorkers({ system, systemOptions, seed, how, ...job }: SearchJob, setup: SearchSetup): Promise<Searched> {
+export async function searchOnWorkers({ system, systemOptions, seed, ...job }: SearchJob, setup: SearchSetup): Promise<Searched> {
+  const { groups: _, ...how } = job.how
   // A pipeline prepares the columns itself, so `fit` must not warn that they are used as they were read.
   const data = job.model instanceof Pipeline ? changeDataset(job.data, { assumed: undefined }) : job.data
   const spec = { ...how, system, systemOptions, data, seed, workers: searchRanks(how), maxSteps: 1e7, input: { ...setup } }
