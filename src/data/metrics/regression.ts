@@ -52,7 +52,7 @@ export function meanSquaredError(truth: Truth<number>, predictions: ArrayLike<nu
 
 /** The square root of the mean squared error, in the unit of the values. */
 export function rootMeanSquaredError(truth: Truth<number>, predictions: ArrayLike<number>, weighted: Weighted = {}): number {
-  return Math.sqrt(meanSquaredError(truth, predictions, weighted))
+  return Math.sqrt(meanOf('rootMeanSquaredError', truth, predictions, weighted, (right, prediction) => (right - prediction) ** 2))
 }
 
 /** The mean of the absolute errors. Outliers affect it less than the mean squared error. */

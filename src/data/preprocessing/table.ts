@@ -1,4 +1,5 @@
 /** A view of any rows as named numeric or text columns. Preprocessing is fitted on and applied to such tables. */
+import { columnStrip } from './column-strip.ts'
 import { type Dataset, isDataset } from '../dataset.ts'
 import { dateExamples, type DateOrder, daysInColumn, daysOfDate } from '../dates/date-text.ts'
 import { lazyOf } from '../disk/lazy-tensor.ts'
@@ -92,6 +93,7 @@ function tableOfDataset(dataset: Dataset): Table {
     return { name: column, ...(words && { words }), ...(date && { date }), ...ofNumbers, ...(missing && { missing }) }
   }
   const columns = arePlain ? plainColumns(names) : names.map(described)
+  const strip = lazy && width > wideColumns ? columnStrip(lazy, width) : undefined
   return {
     name,
     rows,
@@ -112,16 +114,21 @@ function tableOfDataset(dataset: Dataset): Table {
       }),
     read(column, start, end, into = new Float64Array(end - start)) {
       if (!lazy) copyColumn(features.values, start * width + column, width, into, 0, end - start)
-      for (let at = start; lazy && at < end; at += lazy.blockRows) {
-        const next = Math.min(end, at + lazy.blockRows)
-        copyColumn(lazy.read(at, next).values, column, width, into, at - start, next - start)
-      }
+      else if (strip && end - start > lazy.blockRows) into.set(strip(column, start, end))
+      else
+        for (let at = start; at < end; at += lazy.blockRows) {
+          const next = Math.min(end, at + lazy.blockRows)
+          copyColumn(lazy.read(at, next).values, column, width, into, at - start, next - start)
+        }
       const isPlain = categories?.[column] != null || (scale === 1 && shift === 0)
       if (!isPlain) for (let i = 0; i < into.length; i++) into[i] = into[i] * scale + shift
       return into
     },
   }
 }
+
+/** Above this width, the columns of rows on the disk are read in strips. */
+const wideColumns = 500
 
 const plainColumns = remembered((names: readonly string[]): readonly ColumnInfo[] => names.map((name) => ({ name })))
 

@@ -16,7 +16,7 @@ import type { Found } from './search-models.ts'
 
 export type { AutofitOptions }
 
-const searchOptions = ['minutes', 'trials', 'estimators', 'metric', 'ensemble', 'onProgress'] as const
+const searchOptions = ['minutes', 'trials', 'estimators', 'metric', 'positive', 'ensemble', 'onProgress'] as const
 
 /** Options of {@link autofit} for one estimator. */
 export interface OneEstimatorOptions extends Omit<AutofitOptions, (typeof searchOptions)[number]> {
@@ -28,7 +28,7 @@ export interface OneEstimatorOptions extends Omit<AutofitOptions, (typeof search
 export type BestEstimator = AnyEstimator & { predictProba(x: Rows): Float64Array | Promise<Float64Array> }
 
 /** The result of {@link autofit}. */
-export interface AutofitResult extends Pick<Found, 'skipped' | 'tried'> {
+export interface AutofitResult extends Pick<Found, 'skipped' | 'tried' | 'positive'> {
   /** The best model, fitted on all rows. It accepts raw rows, and can be saved as safetensors or, without `embed`, as ONNX. */
   readonly model: Pipeline<BestEstimator>
   /** All models that were scored on every fold, from the best to the worst, including a baseline. */
@@ -56,6 +56,7 @@ const known: KnownOptions = {
   estimators: { expected: 'a list of ids, such as ["random-forest", "svm"]', fits: (ids) => Array.isArray(ids) && ids.length > 0 },
   set: kinds.object,
   metric: kinds.text,
+  positive: { expected: 'the name of a class', fits: (name) => ['string', 'number', 'boolean'].includes(typeof name) },
   ensemble: kinds.flag,
   estimator: kinds.text,
   refit: kinds.flag,
@@ -93,10 +94,12 @@ export async function autofit(table: Dataset, options: WorkflowOptions = {}): Pr
     throw new ConfigError(
       `autofit: ${ofSearch} needs a search, but estimator fits one model — expected estimators: ['${options.estimator}']`,
     )
+  const onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
+  if (options.estimator === undefined && (options.system ?? options.systemOptions) !== undefined)
+    onNote('autofit: system and systemOptions have no effect, because a search chooses its own systems (name one estimator)')
   throwIfAborted(options.signal)
   // The workflow and its report are imported late, so that importing the package stays fast.
   const { runWorkflow } = await import('../workflow/run-workflow.ts')
-  const onNote = (text: string): void => process.emitWarning(text, 'TuttiWarning')
   const fit = await runWorkflow(table, options, { onNote })
   if (fit.failure !== undefined) throw fit.failure
   // Throwing this would make the caller lose the model.
@@ -110,12 +113,12 @@ export async function autofit(table: Dataset, options: WorkflowOptions = {}): Pr
     explain: (rows, more) => explain(model, rows, { background: parts.all, ...more }),
   }
   if (!search) return result
-  const { leaderboard, metric, skipped, tried, run } = search
-  return { ...result, leaderboard, metric, skipped, tried, run }
+  const { leaderboard, metric, positive, skipped, tried, run } = search
+  return { ...result, leaderboard, metric, positive, skipped, tried, run }
 }
 
 /** Unlike the result of a search, one estimator may have no probabilities, which most metrics need. */
 async function testScoresOf({ parts: { test }, scored, scores, search }: Fitted): Promise<AutofitResult['testScores']> {
   if (!test || !scores) return undefined
-  return search || scores.task === 'values' ? scoresOn(scored, test) : { accuracy: scores.accuracy }
+  return search || scores.task === 'values' ? scoresOn(scored, test, scores, search?.positive) : { accuracy: scores.accuracy }
 }

@@ -94,7 +94,8 @@ export class FoldScores {
     const scores: number[] = []
     for (let fold = 0; this.#starts[fold + 1] * width <= predictions.length; fold++) {
       const [start, end] = [this.#starts[fold], this.#starts[fold + 1]]
-      const score = searchMetrics[metric].score(this.truth.subarray(start, end), predictions.subarray(start * width, end * width), classes)
+      const own = predictions.subarray(start * width, end * width)
+      const score = searchMetrics[metric].score(this.truth.subarray(start, end), own, classes, this.#setup.positive ?? 1)
       if (!Number.isNaN(score)) scores.push(score)
     }
     const score = mean(scores)

@@ -7,10 +7,19 @@ import { ConfigError } from '../../base/errors.ts'
 import { highestClass } from '../../systems/shared/highest-class.ts'
 import * as metrics from '../../data/metrics/index.ts'
 import { didYouMean } from '../../base/nearest-name.ts'
-import { upTo } from '../../base/up-to.ts'
+import { mean } from '../../base/statistics.ts'
+import { listed } from '../../base/text/fault-text.ts'
+import { isNumber } from '../../data/preprocessing/table.ts'
+import type { Scores } from '../trust/held-out-scores.ts'
+import { classCounts } from '../trust/rare-classes.ts'
+import { evenSample } from '../trust/sample.ts'
+import { many } from './fit-costs.ts'
 
-/** @param predictions - One value per row, or the probabilities `[rows, classes]` */
-type Score = (truth: Float64Array, predictions: Float64Array, classes: number) => number
+/**
+ * @param predictions - One value per row, or the probabilities `[rows, classes]`
+ * @param positive - The number of the class to score, if there are two
+ */
+type Score = (truth: Float64Array, predictions: Float64Array, classes: number, positive: number) => number
 
 /** A metric, with the name that users see. */
 export interface SearchMetric {
@@ -22,20 +31,31 @@ export interface SearchMetric {
 
 const labelsOf = (truth: Float64Array): Int32Array => Int32Array.from(truth)
 
-const ofClasses = (name: string, score: (truth: Int32Array, predicted: Int32Array, classes: number) => number): SearchMetric => ({
+const ofClasses = (
+  name: string,
+  score: (truth: Int32Array, predicted: Int32Array, classes: number, positive: number) => number,
+): SearchMetric => ({
   name,
   better: 'higher',
   task: 'classes',
-  score: (truth, probabilities, classes) => score(labelsOf(truth), highestClass(probabilities, classes), classes),
+  score: (truth, probabilities, classes, positive) => score(labelsOf(truth), highestClass(probabilities, classes), classes, positive),
 })
 
-/** A ranking metric is undefined for rows that lack a class. */
+/** A ranking metric is undefined for rows that lack a class. With many classes, it is the mean of those that have rows. */
 const ofRanking = (name: string, score: typeof metrics.rocAucScore): SearchMetric => ({
   name,
   better: 'higher',
   task: 'classes',
-  score: (truth, probabilities, classes) =>
-    new Set(truth).size < classes ? Number.NaN : score(labelsOf(truth), probabilities, { classes: upTo(classes) }),
+  score(truth, probabilities, classes, positive) {
+    const present = [...new Set(truth)].sort((a, b) => a - b)
+    if (present.length < (classes > many.classes ? 2 : classes)) return Number.NaN
+    const ofClass = (label: number): number => {
+      const isOfClass = labelsOf(truth).map((own) => Number(own === label))
+      const column = truth.map((_, row) => probabilities[row * classes + label])
+      return score(isOfClass, column)
+    }
+    return classes === 2 ? ofClass(positive) : mean(present.map(ofClass))
+  },
 })
 
 const ofValues = (name: string, better: SearchMetric['better'], score: Score): SearchMetric => ({ name, better, task: 'values', score })
@@ -50,7 +70,9 @@ export const searchMetrics = {
   logLoss: { name: 'log loss', better: 'lower', task: 'classes', score: logLoss },
   accuracy: ofClasses('accuracy', (truth, predicted) => metrics.accuracyScore(truth, predicted)),
   balancedAccuracy: ofClasses('balanced accuracy', (truth, predicted) => metrics.balancedAccuracyScore(truth, predicted)),
-  f1: ofClasses('F1', (truth, predicted, classes) => metrics.f1Score(truth, predicted, classes > 2 ? { average: 'macro' } : {})),
+  f1: ofClasses('F1', (truth, predicted, classes, posLabel) =>
+    metrics.f1Score(truth, predicted, classes > 2 ? { average: 'macro' } : { posLabel }),
+  ),
   rocAuc: ofRanking('ROC AUC', metrics.rocAucScore),
   averagePrecision: ofRanking('average precision', metrics.averagePrecisionScore),
   rmse: ofValues('RMSE', 'lower', (truth, values) => metrics.rootMeanSquaredError(truth, values)),
@@ -67,20 +89,71 @@ export const signed = (metric: MetricId, score: number): number => (searchMetric
 /** The metrics that every leaderboard shows. The first one is the default, because it is the least noisy. */
 export const shownMetrics = { classes: ['logLoss', 'accuracy'], values: ['rmse', 'r2'] } as const
 
-/** The scores of a fitted model on some rows, for every metric of its task. */
-export async function scoresOn(model: Pipeline, rows: Dataset): Promise<Record<string, number>> {
+/** Whether a metric scores only one of two classes. */
+export const hasPositive = (metric: MetricId): boolean => metric === 'f1' || metric === 'averagePrecision'
+
+/** The class to score, if there are two: the given one, or else the rarer one. @throws {ConfigError} if it is not one of two classes */
+export function positiveClass(data: Dataset, given: metrics.Label | undefined): string | undefined {
+  const { classes = [], targetName = 'the target' } = data
+  if (given === undefined) {
+    if (classes.length !== 2) return undefined
+    const [first, second] = classCounts(data)
+    return classes[first < second ? 0 : 1]
+  }
+  const details = { option: 'positive' }
+  if (classes.length !== 2) {
+    const got = classes.length > 0 ? `${classes.length} classes` : 'values'
+    throw new ConfigError(
+      `positive: ${targetName} has no positive class — expected two classes, got ${got} (leave out the option)`,
+      details,
+    )
+  }
+  const name = String(given)
+  if (classes.includes(name)) return name
+  throw new ConfigError(`positive: unknown class '${name}' — expected one of ${listed(classes)}${didYouMean(name, classes)}`, details)
+}
+
+/** With many classes, the metrics of probabilities use a sample of the rows that has at most this many probabilities. */
+const mostProbabilities = 2 ** 21
+
+/** The scores of a fitted model on some rows, for every metric of its task. @param known - The result of `scoreRows` for these rows */
+export async function scoresOn(model: Pipeline, rows: Dataset, known: Scores, positive?: string): Promise<Record<string, number>> {
+  if (known.task === 'values' || known.classes.length <= many.classes) return allScores(model, rows, positive)
+  const { cells, classes, accuracy } = known
+  const [truth, predicted, sampleWeight] = (['truth', 'predicted', 'rows'] as const).map((key) => cells.map((cell) => cell[key]))
+  return {
+    ...(await allScores(model, evenSample(rows, Math.ceil(mostProbabilities / classes.length)))),
+    accuracy,
+    balancedAccuracy: metrics.balancedAccuracyScore(truth, predicted, { sampleWeight }),
+    f1: metrics.f1Score(truth, predicted, { sampleWeight, average: 'macro' }),
+  }
+}
+
+async function allScores(model: Pipeline, rows: Dataset, positive?: string): Promise<Record<string, number>> {
   const classes = rows.classes && model.classes_.map(String)
   const known = withTargetInMemory(rows)
   const truth = Float64Array.from((classes ? alignClasses(known, { name: 'the training rows', classes }) : known).target!.values)
   const predictions = Float64Array.from(await (classes ? model.predictProba(rows) : model.predict(rows)))
   const own = Object.entries(searchMetrics).filter(([, { task }]) => task === (classes ? 'classes' : 'values'))
-  return Object.fromEntries(own.map(([id, { score }]) => [id, score(truth, predictions, classes?.length ?? 0)]))
+  const scored = positive === classes?.[0] ? 0 : 1
+  return Object.fromEntries(own.map(([id, { score }]) => [id, score(truth, predictions, classes?.length ?? 0, scored)]))
 }
 
 /** @throws {ConfigError} for an unknown metric, or one of the other task */
-export function requireMetric(id: string, task: SearchMetric['task']): asserts id is MetricId {
+export function requireMetric(id: string, data: Dataset): asserts id is MetricId {
+  const task = data.classes ? 'classes' : 'values'
   const ids = Object.entries(searchMetrics).flatMap(([each, metric]) => (metric.task === task ? [each] : []))
   if (ids.includes(id)) return
-  const what = Object.hasOwn(searchMetrics, id) ? `${id} does not score ${task}` : `unknown metric '${id}'`
-  throw new ConfigError(`metric: ${what} — expected one of ${ids.join(', ')}${didYouMean(id, ids)}`, { option: 'metric' })
+  const [what, fix] = Object.hasOwn(searchMetrics, id)
+    ? [`${id} does not score ${task}`, otherTask(data)]
+    : [`unknown metric '${id}'`, didYouMean(id, ids)]
+  throw new ConfigError(`metric: ${what} — expected one of ${ids.join(', ')}${fix}`, { option: 'metric' })
+}
+
+/** The end of an error about the wrong task. It is empty unless the target has numbers, which can be read as classes or as values. */
+export function otherTask({ classes, source, targetName = 'the target' }: Dataset): string {
+  if (source?.kind === 'registry' || classes?.every(isNumber) === false) return ''
+  return classes
+    ? ` (--task values learns the numbers of ${targetName})`
+    : ` (--task classes learns each value of ${targetName} as a class)`
 }

@@ -1,4 +1,7 @@
 /** The driver's side of the search: checks the options, prepares the rows and folds, and runs the system `automl-autofit`. */
+import { present } from '../../base/present.ts'
+import { memoryOf } from '../../run/launch/spread.ts'
+import { budgetOf, type SearchBudget } from './search-budget.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { storedValues } from '../../data/disk/blocks.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
@@ -16,14 +19,23 @@ import { didYouMean } from '../../base/nearest-name.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
 import type { ColumnTransformer } from '../../data/preprocessing/column-transformer.ts'
 import { anySteps } from '../../engine/records/record.ts'
-import { u } from '../../base/rng.ts'
+import { permutation, u } from '../../base/rng.ts'
 import { fit, type FitRun } from '../../run/fit.ts'
 import type { RunOptions, SpreadOptions } from '../../run/options/spec.ts'
 import type { Search } from '../charts/leaderboard.ts'
 import { classCounts } from '../trust/rare-classes.ts'
 import { encodeTable } from './encode-table.ts'
 import { estimatorFor } from './member-recipe.ts'
-import { type MetricId, requireMetric, searchMetrics, shownMetrics, signed } from './search-metrics.ts'
+import {
+  hasPositive,
+  type MetricId,
+  otherTask,
+  positiveClass,
+  requireMetric,
+  searchMetrics,
+  shownMetrics,
+  signed,
+} from './search-metrics.ts'
 import type { SearchOutcome } from './search-outcome.ts'
 import { defaultEstimators, type SearchRequest } from './search-setup.ts'
 import { availableCores } from '../../base/memory/machine.ts'
@@ -40,6 +52,8 @@ export interface SearchOptions {
   readonly set?: Readonly<Record<string, unknown>> | undefined
   /** The metric that ranks the models (default: `logLoss` for classes, or `balancedAccuracy` with balanced weights; `rmse` for values). */
   readonly metric?: MetricId | undefined
+  /** The one of two classes that `f1` and `averagePrecision` score, also in `testScores` (default: the rarer one). */
+  readonly positive?: string | number | undefined
   /** Whether the result may be an average of several models (default: true). */
   readonly ensemble?: boolean | undefined
   /** Called after each trial, with the best mean score so far. */
@@ -52,11 +66,15 @@ export interface SearchProgress {
   readonly fits: number
   readonly seconds: number
   readonly metric: string
+  /** The class that the metric scores, if it scores only one. */
+  readonly positive?: string
   readonly best: number | undefined
 }
 
 /** The result of {@link searchModels}. */
 export interface Found extends Omit<SearchOutcome, 'score'>, Search {
+  /** The one of two classes that F1 and average precision score. */
+  readonly positive: string | undefined
   readonly folds: number
   /** The number of rows that the search used. */
   readonly rows: number
@@ -74,6 +92,29 @@ export function limitsOf({ minutes, trials }: SearchOptions): Pick<SearchOptions
 const largest = { rows: 300_000, values: 2 ** 26 } as const
 const fewestRows = 10
 const sampleStream = 32
+const testStream = 33
+
+/** The decisions before a search. They depend on the machine, so a resumed search gets those of its first part. */
+export interface SearchPlan extends SearchBudget {
+  /** The class to score unless the options name one (default: the second). */
+  readonly positive?: string | undefined
+}
+
+/** Checks the options of a search, and fits it to its limits. @throws the errors of {@link budgetOf} and {@link searchModels} */
+export function planSearch(parts: HeldOut, options: SearchOptions & SpreadOptions, note: (text: string) => void): SearchPlan {
+  const request = {
+    train: parts.train,
+    refitRows: refitRowsOf(parts),
+    estimators: requestOf(parts, options).estimators,
+    areNamed: options.estimators !== undefined,
+    workers: Math.min(searchWorkers(options), availableCores()),
+    seconds: 60 * (limitsOf(options).minutes ?? Number.POSITIVE_INFINITY),
+    memoryBytes: memoryOf(options),
+  }
+  return { positive: positiveClass(parts.all, options.positive), ...budgetOf(request, note) }
+}
+
+const refitRowsOf = ({ train, all }: HeldOut): number[] => (train === all ? [all.rows] : [train.rows, all.rows])
 
 /**
  * Searches the best model for the training rows. If `signal` is aborted, it resolves with the models that were scored until then.
@@ -83,18 +124,25 @@ const sampleStream = 32
 export async function searchModels(
   parts: HeldOut,
   options: SearchOptions & SpreadOptions & RunOptions,
+  plan: SearchPlan,
   embedded?: Embedded,
 ): Promise<Found> {
-  const { minutes, trials, estimators: _, set, metric: __, ensemble = true, onProgress, onEvent, ...how } = options
-  const { train, all } = parts
+  const { minutes, trials, estimators: _, set, metric: __, positive: named, ensemble = true, onProgress, onEvent, ...how } = options
+  const { train } = parts
   const seed = how.seed ?? 1
-  const request = requestOf(train, options)
-  const { data, folds } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
+  const request = { ...requestOf(parts, options), ...present({ estimators: plan.estimators }) }
+  const positive = train.classes?.length === 2 ? positiveClass(train, named ?? plan.positive ?? train.classes[1]) : undefined
+  const scoredClass = hasPositive(request.metric) ? present({ positive }) : {}
+  const { data, folds: allFolds } = sampled(changeDataset(train, { test: undefined, assumed: undefined }), foldsOf(parts, seed), seed)
+  const folds = limitedFolds(allFolds, plan, seed)
   const { encoder, rows, columns } = encodeTable(data, embedded)
   const limits = limitsOf({ minutes, trials })
   const { name, better } = searchMetrics[request.metric]
-  const input = { ...request, folds, columns, names: rowNamesOf(rows), refitRows: train === all ? [all.rows] : [train.rows, all.rows] }
-  const systemOptions = { seconds: 60 * (limits.minutes ?? 0), trials: limits.trials ?? 0, ...(!ensemble && { members: 1 }) }
+  // The input is part of the fingerprint of a checkpoint, so it has `positive` only if that differs from the default.
+  const scoresFirst = hasPositive(request.metric) && positive === train.classes?.[0]
+  const input = { ...request, folds, columns, names: rowNamesOf(rows), refitRows: refitRowsOf(parts), ...(scoresFirst && { positive: 0 }) }
+  const maxTrials = Math.min(limits.trials ?? plan.maxTrials ?? 0, plan.maxTrials ?? Number.POSITIVE_INFINITY)
+  const systemOptions = { seconds: 60 * (limits.minutes ?? 0), trials: maxTrials, ...(!ensemble && { members: 1 }) }
   const run = await fit(
     {
       ...how,
@@ -114,6 +162,7 @@ export async function searchModels(
           fits: event.step,
           seconds: event.time,
           metric: name,
+          ...scoredClass,
           best: Number.isNaN(event.loss) ? undefined : signed(request.metric, event.loss),
         })
       },
@@ -133,7 +182,9 @@ export async function searchModels(
   const history = scores.filter(({ score }, at) => score !== scores[at - 1]?.score)
   return {
     ...outcome,
-    metric: { name, better },
+    skipped: [...outcome.skipped, ...(plan.skipped ?? [])],
+    metric: { name, better, ...scoredClass },
+    positive,
     history,
     folds: folds.length,
     rows: data.rows,
@@ -147,7 +198,7 @@ export async function searchModels(
 export const searchWorkers = ({ workers }: SpreadOptions): number => workers ?? availableCores()
 
 /** Checks the options that depend on the task. */
-function requestOf(data: Dataset, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
+function requestOf({ train: data, all }: HeldOut, options: SearchOptions): Pick<SearchRequest, 'estimators' | 'fixed' | 'metric'> {
   const { name, target, classes, rows } = data
   if (target === undefined || target.shape.length > 1)
     throw new DataError(`autofit: ${name} has no target to predict — expected one class or value per row (name the target column)`)
@@ -156,12 +207,12 @@ function requestOf(data: Dataset, options: SearchOptions): Pick<SearchRequest, '
   const task = classes ? 'classes' : 'values'
   const isBalanced = options.set?.['classWeight'] === 'balanced'
   const metric = options.metric ?? (isBalanced && classes ? 'balancedAccuracy' : shownMetrics[task][0])
-  requireMetric(metric, task)
+  requireMetric(metric, all)
   const set = Object.entries({ ...(metric === 'balancedAccuracy' && { classWeight: 'balanced' }), ...options.set })
   const estimators = [...new Set(options.estimators ?? defaultEstimators(task))]
   const fixed = estimators.map((id) => {
     const estimator = estimatorFor(id, task)
-    if (estimator === undefined) throw unknownEstimator(id, task)
+    if (estimator === undefined) throw unknownEstimator(id, task, all)
     const own = set
       .map(([option, value]) => [estimator.optionName(option), value] as const)
       .filter(([option]) => option in estimator.options)
@@ -194,9 +245,10 @@ function requireLearnableTarget(data: Dataset): void {
   throw new DataError(`autofit: ${targetName} is the same in all training rows — expected at least two values (name another target)`)
 }
 
-function unknownEstimator(id: string, task: 'classes' | 'values'): ConfigError {
+function unknownEstimator(id: string, task: 'classes' | 'values', data: Dataset): ConfigError {
   const ids = Object.keys(table).filter((other) => task in table[other])
-  if (Object.hasOwn(table, id)) return new ConfigError(`estimators: ${id} does not learn ${task} — expected one of ${ids.join(', ')}`)
+  if (Object.hasOwn(table, id))
+    return new ConfigError(`estimators: ${id} does not learn ${task} — expected one of ${ids.join(', ')}${otherTask(data)}`)
   return new ConfigError(`estimators: unknown estimator '${id}'${didYouMean(id, ids) || ` — expected one of ${ids.join(', ')}`}`)
 }
 
@@ -207,6 +259,16 @@ function foldsOf({ train, rule, folds }: HeldOut, seed: number): readonly Fold[]
   if (train.rows > 10_000) return first.slice(0, 3)
   const repeats = rule.kind === 'random' && train.rows < 600 ? [1] : []
   return [...first, ...repeats.flatMap((repeat) => holdOut(train, { test: 0, seed: seed + repeat }).folds())]
+}
+
+function limitedFolds(all: readonly Fold[], { maxFolds, maxTestRows = Number.POSITIVE_INFINITY }: SearchBudget, seed: number): Fold[] {
+  const folds = all.slice(0, maxFolds)
+  const most = Math.ceil(maxTestRows / folds.length)
+  const some = (rows: Int32Array): Int32Array =>
+    permutation(seed, testStream, rows.length)
+      .slice(0, most)
+      .map((at) => rows[at])
+  return folds.map(([train, test]) => [train, test.length > most ? some(test).sort() : test])
 }
 
 function sampled(data: Dataset, folds: readonly Fold[], seed: number): { readonly data: Dataset; readonly folds: readonly Fold[] } {

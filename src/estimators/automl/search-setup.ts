@@ -20,6 +20,8 @@ export interface SearchRequest {
   /** Options that are not searched, by estimator. */
   readonly fixed: Readonly<Record<string, Candidate>>
   readonly metric: MetricId
+  /** The number of the class that the metric scores, if there are two (default: 1). */
+  readonly positive?: number | undefined
   /** The rows of each fit of the chosen model. The search leaves time for them. */
   readonly refitRows: readonly number[]
 }
@@ -58,6 +60,7 @@ export function setupOfSite(site: SearchSite): SearchSetup {
   return {
     shape: { ...columns, rows: Math.max(...folds.map(([train]) => train.length)), width, classes, targetStd },
     ...{ folds, estimators, fixed, metric, workers, refitWorkers },
+    positive: input.positive,
     refitRows: input.refitRows ?? [rows],
     seconds: options.seconds || undefined,
     trials: options.trials || undefined,

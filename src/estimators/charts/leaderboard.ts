@@ -25,7 +25,8 @@ export interface LeaderboardRow {
 /** The result of comparing models. */
 export interface Search {
   readonly leaderboard: readonly LeaderboardRow[]
-  readonly metric: { readonly name: string; readonly better: 'higher' | 'lower' }
+  /** `positive` is the class that the metric scores, if it scores only one. */
+  readonly metric: { readonly name: string; readonly better: 'higher' | 'lower'; readonly positive?: string }
   /** The best score so far, at several times since the start. */
   readonly history?: readonly { readonly seconds: number; readonly score: number }[] | undefined
 }

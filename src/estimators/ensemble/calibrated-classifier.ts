@@ -93,9 +93,11 @@ export class CalibratedClassifierCV<Inner extends Member = LinearSVC> extends Cl
     const numTested = countClasses(tested)
     // The curve of a class without rows would be flat, so a fold that lacks one is calibrated on the test rows of all folds.
     let pooled: Calibration | undefined
-    const calibrations = tests.map((test, at) =>
-      countClasses(test) === numTested ? calibrate(scores[at], test) : (pooled ??= calibrate(concatenate(Float64Array, scores), tested)),
-    )
+    const calibrations = tests.map((test, at) => {
+      if (countClasses(test) === numTested) return calibrate(scores[at], test)
+      pooled ??= calibrate(concatenate(Float64Array, scores), tested)
+      return pooled
+    })
     return { members, facts: { method, calibrations } }
   }
 

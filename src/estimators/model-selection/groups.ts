@@ -1,7 +1,6 @@
 /** Passes the groups and weights of rows on to the models inside other models. */
 import { ConfigError } from '../../base/errors.ts'
 import type { Label } from '../../data/metrics/labels.ts'
-import { warn } from '../../data/metrics/warn.ts'
 import type { FitOptions } from '../estimator.ts'
 import { isModel } from '../registry.ts'
 import { KFold, StratifiedKFold } from './folds.ts'
@@ -42,7 +41,10 @@ export function checkGroups(who: string, groups: GroupedFitOptions['groups'], ro
   if (groups.length !== rows && splitters.some(readsGroups))
     throw new ConfigError(`${who}: invalid groups — expected ${rows} values, one per row, got ${groups.length}`)
   for (const { owner } of splitters.filter((each) => !readsGroups(each)))
-    warn(`${owner}: cv ignores groups, so a group can be in both the training and the test rows of a fold (pass cv: new GroupKFold())`)
+    process.emitWarning(
+      `${owner}: cv ignores groups, so a group can be in both the training and the test rows of a fold (pass cv: new GroupKFold())`,
+      'TuttiWarning',
+    )
 }
 
 /** The options for fitting `model` on some rows (default: all). They have the weights of these rows, and their groups if it needs them. */

@@ -1,3 +1,5 @@
+import { upTo } from '../../base/up-to.ts'
+import { take } from '../../data/rows/take.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { datasetBlocks } from '../../data/disk/dataset-blocks.ts'
 import { columnMoments } from '../../data/standardise.ts'
@@ -47,12 +49,19 @@ export function scoreRows(model: Pipeline, rows: Dataset, train: Dataset): Promi
   return rows.classes ? scoreClasses(model, rows, rows.classes) : scoreValues(model, rows, train)
 }
 
+/** A classifier computes a score for each row and class, so it gets only enough rows at once for this many scores. */
+const scoresAtOnce = 2 ** 21
+
 /** Calls `visit` with the prediction and the target of each row. */
 export async function eachPrediction(model: Pipeline, rows: Dataset, visit: (predicted: number, target: number) => void): Promise<void> {
-  for (const { block } of datasetBlocks(model.transform(rows))) {
-    const [predicted, targets] = [await model.estimator_.predict(block), block.target?.values]
-    for (let row = 0; row < predicted.length; row++) visit(predicted[row], targets?.[row] ?? 0)
-  }
+  const most = Math.ceil(scoresAtOnce / (rows.classes?.length ?? 1))
+  for (const { block } of datasetBlocks(model.transform(rows)))
+    for (let start = 0; start < block.rows; start += most) {
+      const numbers = (): number[] => upTo(Math.min(most, block.rows - start)).map((at) => start + at)
+      const some = block.rows <= most ? block : take(block, numbers())
+      const [predicted, targets] = [await model.estimator_.predict(some), some.target?.values]
+      for (let row = 0; row < predicted.length; row++) visit(predicted[row], targets?.[row] ?? 0)
+    }
 }
 
 async function scoreClasses(model: Pipeline, data: Dataset, classes: readonly string[]): Promise<ClassScores> {

@@ -1,3 +1,4 @@
+import { otherTask } from '../automl/search-metrics.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { ConfigError } from '../../base/errors.ts'
 import { type AnyEstimator, estimators, SelfTrainingClassifier } from '../index.ts'
@@ -33,7 +34,7 @@ export function chooseEstimator(
   if (Estimator === undefined) {
     const others = Object.entries(estimators).flatMap(([other, row]) => (task in row ? [other] : []))
     const target = data.targetName ?? 'the target'
-    const other = mayBeValues ? ' (--task values learns its numbers)' : ''
+    const other = mayBeValues ? ' (--task values learns its numbers)' : otherTask(data)
     throw new ConfigError(`estimator: ${id} does not learn ${task}, which ${target} holds — expected one of ${others.join(', ')}${other}`)
   }
   const takesSeed = seed !== undefined && 'seed' in (new Estimator() as AnyEstimator).options

@@ -2,7 +2,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError } from '../../base/errors.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import type { Embedded } from '../../data/preprocessing/automatic.ts'
-import { type Found, searchModels, searchWorkers } from '../automl/search-models.ts'
+import { type Found, planSearch, searchModels, searchWorkers } from '../automl/search-models.ts'
 import { Pipeline } from '../pipeline.ts'
 import { changeDataset } from '../../data/make-dataset.ts'
 import { CalibratedClassifierCV } from '../ensemble/calibrated-classifier.ts'
@@ -19,9 +19,11 @@ import { availableCores } from '../../base/memory/machine.ts'
 /** Searches the best model for the training rows, or resumes that search. Then it fits that model on them. */
 export async function fitBest({ parts, folder, listener }: Workflow, how: AutofitOptions, embedded?: Embedded): Promise<Candidate> {
   const { signal } = how
+  const newPlan = () => planSearch(parts, how, (text) => listener.onNote(text))
+  const plan = folder ? folder.searchPlan(newPlan) : newPlan()
   await listener.onStage?.({ name: 'search' })
   const started = performance.now()
-  const found = await searchModels(parts, how, embedded)
+  const found = await searchModels(parts, how, plan, embedded)
   const searched = performance.now()
   const { leaderboard, metric, skipped, tried, folds, chosen } = found
   const facts = { metric, leaderboard, skipped, tried, folds, searchSeconds: (searched - started) / 1000 }

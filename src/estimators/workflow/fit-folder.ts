@@ -9,6 +9,7 @@ import { lockFolder } from '../../engine/records/folder-lock.ts'
 import { readConfig, RunFolder } from '../../engine/records/run-folder.ts'
 import { memoryNotes, type RunEvent, unsavedText } from '../../run/options/events.ts'
 import type { SpreadOptions } from '../../run/options/spec.ts'
+import type { SearchPlan } from '../automl/search-models.ts'
 import { importances as importanceChart } from '../charts/importances.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { confusionChart } from '../trust/report/classes.ts'
@@ -48,6 +49,7 @@ export class FitFolder {
   /** Whether the files in the folder belong to this workflow. */
   readonly #isOwn: boolean
   #hasBegun = false
+  #plan: SearchPlan | undefined
 
   constructor(dir: string, table: Dataset, options: WorkflowOptions, listener: WorkflowListener) {
     const { resume, overwrite = false } = options
@@ -92,6 +94,13 @@ export class FitFolder {
     throw new CheckpointError(
       `resume: ${what} changed since ${this.#dir} was written — expected the same ${changed}, got others (start a new fit)`,
     )
+  }
+
+  /** The plan of the search that is resumed, or else a new one. Searches of version 0.3 had an empty plan. */
+  searchPlan(create: () => SearchPlan): SearchPlan {
+    const { resume } = this.record
+    this.#plan = resume !== undefined && hasCheckpoint(resume) ? (readFitState(resume)?.plan ?? {}) : create()
+    return this.#plan
   }
 
   /** Saves the model of one estimator, so that a resumed workflow does not fit it again. */
@@ -159,7 +168,7 @@ export class FitFolder {
   /** A full disk is not reported here, because saving the model reports it. */
   #saveState(fitted: FitState['fitted']): void {
     const { flags } = this.#options
-    const text = `${JSON.stringify({ ...(flags ? { flags } : { script: this.#script() }), fitted }, undefined, 2)}\n`
+    const text = `${JSON.stringify({ ...(flags ? { flags } : { script: this.#script() }), plan: this.#plan, fitted }, undefined, 2)}\n`
     writeFailure(() => replaceFile(join(this.#dir, fitStateFile), new TextEncoder().encode(text)))
   }
 

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { objectIn } from '../../base/files/object-in.ts'
+import type { SearchPlan } from '../automl/search-models.ts'
 
 /** The file in a run folder that lets a workflow resume. It is removed when the workflow has finished. */
 export const fitStateFile = 'fit.json'
@@ -11,6 +12,7 @@ export interface FitState {
   readonly flags?: object
   /** The options as JSON, if `autofit` started it. */
   readonly script?: string
+  readonly plan?: SearchPlan | undefined
   /** Present once the model of one estimator is saved: the seconds that it took, and the fingerprint of its rows. */
   readonly fitted?: { readonly seconds: number; readonly rows: string } | undefined
 }

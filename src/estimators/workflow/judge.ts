@@ -1,7 +1,10 @@
+import { widthOf } from '../../data/sparse.ts'
+import { evenSample } from '../trust/sample.ts'
+import { isBroad } from '../automl/fit-costs.ts'
 import type { Dataset } from '../../data/dataset.ts'
 import { isTable } from '../../data/is-table.ts'
 import { labelledRows } from '../../data/rows/unlabelled.ts'
-import { type Importance, permutationImportance } from '../explain/permutation-importance.ts'
+import { type Importance, type ImportanceOptions, permutationImportance } from '../explain/permutation-importance.ts'
 import type { Pipeline } from '../pipeline.ts'
 import { fitWarnings } from '../trust/fit-warnings.ts'
 import { eachPrediction, type Scores, scoreRows } from '../trust/held-out-scores.ts'
@@ -36,7 +39,27 @@ export async function judge({ parts, task, folder, listener }: Workflow, { score
   const warnings = await fitWarnings(scored, known, scores, search)
   if (!folder || !isTable(parts.all)) return { scores, warnings, importances: [] }
   await listener.onStage?.({ name: 'importances' })
-  return { scores, warnings, importances: await permutationImportance(scored, rows, { onProgress: (work) => listener.onWork?.(work) }) }
+  const effort = isBroad(rows) ? await importanceEffort(scored, rows, search ? Math.max(2, search.seconds / 4) : 30) : {}
+  if (!effort) {
+    listener.onNote('the columns are not ranked, because that would take too long (call permutationImportance in a script)')
+    return { scores, warnings, importances: [] }
+  }
+  const importances = await permutationImportance(scored, rows, { ...effort, onProgress: (work) => listener.onWork?.(work) })
+  return { scores, warnings, importances }
+}
+
+/** Importances of fewer rows are mostly noise. */
+const fewestRows = 200
+
+/** The rows and shuffles that take about `seconds`, because each shuffle of each column needs a prediction. Undefined if none do. */
+async function importanceEffort(model: Pipeline, rows: Dataset, seconds: number): Promise<ImportanceOptions | undefined> {
+  const sample = evenSample(rows, fewestRows)
+  const started = performance.now()
+  await model.score(sample)
+  const affordable = Math.floor((sample.rows * 1000 * seconds) / (widthOf(rows) * (performance.now() - started)))
+  if (affordable < sample.rows) return undefined
+  const maxSamples = Math.min(affordable, rows.rows, 2000)
+  return { maxSamples, nRepeats: Math.min(3, Math.floor(affordable / maxSamples)) }
 }
 
 async function countClusters(model: Pipeline, rows: Dataset): Promise<Cluster[]> {

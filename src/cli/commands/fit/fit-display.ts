@@ -1,3 +1,4 @@
+import { shownText } from '../../../base/text/fault-text.ts'
 import { AbortError } from '../../../base/errors.ts'
 import { limitsOf, type SearchProgress, searchWorkers } from '../../../estimators/automl/search-models.ts'
 import type { Stage, WorkflowListener, WorkflowOptions } from '../../../estimators/workflow/workflow.ts'
@@ -89,12 +90,13 @@ export class FitDisplay implements WorkflowListener, Disposable {
     else if (event.type === 'unsaved') (this.#progress ?? output).note(unsavedText(event))
   }
 
-  readonly onProgress = ({ fits, seconds, metric, best }: SearchProgress): void => {
+  readonly onProgress = ({ fits, seconds, metric, positive, best }: SearchProgress): void => {
     const total = Math.ceil(60 * (limitsOf(this.#options).minutes ?? Number.POSITIVE_INFINITY))
     const isTimed = Number.isFinite(total)
     const title = `search ×${searchWorkers(this.#options)}`
     this.#progress ??= createProgress(this.#context.output, { title, total, unit: isTimed ? 's' : 'fits' })
-    const score = best === undefined ? '' : `best ${metric} ${formatMetric(metric, best)}`
+    const name = positive === undefined ? metric : `${metric} of '${shownText(positive)}'`
+    const score = best === undefined ? '' : `best ${name} ${formatMetric(metric, best)}`
     this.#progress.update(isTimed ? Math.min(total, Math.floor(seconds)) : fits, isTimed ? `${formatCount(fits)} fits, ${score}` : score)
   }
 

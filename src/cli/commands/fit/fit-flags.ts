@@ -10,6 +10,7 @@ export interface FitFlags extends Readonly<Record<string, unknown>> {
   readonly minutes?: number
   readonly trials?: number
   readonly metric?: string
+  readonly positive?: string
   readonly ensemble?: boolean
   readonly embed?: string
   readonly embedColumns?: readonly string[]

@@ -23,7 +23,7 @@ interface Section {
 export function printFit(fit: Fitted, dir: string, output: Output): void {
   const { task, parts, seconds, search, importances, warnings, encoder, modelRows } = fit
   const { model, onnx, leaderboard, pictures, report: page } = fit.files!
-  const { text, facts } = fit.scores ? scoreSection(fit.scores) : clusterSection(fit)
+  const { text, facts } = fit.scores ? scoreSection(fit.scores, output.json) : clusterSection(fit)
   const privacy = readSummary(dir)?.privacy
   const isScored = fit.model === fit.scored
   const origin = `${isScored ? 'the one that was scored, on' : 'fitted again, on all'} ${formatCount(modelRows)} rows`
@@ -57,7 +57,10 @@ function heading({ name, task, parts: { rule, train, test, all }, seconds }: Fit
   return `${head}\n\nOn ${rule.kind === 'last' ? 'the last ' : ''}${formatCount(test.rows)} ${test.rows === 1 ? 'row that was' : 'rows that were'} held out${groups}:`
 }
 
-function scoreSection(scores: Scores): Section {
+/** The JSON of a confusion matrix with more classes would exceed the length of a string. */
+const mostMatrixClasses = 7500
+
+function scoreSection(scores: Scores, isJson: boolean): Section {
   if (scores.task === 'values') {
     const { r2, rootMeanSquaredError, meanAbsoluteError } = scores
     return { text: valuesReport(r2, rootMeanSquaredError, meanAbsoluteError).trimEnd(), facts: { r2 } }
@@ -69,7 +72,8 @@ function scoreSection(scores: Scores): Section {
     cells.map(({ predicted }) => classes[predicted]!),
     { classes, sampleWeight: cells.map(({ rows }) => rows) },
   ] as const
-  return { text: report(...given).trimEnd(), facts: { accuracy: accuracyScore(...given), classes, confusion: confusionMatrix(...given) } }
+  const confusion = isJson && classes.length <= mostMatrixClasses ? confusionMatrix(...given) : undefined
+  return { text: report(...given).trimEnd(), facts: { accuracy: accuracyScore(...given), classes, confusion } }
 }
 
 /** The most clusters that are printed. Noise is always printed. */

@@ -7,12 +7,12 @@ import { fitStateFile, readFitState } from '../../../estimators/workflow/fit-sta
 import { addOptions } from '../../options/run-options.ts'
 import type { AddCommand } from '../../terminal/context.ts'
 import { flagOf } from '../../terminal/output.ts'
-import { argument, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
+import { argument, camelCase, parseCount, parseNumber, parseSetting, repeatable } from '../../terminal/parse.ts'
 import { asksForSearch, type FitFlags, ofRun, portable, shared } from './fit-flags.ts'
 
 const examples = `
 Examples:
-  tutti fit --data customers.csv --target stays
+  tutti fit customers.csv --target stays
   tutti fit --data customers.csv --target stays --minutes 5 --workers 8 --metric roc-auc
   tutti fit --data customers.csv --target stays --estimator random-forest,svm,mlp
   tutti fit --estimator random-forest --data adult.csv --target income
@@ -36,6 +36,7 @@ export const addFit: AddCommand = (program, context) => {
     .description(
       'Finds the best model for a table, or fits one estimator. Prints its score on held-out rows and the feature importances, and saves the model.',
     )
+    .argument('[data]', 'the same as --data')
     .option('--estimator <ids>', 'random-forest, logistic-regression, k-means, …; several are compared; an unknown id lists all')
     .option('--data <file|id>', "your table, such as my.csv or 'parts/*.parquet', or an id from `tutti data`")
     .option('--set <key=value>', 'option of the estimator, such as n-estimators=300; may be repeated', repeatable(parseSetting))
@@ -60,6 +61,7 @@ export const addFit: AddCommand = (program, context) => {
       '--metric <name>',
       'ranks the models: log-loss (default), accuracy, balanced-accuracy, f1, roc-auc or average-precision; for values: rmse (default), mae or r2',
     )
+    .option('--positive <class>', 'the one of two classes that f1 and average-precision score (default: the rarer one)')
     .option('--no-ensemble', 'choose one model, even if an average of several is better')
     .optionsGroup('Record and output:')
     .option('--resume <dir>', 'resume the fit in this folder, with its original options')
@@ -68,8 +70,15 @@ export const addFit: AddCommand = (program, context) => {
     .option('--force', 'overwrite the record in --out')
     .option('--json', 'print one JSON document')
     .addHelpText('after', examples)
-    .action(async (parsed: FitFlags) => {
-      const flags = flagsOf(parsed, command)
+    .action(async (data: string | undefined, parsed: FitFlags) => {
+      if (data !== undefined && (parsed.data ?? data) !== data)
+        throw new ConfigError(
+          `fit: there are two tables — expected one, got ${data} and --data ${parsed.data} (put a pattern in quotes to read several files)`,
+        )
+      if (data !== undefined) command.setOptionValueWithSource('data', data, 'cli')
+      const flags = flagsOf(command.opts<FitFlags>(), command)
+      if (flags.positive !== undefined && !['f1', 'averagePrecision'].includes(camelCase(flags.metric ?? '')))
+        throw new ConfigError('--positive: the metric does not score one class — expected --metric f1 or --metric average-precision')
       if (asksForSearch(flags) && (flags.system !== undefined || flags.systemSet?.length))
         throw new ConfigError('--system: a search chooses its own systems — expected one --estimator, and no flag of the search')
       if (flags.embedColumns && flags.embed === undefined)

@@ -1,3 +1,4 @@
+import { shownText } from '../../../base/text/fault-text.ts'
 import type { Found } from '../../../estimators/automl/search-models.ts'
 import type { LeaderboardRow } from '../../../estimators/charts/leaderboard.ts'
 import { counted, formatCount, formatDeviation, formatMetric, formatSeconds } from '../../../base/text/format.ts'
@@ -21,12 +22,17 @@ export function leaderboardText({ leaderboard, metric, skipped, tried, folds, ro
     number('predict', ({ predictSeconds }) => formatSeconds(predictSeconds)),
     ...(shown.some(({ weight }) => weight) ? [number('weight', ({ weight }) => weight?.toFixed(2) ?? '')] : []),
   ])
+  const isMean = metric.positive === undefined && ['F1', 'average precision'].includes(metric.name)
   return [
     `Tried ${counted(tried, 'model')} in ${formatSeconds(seconds)}, by cross-validation of ${formatCount(rows)} rows with ${folds} folds:`,
     '',
     table,
     '',
     `* is the chosen model. A ${metric.better} ${metric.name} is better. The time to predict is for 1,000 rows.`,
+    ...(metric.positive === undefined
+      ? []
+      : [`The ${metric.name} is that of the class '${shownText(metric.positive)}'. --positive chooses the class.`]),
+    ...(isMean ? [`The ${metric.name} is the mean of all classes.`] : []),
     ...(leaderboard[0]?.isChosen ? [] : ['With so few rows, the small lead of a single model may be luck, so the ensemble is chosen.']),
     ...skipped.map(({ name, reason }) => `${name} is not listed: ${reason}`),
   ].join('\n')

@@ -62,13 +62,21 @@ export async function runFit(flags: FitFlags, context: CommandContext): Promise<
 
 /** Converts the flags to options of the workflow. @throws {ConfigError} for an unknown estimator */
 async function optionsOf(flags: FitFlags, settings: RunSettings): Promise<WorkflowOptions> {
-  const { split, test, refit, embed, embedColumns, minutes, trials, ensemble, metric, system, systemSet } = flags
+  const { split, test, refit, embed, embedColumns, minutes, trials, ensemble, metric, positive, system, systemSet } = flags
   const set = Object.fromEntries(flags.set ?? [])
   const common = { ...spreadOf(settings), ...present({ seed: settings.seed }), split, test, refit, embed, embedColumns, set }
   const estimators = flags.estimator?.split(',').map((each) => each.trim())
   for (const id of estimators ?? []) estimatorClasses(id)
   if (asksForSearch(flags))
-    return { ...common, estimators, minutes, trials, ensemble, metric: metric === undefined ? undefined : (camelCase(metric) as MetricId) }
+    return {
+      ...common,
+      estimators,
+      minutes,
+      trials,
+      ensemble,
+      positive,
+      metric: metric === undefined ? undefined : (camelCase(metric) as MetricId),
+    }
   return {
     ...common,
     ...(system !== undefined && { system: await systemNamed(system) }),

@@ -25,7 +25,7 @@ export function searchSection({ leaderboard: all, metric, history = [] }: Search
     history: 'If the line is flat at the end, a longer search will probably gain little.',
   }
   return html`<h2>Leaderboard</h2>
-<p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
+<p class="soft">These scores come from cross-validation on the training rows. The chosen model is highlighted.${metric.positive !== undefined && ` The ${metric.name} is that of the class '${metric.positive}'.`}${shown.length < all.length && ` The table lists ${shown.length} of ${all.length} models.`}</p>
 ${figures([figure(leaderboard(all, metric), captions.scores), history.length > 1 && figure(historyChart(history, metric), captions.history)])}
 ${table(['Model', metric.name, ...others, 'Fit', 'Predict 1,000 rows'], rows, 'models')}`
 }

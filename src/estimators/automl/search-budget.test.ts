@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest'
+import { fromArrays } from '../../data/convert/from-arrays.ts'
+import { type BudgetRequest, budgetOf } from './search-budget.ts'
+
+function budget([rows, width, classes]: readonly [number, number, number], limits: Partial<BudgetRequest>) {
+  const target = Array.from({ length: rows }, (_, row) => `c${row % classes}`)
+  const train = fromArrays({ features: new Float32Array(rows * width), shape: [rows, width], target })
+  const estimators = ['hist-gradient-boosting', 'logistic-regression', 'random-forest']
+  const request = { train, refitRows: [rows], estimators, areNamed: false, workers: 2, seconds: 60, memoryBytes: 8e9, ...limits }
+  const notes: string[] = []
+  return { ...budgetOf(request, (text) => notes.push(text)), notes }
+}
+
+it('does not restrict an ordinary table', () => {
+  expect(budget([1000, 10, 3], { seconds: 0.01, memoryBytes: undefined })).toEqual({ notes: [] })
+})
+
+it('tries cheap estimators first, and leaves out slow ones', () => {
+  const { estimators, skipped, maxFolds, maxTestRows } = budget([3000, 5, 300], { seconds: 6 })
+  expect([estimators, maxFolds, maxTestRows]).toEqual([['gaussian-nb', 'logistic-regression'], 3, 1000])
+  expect(skipped?.map(({ name }) => name)).toEqual(['hist-gradient-boosting', 'random-forest'])
+})
+
+it('leaves out a forest that exceeds the memory, also with few classes', () => {
+  const { skipped } = budget([100, 5, 20], { refitRows: [300_000], memoryBytes: 1e9 })
+  expect(skipped).toEqual([{ name: 'random-forest', reason: expect.stringContaining('too large for the memory') }])
+})
+
+it('refuses limits that no estimator can keep', () => {
+  expect(() => budget([10, 100_000, 2], { seconds: 6 })).toThrow('100,000 columns and 2 classes cannot keep the time limit')
+  expect(() => budget([10, 100_000, 2], { memoryBytes: 3e8 })).toThrow('does not fit')
+})
+
+it('only warns about the time of a named estimator', () => {
+  const { estimators, notes } = budget([3000, 5, 300], { seconds: 1, estimators: ['svm'], areNamed: true })
+  expect([estimators, notes]).toEqual([['svm'], [expect.stringContaining('cannot keep the time limit')]])
+})
