@@ -67,6 +67,9 @@ export class Pipeline<Last extends AnyEstimator = AnyEstimator> {
    * @param how - Options for the last step. Earlier steps use the same workers.
    * @returns the pipeline itself
    */
+  fit(x: RawRows, how?: FitOptions): Promise<this>
+  fit(x: RawRows, y: PartialTarget | undefined, how?: FitOptions): Promise<this>
+  // These are separate overloads, because a union of models can be called only with the signatures that all of them have.
   fit(x: RawRows, how?: GroupedFitOptions): Promise<this>
   fit(x: RawRows, y: PartialTarget | undefined, how?: GroupedFitOptions): Promise<this>
   async fit(x: RawRows, second?: PartialTarget | FitOptions, third?: FitOptions): Promise<this> {

@@ -1,10 +1,8 @@
 /** Weights, groups and classes in the folds of cross-validation, searches, calibration and stacking. */
 import { describe, expect, it } from 'vitest'
-import * as tutti from '../../dist/index.js'
 import { slow } from '../slow.ts'
-import { withWarnings } from '../with-warnings.ts'
-
-const {
+import { withWarnings } from '../estimators/with-warnings.ts'
+import {
   CalibratedClassifierCV,
   crossValidate,
   crossValScore,
@@ -14,8 +12,13 @@ const {
   GridSearchCV,
   GroupKFold,
   KFold,
-} = tutti
-const { LogisticRegression, metrics, PCA, Pipeline, scorers, StackingClassifier, VotingClassifier } = tutti
+  LogisticRegression,
+  metrics,
+  PCA,
+  Pipeline,
+  StackingClassifier,
+  VotingClassifier,
+} from '../../dist/index.js'
 
 const times = <Value>(length: number, make: (row: number) => Value): Value[] => Array.from({ length }, (_, row) => make(row))
 const sorted = times(60, (row) => Math.floor(row / 20))
@@ -40,7 +43,7 @@ describe('sampleWeight', () => {
     const search = new GridSearchCV({ estimator: new DummyClassifier({ strategy: 'constant' }), paramGrid: { constant: [0, 1] } })
     const { warnings } = await withWarnings(() => search.fit(x, thirds, { sampleWeight }))
     expect([search.bestParams_, search.bestScore_, search.score(x, thirds, { sampleWeight })]).toEqual([{ constant: 1 }, 1, 1])
-    expect(warnings).toContain('that fold has no score')
+    expect(warnings.join()).toContain('that fold has no score')
   })
 
   it('warns of a function that cannot take it, and keeps anonymous functions apart', async () => {
@@ -48,7 +51,7 @@ describe('sampleWeight', () => {
       crossValidate(new DummyRegressor(), x, thirds, { cv: 2, sampleWeight: thirds, scoring: [() => 1, () => 2] }),
     )
     expect(result.testScores).toEqual({ score: Float64Array.of(1, 1), score2: Float64Array.of(2, 2) })
-    expect(warnings).toContain('score2 ignores sampleWeight')
+    expect(warnings.join()).toContain('score2 ignores sampleWeight')
   })
 })
 
@@ -57,7 +60,7 @@ describe('groups', () => {
 
   it('warn without a splitter that reads them', async () => {
     const { warnings } = await withWarnings(() => crossValScore(new DummyClassifier(), x, thirds, { groups }))
-    expect(warnings).toContain('crossValidate: cv ignores groups')
+    expect(warnings.join()).toContain('crossValidate: cv ignores groups')
   })
 
   it.each(['search', 'calibration', 'stacking', 'pipeline'] as const)('reach the splitter of a nested %s', slow, async (kind) => {
@@ -104,7 +107,7 @@ describe('folds that lack a class', () => {
     const { result, warnings } = await withWarnings(() =>
       new CalibratedClassifierCV({ cv: 2, estimator }).fit([...x, [40]], [...sorted, 3]),
     )
-    expect(warnings).toContain("lack the class '3', so 1 of 61 test rows")
+    expect(warnings.join()).toContain("lack the class '3', so 1 of 61 test rows")
     expect(result.score(x, sorted)).toBe(1)
   })
 
@@ -119,9 +122,9 @@ describe('the positive class', () => {
     const y = times(60, (row) => (row < 20 && row % 4 > 0 ? 1 : 2))
     const flags = y.map((label) => Number(label === 1))
     for (const estimator of [new GaussianNB(), new LogisticRegression()]) {
-      const [model, flagged] = [await estimator.clone().fit(x, y), await estimator.clone().fit(x, flags)]
-      for (const scorer of [scorers.f1, scorers.recall, scorers.averagePrecision])
-        expect(await scorer(model, x, y)).toBeCloseTo(await scorer(flagged, x, flags), 9)
+      const scoresOf = async (target: number[]) =>
+        (await crossValidate(estimator, x, target, { cv: 2, scoring: ['f1', 'recall', 'averagePrecision'] })).testScores
+      expect(await scoresOf(y)).toEqual(await scoresOf(flags))
     }
   })
 
@@ -132,7 +135,7 @@ describe('the positive class', () => {
   it('is named if it is the frequent one', async () => {
     const y = times(60, (row) => (row % 10 === 0 ? 'fraud' : 'ok'))
     const { warnings } = await withWarnings(() => crossValScore(new DummyClassifier(), x, y, { scoring: 'f1' }))
-    expect(warnings).toContain("f1 scores the class 'ok', which has 90")
+    expect(warnings.join()).toContain("f1 scores the class 'ok', which has 90")
   })
 })
 

@@ -1,10 +1,10 @@
 /** Each option of the searches, splitters, metrics and ensembles changes the result, or is rejected. */
 import { describe, it } from 'vitest'
 import { slow } from '../slow.ts'
-import { withWarnings } from '../with-warnings.ts'
-import * as tutti from '../../dist/index.js'
+import { withWarnings } from '../estimators/with-warnings.ts'
 import { acceptedOptions, expectOptionsMatter, type Options, type Result, type Subject } from './option-contract.ts'
 
+const tutti = await import('../../dist/index.js')
 const { data, DummyClassifier, DummyRegressor, GaussianNB, GroupKFold, LinearSVC, metrics, Ridge } = tutti
 type Cases = Subject['cases']
 
@@ -25,7 +25,7 @@ const strict =
   (call: Result): Result =>
   async (options) => {
     const { result, warnings } = await withWarnings(() => call(options))
-    if (/no option|no effect|ignores|returns only/.test(warnings)) throw new Error(warnings)
+    if (/no option|no effect|ignores|returns only/.test(warnings.join())) throw new Error(warnings.join())
     return result
   }
 

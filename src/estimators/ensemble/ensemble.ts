@@ -11,7 +11,7 @@ import { Transformer } from '../../data/preprocessing/transformer.ts'
 import type { OnnxBuilder } from '../../base/files/onnx.ts'
 import { accuracyOf, labelsOf } from '../classifier.ts'
 import { Doubles } from '../doubles.ts'
-import { afterRows, type Reading } from '../estimator.ts'
+import { afterRows, type FitOptions, type Reading } from '../estimator.ts'
 import { type AsLateAs, after, type Eventually } from '../eventually.ts'
 import type { Lowered } from '../form.ts'
 import { inputKind, lowerFirstStep } from '../lower-steps.ts'
@@ -47,6 +47,9 @@ export abstract class Ensemble<Options extends object, Facts> extends MetaEstima
   /** Adds the nodes that compute the result of a method, in float64. For `predict`, a classifier may return any scores. */
   protected abstract lowerAnswers(graph: Doubles, x: string, method: Method | undefined): Lowered
 
+  override fit(x: RawRows, how?: FitOptions): Promise<this>
+  override fit(x: RawRows, y: Target | undefined, how?: FitOptions): Promise<this>
+  // These are separate overloads, because a union of models can be called only with the signatures that all of them have.
   override fit(x: RawRows, how?: GroupedFitOptions): Promise<this>
   override fit(x: RawRows, y: Target | undefined, how?: GroupedFitOptions): Promise<this>
   override async fit(x: RawRows, second?: Target | GroupedFitOptions, third?: GroupedFitOptions): Promise<this> {
