@@ -5,11 +5,15 @@ from pathlib import Path
 
 import numpy as np
 from differential import Draw, Table
+from sklearn import set_config
 from sklearn.linear_model import Ridge
+from sklearn.metrics import get_scorer
 from sklearn.model_selection import GroupKFold, KFold, StratifiedKFold, cross_validate
 from sklearn.naive_bayes import GaussianNB
 
 warnings.filterwarnings("ignore")
+# Without routing, cross_validate weights only the fits, unlike the searches.
+set_config(enable_metadata_routing=True)
 LABELS = [[0, 1], [5, -1, 3], ["cat", "Bee", "ant"], ["b", "a"]]
 OF_CLASSES = {
     "accuracy": "accuracy",
@@ -36,7 +40,8 @@ def folds_of(maker, *given):
 
 
 def scores_of(model, x, y, names, **how):
-    found = cross_validate(model, x, y, scoring=names, return_train_score=True, **how)
+    scoring = {name: get_scorer(theirs).set_score_request(sample_weight=True) for name, theirs in names.items()}
+    found = cross_validate(model.set_fit_request(sample_weight=True), x, y, scoring=scoring, return_train_score=True, **how)
     both = {part: {name: found[f"{part}_{name}"].tolist() for name in names} for part in ("test", "train")}
     return both if np.isfinite([each for part in both.values() for each in part.values()]).all() else None
 
