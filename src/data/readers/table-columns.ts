@@ -5,7 +5,7 @@ import { faultText, shownText } from '../../base/text/fault-text.ts'
 import { excerpt, type FileFault, fileFault } from '../files/file-fault.ts'
 import { type DateOrder, daysInColumn } from '../dates/date-text.ts'
 import { areMostlyDates, dateColumn } from './date-column.ts'
-import { amountOf, type DecimalPoint, isAmount, isBookedNegative, numberOf } from './number-text.ts'
+import { amountOf, type DecimalPoint, isAmount, numberOf } from './number-text.ts'
 import type { SelectingOptions, TableOptions } from './table-options.ts'
 import { unitNote } from './units.ts'
 import type { ColumnRole, PlainColumns } from './detected.ts'
@@ -59,8 +59,12 @@ export function valueIn({ amounts, percents, dates, point }: TableColumns, colum
   const order = dates.get(column)
   if (order) return daysInColumn(text, order)
   if (percents.has(column)) return isPercent(text) ? numberOf(text.replace(percent, ''), point) : Number.NaN
+  if (amounts.has(column) && text.endsWith('-') && isBookedNegative(text)) return -numberOf(text.slice(0, -1), point)
   return (amounts.has(column) ? amountOf : numberOf)(text, point)
 }
+
+/** Whether a text is a negative number as accounting programs write it: `(12.50)` or `12.50-`. */
+const isBookedNegative = (text: string): boolean => /^(\(\d[\d.,]*\)|\d[\d.,]*-)$/.test(text)
 
 const percent = /\s*%$/
 
@@ -171,7 +175,7 @@ export function findColumns(sample: TableSample, options: SelectingOptions): Tab
   }
   const noteUnits = (column: number, present: readonly string[]): void => {
     const negative = numeric.has(column) ? undefined : present.find(isBookedNegative)
-    if (negative !== undefined && present.every((text) => !Number.isNaN(amountOf(text, point)))) {
+    if (negative !== undefined && present.every((text) => isBookedNegative(text) || !Number.isNaN(numberOf(text, point)))) {
       const text = `${nameOf(column)} has texts such as ${excerpt(negative)}: numeric: [${named(names, column)}] reads them as negative numbers`
       assumed.push({ kind: 'numbers', column, text })
     }

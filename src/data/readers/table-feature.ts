@@ -99,7 +99,7 @@ export function factsOf(
   const found = perhapsDates.has(column) ? dateColumn(texts, options) : undefined
   const notes: Assumption[] = found ? [{ kind: 'dates', column, text: `${nameOfColumn(names, column)} ${found.note}` }] : []
   if (texts.length > 2 && withOneSpelling(texts) !== texts) {
-    const text = `${nameOfColumn(names, column)} has ${listed(texts)}: each is a category of its own (write the booleans in one way)`
+    const text = `${nameOfColumn(names, column)} has ${listed(texts)}: each is a separate category (write the booleans in one way)`
     notes.push({ kind: 'numbers', column, text })
   }
   if (options.dtype !== 'float64' && found?.days?.every(Number.isInteger) === false) {
