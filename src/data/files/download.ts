@@ -5,6 +5,7 @@ import { throwIfAborted } from '../../base/abort.ts'
 import { AbortError, DataError } from '../../base/errors.ts'
 import type { ReadContext } from '../read-context.ts'
 import { withFileLock } from './file-lock.ts'
+import { proxyVariable, request, retryAfterMs } from './request.ts'
 import { isFile } from '../../base/files/search-path.ts'
 import { hashContent } from './verify-file.ts'
 import { faultText } from '../../base/text/fault-text.ts'
@@ -109,15 +110,18 @@ async function fromAddress(url: string, path: string, options: Transfer): Promis
   const part = `${path}.part`
   let answer = ''
   let startedAfresh = false
+  let askedMs = 0
   let mostBytes = await sizeOf(part)
   for (let attempt = 0; attempt <= retries; attempt++) {
-    if (attempt > 0) await pause(retryDelayMs * 2 ** (attempt - 1), undefined, signal && { signal }).catch(() => undefined)
+    if (attempt > 0)
+      await pause(Math.max(askedMs, retryDelayMs * 2 ** (attempt - 1)), undefined, signal && { signal }).catch(() => undefined)
     throwIfAborted(signal, `download: ${options.name}`)
     const had = await sizeOf(part)
     const result = await fetchRest(url, part, had, options)
     if (result.state === 'refused') return result.answer
     if (result.state === 'unreachable' || result.state === 'broken') {
       answer = result.answer
+      askedMs = result.waitMs ?? 0
       // Without a network, more retries would fail in the same way. The caller can fall back to generated data.
       if (result.state === 'unreachable' && attempt >= 1) return answer
       // Progress resets the retry count, so that a download over an unreliable connection still finishes.
@@ -143,7 +147,9 @@ async function fromAddress(url: string, path: string, options: Transfer): Promis
   return answer
 }
 
-type Outcome = { readonly state: 'complete' } | { readonly state: 'broken' | 'refused' | 'unreachable'; readonly answer: string }
+type Outcome =
+  | { readonly state: 'complete' }
+  | { readonly state: 'broken' | 'refused' | 'unreachable'; readonly answer: string; readonly waitMs?: number }
 
 async function fetchRest(url: string, part: string, had: number, options: Transfer): Promise<Outcome> {
   const { timeoutMs = 30_000, signal } = options
@@ -154,7 +160,7 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
   try {
     const headers: Record<string, string> = { ...options.headers, 'accept-encoding': 'identity' }
     if (had > 0) headers['range'] = `bytes=${had}-`
-    const response = await fetch(url, { headers, signal: signals, redirect: 'follow' })
+    const response = await request(url, { headers, signal: signals, redirect: 'follow' })
     const goesOn = response.status === 206 && response.headers.get('content-range')?.startsWith(`bytes ${had}-`) === true
     if (response.status === 416) {
       await response.body?.cancel()
@@ -164,7 +170,8 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
       await response.body?.cancel()
       const answer = `HTTP ${response.status} ${response.statusText}`.trim()
       const isPassing = response.status >= 500 || response.status === 408 || response.status === 429
-      return { state: isPassing ? 'broken' : 'refused', answer }
+      const waitMs = isPassing ? retryAfterMs(response) : Infinity
+      return { state: waitMs < Infinity ? 'broken' : 'refused', answer, waitMs }
     }
     let position = goesOn ? had : 0
     const rest = Number(response.headers.get('content-length') ?? Number.NaN)
@@ -188,7 +195,7 @@ async function fetchRest(url: string, part: string, had: number, options: Transf
     throwIfAborted(signal, `download: ${options.name}`)
     if (isDiskError(error)) throw unwritable(part, 'written', error, options.movedBy)
     const state = !file && unreachable.has(causeCode(error)) ? 'unreachable' : 'broken'
-    return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error) }
+    return { state, answer: silence.signal.aborted ? `no response for ${timeoutMs} ms` : reasonOf(error, url) }
   } finally {
     clearTimeout(timer)
     await file?.close()
@@ -210,11 +217,12 @@ function isDiskError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && ['write', 'open', 'ftruncate'].includes((error as NodeJS.ErrnoException).syscall ?? '')
 }
 
-/** Describes why `fetch` failed. */
-export function reasonOf(error: unknown): string {
+/** Describes why the request for a URL failed. */
+export function reasonOf(error: unknown, url: string): string {
   if (!(error instanceof Error)) return String(error)
-  const inner = causeCode(error)
-  return inner ? `${error.message} (${inner})` : error.message
+  const proxy = URL.canParse(url) && proxyVariable(new URL(url))
+  const details = [causeCode(error), proxy && `with ${proxy}`].filter(Boolean).join(', ')
+  return details ? `${error.message} (${details})` : error.message
 }
 
 /** Error codes for a host that cannot be resolved or reached. */
@@ -222,5 +230,8 @@ const unreachable: ReadonlySet<string> = new Set(['ENOTFOUND', 'EAI_AGAIN', 'ECO
 
 function causeCode(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined
-  return cause instanceof Error ? ((cause as NodeJS.ErrnoException).code ?? cause.message) : ''
+  if (!(cause instanceof Error)) return ''
+  const { code } = cause as NodeJS.ErrnoException
+  // If a proxy refuses a tunnel, only the innermost message has its status.
+  return causeCode(cause) || (code && code !== 'UND_ERR_ABORTED' ? code : cause.message)
 }

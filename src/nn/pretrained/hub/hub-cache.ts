@@ -1,17 +1,27 @@
-import { randomUUID } from 'node:crypto'
-import { copyFile, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { createHash, randomUUID } from 'node:crypto'
+import { copyFile, mkdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { unwritable } from '../../../data/files/download.ts'
 import { isFile } from '../../../base/files/search-path.ts'
 import { isCommit } from './names.ts'
 
+type Environment = Readonly<Record<string, string | undefined>>
+
+const homeOf = (environment: Environment): string =>
+  environment['HF_HOME'] || join(environment['XDG_CACHE_HOME'] || '~/.cache', 'huggingface')
+const expanded = (path: string): string => resolve(path.replace(/^~(?=$|[/\\])/, () => homedir()))
+
 /** The folder in which the Python package huggingface_hub keeps its models. */
-export function hubCacheFolder(environment: Readonly<Record<string, string | undefined>> = process.env): string {
-  const home = environment['HF_HOME'] || join(environment['XDG_CACHE_HOME'] || '~/.cache', 'huggingface')
-  const folder = environment['HF_HUB_CACHE'] || environment['HUGGINGFACE_HUB_CACHE'] || join(home, 'hub')
-  return resolve(folder.replace(/^~(?=$|[/\\])/, () => homedir()))
+export function hubCacheFolder(environment: Environment = process.env): string {
+  return expanded(environment['HF_HUB_CACHE'] || environment['HUGGINGFACE_HUB_CACHE'] || join(homeOf(environment), 'hub'))
 }
+
+/** The file that `hf auth login` writes. */
+export const tokenFile = (): string => expanded(process.env['HF_TOKEN_PATH'] || join(homeOf(process.env), 'token'))
+
+/** Reads a flag from the environment, as huggingface_hub does. */
+export const isSwitchedOn = (variable: string): boolean => /^(1|true|yes|on)$/i.test(process.env[variable] ?? '')
 
 /**
  * The files of one model in the cache, in the layout of huggingface_hub. The caller checks all names.
@@ -21,6 +31,11 @@ export function hubCacheFolder(environment: Readonly<Record<string, string | und
  *     snapshots/COMMIT/FILE    a link to the blob
  *     .no_exist/COMMIT/FILE    an empty file, if the model has no such file
  *     trees/COMMIT.json        the list of all files, which only Python writes
+ *
+ * Only tutti uses these:
+ *
+ *     .not_found/COMMIT/FILE   an empty file, if a mirror did not find the file
+ *     .verified/COMMIT/FILE    the size and the times of the file at its last check
  */
 export class HubCache {
   private readonly folder: string
@@ -61,8 +76,26 @@ export class HubCache {
     if (revision !== commit) await note(join(this.folder, 'refs', revision), commit)
   }
 
-  async noteAbsent(commit: string, file: string): Promise<void> {
-    await note(join(this.folder, '.no_exist', commit, file), '')
+  async noteAbsent(commit: string, file: string, isSure: boolean): Promise<void> {
+    await note(join(this.folder, isSure ? '.no_exist' : '.not_found', commit, file), '')
+  }
+
+  wasNotFound(commit: string, file: string): Promise<boolean> {
+    return isFile(join(this.folder, '.not_found', commit, file))
+  }
+
+  async noteVerified(commit: string, file: string): Promise<void> {
+    await note(join(this.folder, '.verified', commit, file), await stampOf(this.snapshot(commit, file)))
+  }
+
+  /** The checksum or else the size that a cached file must have, if either is known. Undefined if it is unchanged since its last check. */
+  async contentToVerify(commit: string, file: string): Promise<{ checksum?: string; sizeBytes?: number } | undefined> {
+    const path = this.snapshot(commit, file)
+    const noted = await readFile(join(this.folder, '.verified', commit, file), 'utf8').catch(() => '')
+    if (noted === (await stampOf(path))) return undefined
+    const checksum = basename(await readlink(path).catch(() => ''))
+    if (/^([0-9a-f]{40}|[0-9a-f]{64})$/.test(checksum) && checksum !== nameWithoutChecksum(commit, file)) return { checksum }
+    return noted ? { sizeBytes: Number.parseInt(noted, 10) } : {}
   }
 
   /** Adds a blob to a snapshot. It is copied if the file system has no symbolic links. */
@@ -74,6 +107,14 @@ export class HubCache {
       },
     )
   }
+}
+
+/** The name of a blob for which the hub has sent no checksum. */
+export const nameWithoutChecksum = (commit: string, file: string): string => createHash('sha256').update(`${commit}/${file}`).digest('hex')
+
+async function stampOf(path: string): Promise<string> {
+  const { size, mtimeMs, ctimeMs } = await stat(path)
+  return `${size} ${mtimeMs} ${ctimeMs}`
 }
 
 // Errors are ignored, because a note only saves a request. So a read-only cache that has all files still works.

@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
+import { createReadStream, readFileSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import { throwIfAborted } from '../../../base/abort.ts'
 import { faultText } from '../../../base/text/fault-text.ts'
 import { reasonOf, tryDownload } from '../../../data/files/download.ts'
+import { request, retryAfterMs } from '../../../data/files/request.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { ConfigError, DataError } from '../../../base/errors.ts'
+import { isSwitchedOn, tokenFile } from './hub-cache.ts'
 import { isCommit } from './names.ts'
 
 /** The checksum and the size that the hub states for a file. */
@@ -19,6 +21,8 @@ interface Content {
 /** The response of the hub about one file. */
 export interface FileFacts extends Content {
   readonly exists: boolean
+  /** Whether the hub itself says that the model has no such file. A plain 404 may be a temporary fault of a mirror. */
+  readonly isSurelyAbsent?: boolean
   /** Mirrors leave it out if the file does not exist. */
   readonly commit?: string
 }
@@ -28,6 +32,8 @@ export class HubUnavailable extends Error {}
 
 const maxRedirects = 5
 const retryDelayMs = 500
+/** The number of retries if the hub says when to try again. */
+const invitedRetries = 4
 
 /** Requests the files of one model from the hub at `HF_ENDPOINT`. */
 export class HubClient {
@@ -35,7 +41,7 @@ export class HubClient {
   private readonly context: ReadContext
   private readonly endpoint = endpoint()
   // A private field of JavaScript, so that the token does not appear if the object is printed.
-  readonly #headers = authorization()
+  #headers = authorization()
 
   constructor(repository: string, context: ReadContext) {
     this.repository = repository
@@ -45,10 +51,15 @@ export class HubClient {
   /** @throws {HubUnavailable} if there is no network, or if the hub fails */
   async describe(revision: string, file: string): Promise<FileFacts> {
     const { status, headers } = await this.head(this.url(revision, file))
+    if (status === 401 && 'authorization' in this.#headers && !process.env['HF_TOKEN']) {
+      // An expired login must not block a public model.
+      this.#headers = {}
+      return this.describe(revision, file)
+    }
     const sent = headers.get('x-repo-commit') ?? ''
     const commit = isCommit(sent) ? { commit: sent } : {}
     const code = headers.get('x-error-code')
-    if (status === 404 && (code === null || code === 'EntryNotFound')) return { exists: false, ...commit }
+    if (status === 404 && (code === null || code === 'EntryNotFound')) return { exists: false, isSurelyAbsent: code !== null, ...commit }
     if (status >= 400) throw this.refusal(revision, status, code)
     if (!isCommit(sent) || (isCommit(revision) && sent !== revision)) {
       const what = `model: ${this.endpoint.host} sent a wrong commit for hf:${this.repository}`
@@ -92,7 +103,7 @@ export class HubClient {
       return fault(
         `${name} is gated`,
         'access to its files',
-        `accept its terms at ${this.endpoint.href}${this.repository}, and set HF_TOKEN`,
+        `accept its terms at ${this.endpoint.href}${this.repository}, and set HF_TOKEN or run hf auth login`,
       )
     if (code === 'RevisionNotFound')
       return fault(`${name} has no revision '${revision}'`, 'a branch, tag or commit', 'check the text after @')
@@ -106,26 +117,29 @@ export class HubClient {
     return new URL(`${this.endpoint.href}${this.repository}/resolve/${encodeURIComponent(revision)}/${path}`)
   }
 
-  /** Sends a HEAD request, and repeats it once if the failure may be temporary. */
-  private async head(url: URL, isRetry = false): Promise<Response> {
+  /** Sends a HEAD request, and repeats it if the failure may be temporary. */
+  private async head(url: URL, retries = 0): Promise<Response> {
     const { signal } = this.context
     const limitMs = timeoutMs('HF_HUB_ETAG_TIMEOUT')
     const silence = new AbortController()
     const timer = setTimeout(() => silence.abort(), limitMs)
     let reason: string
+    let askedMs = 0
     try {
       const response = await this.follow(url, signal ? AbortSignal.any([signal, silence.signal]) : silence.signal)
       if (response.status < 500 && response.status !== 408 && response.status !== 429) return response
       reason = `HTTP ${response.status}`
+      askedMs = retryAfterMs(response)
     } catch (error) {
-      reason = silence.signal.aborted ? `no response for ${limitMs} ms` : reasonOf(error)
+      reason = silence.signal.aborted ? `no response for ${limitMs} ms` : reasonOf(error, url.href)
     } finally {
       clearTimeout(timer)
     }
     throwIfAborted(signal, `data: the download of hf:${this.repository}`)
-    if (isRetry || silence.signal.aborted) throw new HubUnavailable(`${reason} from ${this.endpoint.host}`)
-    await pause(retryDelayMs)
-    return this.head(url, true)
+    const isLast = askedMs === Infinity || retries >= (askedMs > 0 ? invitedRetries : 1)
+    if (isLast || silence.signal.aborted) throw new HubUnavailable(`${reason} from ${this.endpoint.host}`)
+    await pause(askedMs || retryDelayMs, undefined, signal && { signal }).catch(() => undefined)
+    return this.head(url, retries + 1)
   }
 
   /** Follows redirects up to the response that describes the file. Renamed models and small files are redirected within the hub. */
@@ -133,7 +147,7 @@ export class HubClient {
     let url = start
     for (let redirects = 0; redirects <= maxRedirects; redirects++) {
       const headers = { ...(url.origin === start.origin && this.#headers), 'accept-encoding': 'identity' }
-      const response = await fetch(url, { method: 'HEAD', headers, redirect: 'manual', signal })
+      const response = await request(url, { method: 'HEAD', headers, redirect: 'manual', signal })
       const location = response.status >= 300 && response.status < 400 ? response.headers.get('location') : null
       if (location === null) return response
       const next = new URL(location, url)
@@ -155,13 +169,23 @@ function endpoint(): URL {
 }
 
 function authorization(): Record<string, string> {
-  const token = process.env['HF_TOKEN']?.trim()
+  const token = process.env['HF_TOKEN']?.trim() || storedToken()
   if (!token) return {}
   // `fetch` would quote an invalid header in its error.
   if (/^[!-~]+$/.test(token)) return { authorization: `Bearer ${token}` }
   throw new ConfigError(
     faultText('model: HF_TOKEN is malformed', 'one word in ASCII', 'other characters', 'copy the token again, or unset it'),
   )
+}
+
+/** The token that `hf auth login` has saved. Public models need none, so a damaged file counts as no login. */
+function storedToken(): string | undefined {
+  if (isSwitchedOn('HF_HUB_DISABLE_IMPLICIT_TOKEN')) return undefined
+  try {
+    return /^[!-~]+$/.exec(readFileSync(tokenFile(), 'utf8').trim())?.[0]
+  } catch {
+    return undefined
+  }
 }
 
 /** Reads a timeout of huggingface_hub, which is in seconds. `fetch` itself waits five minutes at most. */
@@ -171,7 +195,7 @@ function timeoutMs(variable: string): number {
 }
 
 /** Returns how a downloaded file differs from the expected content, or undefined if it does not. */
-async function damageOf(path: string, name: string, expected: Content, context: ReadContext): Promise<string | undefined> {
+export async function damageOf(path: string, name: string, expected: Content, context: ReadContext): Promise<string | undefined> {
   const { size } = await stat(path)
   if (size !== (expected.sizeBytes ?? size)) return `a damaged file of ${size} bytes`
   if (expected.checksum === undefined) return undefined

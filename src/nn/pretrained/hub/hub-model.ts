@@ -1,11 +1,13 @@
-import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { readFile, rm } from 'node:fs/promises'
 import { faultText } from '../../../base/text/fault-text.ts'
+import { objectIn } from '../../../base/files/object-in.ts'
 import { isFile } from '../../../base/files/search-path.ts'
+import { unwritable } from '../../../data/files/download.ts'
 import type { ReadContext } from '../../../data/read-context.ts'
 import { DataError } from '../../../base/errors.ts'
-import { HubCache } from './hub-cache.ts'
-import { HubClient, HubUnavailable } from './hub-client.ts'
+import { HubCache, isSwitchedOn, nameWithoutChecksum } from './hub-cache.ts'
+import { damageOf, HubClient, HubUnavailable } from './hub-client.ts'
 import type { HubName } from './names.ts'
 
 /** The files of a model at one commit. */
@@ -14,13 +16,24 @@ export interface HubModel {
   file(name: string): Promise<string | undefined>
 }
 
+/** A model also loads if these files cannot be fetched, because Python and older versions of tutti do not always cache them. */
+const optionalFiles =
+  /^((adapter|generation|sentence_bert|tokenizer)_config|config_sentence_transformers|added_tokens|special_tokens_map|\w+_Normalize\/config)\.json$/
+/** Most models have these optional files, so the user is warned about them even in offline mode. */
+const usualFiles = ['tokenizer_config.json', 'config_sentence_transformers.json']
+/** A file is also optional if the cache has its substitute. */
+const substitutes = new Map([
+  ['tokenizer.json', 'vocab.txt'],
+  ['model.safetensors', 'model.safetensors.index.json'],
+])
+
 /** Opens a model of the hub. The hub is only asked for what the cache does not know, so a cached branch stays at its commit. */
 export async function openHubModel({ repository, revision }: HubName, context: ReadContext, offline?: boolean): Promise<HubModel> {
   const cache = new HubCache(repository)
   const offlineBy = offlineSwitch(offline)
   let unavailable = offlineBy && new HubUnavailable(`no download because of ${offlineBy}`)
 
-  async function ask<R>(missing: string, otherFix: string, request: (hub: HubClient) => Promise<R>): Promise<R> {
+  async function ask<R>(what: string, otherFix: string, request: (hub: HubClient) => Promise<R>): Promise<R> {
     try {
       // One failure is remembered, so that the user does not wait for a timeout per file.
       if (unavailable) throw unavailable
@@ -29,14 +42,16 @@ export async function openHubModel({ repository, revision }: HubName, context: R
       if (!(error instanceof HubUnavailable)) throw error
       unavailable = error
       const fix = `${offlineBy ? `run once without ${offlineBy}` : 'check the network'}, or ${otherFix}`
-      throw new DataError(faultText(`model: ${missing} is not in the cache`, 'a download from the hub', error.message, fix))
+      throw new DataError(faultText(`model: ${what}`, 'a download from the hub', error.message, fix))
     }
   }
 
   const cached = await cache.commitOf(revision)
   const fullName = `hf:${repository}${revision === 'main' ? '' : `@${revision}`}`
   const isCached = cached !== undefined && existsSync(cache.snapshot(cached))
-  const commit = isCached ? cached : await ask(fullName, 'pass a folder with the model', (hub) => findCommit(hub, revision))
+  const commit = isCached
+    ? cached
+    : await ask(`${fullName} is not in the cache`, 'pass a folder with the model', (hub) => findCommit(hub, revision))
   if (!isCached) await cache.noteCommit(revision, commit)
   let hubHasCommit = !isCached
 
@@ -46,21 +61,55 @@ export async function openHubModel({ repository, revision }: HubName, context: R
       // A mirror gives the same response for a missing file as for a missing model, and only the first may be noted.
       if (facts.commit !== commit && !hubHasCommit) await findCommit(hub, commit)
       hubHasCommit = true
-      await cache.noteAbsent(commit, name)
+      await cache.noteAbsent(commit, name, facts.isSurelyAbsent === true)
       return undefined
     }
-    const blob = cache.blob(facts.checksum ?? createHash('sha256').update(`${commit}/${name}`).digest('hex'))
+    const blob = cache.blob(facts.checksum ?? nameWithoutChecksum(commit, name))
+    if ((await isFile(blob)) && (await damageOf(blob, name, facts, context)))
+      await rm(blob, { force: true }).catch((error: NodeJS.ErrnoException) => {
+        throw unwritable(blob, 'written', error, 'HF_HUB_CACHE')
+      })
     await hub.download(commit, name, facts, blob)
     await cache.link(commit, name, blob)
+    await cache.noteVerified(commit, name)
     return cache.snapshot(commit, name)
   }
 
-  async function file(name: string): Promise<string | undefined> {
+  const useFolder = `pass the folder ${cache.snapshot(commit)} to use only its files`
+
+  async function cachedFile(name: string): Promise<string | undefined> {
     const path = cache.snapshot(commit, name)
-    if (await isFile(path)) return path
+    const expected = await cache.contentToVerify(commit, name)
+    if (expected === undefined) return path
+    const damage = await damageOf(path, name, expected, context).catch((error: NodeJS.ErrnoException) => {
+      if (error.syscall === undefined) throw error
+      throw new DataError(faultText(`model: cannot read ${path}`, 'a file', error.code, 'check its permissions'), { path }, error)
+    })
+    if (damage === undefined) return cache.noteVerified(commit, name).then(() => path)
+    const what = `${name} of ${fullName} has changed in the cache`
+    // The user may have edited the settings on purpose.
+    const isEdited = name.endsWith('.json') && objectIn(await readFile(path, 'utf8')) !== undefined
+    const found = isEdited ? path : await ask(what, useFolder, (hub) => fetchFile(hub, name))
+    process.emitWarning(`model: ${what}${isEdited ? ` (delete ${path} to get the original)` : ', so it was fetched again'}`, 'TuttiWarning')
+    return found
+  }
+
+  async function file(name: string): Promise<string | undefined> {
+    if (await isFile(cache.snapshot(commit, name))) return cachedFile(name)
     if (await cache.isAbsent(commit, name)) return undefined
-    // Without the hub, a file that was never downloaded cannot be told from one that does not exist. A guess could change the predictions.
-    return ask(`${name} of ${fullName}`, `pass the folder ${cache.snapshot(commit)} to use only its files`, (hub) => fetchFile(hub, name))
+    try {
+      return await ask(`${name} of ${fullName} is not in the cache`, useFolder, (hub) => fetchFile(hub, name))
+    } catch (error) {
+      const isUnanswered = error instanceof DataError && (unavailable || 'status' in error.details)
+      if (!isUnanswered) throw error
+      if (await cache.wasNotFound(commit, name)) return undefined
+      const hasSubstitute = await isFile(cache.snapshot(commit, substitutes.get(name) ?? name))
+      // Without the hub, a file that was never downloaded cannot be told from one that does not exist. A guess could change the predictions.
+      if (!hasSubstitute && !optionalFiles.test(name)) throw error
+      if (!offlineBy || usualFiles.includes(name))
+        process.emitWarning(`model: ${fullName} is read without ${name}, which is not in the cache and cannot be fetched`, 'TuttiWarning')
+      return undefined
+    }
   }
 
   return { commit, file }
@@ -76,6 +125,7 @@ async function findCommit(hub: HubClient, revision: string): Promise<string> {
 /** The name of the setting that forbids downloads, if there is one. */
 function offlineSwitch(offline: boolean | undefined): string | undefined {
   if (offline) return 'the option offline'
-  if (/^(1|true|yes|on)$/i.test(process.env['HF_HUB_OFFLINE'] ?? '')) return 'HF_HUB_OFFLINE'
+  const variable = ['HF_HUB_OFFLINE', 'TRANSFORMERS_OFFLINE'].find(isSwitchedOn)
+  if (variable) return variable
   return offline === undefined && process.env['TUTTI_OFFLINE'] === '1' ? 'TUTTI_OFFLINE' : undefined
 }

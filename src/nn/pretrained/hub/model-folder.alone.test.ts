@@ -1,5 +1,16 @@
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { inspect } from 'node:util'
@@ -8,6 +19,8 @@ import { SmallHub } from '../../../../tests/small-hub.ts'
 import { unwritable } from '../../../data/files/download.ts'
 import type { DataProgress } from '../../../data/read-context.ts'
 import { AbortError, TuttiError } from '../../../base/errors.ts'
+import { tinyEncoder } from '../../../../tests/pretrained/tiny-encoders.ts'
+import { readPretrained } from '../read-pretrained.ts'
 import { hubCacheFolder } from './hub-cache.ts'
 import { openModelFolder } from './model-folder.ts'
 
@@ -27,7 +40,8 @@ beforeEach(async () => {
   commit = hub.push(files)
   vi.stubEnv('HF_ENDPOINT', hub.url)
   vi.stubEnv('HF_HUB_CACHE', folder)
-  for (const variable of ['HF_TOKEN', 'HF_HUB_OFFLINE', 'TUTTI_OFFLINE']) vi.stubEnv(variable, '')
+  for (const variable of ['HF_TOKEN', 'HF_TOKEN_PATH', 'HF_HUB_OFFLINE', 'TRANSFORMERS_OFFLINE', 'TUTTI_OFFLINE']) vi.stubEnv(variable, '')
+  vi.stubEnv('HF_HOME', folder)
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -65,12 +79,12 @@ describe.each([false, true])('a model of the hub (mirror: %s)', (isMirror) => {
     expect(readFileSync((await model.file('pooling/config.json'))!, 'utf8')).toBe('[1]')
     expect(await model.file('modules.json')).toBeUndefined()
     expect(readFileSync(cached('refs', 'main'), 'utf8')).toBe(commit)
-    expect(existsSync(cached('.no_exist', commit, 'modules.json'))).toBe(true)
+    expect(existsSync(cached('.no_exist', commit, 'modules.json'))).toBe(!isMirror)
     expect(readdirSync(cached('blobs'))).toHaveLength(3)
     expect(seen).toContainEqual({ phase: 'download', name: 'model.safetensors', done: 200_000, total: 200_000, unit: 'bytes' })
     hub.requests.length = 0
     expect(await fetchWeights()).toBe(true)
-    expect(await (await openModelFolder(name)).file('modules.json')).toBeUndefined()
+    expect(await (await openModelFolder(name, { offline: isMirror })).file('modules.json')).toBeUndefined()
     expect(hub.requests).toEqual([])
   })
 
@@ -110,6 +124,50 @@ describe.each([false, true])('a model of the hub (mirror: %s)', (isMirror) => {
 })
 
 describe('downloads', () => {
+  it('ask again for a file that a mirror did not find', async () => {
+    hub.intercept = ({ url = '' }, response) => url.includes('pooling') && Boolean(response.writeHead(404).end())
+    expect(await (await openModelFolder(name)).file('pooling/config.json')).toBeUndefined()
+    hub.intercept = () => false
+    expect(await (await openModelFolder(name)).file('pooling/config.json')).toBeDefined()
+  })
+
+  it.each([
+    ['model.safetensors', weights.subarray(0, 1000)],
+    ['model.safetensors', Buffer.alloc(weights.length)],
+    ['config.json', '{'],
+  ] as const)('replace a %s that was damaged in the cache', async (file, damaged) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
+    const path = (await (await openModelFolder(name)).file(file))!
+    writeFileSync(path, damaged)
+    utimesSync(path, 1, 1)
+    expect(await faultOf((await openModelFolder(name, { offline: true })).file(file))).toContain('has changed in the cache')
+    await (await openModelFolder(name)).file(file)
+    expect(readFileSync(path).equals(Buffer.from(files[file]))).toBe(true)
+    expect(warn.mock.calls[0]?.[0]).toContain('fetched again')
+  })
+
+  it('use the token of hf auth login, unless it has expired', async () => {
+    put(join(folder, 'token'), 'made-up\n')
+    await openModelFolder(name)
+    expect(hub.requests[0]?.token).toBe('Bearer made-up')
+    hub.intercept = ({ headers }, response) => 'authorization' in headers && Boolean(response.writeHead(401).end())
+    expect(await fetchWeights()).toBe(true)
+  })
+
+  it('try again as often as a rate limit invites it', async () => {
+    hub.intercept = (_, response) => hub.requests.length <= 3 && Boolean(response.writeHead(429, { 'retry-after': '0.01' }).end())
+    expect(await fetchWeights()).toBe(true)
+  })
+
+  it.each(['HEAD', 'GET'])('do not wait for an hour (%s)', async (limited) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue(undefined)
+    const model = await openModelFolder(name)
+    const later = limited === 'GET' ? '3600' : new Date(Date.now() + 3_600_000).toUTCString()
+    hub.intercept = ({ method }, response) => method === limited && Boolean(response.writeHead(429, { 'retry-after': later }).end())
+    expect(await faultOf(model.file('config.json'))).toContain('HTTP 429')
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('asks to wait'), 'TuttiWarning']])
+  })
+
   it('resume after the user has stopped them', async () => {
     const stop = new AbortController()
     const onProgress = ({ done }: DataProgress): void => void (done === 50_000 && stop.abort())
@@ -170,7 +228,14 @@ describe('downloads', () => {
 })
 
 describe('without the hub', () => {
-  it.each(['HF_HUB_OFFLINE', 'TUTTI_OFFLINE', 'ECONNREFUSED'])(
+  it('a classifier needs only the files that transformers has cached', async () => {
+    put(cached('refs', 'main'), commit)
+    cpSync(tinyEncoder('distilbert'), cached('snapshots', commit), { recursive: true })
+    put(cached('snapshots', commit, 'tokenizer_config.json'), '{}')
+    expect((await readPretrained(name, { offline: true })).table.classes).toEqual(['bad', 'good', 'fine'])
+  })
+
+  it.each(['HF_HUB_OFFLINE', 'TRANSFORMERS_OFFLINE', 'TUTTI_OFFLINE', 'ECONNREFUSED'])(
     'a partly filled cache gives what it has, and names what it lacks (%s)',
     async (cause) => {
       put(cached('refs', 'main'), commit)

@@ -1,0 +1,74 @@
+/** HTTP requests that respect the user's proxy and the server's rate limit. */
+import type { Dispatcher } from 'undici'
+
+type Options = Pick<RequestInit, 'method' | 'redirect' | 'signal'> & { readonly headers: Record<string, string> }
+
+const variable = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || '').trim()
+
+/** The open connections, for each setting of the proxy variables. */
+const agents = new Map<string, Dispatcher>()
+
+/** An abort does not end the wait for a tunnel, so a silent proxy would keep the process alive. */
+const tunnelTimeoutMs = 30_000
+
+/** Like `fetch`, but follows `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. It does not affect the other requests of the process. */
+export async function request(url: string | URL, options: Options): Promise<Response> {
+  if (!variable('HTTPS_PROXY') && !variable('HTTP_PROXY')) return fetch(url, options)
+  const undici = await import('undici')
+  const clientFactory = (proxy: URL, own: object): Dispatcher =>
+    withoutReconnects(new undici.Pool(proxy, { ...own, headersTimeout: tunnelTimeoutMs }))
+  // `EnvHttpProxyAgent` prints a warning, and its NO_PROXY does not cover subdomains.
+  const factory = (origin: string | URL): Dispatcher => {
+    const uri = proxyFor(new URL(origin))
+    // Many proxies allow tunnels only for https.
+    return uri === undefined ? new undici.Pool(origin) : new undici.ProxyAgent({ uri, proxyTunnel: false, clientFactory })
+  }
+  const setting = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map(variable).join(' ')
+  const dispatcher = agents.get(setting) ?? new undici.Agent({ factory })
+  agents.set(setting, dispatcher)
+  return (await undici.fetch(url, { ...options, dispatcher })) as unknown as Response
+}
+
+/** If a proxy closes a tunnel without a response, undici reconnects for ever. An error without its code prevents that. */
+function withoutReconnects(proxy: Dispatcher): Dispatcher {
+  const open = proxy.connect.bind(proxy)
+  const connect = (options: Dispatcher.ConnectOptions): Promise<Dispatcher.ConnectData> =>
+    open(options).catch((cause: unknown) => {
+      throw new Error('the proxy opened no tunnel', { cause })
+    })
+  return Object.assign(proxy, { connect })
+}
+
+/** The address of the proxy for a URL, or undefined for a direct connection. */
+export function proxyFor(url: URL): string | undefined {
+  const name = proxyVariable(url)
+  if (name === undefined) return undefined
+  const address = variable(name).includes('://') ? variable(name) : `http://${variable(name)}`
+  if (/^https?:/i.test(address) && URL.canParse(address)) return address
+  // The value is not shown, because it may contain a password.
+  process.emitWarning(`download: ${name} is not used, because it is not an http or https address`, 'TuttiWarning')
+  return undefined
+}
+
+/** The name of the variable that sets a proxy for a URL, if there is one. */
+export function proxyVariable({ protocol, hostname, port }: URL): string | undefined {
+  const [name, usualPort] = protocol === 'https:' ? ['HTTPS_PROXY', 443] : ['HTTP_PROXY', 80]
+  const forms = [hostname, `${hostname}:${port || usualPort}`, hostname.replaceAll(/[[\]]/g, '')]
+  const covers = (entry: string): boolean => entry === '*' || forms.some((form) => `.${form}`.endsWith(entry.replace(/^\*?\.?/, '.')))
+  const exceptions = variable('NO_PROXY').toLowerCase()
+  return variable(name) && !exceptions.split(/[\s,]+/).some(covers) ? name : undefined
+}
+
+/** The rate limits of the Hugging Face hub last five minutes. */
+const longestWaitSeconds = 300
+/** The user is told about a longer wait. */
+const silentWaitSeconds = 5
+
+/** Reads `Retry-After`, in ms. Returns 0 without that header, and Infinity if the wait is too long. A long wait is announced. */
+export function retryAfterMs({ headers, url }: Response): number {
+  const text = headers.get('retry-after') ?? ''
+  const seconds = /^[\d.]+$/.test(text) ? Number(text) : Math.ceil((Date.parse(text) - Date.now()) / 1000)
+  if (seconds > silentWaitSeconds) process.emitWarning(`download: ${new URL(url).host} asks to wait for ${seconds} s`, 'TuttiWarning')
+  if (seconds > longestWaitSeconds) return Infinity
+  return seconds > 0 ? 1000 * seconds : 0
+}
