@@ -25,11 +25,11 @@ export function weightedMean(x: Value, counts: Value, layer: string): Value {
 /** The layer of {@link unitLength}. `replaceHead` removes it, because a head learns slowly from such small numbers. */
 export const unitLengthLayer = 'unitLength'
 
-/** Divides each row of `[batch, width]` by its length. */
-export function unitLength(x: Value): Value {
+/** Divides each row of `[batch, width]` by its length. @param kept - The columns of `x` to return (default: all) */
+export function unitLength(x: Value, kept = x): Value {
   const { builder } = x
   const squares = builder.add('reduceSum', [builder.add('square', [x], {}, unitLengthLayer)], { dims: [1] }, unitLengthLayer)
   const column = builder.add('reshape', [squares], { shape: [x.shape[0]!, 1] }, unitLengthLayer)
   const positive = builder.add('clip', [column], { min: 1e-24, max: 1e38 }, unitLengthLayer)
-  return builder.add('div', [x, builder.add('sqrt', [positive], {}, unitLengthLayer)], {}, unitLengthLayer)
+  return builder.add('div', [kept, builder.add('sqrt', [positive], {}, unitLengthLayer)], {}, unitLengthLayer)
 }

@@ -1,5 +1,5 @@
-import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 
 /** The folder of an encoder with random weights, 40 positions and a vocabulary of a few words. */
 export const tinyEncoder = (name = 'bert'): string => join(import.meta.dirname, '..', 'golden', 'pretrained', name)
@@ -13,14 +13,21 @@ export const expected = JSON.parse(readFileSync(tinyEncoder('encoders.json'), 'u
   readonly real: Record<string, number[]>
 }
 
-/** Copies the tiny BERT into a new folder below `parent`, with other values in its `config.json`. */
-export function changedBert(parent: string, changes: object = {}): string {
-  const folder = mkdtempSync(join(parent, 'bert-'))
-  cpSync(tinyEncoder(), folder, { recursive: true })
-  const file = join(folder, 'config.json')
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...changes }))
+/** Copies a tiny model into a new folder below `parent`. Each change has new values for JSON files, by the name of the file. */
+export function changedFiles(parent: string, model: string, ...changes: Record<string, object>[]): string {
+  const folder = mkdtempSync(join(parent, `${model}-`))
+  cpSync(tinyEncoder(model), folder, { recursive: true })
+  for (const [name, values] of changes.flatMap((files) => Object.entries(files))) {
+    const file = join(folder, name)
+    mkdirSync(dirname(file), { recursive: true })
+    const isMerged = existsSync(file) && !Array.isArray(values)
+    writeFileSync(file, JSON.stringify(isMerged ? { ...JSON.parse(readFileSync(file, 'utf8')), ...values } : values))
+  }
   return folder
 }
+
+/** Copies the tiny BERT into a new folder below `parent`, with other values in its `config.json`. */
+export const changedBert = (parent: string, changes: object = {}): string => changedFiles(parent, 'bert', { 'config.json': changes })
 
 /** Reviews of 2 to 31 words, whose first word gives their label. */
 export function reviews(count: number): { id: string; text: string; label: string }[] {

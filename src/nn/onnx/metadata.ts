@@ -48,6 +48,10 @@ export interface TextJSON {
   readonly padding: number
   /** Set if the model continues texts: the token that ends a text. It also stands for an empty prompt. */
   readonly end?: number
+  /** The text that is put before every text, such as `query: `. */
+  readonly prompt?: string
+  /** Whether a long text loses its start instead of its end. */
+  readonly keepsEnd?: boolean
   /** The column that had the texts in training. */
   readonly column?: string
 }

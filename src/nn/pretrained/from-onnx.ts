@@ -16,7 +16,7 @@ import { readBeside } from './onnx-file/read-beside.ts'
 import { Trace } from '../trace.ts'
 import { upTo } from '../../base/up-to.ts'
 import type { Built, Source } from './architectures/architecture.ts'
-import { type Pooling, readPooling } from './architectures/pooling.ts'
+import { type Pooling, readEmbedding, readPromptAndWidth } from './architectures/pooling.ts'
 import type { ModelFolder } from './hub/model-folder.ts'
 import { maxTokensOf, readEncoderTokenizer } from './read-tokenizer.ts'
 
@@ -64,9 +64,13 @@ export async function fromOnnx(source: Omit<Source, 'weights'>): Promise<Built |
   if (shape[0] !== 'batch' || (shape.length !== 2 && !isSequence))
     throw refuse('has an unsupported output', 'embeddings, or scores for each text', formatShape(shape))
   const classes = output === 'logits' ? config.classes(Number(shape[1])) : undefined
+  const readSteps = isSequence ? readEmbedding : readPromptAndWidth
+  const { pool, prompt } = isSequence || output === 'sentence_embedding' ? await readSteps(folder) : {}
+  // The graph already contains the settings of the architecture.
+  config.skip(Object.keys(config.json))
   return {
-    model: isSequence ? pooled(model, await readPooling(folder), padding) : model,
-    table: { text, ...(classes && { classes }) },
+    model: pool ? pooled(model, pool, padding) : model,
+    table: { text: { ...text, ...(prompt && { prompt }) }, ...(classes && { classes }) },
     valuesOf: (spec) => values[spec.name]!,
   }
 }
@@ -169,6 +173,9 @@ function pooled(model: Model, pool: Pooling, padding: number): Model {
   // Layers find the names that are taken in the trace of their builder.
   void new Trace(builder)
   const isPadding = builder.add('equals', [builder.value('tokens')], { value: padding }, 'pooling')
-  builder.output('output', pool(builder.value(outputNamed(model.graph, 'output').value), isPadding))
+  const output = builder.value(outputNamed(model.graph, 'output').value)
+  const embedding = pool(output, isPadding)
+  if (embedding === output) return model
+  builder.output('output', embedding)
   return new Model({ ...model.toJSON(), graph: builder.build() })
 }

@@ -37,7 +37,7 @@ export async function readProcessor({ folder, config }: Source, usual: Processor
     const what = `${folder.origin.name} does not say how to resize images`
     throw new DataError(faultText(what, 'preprocessor_config.json', 'no such file', 'save it with image_processor.save_pretrained'))
   }
-  const named = file.json['image_processor_type'] ?? file.json['feature_extractor_type'] ?? usual
+  const named = file.value('image_processor_type') ?? file.json['feature_extractor_type'] ?? usual
   const type = typeof named === 'string' ? named.replace(/(ImageProcessor|FeatureExtractor).*/, '') : named
   const processor = new Settings(file.where, { image_processor_type: type }).choice('image_processor_type', 'ViT', 'ConvNext', 'Bit')
   const defaults = processors[processor]
@@ -54,7 +54,7 @@ export async function readProcessor({ folder, config }: Source, usual: Processor
 
 function sizesOf(file: Settings, processor: Processor): Pick<ImageResize, 'size' | 'scaleTo'> {
   const defaults = processors[processor]
-  const scaleTo = sideIn(file, 'size', defaults.size, processor === 'ViT')
+  const scaleTo = sideIn(file, 'size', defaults.size, file.flag('default_to_square', processor === 'ViT'))
   if (processor === 'ConvNext' && typeof scaleTo === 'number') {
     file.only('do_center_crop', false)
     const size = [scaleTo, scaleTo] as const
@@ -80,7 +80,7 @@ function sideIn(file: Settings, key: string, otherwise: number, isSquare: boolea
 
 /** Reads the `pretrained_cfg` in the `config.json` of timm. Older files have its values at the top. */
 export function readTimmSettings(config: Settings): ImageSettings {
-  const own = new Settings(config.where, config.get('pretrained_cfg', kinds.object, config.json))
+  const own = config.value('pretrained_cfg') ? new Settings(config.where, config.get('pretrained_cfg', kinds.object)) : config
   const isSquare = (value: unknown): boolean =>
     Array.isArray(value) && value[0] === 3 && kinds.count.fits(value[1]) && value[1] === value[2]
   const [, side] = own.get<readonly [3, number]>('input_size', { expected: '[3, side, side]', fits: isSquare }, undefined, useOnnx)

@@ -10,6 +10,7 @@ import { architectures } from './architectures/table.ts'
 import { fromOnnx } from './from-onnx.ts'
 import { openModelFolder } from './hub/model-folder.ts'
 import { readSettings, type Settings, useOnnx } from './settings.ts'
+import { warnOfUnusedSettings } from './unused-settings.ts'
 import { Weights } from './weights.ts'
 
 /** Options of `loadPretrained`. */
@@ -28,6 +29,10 @@ export async function readPretrained(from: string, options: PretrainedOptions): 
   const folder = await openModelFolder(from, options)
   const { origin } = folder
   const config = await readSettings(folder, 'config.json')
+  if (await folder.file('adapter_config.json')) {
+    const fix = 'call merge_and_unload() in Python, and save the result to a new folder'
+    throw new DataError(faultText(`${origin.name} has an adapter of peft`, 'merged weights', 'adapter_config.json', fix))
+  }
   if (config === undefined)
     throw new DataError(
       faultText(`${origin.name} is not a pretrained model`, 'config.json', 'no such file', 'save it with save_pretrained'),
@@ -37,6 +42,7 @@ export async function readPretrained(from: string, options: PretrainedOptions): 
   const isSupported = Object.hasOwn(architectures, type)
   // The weights of an unsupported architecture are not downloaded in vain.
   using weights = isSupported ? await Weights.open(folder) : undefined
+  if (weights) for (const key of ['quantization_config', 'pruned_heads', 'transformers_weights']) config.none(key)
   const built = weights ? await architectures[type]!({ ...source, weights }) : await fromOnnx(source)
   if (built === undefined && !isSupported)
     throw new DataError(
@@ -49,11 +55,20 @@ export async function readPretrained(from: string, options: PretrainedOptions): 
   if (options.imageSize !== undefined && !built.table.image)
     throw new ConfigError(`${origin.name} reads no images — expected no imageSize, got ${options.imageSize} (leave it out)`)
   const values = Object.fromEntries(built.model.parameters.map((spec) => [spec.name, built.valuesOf(spec)]))
+  if (weights) warnOfOwnClass(config, built)
+  warnOfUnusedSettings(folder)
   return { model: built.model, values, table: { ...built.table, origin } }
 }
 
+/** The files do not show what another class computes. */
+function warnOfOwnClass(config: Settings, { model }: Built): void {
+  const own = config.ownClass()
+  const used = model.parameters.some(({ name }) => name === 'head.weight') ? 'the usual classifier' : 'the model without its own layers'
+  if (own) config.warn(`tutti does not know the class ${own} in architectures, so it computes ${used}`)
+}
+
 /** The library timm names an architecture with its size, such as `resnet18`. */
-function typeOf({ json }: Settings): string {
-  const type = json['model_type'] ?? json['architecture']
+function typeOf(config: Settings): string {
+  const type = config.value('model_type') ?? config.value('architecture')
   return typeof type === 'string' ? type.slice(0, 80).replace(/^resnet\d+$/, 'timm-resnet') : shown(type)
 }

@@ -92,7 +92,7 @@ export function tokensOf(texts: readonly string[], text: TextJSON, maxTokens: nu
   const tokenizer = tokenizerOf(text)
   const known = new Map<string, readonly number[]>()
   return texts.map((each) => {
-    if (!known.has(each)) known.set(each, tokenizer.encode(each, maxTokens))
+    if (!known.has(each)) known.set(each, tokenizer.encode((text.prompt ?? '') + each, maxTokens, text.keepsEnd))
     return known.get(each)!
   })
 }

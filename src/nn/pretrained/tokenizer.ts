@@ -1,35 +1,35 @@
 /** Turns texts into tokens and back, with the tokenizers of Hugging Face. */
-import { createRequire } from 'node:module'
 import { faultText } from '../../base/text/fault-text.ts'
 import { DataError } from '../../base/errors.ts'
 import type { TextJSON } from '../onnx/metadata.ts'
+import { type Description, type Library, openLibrary } from './tokenizer-library.ts'
 
-/** The part of `@huggingface/tokenizers` that is used here. */
-interface Library {
-  encode(text: string, options: { readonly add_special_tokens: boolean }): { readonly ids: number[] }
-  decode(ids: number[], options: { readonly skip_special_tokens: boolean; readonly clean_up_tokenization_spaces: boolean }): string
-}
-
-/** The fields of `tokenizer.json` that are read here. */
-interface Description {
-  readonly pre_tokenizer?: { readonly type?: string; readonly add_prefix_space?: boolean; readonly use_regex?: boolean } | null
-  readonly normalizer?: object | null
-  readonly added_tokens?: readonly { readonly id: number; readonly content: string; readonly rstrip?: boolean }[]
-}
-
-/** Only the start of a long text is read: this many characters for each token that is needed. */
+/** At first, only a part of a long text is read: this many characters for each token that is needed. */
 const charactersPerToken = 32
+/** If that part has too few tokens, this many characters are read. */
+const mostCharacters = 100_000
+/** A part includes the word at its border, up to this many characters. BERT has a single token for any longer word. */
+const longestWord = 256
 /** The most words whose tokens are remembered. */
 const mostWords = 200_000
 
 /** A single space between two words belongs to the second one, as in GPT-2. */
-const beforeWord = /(?<=\S)(?= \S)/
+const beforeWord = /(?<=[^\s\u0085])(?= [^\s\u0085])/
 
 /** Whether no token reaches across {@link beforeWord}. This holds for the tokenizers of BERT, and for those of GPT-2 and RoBERTa. */
 function isByWord({ pre_tokenizer: splitter, normalizer, added_tokens = [] }: Description): boolean {
   if (added_tokens.some(({ content, rstrip }) => rstrip === true || content.includes(' '))) return false
   const isOfGpt2 = splitter?.type === 'ByteLevel' && splitter.add_prefix_space === false && splitter.use_regex !== false && !normalizer
   return isOfGpt2 || splitter?.type === 'BertPreTokenizer'
+}
+
+/** The first or the last `length` characters of a text, and the rest of the word at the border. */
+function partOf(text: string, length: number, isEnd: boolean): string {
+  if (text.length <= length + longestWord) return text
+  const part = isEnd ? text.slice(-length - longestWord) : text.slice(0, length + longestWord)
+  if (isEnd) return part.slice(Math.max(0, part.lastIndexOf(' ', longestWord)))
+  const border = part.indexOf(' ', length)
+  return border < 0 ? part : part.slice(0, border)
 }
 
 /** A tokenizer. Get one with {@link tokenizerOf}. */
@@ -44,9 +44,7 @@ export class Tokenizer {
   readonly #words: Map<string, readonly number[]> | undefined
 
   constructor(description: Description) {
-    // Loading the package only here keeps the start of all other programs short.
-    const loaded = createRequire(import.meta.url)('@huggingface/tokenizers') as { Tokenizer: new (json: object, config: object) => Library }
-    this.#library = new loaded.Tokenizer(description, {})
+    this.#library = openLibrary(description)
     const [own, all] = [this.#ids('a'), this.#library.encode('a', { add_special_tokens: true }).ids]
     const start = all.indexOf(own[0]!)
     this.#before = all.slice(0, start)
@@ -56,13 +54,18 @@ export class Tokenizer {
     this.#words = isByWord(description) ? new Map() : undefined
   }
 
-  /** The tokens of a text, with those that the model expects around it. A longer text loses its end (default: no limit). */
-  encode(text: string, maxTokens = Number.POSITIVE_INFINITY): number[] {
+  /** The tokens of a text, with those that the model expects around it. A longer text loses its end, or its start (default: no limit). */
+  encode(text: string, maxTokens = Number.POSITIVE_INFINITY, keepsEnd = false): number[] {
     const room = maxTokens - this.#before.length - this.#after.length
-    const start =
-      text.trimStart().length > room * charactersPerToken ? text.replaceAll(/\s{16,}/g, ' ').slice(0, room * charactersPerToken) : text
-    const own = this.#words ? this.#byWord(start, room, this.#words) : this.#ids(start)
-    return [...this.#before, ...own.slice(0, room), ...this.#after]
+    const read = (part: string): number[] => (this.#words ? this.#byWord(part, keepsEnd ? Infinity : room, this.#words) : this.#ids(part))
+    const part = partOf(text, room * charactersPerToken, keepsEnd)
+    let own = read(part)
+    if (own.length < room && part.length < text.length) {
+      // So few tokens mean that the tokenizer skips long words or spaces, whose length then does not matter.
+      const shorter = text.replaceAll(/\s+|[a-z\d]+/gi, (run) => run.slice(0, longestWord))
+      own = read(partOf(shorter, Math.max(mostCharacters, part.length), keepsEnd))
+    }
+    return [...this.#before, ...(keepsEnd ? own.slice(Math.max(0, own.length - room)) : own.slice(0, room)), ...this.#after]
   }
 
   /** The text of some tokens, without the special ones. */
@@ -91,22 +94,26 @@ export class Tokenizer {
 const recent: { readonly json: string; readonly tokenizer: Tokenizer }[] = []
 const mostRecent = 4
 
-/** The tokenizer of a model. @param model - Its name, for errors @throws {DataError} if the description cannot be used */
-export function tokenizerOf({ tokenizer: json }: TextJSON, model = 'the model'): Tokenizer {
+/**
+ * The tokenizer of a model.
+ * @param model - Its name, for errors
+ * @param parsed - The description, if the caller has already parsed it
+ * @throws {DataError} if the description cannot be used
+ */
+export function tokenizerOf({ tokenizer: json }: TextJSON, model = 'the model', parsed?: Description): Tokenizer {
   const known = recent.find((each) => each.json === json)
   if (known) return known.tokenizer
   try {
-    const tokenizer = new Tokenizer(JSON.parse(json) as Description)
+    const tokenizer = new Tokenizer(parsed ?? (JSON.parse(json) as Description))
     if (recent.unshift({ json, tokenizer }) > mostRecent) recent.pop()
     return tokenizer
   } catch (cause) {
-    const got = `the fault: ${(cause as Error).message.slice(0, 100)}`
-    const text = faultText(
-      `${model}: the tokenizer cannot be read`,
-      'a tokenizer.json of Hugging Face',
-      got,
-      'use a complete copy of the model',
-    )
-    throw new DataError(text, {}, cause)
+    throw damagedTokenizer(model, cause)
   }
+}
+
+/** The error for a description that does not have the form of a `tokenizer.json`. */
+export function damagedTokenizer(model: string, cause: unknown): DataError {
+  const [what, got] = [`${model}: the tokenizer cannot be read`, `the fault: ${(cause as Error).message.slice(0, 100)}`]
+  return new DataError(faultText(what, 'a tokenizer.json of Hugging Face', got, 'use a complete copy of the model'), {}, cause)
 }

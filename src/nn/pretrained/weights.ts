@@ -90,6 +90,7 @@ export class Weights implements Disposable {
 async function partsOf(folder: ModelFolder): Promise<readonly string[] | undefined> {
   const index = await readSettings(folder, 'model.safetensors.index.json')
   if (index === undefined) return undefined
+  index.skip(['metadata'])
   const isPart = (file: unknown): boolean => typeof file === 'string' && /^\w[\w.-]*\.safetensors$/.test(file)
   const parts = {
     expected: 'the names of files in the same folder',

@@ -1,3 +1,4 @@
+import { causalBias } from '../../layers/attention.ts'
 import { tanh } from '../../layers/index.ts'
 import type { Settings } from '../settings.ts'
 import type { Architecture } from './architecture.ts'
@@ -12,7 +13,9 @@ export const bert: Architecture = (source) => textEncoder(source, bertEncoder(so
 /** The encoder that the `config.json` of a BERT describes. */
 export function bertEncoder(config: Settings): Encoder {
   config.choice('position_embedding_type', 'absolute')
+  const isCausal = config.flag('is_decoder', false) && config.flag('is_causal', true)
   return {
+    ...(isCausal && { scoreBias: (tokens) => causalBias(tokens, 'causal') }),
     prefix: 'bert.',
     width: config.count('hidden_size'),
     layers: config.count('num_hidden_layers'),

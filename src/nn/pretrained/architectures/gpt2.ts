@@ -5,7 +5,7 @@ import { add, dense, dropout, embedding, layerNorm, parameter, rows, slice, tran
 import { model } from '../../model.ts'
 import type { ParameterSpec } from '../../parameter.ts'
 import { maxTokensOf, readTokenizer } from '../read-tokenizer.ts'
-import { type Settings, useOnnx } from '../settings.ts'
+import { readSettings, type Settings, useOnnx } from '../settings.ts'
 import type { Weights } from '../weights.ts'
 import { type Architecture, type LayerNames, nameInFile } from './architecture.ts'
 
@@ -32,12 +32,15 @@ const activations = { gelu_new: 'geluTanh', gelu_pytorch_tanh: 'geluTanh', gelu:
  */
 export const gpt2: Architecture = async (source) => {
   const { name, config, weights, folder } = source
-  requirePlain(config)
+  requirePlain(config, weights)
   const [vocabulary, width, positions] = [config.count('vocab_size'), config.count('n_embd'), config.count('n_positions')]
   const steps = await maxTokensOf(source, positions)
   const isToken = (id: unknown): boolean => Number.isInteger(id) && (id as number) >= 0 && (id as number) < vocabulary
   const end = config.get<number>('eos_token_id', { expected: `a token from 0 to ${vocabulary - 1}`, fits: isToken }, 50_256)
-  const text = { ...(await readTokenizer(folder, end)), end }
+  const text = { ...(await readTokenizer(source, end)), end }
+  // The options of `predict` decide how texts are generated, so all other values of this file cause a warning.
+  const generation = await readSettings(folder, 'generation_config.json')
+  if (String(generation?.json['eos_token_id']) === String(end)) generation?.skip(['eos_token_id'])
   const epsilon = config.number('layer_norm_epsilon', 1e-5)
   const block = {
     heads: config.count('n_head'),
@@ -65,10 +68,11 @@ export const gpt2: Architecture = async (source) => {
 }
 
 /** @throws {DataError} for a variant that would otherwise load, and then compute something else than it was trained for */
-function requirePlain(config: Settings): void {
-  const usual = { scale_attn_weights: true, scale_attn_by_inverse_layer_idx: false, add_cross_attention: false }
+function requirePlain(config: Settings, weights: Weights): void {
+  const usual = { scale_attn_weights: true, scale_attn_by_inverse_layer_idx: false, add_cross_attention: false, is_causal: true }
   for (const [key, value] of Object.entries(usual)) config.only(key, value)
-  const task = ['ForSequenceClassification', 'ForTokenClassification', 'ForQuestionAnswering'].find((ending) => config.isClass(ending))
+  const heads = { ForSequenceClassification: 'score', ForTokenClassification: 'classifier', ForQuestionAnswering: 'qa_outputs' }
+  const [task] = Object.entries(heads).find(([ending, layer]) => config.isClass(ending) || weights.shapeOf(`${layer}.weight`)) ?? []
   if (task) throw new DataError(faultText(`${config.where}: the head is not supported`, 'GPT2LMHeadModel', `GPT2${task}`, useOnnx))
 }
 

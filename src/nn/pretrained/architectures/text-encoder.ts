@@ -4,7 +4,7 @@ import { model } from '../../model.ts'
 import type { Tensor } from '../../trace.ts'
 import { maxTokensOf, readEncoderTokenizer } from '../read-tokenizer.ts'
 import { type Built, type LayerNames, nameInFile, type Source } from './architecture.ts'
-import { firstToken, readPooling } from './pooling.ts'
+import { firstToken, readEmbedding } from './pooling.ts'
 
 /** The ways in which the encoders differ. */
 export interface Encoder {
@@ -49,8 +49,8 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
   weights.require(nameInFile('embeddings.positions.weight', names), [positions, width])
   const steps = await maxTokensOf(source, positions - firstPosition)
   const text = await readEncoderTokenizer(source)
-  const outputs = config.isClass('ForSequenceClassification') ? (weights.shapeOf(`${classifier.head}.weight`)?.[0] ?? 1) : undefined
-  const pool = outputs === undefined ? await readPooling(folder) : undefined
+  const outputs = isClassifier(source, encoder) ? (weights.shapeOf(`${classifier.head}.weight`)?.[0] ?? 1) : undefined
+  const { pool, prompt } = outputs === undefined ? await readEmbedding(folder) : {}
 
   const built = model(name, { tokens: { shape: [steps], dtype: 'int32' } }, ({ tokens }) => {
     const dropped = (x: Tensor, layer: string): Tensor => (encoder.dropout > 0 ? dropout(x, encoder.dropout, { name: layer }) : x)
@@ -72,7 +72,15 @@ export async function textEncoder(source: Source, encoder: Encoder): Promise<Bui
   const classes = outputs === undefined ? undefined : config.classes(outputs)
   return {
     model: built,
-    table: { text, ...(classes && { classes }) },
+    table: { text: { ...text, ...(prompt && { prompt }) }, ...(classes && { classes }) },
     valuesOf: (spec) => weights.read(nameInFile(spec.name, names), spec.shape),
   }
+}
+
+/** A subclass has its own name, so the weights decide. Heads for tokens and for choices have the same weights, though. */
+function isClassifier({ config, weights }: Source, { classifier, width }: Encoder): boolean {
+  if (config.isClass('ForSequenceClassification')) return true
+  if (config.value('architectures') && !config.ownClass()) return false
+  if (config.isClass('ForTokenClassification') || config.isClass('ForMultipleChoice')) return false
+  return [classifier.pooler, classifier.head].every((layer) => weights.shapeOf(`${layer}.weight`)?.[1] === width)
 }

@@ -1,7 +1,7 @@
 import { type ResnetPlan, resnetFeatures } from '../../models/resnet.ts'
 import { kinds } from '../../../base/option-checks.ts'
 import { readTimmSettings, withImageSize } from '../image-settings.ts'
-import { Settings, useOnnx } from '../settings.ts'
+import { Settings } from '../settings.ts'
 import type { Weights } from '../weights.ts'
 import type { Architecture } from './architecture.ts'
 import { imageNetwork } from './image-network.ts'
@@ -16,7 +16,7 @@ export const timmResnet: Architecture = async (source) => {
   const { config, weights } = source
   config.choice('global_pool', 'avg')
   // These arguments could change the activation or the strides, which the weights do not show.
-  config.get('model_args', { expected: 'none', fits: (value) => Object.keys(value as object).length === 0 }, {}, useOnnx)
+  config.none('model_args')
   const plan = planOf(weights)
   return imageNetwork(
     { ...source, config: new Settings(config.where, { id2label: { ...classNames(config) } }) },
@@ -45,7 +45,7 @@ function planOf(weights: Weights): ResnetPlan {
 
 /** The files of timm name their classes only if these are not the ones of ImageNet-1k. */
 function classNames(config: Settings): object | undefined {
-  const { label_names: names, num_classes: count } = config.json
+  const [names, count] = [config.value('label_names'), config.value('num_classes')]
   if (typeof names === 'object' && names !== null) return names
   const { tag } = config.get<{ readonly tag?: unknown }>('pretrained_cfg', kinds.object, {})
   return count === imagenetClasses.length && typeof tag === 'string' && tag.endsWith('in1k') ? imagenetClasses : undefined
